@@ -15,7 +15,8 @@ export interface ShapeRequest {
   readonly serviceCidr: string;
 }
 
-const servicePort = "ip daddr . meta l4proto . th dport";
+// Not `meta l4proto`: in the key of a set with intervals, nft 1.0 adds a conversion of one byte that Linux 7.3 refuses.
+const servicePort = "ip daddr . ip protocol . th dport";
 const nodePort = "fib daddr type local ct mark set meta l4proto . th dport";
 const withPorts = "meta l4proto { tcp, udp, sctp }";
 const isService = `ct mark & ${serviceMark.mask} == ${serviceMark.value}`;

@@ -3,12 +3,13 @@ import { z } from "zod";
 import type { Elements } from "../../network/element-table/ports.ts";
 
 const listingSchema = z.object({ nftables: z.array(z.record(z.string(), z.unknown())) });
-const typesSchema = z.union([z.string().transform((type) => [type]), z.array(z.string())]);
+/** Concatenated types are a list. For the data of a map, nft before 1.0.6.1 prints them as one text instead. */
+const typesSchema = z.union([z.string().transform((types) => types.split(" . ")), z.array(z.string())]);
 const setSchema = z.object({
   name: z.string(),
   type: typesSchema,
   /** Of maps alone: the type of their data. */
-  map: z.string().optional(),
+  map: typesSchema.optional(),
   elem: z.array(z.unknown()).default([]),
 });
 const timedSchema = z.object({ elem: z.object({ val: z.unknown() }) });
@@ -27,7 +28,7 @@ export function parseElements(text: string): Elements {
     const { name, type, map, elem } = setSchema.parse(listed);
     for (const each of elem) {
       const [key, data] = map === undefined ? [each, undefined] : z.tuple([z.unknown(), z.unknown()]).parse(each);
-      const dataText = map === undefined ? "" : valueText(data, map.split(" . "));
+      const dataText = map === undefined ? "" : valueText(data, map);
       elements.set(`${name} ${valueText(untimed(key), type)}`, dataText);
     }
   }
