@@ -4,16 +4,13 @@ import { join } from "node:path";
 import type { Command } from "commander";
 import { describe, expect, it } from "vitest";
 import { programOfBramble } from "../../src/cli/testing/bramble-command.ts";
+import { isInProgram } from "./list-messages.ts";
 
 const root = join(import.meta.dirname, "../..");
 const guides = join(root, "docs/guides");
 const texts = [...readdirSync(guides).map((name) => join(guides, name)), join(root, "docs/troubleshooting.md")].map(
   (path) => ({ path, text: readFileSync(path, "utf8") }),
 );
-const source = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" })
-  .filter((path) => path.endsWith(".ts") && !path.endsWith(".test.ts"))
-  .map((path) => readFileSync(join(root, "src", path), "utf8"))
-  .join("\n");
 
 /** `bramble …`, at the beginning of a line or within backticks, up to a comment. */
 const commands = texts.flatMap(({ text }) =>
@@ -42,11 +39,13 @@ describe("the guides", () => {
   });
 
   const table = texts.find(({ path }) => path.endsWith("troubleshooting.md"))?.text ?? "";
-  const quoted = [...table.matchAll(/^\| ([^|]*`[^|]*) \|/gm)].flatMap(([, cell = ""]) =>
-    [...cell.matchAll(/`([^`]+)`/g)].map(([, words = ""]) => words),
-  );
-  it.each(quoted.filter((words) => !words.includes("apt-get")))("quote what is said: %s", (words) => {
-    for (const part of words.split("…")) expect(source).toContain(part.trim());
+  const symptoms = [...table.matchAll(/^\| ([^|]*`[^|]*) \|/gm)].map(([, cell = ""]) => cell);
+  const numberedSteps = table.match(/^\d+\. .*(?:\n {3}.*)*/gm) ?? [];
+  const quoted = [...symptoms, ...numberedSteps]
+    .flatMap((text) => [...text.matchAll(/`([^`]+)`/g)].map(([, words = ""]) => words.replace(/\s+/g, " ")))
+    .filter((words) => !/apt-get|^(bramble|kubectl|journalctl|timeout) /.test(words));
+  it.each(quoted)("quote what is said: %s", (words) => {
+    expect(words.split("…").filter((part) => !isInProgram(part.trim()))).toEqual([]);
   });
 
   it("refer to checks that the doctor has", () => {

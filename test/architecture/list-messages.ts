@@ -14,23 +14,47 @@ interface Message {
   readonly text: string;
 }
 
+interface ProgramFile {
+  /** Below `src`. */
+  readonly path: string;
+  readonly text: string;
+}
+
 type Tree = Readonly<Record<string, unknown>>;
 
 /** One line a message, sorted by room and code. */
 export function listMessages(): string {
-  const files = readdirSync(source, { recursive: true, encoding: "utf8" }).filter(
-    (file) => /\.tsx?$/.test(file) && !/\.test\.ts$|\.d\.ts$|(^|\/)testing\//.test(file),
-  );
-  const lines = files.flatMap((file) => {
-    const [room = ""] = file.split("/");
-    const text = readFileSync(join(source, file), "utf8");
-    if (!/Error\b|\blog|\breason\b/.test(text)) return [];
-    const syntax = { syntax: "typescript", tsx: file.endsWith("x"), target: "es2024" } as const;
-    return messagesIn(parseSync(text, syntax), room).map(
-      ({ code, text }) => `${room}  ${code}: ${text.replaceAll("\n", "\\n")}\n`,
-    );
-  });
+  const lines = programFiles()
+    .filter(({ text }) => /Error\b|\blog|\breason\b/.test(text))
+    .flatMap((file) => messagesIn(treeOf(file), file.path.split("/")[0] ?? ""))
+    .map(({ room, code, text }) => `${room}  ${code}: ${text.replaceAll("\n", "\\n")}\n`);
   return [...new Set(lines)].sort().join("");
+}
+
+/** Whether the program has these words in a string or a template. Comments and tests do not count. */
+export function isInProgram(words: string): boolean {
+  return programFiles().some(
+    (file) => file.text.includes(words) && literalsIn(treeOf(file)).some((literal) => literal.includes(words)),
+  );
+}
+
+let files: readonly ProgramFile[] | undefined;
+
+function programFiles(): readonly ProgramFile[] {
+  files ??= readdirSync(source, { recursive: true, encoding: "utf8" })
+    .filter((path) => /\.tsx?$/.test(path) && !/\.test\.ts$|\.d\.ts$|(^|\/)testing\//.test(path))
+    .map((path) => ({ path, text: readFileSync(join(source, path), "utf8") }));
+  return files;
+}
+
+function treeOf({ path, text }: ProgramFile): unknown {
+  return parseSync(text, { syntax: "typescript", tsx: path.endsWith("x"), target: "es2024" });
+}
+
+function literalsIn(node: unknown): readonly string[] {
+  if (!isTree(node)) return [];
+  const isLiteral = node["type"] === "StringLiteral" || node["type"] === "TemplateLiteral";
+  return [...(isLiteral ? textsOf(node) : []), ...Object.values(node).flatMap(literalsIn)];
 }
 
 function messagesIn(node: unknown, room: string): readonly Message[] {
