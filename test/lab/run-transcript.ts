@@ -1,15 +1,17 @@
 /** Plays a session against a lab: every command through a shell in which `kubectl` is the lab's. */
 import { spawn } from "node:child_process";
 import { type Step, showsExpected } from "./transcript.ts";
+import { pauseAfterCheck } from "./wait-until.ts";
 
 const commandMsMax = 120_000;
 const eventuallyMs = 90_000;
-const pauseMs = 300;
+const pauseMsMin = 300;
 
 /** Throws with the place in the file, what was expected and what was seen. */
 export async function playStep(file: string, step: Step, env: Readonly<Record<string, string>>): Promise<void> {
   const deadlineMs = performance.now() + (step.eventually ? eventuallyMs : 0);
   for (;;) {
+    const startMs = performance.now();
     const { output, exitCode } = await shell(step.command, env);
     if (exitCode === step.exitCode && showsExpected(output, step.expected)) return;
     if (performance.now() >= deadlineMs) {
@@ -18,7 +20,7 @@ export async function playStep(file: string, step: Step, env: Readonly<Record<st
         `${file}:${step.line}\n$ ${step.command}\n\nexpected:\n${expected}\n\nseen:\n${output}[exit ${exitCode}]`,
       );
     }
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    await pauseAfterCheck(startMs, pauseMsMin);
   }
 }
 

@@ -1,5 +1,15 @@
 import { setTimeout as pause } from "node:timers/promises";
 
+const pauseMsMax = 1_000;
+
+/**
+ * The pause before a check is repeated that began at `startMs`. A check that starts a program takes long, and without a pause
+ * of its own length would take the processor from what it waits for.
+ */
+export function pauseAfterCheck(startMs: number, pauseMsMin: number): Promise<void> {
+  return pause(Math.max(pauseMsMin, Math.min(2 * (performance.now() - startMs), pauseMsMax)));
+}
+
 /** Asks `holds` until it says yes, at most for `timeoutMs`; then throws, naming `what` should have come true. */
 export async function waitUntil(
   what: string,
@@ -8,8 +18,10 @@ export async function waitUntil(
   everyMs = 50,
 ): Promise<void> {
   const deadline = performance.now() + timeoutMs;
-  while (!(await holds())) {
+  for (;;) {
+    const startMs = performance.now();
+    if (await holds()) return;
     if (performance.now() > deadline) throw new Error(`not within ${timeoutMs / 1000} s: ${what}`);
-    await pause(everyMs);
+    await pauseAfterCheck(startMs, everyMs);
   }
 }
