@@ -2,6 +2,7 @@
  * Real voters under write load, killed again and again; what they had acknowledged must be there.
  * @module-tag first-try
  */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,13 +11,12 @@ import { afterEach, describe, expect, it } from "vitest";
 import { secureRandom } from "../../src/platform/host/secure-random.ts";
 import { revision } from "../../src/store/types.ts";
 import { waitUntil } from "../lab/wait-until.ts";
+import { repetitions } from "../support/repetitions.ts";
 import { prepareVoters, type VoterProcess } from "../support/voter-process.ts";
 import { WriteLoad } from "./write-load.ts";
 
-/** The release criteria are 200 and 20. */
-const { BRAMBLE_CRASH_KILLS: killsAsked = "25", BRAMBLE_CRASH_BLACKOUTS: blackoutsAsked = "4" } = process.env;
-const kills = Number(killsAsked);
-const blackouts = Number(blackoutsAsked);
+const kills = repetitions({ usual: 6, long: 200, variable: "BRAMBLE_CRASH_KILLS" });
+const blackouts = repetitions({ usual: 2, long: 20, variable: "BRAMBLE_CRASH_BLACKOUTS" });
 /** A round takes one to two seconds, most of it an election; a busy machine may need a multiple. */
 const roundTimeoutMs = 15_000;
 /** Small, so that crashes hit checkpoints, compaction of the log and snapshots that are being sent. */
@@ -99,7 +99,7 @@ describe("voters that are killed while they write", () => {
 });
 
 describe("a single voter", () => {
-  const rounds = 10;
+  const rounds = repetitions({ usual: 3, long: 10 });
 
   it(
     "has a write that it acknowledged just before it was killed",

@@ -4,6 +4,7 @@
  * are small and constant, so that many images catch LevelDB while it writes, compacts and is followed by the log.
  * @module-tag first-try
  */
+
 import { cpSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -18,10 +19,10 @@ import { LevelStateBackend } from "../../src/platform/level/level-state-backend.
 import { openReplicatedStore } from "../../src/replication/open-replicated-store.ts";
 import type { VoterId, VoterTransport } from "../../src/replication/ports.ts";
 import { waitUntil } from "../lab/wait-until.ts";
+import { repetitions } from "../support/repetitions.ts";
 import { prepareVoters, type VoterProcess } from "../support/voter-process.ts";
 
-const { BRAMBLE_CRASH_IMAGES: imagesAsked = "10" } = process.env;
-const images = Number(imagesAsked);
+const images = repetitions({ usual: 5, long: 100, variable: "BRAMBLE_CRASH_IMAGES" });
 const nowhere: VoterTransport = { send() {}, onMessage() {}, onEnded() {}, setMembers() {} };
 
 const atEnd: (() => Promise<unknown>)[] = [];

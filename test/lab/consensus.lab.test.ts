@@ -2,6 +2,7 @@
  * Real voters through their public API, while leaders are killed, cut off and paused: no client is ever told a lie.
  * @module-tag first-try
  */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -13,15 +14,15 @@ import { type Fault, faults, strike } from "../linearizability/nemesis.ts";
 import { RegisterClients } from "../linearizability/register-clients.ts";
 import { watchViolations } from "../linearizability/watch-guarantees.ts";
 import { untilToldOf, Watcher } from "../linearizability/watcher.ts";
+import { repetitions } from "../support/repetitions.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { boardPaths } from "./lab-names.ts";
 import { removeLab } from "./remove-lab.ts";
 import { waitUntil } from "./wait-until.ts";
 
 const name = "test-consensus";
-/** Each fault once, or, where time is given, one at random after the other. */
-const { BRAMBLE_LIN_SECONDS: secondsAsked = "0" } = process.env;
-const seconds = Number(secondsAsked);
+/** Each fault strikes once. Then random ones follow for this long. */
+const seconds = repetitions({ usual: 0, long: 900, variable: "BRAMBLE_LIN_SECONDS" });
 const recoveryMs = 60_000;
 
 let lab: Lab;

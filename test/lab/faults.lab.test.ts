@@ -1,8 +1,10 @@
 /** What three boards keep doing while power and cables fail. */
+
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { repetitions } from "../support/repetitions.ts";
 import { brambleProcess, bytesToStorage } from "./bramble-process.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { containersOn, podsOf, podsOn } from "./fleet-view.ts";
@@ -11,7 +13,7 @@ import { brambleProgram } from "./lab-board.ts";
 import { waitUntilReady } from "./lab-fleet.ts";
 import { boardPaths, labDirectory } from "./lab-names.ts";
 import { boardNamed, type LabBoard } from "./lab-record.ts";
-import { leaderOf } from "./leader.ts";
+import { leaderOf, leadershipOf } from "./leader.ts";
 import { emptyNames, holdersOf, holdingStatefulSet } from "./name-holders.ts";
 import { removeLab } from "./remove-lab.ts";
 import { waitUntil } from "./wait-until.ts";
@@ -19,13 +21,12 @@ import { waitUntil } from "./wait-until.ts";
 const name = "test-faults";
 const boards = ["b1", "b2", "b3"];
 const sample = join(import.meta.dirname, "../../config/samples/hello-daemonset.yaml");
-/** The release criterion is five minutes; a minute finds what writes by the clock. */
-const { BRAMBLE_LAB_IDLE_SECONDS: idleAsked = "60" } = process.env;
-const idleSeconds = Number(idleAsked);
+/** A minute finds what writes by the clock. */
+const idleSeconds = repetitions({ usual: 60, long: 300, variable: "BRAMBLE_LAB_IDLE_SECONDS" });
 /** How often the board of a StatefulSet's pod is cut off. */
-const cuts = Number(process.env["BRAMBLE_LAB_CUTS"] ?? "3");
+const cuts = repetitions({ usual: 2, long: 50, variable: "BRAMBLE_LAB_CUTS" });
 /** How often a board without a network loses its power. */
-const powerCuts = Number(process.env["BRAMBLE_LAB_POWER_CUTS"] ?? "2");
+const powerCuts = repetitions({ usual: 2, long: 100, variable: "BRAMBLE_LAB_POWER_CUTS" });
 /** It takes 1 to 2 s. */
 const writeMsMax = 10_000;
 let lab: Lab;
@@ -278,17 +279,11 @@ describe("a fleet of three voters", () => {
     await podsOn(lab, "hello", boards);
   });
 
-  // Again if another lab kept the processors busy for so long that the voters elected a new leader.
-  it("writes nothing while nothing happens", { retry: 2, timeout: (idleSeconds + 180) * 1_000 }, async () => {
-    // What the restart left to do comes to rest first.
-    await waitUntil("the fleet rests", 120_000, async () => {
-      const before = writtenSoFar();
-      await pause(10_000);
-      return writtenSoFar() === before;
-    });
-    const before = writtenSoFar();
-    await pause(idleSeconds * 1_000);
-    expect(writtenSoFar()).toBe(before);
+  it("writes nothing while nothing happens", { retry: 0, timeout: 3 * (idleSeconds + 130) * 1_000 }, async () => {
+    let idle = await observeIdleFleet();
+    // On a busy machine the voters may elect a new leader. An election writes, and is the only excuse for a write.
+    for (let again = 0; again < 2 && idle.after.term !== idle.before.term; again += 1) idle = await observeIdleFleet();
+    expect(idle.after).toEqual(idle.before);
   });
 
   // The last one: the lab goes by the addresses that it gave.
@@ -321,6 +316,21 @@ describe("a fleet of three voters", () => {
 async function startsOn(board: string): Promise<string> {
   const format = "{{.Id}} {{.State.StartedAt}} {{.State.Running}}";
   return lab.docker(board, "inspect", "--format", format, ...(await containersOn(lab, board)));
+}
+
+/** The term and all writes, before and after the fleet was left alone for `idleSeconds`. */
+async function observeIdleFleet() {
+  const observe = async () => ({ term: (await leadershipOf(lab)).term, written: writtenSoFar() });
+  let before = await observe();
+  // Work that earlier tests have caused ends first.
+  await waitUntil("the fleet rests", 120_000, async () => {
+    const { written } = before;
+    await pause(10_000);
+    before = await observe();
+    return before.written === written;
+  });
+  await pause(idleSeconds * 1_000);
+  return { before, after: await observe() };
 }
 
 /** Bytes that bramble sent to storage, and size and time of each of its files, on all boards. */

@@ -7,17 +7,26 @@ import { waitUntil } from "./wait-until.ts";
 
 const leadingSchema = z.looseObject({ msg: z.literal("leading"), term: z.number() });
 
-/** The board that leads in the latest term, as the boards' own logs tell. */
+interface Leadership {
+  readonly name: string;
+  readonly term: number;
+}
+
 export async function leaderOf(lab: Lab): Promise<string> {
-  let leader: string | undefined;
+  return (await leadershipOf(lab)).name;
+}
+
+/** The latest term and the board that leads in it, as the boards' own logs tell. */
+export async function leadershipOf(lab: Lab): Promise<Leadership> {
+  let latest: Leadership = { name: "", term: 0 };
   await waitUntil("a board leads", 30_000, () => {
     const terms = lab.record.boards.flatMap(({ name }) =>
       termsLedBy(lab.record.name, name).map((term) => ({ name, term })),
     );
-    leader = terms.sort((a, b) => b.term - a.term)[0]?.name;
-    return leader !== undefined;
+    latest = terms.sort((a, b) => b.term - a.term)[0] ?? latest;
+    return latest.term > 0;
   });
-  return leader ?? "";
+  return latest;
 }
 
 function termsLedBy(lab: string, board: string): number[] {

@@ -2,10 +2,12 @@
  * Whoever watches loses nothing when the voter he watched at loses its power.
  * @module-tag first-try
  */
+
 import { request } from "node:https";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { z } from "zod";
+import { repetitions } from "../support/repetitions.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { administratorOf, serverOf } from "./lab-kubeconfig.ts";
@@ -14,7 +16,8 @@ import { removeLab } from "./remove-lab.ts";
 import { waitUntil } from "./wait-until.ts";
 
 const name = "test-watch";
-const rounds = 20;
+/** Three rounds kill each voter once, and so the leader, too. */
+const rounds = repetitions({ usual: 3, long: 20 });
 /** Events that a round sees before its voter is killed, and after. */
 const eventsPerHalf = 20;
 const configMaps = "/api/v1/namespaces/default/configmaps";

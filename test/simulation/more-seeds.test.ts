@@ -1,8 +1,8 @@
 import { describe, it } from "vitest";
-import { firstSeeds, simulateSome } from "./seeds.ts";
+import { firstSeeds, seedsAFile, simulateSome } from "./seeds.ts";
 
 describe("a fleet under faults, in further seeds", () => {
-  it.each(firstSeeds(521, 1_000))("keeps every promise: 40 seeds from %i", async (from) => {
+  it.each(firstSeeds(seedsAFile + 1, 2 * seedsAFile))("keeps every promise: 40 seeds from %i", async (from) => {
     await simulateSome(from);
   });
 });

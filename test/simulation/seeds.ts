@@ -1,9 +1,12 @@
 /** How the seeds of a test run are shared out. */
 import { expect } from "vitest";
+import { repetitions } from "../support/repetitions.ts";
 import { simulate } from "./simulate.ts";
 import { Sightings } from "./sometimes.ts";
 
 const seedsATest = 40;
+/** Each of the two files that run side by side plays this many seeds. */
+export const seedsAFile = repetitions({ usual: 120, long: 2_000 });
 
 /** The first seed of each test, where the seeds are those from `from` up to and including `to`, or a few more. */
 export function firstSeeds(from: number, to: number): number[] {

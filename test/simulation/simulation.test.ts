@@ -1,6 +1,6 @@
 /** Seeds of the whole voters, in which everything that can go wrong must also have been seen to. */
 import { describe, expect, it } from "vitest";
-import { firstSeeds, simulateSome } from "./seeds.ts";
+import { firstSeeds, seedsAFile, simulateSome } from "./seeds.ts";
 import { simulate } from "./simulate.ts";
 import { Sightings } from "./sometimes.ts";
 
@@ -8,7 +8,7 @@ const sightings = new Sightings();
 
 describe("a fleet under faults", () => {
   // The other seeds are in files of their own, which run beside this one.
-  it.each(firstSeeds(1, 500))("keeps every promise: 40 seeds from %i", async (from) => {
+  it.each(firstSeeds(1, seedsAFile))("keeps every promise: 40 seeds from %i", async (from) => {
     sightings.add(await simulateSome(from));
   });
 
