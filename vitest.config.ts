@@ -4,7 +4,7 @@ import { defineConfig } from "vitest/config";
 const setupFiles = ["./test/support/as-installed.ts"];
 
 /** A test's suffix names what it needs; each need is a project, so that what runs where is one list. */
-const needs = ["broker", "browser", "docker", "root", "lab", "install", "image"] as const;
+const needs = ["broker", "browser", "docker", "root", "lab", "install", "image", "systems"] as const;
 
 /** These tests wait for nobody outside their own process, so that every core may work; vitest leaves one core idle by itself. */
 const everyCore = { maxWorkers: "100%" };
@@ -74,6 +74,15 @@ export default defineConfig({
               fileParallelism: false,
               testTimeout: 3_600_000,
               hookTimeout: 600_000,
+            }),
+          ]
+        : []),
+      // Virtual machines, often emulated: only when asked for, by `scripts/test --systems`.
+      ...(process.env["BRAMBLE_TEST_SYSTEMS"] === "1"
+        ? [
+            project("systems", ["test/systems/**/*.systems.test.ts"], {
+              testTimeout: 3_600_000,
+              hookTimeout: 3_600_000,
             }),
           ]
         : []),
