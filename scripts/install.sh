@@ -210,29 +210,39 @@ modinfo wireguard >/dev/null 2>&1 || need wireguard-go wireguard-go
 if [ -S /var/run/docker.sock ]; then
   for index in "${!missing[@]}"; do [ "${missing[$index]}" != docker.io ] || unset "missing[$index]"; done
 fi
-# Only for Services with an address of their own on the LAN, so its absence alone does not stop an installation.
-if ! have arping; then
-  if [ ${#missing[@]} -gt 0 ]; then
-    missing+=(iputils-arping)
-  elif [ "$packages" = 1 ] && have apt-get; then
-    # From the package lists that are there: a site may be offline.
-    DEBIAN_FRONTEND=noninteractive patiently apt-get install -y -qq --no-install-recommends \
-      -o Acquire::Retries=0 -o Acquire::http::Timeout=10 iputils-arping 2>/dev/null ||
-      note "iputils-arping could not be installed: this board answers for no Service's own address on the LAN"
-  fi
+# Where the kernel has AppArmor switched on, the engine starts no container without its parser.
+if grep -qs Y /sys/module/apparmor/parameters/enabled && [[ " ${missing[*]} " == *" docker.io "* ]]; then
+  need apparmor_parser apparmor
 fi
+
+# The client is a package of its own from Debian 13 on. Before that, and on Ubuntu, it is part of docker.io.
+lacks_docker_client() {
+  ! have docker && grep -q '^Recommends:.* docker-cli' <<<"$(apt-cache show docker.io 2>/dev/null)"
+}
+# A package whose absence does not stop an installation, and what the board lacks without it. From the package lists that are
+# there: a site may be offline.
+install_if_possible() {
+  if [ "$packages" != 1 ] || ! have apt-get; then return; fi
+  DEBIAN_FRONTEND=noninteractive patiently apt-get install -y -qq --no-install-recommends --no-remove \
+    -o Acquire::Retries=0 -o Acquire::http::Timeout=10 "$1" 2>/dev/null || note "$1 could not be installed: $2"
+}
 if [ ${#missing[@]} -gt 0 ]; then
   step "engine and tools from the distribution"
   [ "$packages" = 1 ] || stop "these packages are missing: ${missing[*]}"
   have apt-get || stop "knows apt only: install these yourself, then run this again: ${missing[*]}"
-  note "${missing[*]}"
+  have arping || missing+=(iputils-arping)
   export DEBIAN_FRONTEND=noninteractive
   if [[ " ${missing[*]} " == *" unbound "* ]]; then keep_unbound_off; fi
   patiently apt-get update -qq || stop "the distribution's packages cannot be listed: look at the link and /etc/apt, then run this again"
+  if lacks_docker_client; then missing+=(docker-cli); fi
+  note "${missing[*]}"
   patiently apt-get install -y -qq --no-install-recommends "${missing[@]}" ||
     stop "could not install ${missing[*]}: the end of what apt said is above"
-  # Bramble's package depends on them or recommends them: with it they may go again, by `apt-get autoremove`.
+  # Bramble's package keeps them for as long as it is installed; after that `apt-get autoremove` may remove them.
   if have dpkg; then apt-mark auto "${missing[@]}" >/dev/null; fi
+else
+  have arping || install_if_possible iputils-arping "this board answers for no Service's own address on the LAN"
+  if lacks_docker_client; then install_if_possible docker-cli "this board has no docker command, as for 'docker load'"; fi
 fi
 examine "what the doctor says of this board"
 

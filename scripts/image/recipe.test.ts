@@ -80,6 +80,11 @@ describe("a recipe", () => {
     expect(() => parseRecipe(stringify(mistaken), "b.yaml")).toThrow(/^b\.yaml is no recipe: [^\n]+$/);
   });
 
+  it("has the docker command, which is a package of its own from Debian 13 on", () => {
+    expect(packagesOf(readRecipe("pi-5"))).toContain("docker-cli");
+    expect(packagesOf(readRecipe("pi-4"))).not.toContain("docker-cli");
+  });
+
   it("takes its kernel from where it says, and the security updates of its release", () => {
     const read = readRecipe("pi-5");
     expect(packagesOf(read)).toContain("linux-image-arm64/trixie-backports");

@@ -45,11 +45,21 @@ const leftOut = [
 
 const archive = "/debian";
 
-export function packagesOf({ boot, kernel, firmwarePackages, packages }: Recipe): string[] {
+export function packagesOf({ debian, boot, kernel, firmwarePackages, packages }: Recipe): string[] {
   const forBoot =
     boot.method === "uefi" ? ["systemd-boot-efi"] : boot.firmwareFiles.length > 0 ? ["raspi-firmware"] : [];
   const from = kernel.suite === undefined ? "" : `/${kernel.suite}`;
-  return [...basePackages, initrdProgram, ...forBoot, `${kernel.package}${from}`, ...firmwarePackages, ...packages];
+  // Debian 12 has the engine's client in docker.io itself.
+  const client = debian.suite === "bookworm" ? [] : ["docker-cli"];
+  return [
+    ...basePackages,
+    ...client,
+    initrdProgram,
+    ...forBoot,
+    `${kernel.package}${from}`,
+    ...firmwarePackages,
+    ...packages,
+  ];
 }
 
 /** `apt` lines; the security updates of a mirror lie beside its archive. */

@@ -26,7 +26,7 @@ export const architectures: readonly Architecture[] = [
     },
     levelPrebuild: "linux-x64/classic-level.node",
     strip: "x86_64-linux-gnu-strip",
-    emulator: ["qemu-x86_64-static", "-L", "/usr/x86_64-linux-gnu"],
+    emulator: ["qemu-x86_64", "-L", "/usr/x86_64-linux-gnu"],
   },
   {
     name: "arm64",
@@ -37,7 +37,7 @@ export const architectures: readonly Architecture[] = [
     },
     levelPrebuild: "linux-arm64/classic-level.armv8.node",
     strip: "aarch64-linux-gnu-strip",
-    emulator: ["qemu-aarch64-static", "-L", "/usr/aarch64-linux-gnu"],
+    emulator: ["qemu-aarch64", "-L", "/usr/aarch64-linux-gnu"],
   },
 ];
 

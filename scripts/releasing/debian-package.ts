@@ -85,7 +85,7 @@ Architecture: ${debian}
 Maintainer: The Bramble developers <bramble@localhost>
 Installed-Size: ${installedKilobytes}
 Depends: libc6 (>= 2.28), libstdc++6 (>= 9), libgcc-s1, iproute2, wireguard-tools, nftables, util-linux, procps
-Recommends: docker.io | docker-ce | moby-engine, iptables, conntrack, iputils-arping, unbound
+Recommends: docker-cli | docker.io | docker-ce-cli | moby-cli, docker.io | docker-ce | moby-engine, iptables, conntrack, iputils-arping, unbound
 Suggests: haproxy, wireguard-go, kubernetes-client
 Section: admin
 Priority: optional
