@@ -25,6 +25,8 @@ export interface EngineWatchOptions {
   readonly onReady: (engine: string, containers: readonly RuntimeContainer[]) => void;
   readonly onChange: (podUid: string, change: ContainerChange) => void;
   readonly onDown: () => void;
+  /** The engine is too old. It is used nevertheless. */
+  readonly onUnsupported: (problem: string) => void;
 }
 
 /** Resolves when `signal` aborts. */
@@ -53,7 +55,8 @@ export async function watchEngine(options: EngineWatchOptions, signal: AbortSign
 
 async function followEngine(options: EngineWatchOptions, onReady: () => void, signal: AbortSignal): Promise<void> {
   const { runtime, arch } = options;
-  const { name, version } = await runtime.version();
+  const { name, version, problem } = await runtime.version();
+  if (problem !== undefined) options.onUnsupported(problem);
   await ensurePauseImage(runtime, arch);
   let failAdopting: (reason: unknown) => void = () => {};
   const adopting = new Promise<never>((_, reject) => {

@@ -167,8 +167,10 @@ export interface RuntimeSessionOptions {
  * otherwise with an `Error` that has the engine's message.
  */
 export interface Runtime {
-  /** `docker`, `20.10.24` */
-  version(): Promise<{ readonly name: string; readonly version: string }>;
+  /** `docker`, `20.10.24`; `problem` says what to do if that is too old. Called first at each connection. */
+  version(): Promise<{ readonly name: string; readonly version: string; readonly problem?: string | undefined }>;
+  /** False where the kernel has no memory cgroup: containers then run without their memory limits. */
+  limitsMemory(): Promise<boolean>;
   /** Whether containers run on while the engine itself is stopped. */
   keepsContainers(): Promise<boolean>;
   /** Containers with the label `label`, or with `label=value`. */
@@ -210,7 +212,10 @@ export interface Runtime {
   logs(id: string, options: RuntimeLogOptions, signal: AbortSignal): AsyncIterable<Uint8Array>;
   /** Resources that a running container has used since its start; undefined if it does not run. */
   usage(id: string): Promise<UsageReading | undefined>;
-  /** A local image and its user (empty for root); undefined if the board does not have the image. */
+  /**
+   * A local image and its user (empty for root); undefined if the board does not have the image. Rejects with
+   * `InvalidImageNameError` if no image can have that name.
+   */
   image(reference: string): Promise<{ readonly id: string; readonly user: string } | undefined>;
   pull(reference: string, signal: AbortSignal, credential?: RegistryCredential): Promise<void>;
   /** Whether containers can mount the files of other images. */
@@ -246,10 +251,13 @@ export interface StoredImage {
   readonly sizeBytes: number;
   /** Whether any container uses the image, running or not. */
   readonly isUsed: boolean;
-  /** Whether the image can be pulled again, as far as the engine knows. */
+  /** Whether the image is known to come from a registry, so that it can be pulled again. */
   readonly isFromRegistry: boolean;
-  /** When the image was pulled, or got its latest name. */
+  /** When the image came to the board or got its latest name; 0 if that is unknown. */
   readonly taggedAtMs: number;
+  readonly builtAtMs?: number;
+  /** When a container last used it. Engines do not record this; `ImageHistory` does. */
+  readonly usedAtMs?: number;
 }
 
 export interface DiskRoom {
@@ -322,6 +330,11 @@ export interface PodDialler {
 /** The engine does not answer. Its containers may still run. */
 export class RuntimeUnavailableError extends Error {
   override readonly name = "RuntimeUnavailableError";
+}
+
+/** The engine cannot parse the name of an image. */
+export class InvalidImageNameError extends Error {
+  override readonly name = "InvalidImageNameError";
 }
 
 /** A directory that an NFS server exports. */

@@ -55,6 +55,8 @@ export interface SimulatedRuntimeOptions {
     readonly imageBytes: (name: string) => number;
   };
   readonly mountsImages?: boolean;
+  /** True by default. */
+  readonly limitsMemory?: boolean;
   readonly exec?: (spec: RuntimeContainerSpec, command: readonly string[]) => ExecEnd | Promise<ExecEnd>;
 }
 
@@ -123,6 +125,10 @@ export class SimulatedRuntime implements Runtime {
   async version() {
     this.#check();
     return { name: "simulated", version: "1" };
+  }
+
+  async limitsMemory(): Promise<boolean> {
+    return this.#options.limitsMemory !== false;
   }
 
   async limitTogether(podUid: string, _: number, resources: RuntimeContainerSpec["resources"]): Promise<string> {

@@ -279,6 +279,10 @@ export async function startAgent(options: AgentOptions, signal: AbortSignal): Pr
         images.containerChanged();
       },
       onDown: () => agent.engineDown(),
+      onUnsupported(problem) {
+        log.warn("the container engine is not supported", { problem });
+        events.recordOf(ownNode, "Warning", "EngineTooOld", problem);
+      },
     },
     signal,
   );

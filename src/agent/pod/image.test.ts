@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { containerSchema } from "../../api/kinds/container.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
+import { InvalidImageNameError } from "../ports.ts";
 import { SimulatedRuntime } from "../runtime-simulated.ts";
 import { ensureImage } from "./image.ts";
 
@@ -15,7 +16,7 @@ function fullEngine(): SimulatedRuntime {
 it("a name that no image can have is not taken for a missing image", async () => {
   const runtime = fullEngine();
   const refusal = "no such image: Shop:2: invalid reference format: repository name must be lowercase";
-  runtime.image = () => Promise.reject(new Error(refusal));
+  runtime.image = () => Promise.reject(new InvalidImageNameError(refusal));
   const pulling = ensureImage({ image: "Shop:2" }, runtime, { ...fromAnywhere, makeRoom: async () => {} });
   await expect(pulling).rejects.toMatchObject({
     reason: "InvalidImageName",

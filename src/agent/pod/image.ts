@@ -1,7 +1,7 @@
 /** Gets a container's image according to its pull policy. */
 import type { Container } from "../../api/kinds/container.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { RegistryCredential, Runtime } from "../ports.ts";
+import { InvalidImageNameError, type RegistryCredential, type Runtime } from "../ports.ts";
 import { isOutOfSpace, pullFailure } from "./pull-failure.ts";
 import { StepError } from "./step-error.ts";
 
@@ -67,8 +67,9 @@ export async function ensureImage(
 
 /** In a kubelet's words. Undefined if the engine has refused something else than the name. */
 function invalidName(reference: string, thrown: unknown): StepError | undefined {
-  const why = /invalid reference format.*/s.exec(messageOf(thrown))?.[0];
-  if (why === undefined) return undefined;
+  if (!(thrown instanceof InvalidImageNameError)) return undefined;
+  // Some engines put the name before the reason.
+  const why = thrown.message.split(`${reference}: `).at(-1);
   const message = `Failed to apply default image tag "${reference}": couldn't parse image name "${reference}": ${why}`;
   return new StepError("InvalidImageName", message, { cause: thrown });
 }

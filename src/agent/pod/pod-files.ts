@@ -33,6 +33,11 @@ function qualifiedHostname(pod: Pod): string | undefined {
     : undefined;
 }
 
+/** Docker 28 and newer write no `/etc/hostname` for a sandbox without a network of the engine's. */
+export function hasOwnHostname({ spec }: Pod): boolean {
+  return spec.hostNetwork !== true;
+}
+
 /** On the host network the engine provides the board's own file, unless the pod adds `hostAliases`. */
 export function hasOwnHosts({ spec }: Pod): boolean {
   return spec.hostNetwork !== true || (spec.hostAliases ?? []).length > 0;

@@ -14,7 +14,7 @@ import { clearContainerPlaces, containerPlaces, mountSubPath } from "../volumes/
 import { failedMount } from "../volumes/volume-files.ts";
 import type { PodPlace } from "./downward-api.ts";
 import { expand, missingVariable } from "./expand.ts";
-import { hasOwnHosts } from "./pod-files.ts";
+import { hasOwnHostname, hasOwnHosts } from "./pod-files.ts";
 import { podImages } from "./pod-image.ts";
 import { configError } from "./step-error.ts";
 import { mountTerminationMessage } from "./termination-messages.ts";
@@ -40,6 +40,10 @@ export async function mountsOf(
     await mountTerminationMessage(directory, container, attempt),
   ];
   if (hasOwnHosts(pod)) mounts.push({ source: join(directory, "hosts"), target: "/etc/hosts", readOnly: false });
+  if (hasOwnHostname(pod)) {
+    const readOnly = container.securityContext?.readOnlyRootFilesystem === true;
+    mounts.push({ source: join(directory, "hostname"), target: "/etc/hostname", readOnly });
+  }
   const places = containerPlaces(directory, container.name);
   await clearContainerPlaces(places, context.mounts);
   for (const [index, mount] of (container.volumeMounts ?? []).entries()) {

@@ -12,13 +12,13 @@ import { type Runtime, type RuntimeContainerSpec, RuntimeUnavailableError } from
 import { prepareVolume } from "../volumes/prepare-volume.ts";
 import { removePlaces } from "../volumes/sub-path.ts";
 import { giveVolumesToGroup } from "../volumes/volume-group.ts";
-import { podLimits } from "./container-limits.ts";
+import { containerLimits, podLimits } from "./container-limits.ts";
 import { localSeccompProfile } from "./container-security.ts";
 import { containerSpec, sandboxSpec } from "./container-spec.ts";
 import { environment } from "./environment.ts";
 import { label, type PodContainer } from "./observed-pod.ts";
 import type { PodStep } from "./plan.ts";
-import { hasOwnHosts, hostsFile, resolvConf } from "./pod-files.ts";
+import { hasOwnHostname, hasOwnHosts, hostsFile, podHostname, resolvConf } from "./pod-files.ts";
 import { ensurePodImage } from "./pod-image.ts";
 import { devicesOf, mountsOf, podDirectory, podPlace, volumeRoom } from "./pod-mounts.ts";
 import { runHook } from "./run-hook.ts";
@@ -102,6 +102,9 @@ export async function startContainer(
   const image = await ensurePodImage(pod, container, context, signal);
   events.record(pod, "Normal", "Pulled", image.message, container.name);
   const variables = environment(pod, container, context.slice(), podPlace(pod, context), context.services());
+  // Not with the sandbox, which an earlier release may have started without this file.
+  if (hasOwnHostname(pod))
+    await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${podHostname(pod)}\n`);
   const mounts = await mountsOf(pod, step, variables, context);
   const spec = containerSpec(pod, step, {
     variables,
@@ -114,12 +117,23 @@ export async function startContainer(
     bootId: context.board().bootId,
     logFileBytesMax: context.board().logFileBytesMax,
   });
+  await reportIgnoredLimit(pod, container, context);
   // Before other pods' sandboxes, so that the first pods are Ready long before the last ones.
   const id = await context.starts.run(() => createAndStart(spec, runtime), { isUrgent: true });
   events.record(pod, "Normal", "Created", `Created container ${container.name}`, container.name);
   await afterStart(pod, container, id, context, signal);
   events.record(pod, "Normal", "Started", `Started container ${container.name}`, container.name);
   return id;
+}
+
+/** Records an event if the container has a memory limit that this board cannot enforce. It runs nevertheless. */
+export async function reportIgnoredLimit(pod: Pod, container: Container, context: AgentContext): Promise<void> {
+  const { memoryBytes } = containerLimits(pod, container, context.board().memoryBytes);
+  if (memoryBytes === undefined || (await context.runtime.limitsMemory())) return;
+  const message =
+    `The memory limit of container ${container.name} has no effect, because the memory cgroup of ${context.node} is off. ` +
+    `Run "bramble doctor --fix" on that board, and reboot it`;
+  context.events.record(pod, "Warning", "MemoryLimitNotEnforced", message, container.name);
 }
 
 /**

@@ -22,6 +22,7 @@ import {
   removeContainers,
   removeFiles,
   removeSandboxes,
+  reportIgnoredLimit,
   startContainer,
 } from "./pod-steps.ts";
 import { deadlineMs } from "./progress.ts";
@@ -383,7 +384,7 @@ export class PodWorker {
         await context.runtime.resize(target.id, containerLimits(inSlice(pod), container, context.board().memoryBytes));
         this.#resizes.resized(inSlice(pod), target, container);
         this.#event("Normal", "ResizeCompleted", `Container ${container.name} has its new resources`, container.name);
-        return;
+        return reportIgnoredLimit(inSlice(pod), container, context);
       }
       case "remove":
         await removeContainers(step.containers, context);

@@ -22,7 +22,7 @@ function checkMemoryCgroup({ kernel: { cgroupVersion, cgroupMemory, bootLine } }
   const check = "cgroup-memory";
   if (cgroupMemory) return [];
   const why =
-    "without it, memory limits of pods have no effect: one pod can use all memory, and the OOM killer may kill any process";
+    "without it, memory limits of pods have no effect, and their memory use is only estimated: one pod can use all memory, and the OOM killer may kill any process";
   if (cgroupVersion === undefined) {
     const what = "no cgroups are mounted at /sys/fs/cgroup";
     const fix = "boot with systemd, or mount them with: apt-get install cgroupfs-mount";

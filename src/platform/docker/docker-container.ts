@@ -132,11 +132,14 @@ function namespaceMode(namespace: RuntimeContainerSpec["network"], own: string):
   return namespace === "host" ? "host" : `container:${namespace.sandbox}`;
 }
 
-const engineTime = z.string().transform((text) => {
-  // The engine writes year 1 for "never".
-  const milliseconds = Date.parse(text);
-  return Number.isNaN(milliseconds) || milliseconds <= 0 ? undefined : milliseconds;
-});
+const engineTime = z
+  .string()
+  .catch("")
+  .transform((text) => {
+    // The engine writes year 1 for "never".
+    const milliseconds = Date.parse(text);
+    return Number.isNaN(milliseconds) || milliseconds <= 0 ? undefined : milliseconds;
+  });
 
 const inspected = z.object({
   Id: z.string(),
@@ -145,10 +148,10 @@ const inspected = z.object({
   State: z.object({
     Status: z.string(),
     Running: z.boolean(),
-    OOMKilled: z.boolean(),
-    Pid: z.int(),
-    ExitCode: z.int(),
-    Error: z.string(),
+    OOMKilled: z.boolean().default(false),
+    Pid: z.int().default(0),
+    ExitCode: z.int().default(0),
+    Error: z.string().default(""),
     StartedAt: engineTime,
     FinishedAt: engineTime,
   }),
@@ -157,9 +160,9 @@ const inspected = z.object({
 
 /**
  * The engine's error for a program that the image does not have or that may not be executed. Exit codes do not tell it
- * from a failed mount, which can work the next time.
+ * from a failed mount, which can work the next time. In the words of runc and of crun.
  */
-const unusableProgram = /: exec: "/;
+const unusableProgram = /: exec: "|executable file `/;
 
 /** Parses the Engine API's `GET /containers/<id>/json`. Throws `ZodError` on an engine that answers something else. */
 export function parseInspected(answer: unknown): RuntimeContainer {

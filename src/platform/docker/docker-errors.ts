@@ -34,6 +34,27 @@ export function translateError(thrown: unknown): Error {
   return new Error(answer.replace(passingParts, "").replace(containerId, "…").trim(), { cause: thrown });
 }
 
+/** Throws what `translateError` makes of a failure. */
+export async function asking<T>(question: () => Promise<T>): Promise<T> {
+  try {
+    return await question();
+  } catch (thrown) {
+    throw translateError(thrown);
+  }
+}
+
+/** Undefined where the engine refused with one of `statuses`: what was asked for is already so. */
+export async function unlessStatus<T>(statuses: readonly number[], question: () => Promise<T>): Promise<T | undefined> {
+  return asking(async () => {
+    try {
+      return await question();
+    } catch (thrown) {
+      if (statuses.includes(statusOf(thrown) ?? 0)) return undefined;
+      throw thrown;
+    }
+  });
+}
+
 /** The error message for a board whose engine does not answer at `socketPath`. */
 export function engineMissing(socketPath: string, thrown: unknown): UsageError {
   const cause = { cause: thrown };

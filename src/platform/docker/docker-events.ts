@@ -25,7 +25,10 @@ export async function followEvents(
       const lines = (rest + chunk.toString()).split("\n");
       rest = lines.pop() ?? "";
       for (const line of lines) {
-        const { Action: action, Actor: actor } = eventSchema.parse(JSON.parse(line));
+        const event = eventSchema.safeParse(line.trim() === "" ? undefined : JSON.parse(line));
+        // An event of an unknown form must not end the stream for all containers.
+        if (!event.success) continue;
+        const { Action: action, Actor: actor } = event.data;
         onChange({ id: actor.ID, labels: actor.Attributes, hasStarted: action === "start" });
       }
     }

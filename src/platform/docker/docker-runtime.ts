@@ -3,17 +3,20 @@ import { existsSync } from "node:fs";
 import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
 import { z } from "zod";
-import type { Runtime, RuntimeContainer, RuntimeLogOptions } from "../../agent/ports.ts";
+import type { Runtime, RuntimeContainer, RuntimeLogOptions, UsageReading } from "../../agent/ports.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { jsonLines } from "../../protocol/json-lines.ts";
+import { readDiskRoom } from "../host/measurements/disk-room.ts";
 import { groupUsage } from "../host/measurements/process-group-usage.ts";
 import { parseInspected, toCreateOptions, toLimits } from "./docker-container.ts";
-import { engineMissing, statusOf, translateError } from "./docker-errors.ts";
+import { asking, engineMissing, statusOf, unlessStatus } from "./docker-errors.ts";
 import { followEvents } from "./docker-events.ts";
 import { runInside } from "./docker-exec.ts";
-import { engineDisk, removeStoredImage, storedImages } from "./docker-images.ts";
+import { findImage, removeStoredImage, storedImages } from "./docker-images.ts";
 import { openLogs } from "./docker-logs.ts";
 import { attach, openExec } from "./docker-session.ts";
+import { containersDiskUse, imageDirectory } from "./engine-disk.ts";
+import { canMountImages, EngineTraits, versionProblem, weightScale } from "./engine-traits.ts";
 import { loadDockerode } from "./load-dockerode.ts";
 import { mayProtectFromOom } from "./oom-protection.ts";
 import { limitPodGroup, removePodGroup } from "./pod-group.ts";
@@ -48,17 +51,27 @@ export async function removeImage(socketPath: string, reference: string): Promis
 /** The engine at `socketPath`, which need not run yet. */
 export function dockerRuntime(socketPath: string): Runtime {
   const docker = loadDockerode(socketPath);
-  const disk = engineDisk(docker);
+  const traits = new EngineTraits(docker);
   const abilities = { isProtective: mayProtectFromOom(), hasIpv6: existsSync("/proc/sys/net/ipv6") };
 
   const inspect = (id: string): Promise<RuntimeContainer | undefined> =>
     unlessStatus([404], async () => parseInspected(await docker.getContainer(id).inspect()));
 
+  const usage = async (id: string) => {
+    const container = await inspect(id);
+    return container && groupUsage(container.pid, undefined, container.id);
+  };
+
   return {
     version: () =>
-      asking(async () => ({ name: "docker", version: versionSchema.parse(await docker.version()).Version })),
+      asking(async () => {
+        const version = await traits.connect();
+        return { name: "docker", version: version.Version, problem: versionProblem(version) };
+      }),
 
-    keepsContainers: () => asking(async () => infoSchema.parse(await docker.info()).LiveRestoreEnabled),
+    keepsContainers: () => asking(async () => (await traits.currentInfo()).LiveRestoreEnabled),
+
+    limitsMemory: () => asking(async () => (await traits.info()).MemoryLimit),
 
     list: (label) =>
       asking(async () => {
@@ -84,12 +97,16 @@ export function dockerRuntime(socketPath: string): Runtime {
       await unlessStatus([304], () => docker.getContainer(id).start());
     },
 
-    limitTogether: limitPodGroup,
+    limitTogether: async (podUid, sandboxPid, resources) =>
+      limitPodGroup(podUid, sandboxPid, resources, weightScale(await asking(() => traits.version()))),
 
     removeGroup: removePodGroup,
 
     resize: async (id, resources) => {
-      await asking(() => docker.getContainer(id).update(toLimits(resources)));
+      const limits = toLimits(resources);
+      const { CgroupVersion: groups, MemoryLimit: isLimited } = await asking(() => traits.info());
+      if (groups !== "1" && isLimited) requireWithinLimit(await usage(id), limits.Memory);
+      await asking(() => docker.getContainer(id).update(limits));
     },
 
     stop: async (id, graceSeconds) => {
@@ -109,16 +126,9 @@ export function dockerRuntime(socketPath: string): Runtime {
 
     logs: (id, options, signal) => readLogs(docker, id, options, signal),
 
-    usage: async (id) => {
-      const pid = (await inspect(id))?.pid;
-      return pid === undefined ? undefined : groupUsage(pid);
-    },
+    usage,
 
-    image: (reference) =>
-      unlessStatus([404], async () => {
-        const { Id, Config } = imageSchema.parse(await docker.getImage(reference).inspect());
-        return { id: Id, user: Config?.User ?? "" };
-      }),
+    image: (reference) => findImage(docker, reference),
 
     pull: (reference, abortSignal, credential) =>
       asking(async () => {
@@ -126,17 +136,17 @@ export function dockerRuntime(socketPath: string): Runtime {
         return finish(await docker.pull(withTag(reference), { abortSignal, ...authconfig }));
       }),
 
-    mountsImages: () => asking(async () => canMountImages(versionSchema.parse(await docker.version()).ApiVersion)),
+    mountsImages: () => asking(async () => canMountImages(await traits.version())),
 
     files: (id, signal) => readFiles(docker, id, signal),
 
-    images: () => asking(() => storedImages(docker)),
+    images: () => asking(async () => storedImages(docker, await traits.info())),
 
     removeImage: (image) => asking(() => removeStoredImage(docker, image)),
 
-    imageRoom: () => asking(disk.imageRoom),
+    imageRoom: () => asking(async () => readDiskRoom(await imageDirectory(await traits.info()))),
 
-    diskUse: (ids) => asking(() => disk.diskUse(ids)),
+    diskUse: (ids) => asking(async () => containersDiskUse(docker, await traits.info(), ids)),
 
     load: (archive) => asking(async () => finish(await docker.loadImage(Readable.from([archive])))),
 
@@ -144,28 +154,12 @@ export function dockerRuntime(socketPath: string): Runtime {
   };
 }
 
-const versionSchema = z.object({ Version: z.string(), ApiVersion: z.string().default("1.24") });
-const infoSchema = z.object({ LiveRestoreEnabled: z.boolean().default(false) });
-const imageSchema = z.object({ Id: z.string(), Config: z.object({ User: z.string().nullish() }).nullish() });
-
-async function asking<T>(question: () => Promise<T>): Promise<T> {
-  try {
-    return await question();
-  } catch (thrown) {
-    throw translateError(thrown);
-  }
-}
-
-/** Undefined where the engine refused with one of `statuses`: what was asked for is already so. */
-async function unlessStatus<T>(statuses: readonly number[], question: () => Promise<T>): Promise<T | undefined> {
-  return asking(async () => {
-    try {
-      return await question();
-    } catch (thrown) {
-      if (statuses.includes(statusOf(thrown) ?? 0)) return undefined;
-      throw thrown;
-    }
-  });
+/** cgroup v1 refuses a memory limit below what is in use. cgroup v2 accepts it, and kills the container. */
+function requireWithinLimit(usage: UsageReading | undefined, limitBytes: number | undefined): void {
+  if (usage === undefined || limitBytes === undefined || usage.memoryBytes <= limitBytes) return;
+  throw new Error(
+    `the container uses more memory than its new limit of ${limitBytes} bytes: raise the limit, or wait until it uses less`,
+  );
 }
 
 /** A reference without tag or digest means `latest`; the engine would pull every tag of it. */
@@ -176,8 +170,8 @@ function withTag(reference: string): string {
 
 /** Engines write the reason in either field, and API 1.48 drops `error` one day. */
 const progressSchema = z.object({
-  error: z.string().optional(),
-  errorDetail: z.object({ message: z.string().optional() }).optional(),
+  error: z.string().optional().catch(undefined),
+  errorDetail: z.object({ message: z.string().optional() }).optional().catch(undefined),
 });
 
 /** Reads a progress stream to its end. What fails after its beginning is told in it, behind a status of 200. */
@@ -200,12 +194,6 @@ async function* readLogs(
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   yield* await asking(() => openLogs(docker, id, options, signal));
-}
-
-/** Since Docker 28. */
-function canMountImages(apiVersion: string): boolean {
-  const [major = 0, minor = 0] = apiVersion.split(".").map(Number);
-  return major > 1 || (major === 1 && minor >= 48);
 }
 
 async function* readFiles(docker: Dockerode, id: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {

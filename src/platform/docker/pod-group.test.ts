@@ -46,7 +46,7 @@ describe("the group of a pod", () => {
 
     it("has the pod's limits, where the engine makes the groups", async () => {
       await place("proc/7/cgroup", "0::/docker/5ab0\n");
-      const name = await limitPodGroup("a-b", 7, resources, { root, run });
+      const name = await limitPodGroup("a-b", 7, resources, "linear", { root, run });
       const read = (file: string) => readFile(join(root, "sys/fs/cgroup", name, file), "utf8");
       expect(await Promise.all(["cpu.max", "cpu.weight", "memory.max"].map(read))).toEqual([
         "50000 100000",
@@ -69,14 +69,14 @@ describe("the group of a pod", () => {
     ])("has no limit of memory where the kernel has none: %j", async (groups, file, expected) => {
       await place("proc/7/cgroup", groups);
       await place(`sys/fs/cgroup/${file}`, "cpuset cpu io pids\n");
-      const name = await limitPodGroup("a-b", 7, resources, { root, run });
+      const name = await limitPodGroup("a-b", 7, resources, "linear", { root, run });
       const directory = join(root, "sys/fs/cgroup", file.startsWith("cpu/") ? "cpu" : "", name);
       expect((await readdir(directory)).sort()).toEqual(expected);
     });
 
     it("is a slice, where systemd makes them, and stays while something runs in it", async () => {
       await place("proc/7/cgroup", "0::/system.slice/docker-5ab0.scope\n");
-      const name = await limitPodGroup("a-b", 7, resources, { root, run });
+      const name = await limitPodGroup("a-b", 7, resources, "linear", { root, run });
       expect(asked.splice(0)).toEqual([
         `systemctl set-property --runtime ${name} CPUQuota=50% CPUWeight=10 MemoryMax=67108864`,
       ]);
@@ -86,6 +86,25 @@ describe("the group of a pod", () => {
         await removePodGroup(name, { root, run });
         expect(asked.splice(0).includes(`systemctl stop ${name}`)).toBe(!isPopulated);
       }
+    });
+
+    it.each([
+      ["0::", "linear", 1_024, 39],
+      ["0::", "logarithmic", 1_024, 100],
+      ["0::", "logarithmic", 2, 1],
+      ["0::", "logarithmic", 102, 17],
+      ["0::", "logarithmic", 262_144, 10_000],
+      ["1:cpu:", "linear", 1_024, 100],
+    ] as const)("has the weight of a container (%s, %s, %d shares)", async (line, scale, cpuShares, weight) => {
+      await place("proc/7/cgroup", `${line}/system.slice/docker-5ab0.scope\n`);
+      await limitPodGroup("a-b", 7, { cpuShares }, scale, { root, run });
+      expect(asked[0]).toContain(` CPUQuota= CPUWeight=${weight} MemoryMax=infinity`);
+    });
+
+    it("has at least the smallest limits of a container, also as a slice", async () => {
+      await place("proc/7/cgroup", "0::/system.slice/docker-5ab0.scope\n");
+      await limitPodGroup("a-b", 7, { cpuMilli: 1, memoryBytes: 1 }, "linear", { root, run });
+      expect(asked[0]).toContain(" CPUQuota=1% MemoryMax=6291456");
     });
 
     it("stays a slice in version 1, too, while something runs in it", async () => {

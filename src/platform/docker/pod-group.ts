@@ -3,11 +3,12 @@
  * counts towards the limits that the engine itself may have.
  */
 import { existsSync } from "node:fs";
-import { mkdir, readdir, readFile, rm, rmdir, writeFile } from "node:fs/promises";
+import { chmod, mkdir, readdir, readFile, rm, rmdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { RuntimeContainerSpec } from "../../agent/ports.ts";
 import { type RunCommand, runCommand } from "../host/run-command.ts";
 import { toLimits } from "./docker-container.ts";
+import type { WeightScale } from "./engine-traits.ts";
 
 type Resources = RuntimeContainerSpec["resources"];
 
@@ -28,20 +29,23 @@ export async function limitPodGroup(
   podUid: string,
   sandboxPid: number,
   resources: Resources,
+  scale: WeightScale,
   { root, run } = thisBoard,
 ): Promise<string> {
   const sandbox = sandboxGroup(await readFile(join(root, "proc", `${sandboxPid}`, "cgroup"), "utf8"));
   const name = groupName(podUid, sandbox.path);
   if (name.endsWith(".slice")) {
-    await run(["systemctl", "set-property", "--runtime", name, ...sliceProperties(resources)]);
+    await run(["systemctl", "set-property", "--runtime", name, ...sliceProperties(resources, sandbox.version, scale)]);
     return name;
   }
-  for (const [controller, files] of Object.entries(groupFiles(resources, sandbox.version))) {
+  for (const [controller, files] of Object.entries(groupFiles(resources, sandbox.version, scale))) {
     const hierarchy = join(root, cgroups, controller);
     // Raspberry Pi OS starts without the controller for memory. Engines then ignore limits of memory.
     if (sandbox.version === 1 && !existsSync(hierarchy)) continue;
     const directory = join(hierarchy, name);
     await mkdir(directory, { recursive: true });
+    // Monitors read it as other users, and the service's umask would close it.
+    await chmod(directory, 0o755);
     const controllers = await readFile(join(directory, "cgroup.controllers"), "utf8").catch(() => "cpu memory");
     for (const [file, value] of Object.entries(files))
       if (controllers.split(/\s/).includes(file.split(".")[0] ?? "")) await writeFile(join(directory, file), value);
@@ -102,13 +106,17 @@ export function groupName(podUid: string, sandboxPath: string): string {
 }
 
 /** What to write into which file, by controller; version 2 has one directory for all. */
-function groupFiles(resources: Resources, version: 1 | 2): Readonly<Record<string, Readonly<Record<string, string>>>> {
+function groupFiles(
+  resources: Resources,
+  version: 1 | 2,
+  scale: WeightScale,
+): Readonly<Record<string, Readonly<Record<string, string>>>> {
   const { CpuPeriod: period, CpuQuota: quota, CpuShares: shares, Memory: memory } = toLimits(resources);
   if (version === 2)
     return {
       "": {
         "cpu.max": quota === undefined ? "max" : `${quota} ${period}`,
-        ...(shares !== undefined && { "cpu.weight": `${weightOf(shares)}` }),
+        ...(shares !== undefined && { "cpu.weight": `${weightOf(shares, scale)}` }),
         "memory.max": memory === undefined ? "max" : `${memory}`,
       },
     };
@@ -122,15 +130,27 @@ function groupFiles(resources: Resources, version: 1 | 2): Readonly<Record<strin
   };
 }
 
-function sliceProperties({ cpuMilli, cpuShares, memoryBytes }: Resources): string[] {
+function sliceProperties(resources: Resources, version: 1 | 2, scale: WeightScale): string[] {
+  const { CpuPeriod: period, CpuQuota: quota, CpuShares: shares, Memory: memory } = toLimits(resources);
+  // In version 1 systemd converts the weight back to shares: 100 become 1,024.
+  const weight = (of: number) => (version === 1 ? clampWeight(Math.round(of / 10.24)) : weightOf(of, scale));
   return [
-    `CPUQuota=${cpuMilli === undefined ? "" : `${cpuMilli / 10}%`}`,
-    ...(cpuShares === undefined ? [] : [`CPUWeight=${weightOf(cpuShares)}`]),
-    `MemoryMax=${memoryBytes ?? "infinity"}`,
+    `CPUQuota=${quota === undefined || period === undefined ? "" : `${(quota * 100) / period}%`}`,
+    ...(shares === undefined ? [] : [`CPUWeight=${weight(shares)}`]),
+    `MemoryMax=${memory ?? "infinity"}`,
   ];
 }
 
-/** As runc converts the shares of containers: 2 to 262,144 become 1 to 10,000. */
-function weightOf(shares: number): number {
-  return 1 + Math.floor(((shares - 2) * 9_999) / 262_142);
+/**
+ * As the engine's runtime converts the shares of the containers beside the group: 2 to 262,144 become 1 to 10,000. One CPU
+ * is 39 on the linear scale, and 100 on the logarithmic one.
+ */
+function weightOf(shares: number, scale: WeightScale): number {
+  if (scale === "linear") return 1 + Math.floor(((shares - 2) * 9_999) / 262_142);
+  const power = Math.log2(shares);
+  return clampWeight(Math.ceil(10 ** (((power - 1) * (power + 126)) / 612)));
+}
+
+function clampWeight(weight: number): number {
+  return Math.min(10_000, Math.max(1, weight));
 }

@@ -41,11 +41,47 @@ describe("groupUsage", () => {
     expect(await groupUsage(7, places)).toEqual({ cpuNs: 555, memoryBytes: 5_000 });
   });
 
-  it("has nothing of a process that is gone, or where the kernel counts no memory", async () => {
+  it("has nothing of a process or a group that is gone", async () => {
+    const places = await board({ "proc/7/cgroup": "0::/docker/3f\n" });
+    expect([await groupUsage(7, places), await groupUsage(8, places)]).toEqual([undefined, undefined]);
+  });
+
+  const processes = {
+    "proc/7/smaps_rollup": "Rss:   900 kB\nPss:   500 kB\nPss_Anon:   400 kB\n",
+    "proc/7/status": "VmRSS:\t   900 kB\n",
+    "proc/8/status": "VmRSS:\t   30 kB\n",
+  };
+
+  it("adds up the memory of the processes where version 2 has no memory controller", async () => {
     const places = await board({
+      ...processes,
       "proc/7/cgroup": "0::/docker/3f\n",
       "groups/docker/3f/cpu.stat": "usage_usec 1234\n",
+      "groups/docker/3f/pids.current": "5\n",
+      "groups/docker/3f/cgroup.procs": "7\n9\n",
+      "groups/docker/3f/workers/cgroup.procs": "8\n",
     });
-    expect([await groupUsage(7, places), await groupUsage(8, places)]).toEqual([undefined, undefined]);
+    expect(await groupUsage(7, places)).toEqual({ cpuNs: 1_234_000, memoryBytes: 530 * 1024, processes: 5 });
+  });
+
+  it("does so in version 1, and counts threads where no controller does", async () => {
+    const places = await board({
+      ...processes,
+      "proc/7/cgroup": "4:cpu,cpuacct:/docker/3f\n0::/\n",
+      "groups/cpuacct/docker/3f/cpuacct.usage": "555\n",
+      "groups/cpuacct/docker/3f/cgroup.procs": "7\n",
+      "groups/cpuacct/docker/3f/tasks": "7\n11\n12\n",
+    });
+    expect(await groupUsage(7, places)).toEqual({ cpuNs: 555, memoryBytes: 500 * 1024, processes: 3 });
+  });
+
+  it("reads the whole container when its first process has moved to a group below", async () => {
+    const places = await board({
+      "proc/7/cgroup": "0::/system.slice/docker-3f.scope/init.scope\n",
+      "groups/system.slice/docker-3f.scope/cpu.stat": "usage_usec 1234\n",
+      "groups/system.slice/docker-3f.scope/memory.current": "9000\n",
+      "groups/system.slice/docker-3f.scope/init.scope/cpu.stat": "usage_usec 1\n",
+    });
+    expect(await groupUsage(7, places, "3f")).toEqual({ cpuNs: 1_234_000, memoryBytes: 9_000 });
   });
 });

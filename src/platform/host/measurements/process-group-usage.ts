@@ -2,7 +2,7 @@
  * What the processes of one control group have used, by the kernel's own counters. A container is such a group. Its engine
  * would count the same, but for containers without a network of the engine's it counts nothing.
  */
-import { readFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { UsageReading } from "../../../agent/ports.ts";
 
@@ -12,66 +12,113 @@ interface Places {
 }
 
 const board: Places = { processes: "/proc", groups: "/sys/fs/cgroup" };
+const bytesPerKibibyte = 1024;
 
-/** Of the group of process `pid`; undefined once it is gone, or where the kernel counts no memory. */
-export async function groupUsage(pid: number, places = board): Promise<UsageReading | undefined> {
+/** The counters of a group. The kernel may lack the controllers for memory and for processes. */
+interface Counters {
+  readonly cpuNs: number | undefined;
+  readonly memoryBytes: number | undefined;
+  readonly processes: number | undefined;
+  /** The directory that lists the group's processes, and the file there that lists its threads. */
+  readonly directory: string;
+  readonly threadsFile: string;
+}
+
+/**
+ * Of the group of process `pid`; undefined once it is gone. If the process has moved to a group below that of its container,
+ * as systemd does, `containerId` selects the container's group.
+ */
+export async function groupUsage(pid: number, places = board, containerId = ""): Promise<UsageReading | undefined> {
   const membership = await text(join(places.processes, String(pid), "cgroup"));
-  const unified = /^0::(.*)$/m.exec(membership)?.[1];
-  const accounted = pathOf(membership, "cpuacct");
-  if (accounted !== undefined) {
-    const usage = await versionOne(places.groups, accounted, pathOf(membership, "memory"));
-    const counted = pathOf(membership, "pids");
-    return withProcesses(usage, counted && (await text(join(places.groups, "pids", counted, "pids.current"))));
-  }
+  const counters = await readCounters(places.groups, (controller) => {
+    const path = pathOf(membership, controller);
+    return path === undefined ? undefined : upToContainer(path, containerId);
+  });
+  if (counters?.cpuNs === undefined) return undefined;
+  const { cpuNs, directory, threadsFile } = counters;
+  const memoryBytes = counters.memoryBytes ?? (await memoryOf(await members(directory, "cgroup.procs"), places));
+  const processes = counters.processes ?? (await members(directory, threadsFile)).length;
+  return { cpuNs, memoryBytes, ...(processes > 0 && { processes }) };
+}
+
+type GroupOf = (controller: string) => string | undefined;
+
+/** In version 1, each controller has a tree of its own. The one tree of version 2 has no controller's name. */
+async function readCounters(groups: string, groupOf: GroupOf): Promise<Counters | undefined> {
+  const read = async (controller: string, file: string) => {
+    const group = groupOf(controller);
+    return group === undefined ? "" : text(join(groups, controller, group, file));
+  };
+  const [accounted, unified] = [groupOf("cpuacct"), groupOf("")];
+  if (accounted !== undefined)
+    return {
+      cpuNs: numberOf(await read("cpuacct", "cpuacct.usage")),
+      memoryBytes: workingSet(
+        await read("memory", "memory.usage_in_bytes"),
+        field(await read("memory", "memory.stat"), "total_inactive_file"),
+      ),
+      processes: numberOf(await read("pids", "pids.current")),
+      directory: join(groups, "cpuacct", accounted),
+      threadsFile: "tasks",
+    };
   if (unified === undefined) return undefined;
-  const directory = join(places.groups, unified);
-  const [cpu, memory, details, processes] = await Promise.all([
-    text(join(directory, "cpu.stat")),
-    text(join(directory, "memory.current")),
-    text(join(directory, "memory.stat")),
-    text(join(directory, "pids.current")),
-  ]);
-  const usage = reading(Number(field(cpu, "usage_usec")) * 1_000, memory, field(details, "inactive_file"));
-  return withProcesses(usage, processes);
-}
-
-function withProcesses(usage: UsageReading | undefined, count: string | undefined): UsageReading | undefined {
-  return usage === undefined || !count ? usage : { ...usage, processes: Number(count) };
-}
-
-/** Each controller has a tree of its own. */
-async function versionOne(
-  groups: string,
-  accounted: string,
-  remembered: string | undefined,
-): Promise<UsageReading | undefined> {
-  if (remembered === undefined) return undefined;
-  const memoryDirectory = join(groups, "memory", remembered);
-  const [cpu, memory, details] = await Promise.all([
-    text(join(groups, "cpuacct", accounted, "cpuacct.usage")),
-    text(join(memoryDirectory, "memory.usage_in_bytes")),
-    text(join(memoryDirectory, "memory.stat")),
-  ]);
-  return reading(cpu === "" ? Number.NaN : Number(cpu), memory, field(details, "total_inactive_file"));
+  const cpuUs = field(await read("", "cpu.stat"), "usage_usec");
+  return {
+    cpuNs: cpuUs === undefined ? undefined : cpuUs * 1_000,
+    memoryBytes: workingSet(await read("", "memory.current"), field(await read("", "memory.stat"), "inactive_file")),
+    processes: numberOf(await read("", "pids.current")),
+    directory: join(groups, unified),
+    threadsFile: "cgroup.threads",
+  };
 }
 
 /** Files that the kernel may drop at any time count as free. */
-function reading(cpuNs: number, memory: string, droppable: string | undefined): UsageReading | undefined {
-  if (Number.isNaN(cpuNs) || memory === "") return undefined;
-  return { cpuNs, memoryBytes: Math.max(0, Number(memory) - Number(droppable ?? 0)) };
+function workingSet(used: string, droppableBytes = 0): number | undefined {
+  return used === "" ? undefined : Math.max(0, Number(used) - droppableBytes);
 }
 
-/** Lines such as `4:cpu,cpuacct:/docker/3f…`. */
+/** The ids in `file` of a group and of all groups below it. */
+async function members(directory: string, file: string): Promise<string[]> {
+  let ids = (await text(join(directory, file))).split("\n").filter((id) => id !== "");
+  for (const entry of await readdir(directory, { withFileTypes: true }).catch(() => []))
+    if (entry.isDirectory()) ids = ids.concat(await members(join(directory, entry.name), file));
+  return ids;
+}
+
+/**
+ * For kernels without the memory controller, such as that of Raspberry Pi OS. The proportional set size divides shared pages
+ * among their users, so a server that forks is counted once. Kernels that do not report it report the resident size.
+ */
+async function memoryOf(pids: readonly string[], { processes }: Places): Promise<number> {
+  let kibibytes = 0;
+  for (const pid of pids) {
+    const sizeIn = async (file: string, name: string) => field(await text(join(processes, pid, file)), name);
+    kibibytes += (await sizeIn("smaps_rollup", "Pss:")) ?? (await sizeIn("status", "VmRSS:")) ?? 0;
+  }
+  return kibibytes * bytesPerKibibyte;
+}
+
+/** Lines such as `4:cpu,cpuacct:/docker/3f…` and `0::/system.slice/docker-3f….scope`. */
 function pathOf(membership: string, controller: string): string | undefined {
   const lines = membership.split("\n").map((line) => line.split(":"));
   return lines
-    .find(([, controllers = ""]) => controllers.split(",").includes(controller))
+    .find(([, controllers]) => controllers?.split(",").includes(controller))
     ?.slice(2)
     .join(":");
 }
 
-function field(lines: string, name: string): string | undefined {
-  return new RegExp(`^${name} (\\d+)$`, "m").exec(lines)?.[1];
+function upToContainer(path: string, containerId: string): string {
+  const at = containerId === "" ? -1 : path.indexOf(containerId);
+  const end = at < 0 ? -1 : path.indexOf("/", at);
+  return end < 0 ? path : path.slice(0, end);
+}
+
+function field(lines: string, name: string): number | undefined {
+  return numberOf(new RegExp(`^${name}\\s+(\\d+)`, "m").exec(lines)?.[1] ?? "");
+}
+
+function numberOf(digits: string): number | undefined {
+  return digits === "" ? undefined : Number(digits);
 }
 
 /** Empty where there is no such file. */

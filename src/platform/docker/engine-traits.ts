@@ -1,0 +1,111 @@
+/** What differs between Docker engines, from their answers to `GET /version` and `GET /info`. */
+import type Dockerode from "dockerode";
+import { z } from "zod";
+
+/** Docker 20.10 and Docker 29. */
+const apiVersionMin = "1.41";
+const apiVersionMax = "1.52";
+
+const versionSchema = z.object({
+  Version: z.string(),
+  ApiVersion: z.string().catch(apiVersionMin),
+  MinAPIVersion: z.string().catch(apiVersionMin),
+  Components: z.array(z.object({ Name: z.string().catch(""), Version: z.string().catch("") })).catch([]),
+});
+export type EngineVersion = z.infer<typeof versionSchema>;
+
+const infoSchema = z.object({
+  DockerRootDir: z.string(),
+  DriverStatus: z.array(z.array(z.unknown())).catch([]),
+  Containerd: z.object({ Address: z.string() }).optional().catch(undefined),
+  CgroupVersion: z.string().catch("1"),
+  MemoryLimit: z.boolean().catch(true),
+  LiveRestoreEnabled: z.boolean().catch(false),
+});
+export type EngineInfo = z.infer<typeof infoSchema>;
+
+/** Keeps both answers until the agent connects again: the engine goes through all its containers for `/info`. */
+export class EngineTraits {
+  readonly #docker: Dockerode;
+  #version: EngineVersion | undefined;
+  #info: EngineInfo | undefined;
+
+  constructor(docker: Dockerode) {
+    this.#docker = docker;
+  }
+
+  /** Asks again, because the engine may have been replaced, and chooses the API version of later requests. */
+  async connect(): Promise<EngineVersion> {
+    this.#info = undefined;
+    this.#version = undefined;
+    Object.assign(this.#docker.modem, { version: undefined });
+    const version = versionSchema.parse(await this.#docker.version());
+    const chosen = apiVersionFor(version);
+    Object.assign(this.#docker.modem, { version: chosen && `v${chosen}` });
+    this.#version = version;
+    return version;
+  }
+
+  async version(): Promise<EngineVersion> {
+    return this.#version ?? this.connect();
+  }
+
+  async info(): Promise<EngineInfo> {
+    return this.#info ?? this.currentInfo();
+  }
+
+  /** For settings that a reload of the engine changes. */
+  async currentInfo(): Promise<EngineInfo> {
+    this.#info = infoSchema.parse(await this.#docker.info());
+    return this.#info;
+  }
+}
+
+/**
+ * Undefined for the engine's own version, which it uses for requests that name none. An engine that is newer than this code
+ * is asked for the nearest version that it still serves, so that its answers keep their form.
+ */
+function apiVersionFor({ ApiVersion: newest, MinAPIVersion: oldest }: EngineVersion): string | undefined {
+  if (isAtLeast(apiVersionMax, newest)) return undefined;
+  return isAtLeast(apiVersionMax, oldest) ? apiVersionMax : oldest;
+}
+
+/** Undefined unless the engine is too old. */
+export function versionProblem({ Version: version, ApiVersion: api }: EngineVersion): string | undefined {
+  if (isAtLeast(api, apiVersionMin)) return undefined;
+  return `Docker ${version} is too old, so pods may fail to start: install Docker 20.10 or newer, with "apt-get install docker.io" on a current system`;
+}
+
+/**
+ * Docker 28 can mount an image, but not twice in one container. 29.0.0 to 29.1.3 make a file name that is too long for it
+ * (https://github.com/moby/moby/issues/51687).
+ */
+export function canMountImages({ Version: version }: EngineVersion): boolean {
+  return isAtLeast(version, "29.1.4");
+}
+
+/** How an OCI runtime converts CPU shares to the weights of cgroup v2. */
+export type WeightScale = "linear" | "logarithmic";
+
+const logarithmicSince: Readonly<Record<string, string>> = { runc: "1.3.2", crun: "1.23" };
+
+export function weightScale({ Components: components }: EngineVersion): WeightScale {
+  const isOlder = Object.entries(logarithmicSince).some(([runtime, since]) =>
+    components.some(({ Name, Version }) => Name === runtime && !isAtLeast(Version, since)),
+  );
+  return isOlder ? "linear" : "logarithmic";
+}
+
+/** Whether containerd keeps the images and the containers' layers, as in new installations of Docker 29. */
+export function usesContainerdStore({ DriverStatus: status }: EngineInfo): boolean {
+  return status.some(
+    ([name, value]) => name === "driver-type" && String(value).startsWith("io.containerd.snapshotter"),
+  );
+}
+
+/** Compares the leading numbers: `26.1.5+dfsg1`, `1.3.3-0ubuntu1`. */
+function isAtLeast(version: string, minimum: string): boolean {
+  const numbers = (/\d+(\.\d+)*/.exec(version)?.[0] ?? "").split(".").map(Number);
+  const differences = minimum.split(".").map((part, index) => (numbers[index] ?? 0) - Number(part));
+  return (differences.find((difference) => difference !== 0) ?? 0) >= 0;
+}
