@@ -2,6 +2,7 @@
 import { checkAddress } from "./checks/address.ts";
 import { checkClock } from "./checks/clock.ts";
 import { checkEngine } from "./checks/engine.ts";
+import { checkFirewall } from "./checks/firewall.ts";
 import { checkHardware } from "./checks/hardware.ts";
 import { checkIdentity } from "./checks/identity.ts";
 import { checkKernel } from "./checks/kernel.ts";
@@ -24,6 +25,7 @@ export function examine(facts: HostFacts): readonly Finding[] {
     checkClock,
     checkStorage,
     checkNetwork,
+    checkFirewall,
     checkAddress,
     checkHardware,
     checkIdentity,

@@ -1,4 +1,5 @@
 /** The facts about a board that the doctor's checks use. Facts that the board does not provide are undefined. */
+import type { FilterTable } from "./packet-filter.ts";
 
 /** What `run` cannot do without. */
 export interface RequirementFacts {
@@ -26,6 +27,8 @@ export interface HostFacts {
   readonly storage: readonly StorageFacts[];
   readonly swaps: readonly SwapFacts[];
   readonly network: NetworkFacts;
+  /** The tables of the board's firewalls. */
+  readonly firewall: readonly FilterTable[];
   readonly power: PowerFacts;
   readonly fleet: FleetFacts;
   /** Absent where the board is no voter, or its fleet meets at a shared broker. */

@@ -90,6 +90,7 @@ export const healthyBoard: HostFacts = {
     upstreamServers: [],
     waitService: undefined,
   },
+  firewall: [],
   power: { throttled: 0, isUnderVoltage: false, wasUnderVoltage: false, temperatureC: 48 },
   fleet: {
     identity: undefined,

@@ -3,6 +3,7 @@ import type { HostFacts, Wanted } from "../../../doctor/facts.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
 import { readClockFacts, readPowerFacts, readSystemFacts } from "./board-health.ts";
 import { readEngineFacts } from "./engine-facts.ts";
+import { readFirewall } from "./firewall-facts.ts";
 import { readFleetFacts } from "./fleet-facts.ts";
 import { readKernelFacts } from "./kernel-facts.ts";
 import { readNetworkFacts } from "./network-facts.ts";
@@ -58,6 +59,7 @@ export async function gatherHostFacts(
     storage,
     swaps,
     network,
+    firewall: await readFirewall(root),
     power,
     fleet,
   };

@@ -1,0 +1,86 @@
+/** Follows the first packet of a connection through a firewall's rules, to find out whether it is certainly dropped. */
+import { includesAddress, parseNetwork } from "../lib/ipv4.ts";
+
+/** An iptables or nftables table. */
+export interface FilterTable {
+  readonly program: "iptables" | "nft";
+  /** For nft with its family: `inet filter`. */
+  readonly name: string;
+  readonly chains: readonly FilterChain[];
+}
+
+export interface FilterChain {
+  readonly name: string;
+  /** Undefined for a chain that only other chains use. */
+  readonly hook: string | undefined;
+  readonly dropsByDefault: boolean;
+  readonly rules: readonly FilterRule[];
+}
+
+export interface FilterRule {
+  readonly matches: readonly FilterMatch[];
+  readonly verdict: FilterVerdict;
+}
+
+export type FilterVerdict = "accept" | "drop" | "return" | { readonly chain: string; readonly returns: boolean };
+
+export interface FilterMatch {
+  /** Undefined for a match that the doctor does not understand. */
+  readonly field: PacketField | undefined;
+  /** Alternatives: `tcp`, `eth*`, `80-90`, `10.0.0.0/8`. */
+  readonly values: readonly string[];
+  readonly isNegated: boolean;
+}
+
+export type PacketField = "family" | "in" | "out" | "protocol" | "port" | "source" | "destination" | "state";
+
+/** A field that is left out may have any value. `state` has the connection's states, such as `new` and `dnat`. */
+export type Packet = { readonly hook: "input" | "forward" } & {
+  readonly [Field in PacketField]?: readonly string[];
+};
+
+/** Deeper than the kernel allows. */
+const jumpsMax = 20;
+/** Bramble itself adds the rules for its packets to this chain. */
+const dockerUserChain = "DOCKER-USER";
+
+/** The hooked chains of the table that drop the packet. A rule that may or may not match counts in the packet's favour. */
+export function droppingChains(table: FilterTable, packet: Packet): readonly FilterChain[] {
+  return table.chains.filter((chain) => {
+    if (chain.hook !== packet.hook) return false;
+    const outcome = follow(table, chain, packet, 0);
+    return outcome === "drop" || (outcome === "return" && chain.dropsByDefault);
+  });
+}
+
+function follow(table: FilterTable, chain: FilterChain, packet: Packet, jumps: number): "accept" | "drop" | "return" {
+  if (jumps > jumpsMax || chain.name === dockerUserChain) return "accept";
+  for (const { matches, verdict } of chain.rules) {
+    const results = matches.map((match) => isMatch(match, packet));
+    if (results.includes(false)) continue;
+    const isCertain = !results.includes(undefined);
+    if (typeof verdict === "string") {
+      if (isCertain || verdict === "accept" || (verdict === "return" && jumps > 0)) return verdict;
+      continue;
+    }
+    const target = table.chains.find(({ name }) => name === verdict.chain);
+    const outcome = target === undefined ? "return" : follow(table, target, packet, jumps + 1);
+    if (outcome === "accept" || (isCertain && (outcome === "drop" || !verdict.returns))) return outcome;
+  }
+  return "return";
+}
+
+/** Undefined if that cannot be told. */
+function isMatch({ field, values, isNegated }: FilterMatch, packet: Packet): boolean | undefined {
+  const actual = field === undefined ? undefined : packet[field];
+  if (actual === undefined) return undefined;
+  return values.some((value) => actual.some((each) => covers(value, each))) !== isNegated;
+}
+
+function covers(value: string, actual: string): boolean {
+  if (value.endsWith("*")) return actual.startsWith(value.slice(0, -1));
+  const [, first, last] = /^(\d+)-(\d+)$/.exec(value) ?? [];
+  if (first !== undefined) return Number(actual) >= Number(first) && Number(actual) <= Number(last);
+  const network = value.includes("/") ? parseNetwork(value) : undefined;
+  return network === undefined ? value === actual : includesAddress(network, actual);
+}

@@ -1,0 +1,19 @@
+/** Reads the rules of the board's firewalls, whichever program manages them. */
+import type { FilterTable } from "../../../doctor/packet-filter.ts";
+import type { HostRoot } from "../../../doctor/ports.ts";
+import { parseIptablesRules } from "./parse-iptables-rules.ts";
+import { parseNftRules } from "./parse-nft-rules.ts";
+
+/** Without Bramble's own tables, and without those that cannot be listed. */
+export async function readFirewall(root: Pick<HostRoot, "run">): Promise<readonly FilterTable[]> {
+  const [ofIptables, ofNft] = await Promise.all([
+    root.run(["iptables", "-w", "-S"]).catch(() => ""),
+    root.run(["nft", "--json", "--terse", "list", "ruleset"]).catch(() => ""),
+  ]);
+  const iptables = parseIptablesRules(ofIptables);
+  // nft lists the table of iptables too, but not what its matches mean.
+  const isOfIptables = ({ name, chains }: FilterTable) =>
+    name === "ip filter" && chains.some((chain) => ["INPUT", "FORWARD"].includes(chain.name));
+  const others = parseNftRules(ofNft).filter((table) => !isOfIptables(table) && !/ bramble(-|$)/.test(table.name));
+  return [iptables, ...others];
+}
