@@ -30,6 +30,7 @@ const none: readonly never[] = [];
 export interface ObjectCache<T> {
   readonly size: number;
   get(key: string): T | undefined;
+  /** Can be iterated any number of times. */
   values(): Iterable<T>;
   /** The index by `valuesOf`. Pass the same function each time to share the index. */
   indexBy(valuesOf: (object: T) => readonly string[]): Index<T>;
@@ -49,11 +50,11 @@ export class IndexedCache<T extends ApiObject> implements ObjectCache<T> {
   }
 
   values(): Iterable<T> {
-    return this.#objects.values();
+    return { [Symbol.iterator]: () => this.#objects.values() };
   }
 
   keys(): Iterable<string> {
-    return this.#objects.keys();
+    return { [Symbol.iterator]: () => this.#objects.keys() };
   }
 
   indexBy(valuesOf: (object: T) => readonly string[]): Index<T> {

@@ -14,6 +14,7 @@ import { persistentVolumeClaimResource } from "../api/kinds/persistent-volume-cl
 import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { storageClassResource } from "../api/kinds/storage/storage-class.ts";
 import { controllerOf } from "../api/meta/owner.ts";
+import { hasEarlierRevision, type RevisedMetadata } from "../api/rules/workload-revisions.ts";
 import type { Informer } from "../client/informer.ts";
 import { objectKey } from "../client/object-cache.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
@@ -150,7 +151,13 @@ export class FleetTopics {
       const { cache }: Informer<ConditionedWorkload> = this.informers[resource];
       for (const { kind, metadata, status } of cache.values()) {
         const telemetry = this.#workload(resource, objectKey({ metadata }), view);
-        const state = { resource, kind, ...place(metadata), conditions: status.conditions ?? [] };
+        const state = {
+          resource,
+          kind,
+          ...place(metadata),
+          conditions: status.conditions ?? [],
+          canUndo: hasEarlierRevision(resource, metadata),
+        };
         if (telemetry !== undefined) yield { ...state, telemetry };
       }
     }
@@ -203,7 +210,7 @@ export class FleetTopics {
 
 interface ConditionedWorkload {
   readonly kind: string;
-  readonly metadata: { readonly name: string; readonly namespace?: string | undefined };
+  readonly metadata: RevisedMetadata & { readonly name: string; readonly namespace?: string | undefined };
   readonly status: { readonly conditions?: WorkloadState["conditions"] | undefined };
 }
 

@@ -214,21 +214,21 @@ class Telemetry {
   }
 
   #troubleView() {
-    const { nodes, pods, cronjobs, jobs, volumes } = this.#topics.informers;
+    const { pods, cronjobs, jobs, volumes } = this.#topics.informers;
     const view = this.#topics.view();
     return {
-      nodes: nodes.cache.values(),
+      nodes: view.nodes,
       presence: view.presence,
       metrics: (node: string) => {
         const { metrics, heardMs = 0 } = this.#boards.telemetry(node) ?? {};
         return metrics && { metrics, heardMs };
       },
       isVoter: (node: string) => view.voters.some((voter) => voter.node === node),
-      pods: pods.cache.values(),
-      workloads: this.#topics.workloads(view),
-      cronJobs: cronjobs.cache.values(),
-      jobs: jobs.cache.values(),
-      volumes: volumes.cache.values(),
+      pods: Array.from(pods.cache.values()),
+      workloads: Array.from(this.#topics.workloads(view)),
+      cronJobs: Array.from(cronjobs.cache.values()),
+      jobs: Array.from(jobs.cache.values()),
+      volumes: Array.from(volumes.cache.values()),
       nowMs: this.#options.clock.nowMs(),
     };
   }

@@ -79,6 +79,29 @@ it("a board that is no voter shows its figures to Prometheus through the node pr
   expect(voters).toMatch(/^bramble_reconciles_total\{controller="daemon-set",outcome="done"\}/m);
 });
 
+it("a crashing pod and a missing image ask for attention, until they are deleted", async () => {
+  const create = (name: string, containers: object[]) => {
+    const pod = { apiVersion: "v1", kind: "Pod", metadata: { name }, spec: { nodeName: "b2", containers } };
+    return lab.kubectl(["create", "-f", "-"], JSON.stringify(pod));
+  };
+  // The restarts of a pod's containers add up, so three of them reach the threshold sooner than one.
+  const crashing = { image: "bramble/hello:1", command: ["/bin/busybox", "false"] };
+  await create(
+    "crashing",
+    ["a", "b", "c"].map((name) => ({ ...crashing, name })),
+  );
+  await create("missing", [{ name: "a", image: "127.0.0.1:1/missing:1" }]);
+  const titles = () =>
+    ["crashing", "missing"].map(
+      (pod) => JSON.parse(sub.latest(`${root}/attention/pod.default.${pod}`)?.payload || "{}").title,
+    );
+  await expect
+    .poll(titles, { timeout: 60_000 })
+    .toEqual(["default/crashing keeps crashing", "The image of default/missing cannot be downloaded"]);
+  await lab.kubectl(["delete", "pods", "crashing", "missing", "--wait=false"]);
+  await expect.poll(titles).toEqual([undefined, undefined]);
+});
+
 describe("a board without power", () => {
   const availability = `${root}/nodes/b3/availability`;
 

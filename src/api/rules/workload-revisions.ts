@@ -34,6 +34,17 @@ export function revisionResource(resource: string): "replicasets" | "controllerr
   return resource === "daemonsets" || resource === "statefulsets" ? "controllerrevisions" : undefined;
 }
 
+/** Whether `rollout undo` has a revision to return to, as far as the workload itself shows it. `resource` is a plural. */
+export function hasEarlierRevision(resource: string, { annotations, generation = 1 }: RevisedMetadata): boolean {
+  // Scaling a Deployment changes its generation, too.
+  return (resource === "deployments" ? Number(annotations?.[revisionKey]) : generation) > 1;
+}
+
+export interface RevisedMetadata {
+  readonly annotations?: Readonly<Record<string, string>> | undefined;
+  readonly generation?: number | undefined;
+}
+
 /** Oldest first; the last one is current. `items` are the namespace's ReplicaSets or ControllerRevisions. */
 export function revisionsOf(
   kept: "replicasets" | "controllerrevisions",

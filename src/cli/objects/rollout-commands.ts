@@ -3,7 +3,12 @@ import { z } from "zod";
 import { ApiError } from "../../api/api-error.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { rolloutWait } from "../../api/rules/daemon-set/boards-reached.ts";
-import { revisionResource, revisionsOf, type WorkloadRevision } from "../../api/rules/workload-revisions.ts";
+import {
+  hasEarlierRevision,
+  revisionResource,
+  revisionsOf,
+  type WorkloadRevision,
+} from "../../api/rules/workload-revisions.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { textTable } from "../output.ts";
 import { type ObjectSession, shownName } from "./object-session.ts";
@@ -47,10 +52,12 @@ export function rolloutProgress(kind: string, name: string, object: PlainObject)
   const updated = isDaemonSet ? status.updatedNumberScheduled : status.updatedReplicas;
   const available = isDaemonSet ? status.numberAvailable : (status.availableReplicas ?? status.readyReplicas);
   const stuck = status.conditions.find(({ reason }) => reason === "ProgressDeadlineExceeded");
-  if (stuck !== undefined)
-    throw new UsageError(
-      `${stuck.message ?? "The rollout is stuck."} Undo it with \`bramble rollout undo ${kind} ${name}\``,
-    );
+  if (stuck !== undefined) {
+    const advice = hasEarlierRevision(`${kind}s`, object.metadata)
+      ? `Undo it with \`bramble rollout undo ${kind} ${name}\``
+      : `See why with \`bramble describe ${kind} ${name}\``;
+    throw new UsageError(`${stuck.message ?? "The rollout is stuck."} ${advice}`);
+  }
   const waiting = `Waiting for ${kind} "${name}" rollout to finish:`;
   const wait = rolloutWait(status.conditions);
   const why = wait === undefined ? "" : ` (${wait})`;

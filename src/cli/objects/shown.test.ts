@@ -143,10 +143,14 @@ describe("rolloutProgress", () => {
     expect(rolloutProgress("statefulset", "web", { ...set(status), spec }).done).toBe(done);
   });
 
-  it("fails where a Deployment got stuck", () => {
+  it.each([
+    ["2", "Undo it with `bramble rollout undo deployment web`"],
+    ["1", "See why with `bramble describe deployment web`"],
+  ])("fails where a Deployment got stuck in revision %s", (revision, advice) => {
+    const metadata = { generation: 2, annotations: { "deployment.kubernetes.io/revision": revision } };
     const conditions = [{ type: "Progressing", reason: "ProgressDeadlineExceeded", message: "It timed out." }];
-    expect(() => rolloutProgress("deployment", "web", deployment({ conditions }))).toThrow(
-      "It timed out. Undo it with `bramble rollout undo deployment web`",
+    expect(() => rolloutProgress("deployment", "web", { ...deployment({ conditions }), metadata })).toThrow(
+      `It timed out. ${advice}`,
     );
   });
 });

@@ -108,13 +108,14 @@ const offline = (minutes: number) => ({
   nodes: [node("Unknown")],
   presence: () => ({ state: "offline" as const, since: ago(minutes) }),
 });
-const rollout = (telemetry: Partial<WorkloadTelemetry>, reason?: string): Partial<TroubleView> => ({
+const rollout = (telemetry: Partial<WorkloadTelemetry>, reason?: string, canUndo = true): Partial<TroubleView> => ({
   workloads: [
     {
       resource: "deployments",
       kind: "Deployment",
       namespace: "shop",
       name: "till",
+      canUndo,
       conditions: reason === undefined ? [] : [{ type: "Progressing", status: "False", reason }],
       telemetry: {
         uid: "u",
@@ -245,6 +246,14 @@ describe("what a person should look at", () => {
     expect(Array.from(attentions.values())).toMatchObject([
       { title: "2 pods of shop/till cannot be scheduled", advice: unfit, kind: "Deployment", name: "till" },
     ]);
+  });
+
+  it.each([
+    [true, "bramble rollout undo -n shop deployments/till"],
+    [false, "bramble describe -n shop deployments/till"],
+  ])("is to be undone only if there is an earlier revision (%s)", (canUndo, command) => {
+    const { attentions } = look(rollout({}, "ProgressDeadlineExceeded", canUndo));
+    expect(Array.from(attentions.values())).toMatchObject([{ command, advice: expect.stringContaining(command) }]);
   });
 
   it("is a board that is off, and not the rollout alone that waits for it", () => {

@@ -15,15 +15,15 @@ import { waitingPods } from "./waiting-pods.ts";
 import { podTrouble, rolloutTrouble, type WorkloadState } from "./workload-troubles.ts";
 
 export interface TroubleView {
-  readonly nodes: Iterable<Node>;
+  readonly nodes: readonly Node[];
   readonly presence: (node: string) => BoardPresence;
   readonly metrics: (node: string) => HeardMetrics | undefined;
   readonly isVoter: (node: string) => boolean;
-  readonly pods: Iterable<Pod>;
-  readonly workloads: Iterable<WorkloadState & { readonly telemetry: WorkloadTelemetry }>;
-  readonly cronJobs: Iterable<CronJob>;
-  readonly jobs: Iterable<Job>;
-  readonly volumes: Iterable<PersistentVolume>;
+  readonly pods: readonly Pod[];
+  readonly workloads: readonly (WorkloadState & { readonly telemetry: WorkloadTelemetry })[];
+  readonly cronJobs: readonly CronJob[];
+  readonly jobs: readonly Job[];
+  readonly volumes: readonly PersistentVolume[];
   readonly nowMs: number;
 }
 

@@ -10,6 +10,8 @@ export interface WorkloadState {
   readonly kind: string;
   readonly namespace: string;
   readonly name: string;
+  /** Whether there is an earlier revision to return to. */
+  readonly canUndo: boolean;
   /** That of Deployments says when a rollout makes no progress. */
   readonly conditions: readonly {
     readonly type: string;
@@ -60,7 +62,7 @@ export function rolloutTrouble(
   telemetry: WorkloadTelemetry,
   isOffline: (node: string) => boolean,
 ): Trouble | undefined {
-  const { namespace, name, kind, resource, conditions } = workload;
+  const { namespace, name, kind, resource, conditions, canUndo } = workload;
   const failed = telemetry.boards?.filter(({ state }) => state === "failed").map(({ node }) => node) ?? [];
   const isOverdue = conditions.some(
     ({ type, status, reason }) => type === "Progressing" && status === "False" && reason === "ProgressDeadlineExceeded",
@@ -75,11 +77,11 @@ export function rolloutTrouble(
       advice: "Bring the board back, or remove it from the fleet if it is gone for good.",
     };
   }
-  const command = `bramble rollout undo -n ${namespace} ${resource}/${name}`;
+  const command = `bramble ${canUndo ? "rollout undo" : "describe"} -n ${namespace} ${resource}/${name}`;
   return {
     ...about,
     title: `The rollout of ${namespace}/${name} is stuck${failed.length === 0 ? "" : ` on ${where}`}`,
-    advice: `See the logs of its pods, or return to the previous revision: ${command}`,
+    advice: `See the logs of its pods, or ${canUndo ? "return to the previous revision" : "its events"}: ${command}`,
     command,
   };
 }

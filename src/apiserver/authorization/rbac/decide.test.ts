@@ -77,7 +77,7 @@ function policyOf(objects: readonly (ClusterRole | Role | RoleBinding | ClusterR
       objects.find(
         (o): o is Role => o.kind === "Role" && o.metadata.name === name && o.metadata.namespace === namespace,
       ),
-    clusterRoleBindings: objects.filter((o): o is ClusterRoleBinding => o.kind === "ClusterRoleBinding"),
+    clusterRoleBindings: () => objects.filter((o): o is ClusterRoleBinding => o.kind === "ClusterRoleBinding"),
     roleBindings: (namespace) =>
       objects.filter((o): o is RoleBinding => o.kind === "RoleBinding" && o.metadata.namespace === namespace),
   };

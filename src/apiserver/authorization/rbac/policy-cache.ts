@@ -62,7 +62,7 @@ class Kept implements Index, Policy {
     return this.#roles.get(`${prefix}roles/${namespace}/${name}`);
   }
 
-  get clusterRoleBindings(): Iterable<ClusterRoleBinding> {
+  clusterRoleBindings(): Iterable<ClusterRoleBinding> {
     return this.#clusterRoleBindings.values();
   }
 

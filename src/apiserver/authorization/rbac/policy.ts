@@ -11,7 +11,7 @@ import { serviceAccountUser } from "../../authentication/well-known-groups.ts";
 export interface Policy {
   clusterRole(name: string): ClusterRole | undefined;
   role(namespace: string, name: string): Role | undefined;
-  readonly clusterRoleBindings: Iterable<ClusterRoleBinding>;
+  clusterRoleBindings(): Iterable<ClusterRoleBinding>;
   /** Those of one namespace. */
   roleBindings(namespace: string): Iterable<RoleBinding>;
 }
@@ -27,7 +27,7 @@ export interface Grant {
 
 /** All rights of a user in the whole fleet and, if one is named, in a namespace. */
 export function* grantsOf(policy: Policy, identity: Identity, namespace: string): Generator<Grant> {
-  for (const binding of policy.clusterRoleBindings) yield* grantsThrough(policy, binding, identity, "");
+  for (const binding of policy.clusterRoleBindings()) yield* grantsThrough(policy, binding, identity, "");
   if (namespace === "") return;
   for (const binding of policy.roleBindings(namespace)) yield* grantsThrough(policy, binding, identity, namespace);
 }
