@@ -1,6 +1,18 @@
-/** Set-up of test files that do what boards do: the process gets the packaged service's umask, and a time zone. */
+/**
+ * Set-up of test files that do what boards do: the process gets the packaged service's umask, a time zone, its project's
+ * engine, and the programs of the system that `BRAMBLE_TEST_SYSTEM` names.
+ */
+import { inject } from "vitest";
+import { fetchSystem, ownSystem, pathWith } from "../lab/lab-systems.ts";
 import { serviceSetting, testTimeZone } from "./service-settings.ts";
 
 const [umask = "0022"] = serviceSetting("UMask");
 process.umask(Number.parseInt(umask, 8));
 process.env["TZ"] = testTimeZone;
+
+const system = process.env["BRAMBLE_TEST_SYSTEM"] || ownSystem;
+await fetchSystem(system);
+process.env["PATH"] = pathWith(system);
+
+const dockerHost = inject("dockerHost");
+if (dockerHost !== undefined) process.env["DOCKER_HOST"] = dockerHost;

@@ -21,16 +21,16 @@ export interface PrivateDocker {
   start(): Promise<void>;
 }
 
-/** Starts `dockerd` (package `docker.io`, as root) and waits until it answers. */
-export async function startPrivateDocker(): Promise<PrivateDocker> {
+/** Starts the first `dockerd` in `path` (package `docker.io`, as root) and waits until it answers. */
+export async function startPrivateDocker(path = process.env["PATH"] ?? ""): Promise<PrivateDocker> {
   const directory = await mkdtemp(join(tmpdir(), "bramble-docker-"));
   const socketPath = join(directory, "docker.sock");
-  let engine = await launch(directory, socketPath);
+  let engine = await launch(directory, socketPath, path);
 
   return {
     socketPath,
     start: async () => {
-      engine = await launch(directory, socketPath);
+      engine = await launch(directory, socketPath, path);
     },
     kill: () => engine.end("SIGKILL"),
     stop: async () => {
@@ -47,7 +47,7 @@ interface Engine {
   end(signal: NodeJS.Signals): Promise<void>;
 }
 
-async function launch(directory: string, socketPath: string): Promise<Engine> {
+async function launch(directory: string, socketPath: string, path: string): Promise<Engine> {
   const logPath = join(directory, "dockerd.log");
   const log = await open(logPath, "a");
   const child = spawn(
@@ -62,7 +62,7 @@ async function launch(directory: string, socketPath: string): Promise<Engine> {
       "--live-restore",
     ],
     // To a file, not a pipe: the containers' shims inherit it and would keep it open after the engine's end.
-    { stdio: ["ignore", log.fd, log.fd], env: { ...process.env, TZ: testTimeZone } },
+    { stdio: ["ignore", log.fd, log.fd], env: { ...process.env, PATH: path, TZ: testTimeZone } },
   );
   await log.close();
   const ended = new Promise<void>((resolve) => child.once("exit", () => resolve()));

@@ -1,0 +1,55 @@
+/** The systems whose programs a lab's board or a test can run: engine, nft, unbound, HAProxy, conntrack, iproute2 and others. */
+import { execFile } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { messageOf, UsageError } from "../../src/lib/errors.ts";
+
+const cacheDirectory = "/var/cache/bramble-systems";
+const suites = new Map([
+  ["debian-12", "bookworm"],
+  ["debian-13", "trixie"],
+  ["debian-testing", "testing"],
+]);
+export const systemNames: readonly string[] = [...suites.keys()];
+
+/** This machine's system, as `debian-12`. */
+export const ownSystem = readOwnSystem();
+/** A stable Debian that this machine does not run. */
+export const otherSystem = ownSystem === "debian-13" ? "debian-12" : "debian-13";
+
+/** Throws `UsageError` for a name that is neither one of `systemNames` nor this machine's system. */
+export function checkSystem(system: string): void {
+  if (system === ownSystem || suites.has(system)) return;
+  throw new UsageError(`There is no system '${system}': choose one of ${systemNames.join(", ")}`);
+}
+
+/** The directory with a system's programs, once they are fetched. Undefined for this machine's own, which are in the path. */
+export function programsOf(system: string): string | undefined {
+  return system === ownSystem ? undefined : join(cacheDirectory, system, "programs");
+}
+
+/** A search path in which a system's programs come first. */
+export function pathWith(system: string, path = process.env["PATH"] ?? ""): string {
+  const programs = programsOf(system);
+  return programs === undefined ? path : `${programs}:${path}`;
+}
+
+/** Fetches a system's programs from Debian's mirror, unless the machine has them. Several processes may ask at once. */
+export async function fetchSystem(system: string, say: (line: string) => void = () => {}): Promise<void> {
+  checkSystem(system);
+  const root = join(cacheDirectory, system);
+  if (system === ownSystem || existsSync(`${root}.ready`)) return;
+  say(`fetching the programs of ${system} into ${root}`);
+  try {
+    await promisify(execFile)(join(import.meta.dirname, "make-system.sh"), [suites.get(system) ?? "", root]);
+  } catch (cause) {
+    throw new Error(`cannot fetch the programs of ${system}: ${messageOf(cause)}`, { cause });
+  }
+}
+
+function readOwnSystem(): string {
+  const release = readFileSync("/etc/os-release", "utf8");
+  const field = (name: string) => new RegExp(`^${name}="?([^"\\n]*)`, "m").exec(release)?.[1];
+  return `${field("ID") ?? "linux"}-${field("VERSION_ID") ?? field("VERSION_CODENAME") ?? "unknown"}`;
+}

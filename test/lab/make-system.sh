@@ -1,0 +1,58 @@
+#!/bin/bash
+# Fetches a suite's programs for boards, and makes them run on this machine: make-system.sh SUITE DIRECTORY
+#
+# DIRECTORY/programs then has copies that load the suite's own libraries. A wrapper around the suite's loader would not do:
+# the engine and runc start themselves again through /proc/self/exe. DIRECTORY.ready appears last.
+set -euo pipefail
+suite=$1 root=$2
+packages=(
+  docker.io 'docker-cli?' containerd runc nftables iptables conntrack iproute2 iputils-arping wireguard-tools unbound haproxy
+  lego util-linux mount patchelf
+)
+programs=(
+  dockerd docker docker-init docker-proxy containerd containerd-shim-runc-v2 ctr runc nft xtables-nft-multi conntrack ip ss
+  bridge tc arping wg unbound unbound-checkconf unbound-control haproxy lego mount umount findmnt losetup nsenter unshare
+)
+
+# Copies a program, and points the copy to the suite's loader and libraries.
+adopt() {
+  local original=$root/usr/sbin/$1 copy=$root/programs/$1 patchelf
+  [[ -f $original && ! -L $original ]] || original=$root/usr/bin/$1
+  install -m 755 "$original" "$copy"
+  patchelf=("$loader" --library-path "$libraries" "$root/usr/bin/patchelf")
+  # A static program has no loader.
+  "${patchelf[@]}" --print-interpreter "$copy" >/dev/null 2>&1 || return 0
+  # In two steps, and in this order: patchelf breaks some programs written in Go otherwise.
+  "${patchelf[@]}" --force-rpath --set-rpath "$libraries" "$copy"
+  "${patchelf[@]}" --set-interpreter "$loader" "$copy"
+  "$loader" --list "$copy" >/dev/null
+}
+
+wrap() {
+  printf '#!/bin/sh\n%s "$@"\n' "$2" >"$root/programs/$1"
+  chmod 755 "$root/programs/$1"
+}
+
+umask 022
+mkdir -p "$(dirname "$root")"
+exec 9>"$root.lock"
+flock 9
+[ ! -e "$root.ready" ] || exit 0
+rm -rf "$root"
+"$(dirname "$0")/../../scripts/unpack-debian" "$suite" "$root" "${packages[@]}"
+
+libraries=$(dirname "$root"/usr/lib/*/libc.so.6)
+loader=$(echo "$libraries"/ld-linux-*)
+mkdir "$root/programs"
+for program in "${programs[@]}"; do adopt "$program"; done
+for program in ip{,6}tables{,-save,-restore}; do
+  wrap "$program" "XTABLES_LIBDIR=$libraries/xtables exec $root/programs/xtables-nft-multi $program"
+done
+if [ "$suite" = testing ]; then
+  # The image store of a new Docker 29.
+  mkdir "$root/engine"
+  mv "$root/programs/dockerd" "$root/engine"
+  wrap dockerd "exec $root/engine/dockerd --feature=containerd-snapshotter=true"
+fi
+for program in dockerd docker containerd containerd-shim-runc-v2 runc lego; do "$root/programs/$program" -v >/dev/null; done
+touch "$root.ready"
