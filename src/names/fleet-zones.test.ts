@@ -69,8 +69,9 @@ it("reverse zones end at a label", () => {
 it("forwarders are the board's resolvers, stubs on loopback too, but never the name server itself", () => {
   const text =
     "# nameserver 1.1.1.1\nnameserver 127.0.0.53\nnameserver 10.43.0.10\nnameserver fe80::1%eth0\noptions edns0\n";
-  expect(forwardersOf(text, ["10.43.0.10"])).toEqual(["127.0.0.53", "fe80::1%eth0"]);
-  expect(forwardersOf("", [])).toEqual([]);
+  expect(forwardersOf(text, ["10.43.0.10"], new Map([["eth0", 2]]))).toEqual(["127.0.0.53", "fe80::1%2"]);
+  expect(forwardersOf(text, ["10.43.0.10"], new Map())).toEqual(["127.0.0.53"]);
+  expect(forwardersOf("", [], new Map())).toEqual([]);
 });
 
 it("the name server's address is free again when its other holder is gone", () => {

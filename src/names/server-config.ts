@@ -20,16 +20,36 @@ export interface ServerConfig {
   readonly forwarders: readonly string[];
 }
 
+/** Older versions of unbound refuse to start with one of these. */
+export const newerSettings = ["infra-cache-max-rtt", "outbound-msg-retry", "discard-timeout"] as const;
+export type NewerSetting = (typeof newerSettings)[number];
+
+/** As Kubernetes' own name server. Pods are told no longer time either. */
+const cacheSecondsMax = 30;
+
 /**
- * Makes other names fail within 3 s while no resolver answers, and at once from then on: clients give up after 5 s.
- * Older versions of unbound refuse to start with an unknown setting.
+ * How long unbound waits for a resolver. It would learn a limit of 50 ms from the names that a router has cached, so the
+ * limit has a floor. Each timeout doubles the limit, and a resolver whose limit reaches the maximum counts as down: it is
+ * not asked for `infra-host-ttl`, and after that only if no other one works.
+ *
+ * - A single resolver must not count as down because one name got no answer. So the maximum is beyond the two tries.
+ * - One of several counts as down after one timeout. Before version 1.19.3 unbound sends each try twice, and both must end
+ *   within the 5 s for which musl waits.
+ * - Without a maximum, only `infra-host-ttl` keeps queries from a dead resolver. It also delays the end of an outage.
  */
-export const newerSettings = {
-  "infra-cache-max-rtt": "1000",
-  "outbound-msg-retry": "2",
-  "discard-timeout": "0",
-} as const;
-export type NewerSetting = keyof typeof newerSettings;
+function resolverTiming(resolvers: number, known: readonly NewerSetting[]): string {
+  const isAlone = resolvers <= 1;
+  const newer: Record<NewerSetting, number> = {
+    "infra-cache-max-rtt": isAlone ? 12_500 : 4_400,
+    "outbound-msg-retry": 2,
+    "discard-timeout": 0,
+  };
+  return [
+    `  infra-cache-min-rtt: ${isAlone ? 3_000 : 2_200}\n`,
+    `  infra-host-ttl: ${isAlone || known.includes("infra-cache-max-rtt") ? 0 : 20}\n`,
+    ...known.map((setting) => `  ${setting}: ${newer[setting]}\n`),
+  ].join("");
+}
 
 /** `known`: the newer settings that this version of unbound supports. */
 export function renderServerConfig(config: ServerConfig, known: readonly NewerSetting[]): string {
@@ -44,7 +64,7 @@ export function renderServerConfig(config: ServerConfig, known: readonly NewerSe
   directory: "/"
   pidfile: ""
   use-syslog: no
-  do-ip6: no
+  do-ip6: ${forwarders.some((forwarder) => forwarder.includes(":")) ? "yes" : "no"}
   num-threads: 1
   module-config: "iterator"
   do-not-query-localhost: no
@@ -61,10 +81,11 @@ export function renderServerConfig(config: ServerConfig, known: readonly NewerSe
   neg-cache-size: 16k
   infra-cache-numhosts: 100
   infra-cache-slabs: 1
-  infra-host-ttl: 10
+  cache-max-ttl: ${cacheSecondsMax}
+  cache-max-negative-ttl: ${cacheSecondsMax}
   outgoing-range: 128
   num-queries-per-thread: 64
-${known.map((setting) => `  ${setting}: ${newerSettings[setting]}\n`).join("")}remote-control:
+${resolverTiming(forwarders.length, known)}remote-control:
   control-enable: no
 ${zones.map((zone) => renderZone(zone, primary, address)).join("")}stub-zone:
   name: "${computedZone}"

@@ -113,6 +113,13 @@ describe("a pod's files", () => {
     expect(resolvConf(aPod({ dnsPolicy, dnsConfig }), resolution)).toBe(expected);
   });
 
+  it("leaves out the board's lone dot, and servers on an interface that the pod does not have", () => {
+    const board = { ...resolution, boardResolvConf: "nameserver fe80::1%eth0\nnameserver 192.0.2.1\nsearch .\n" };
+    expect(resolvConf(aPod(), board)).toContain(" svc.cluster.local cluster.local\n");
+    expect(resolvConf(aPod({ dnsPolicy: "Default" }), board)).toBe("nameserver 192.0.2.1\n");
+    expect(resolvConf(aPod({ hostNetwork: true }), board)).toContain("nameserver fe80::1%eth0\n");
+  });
+
   it("asks the board's resolver while nobody answers the fleet's names", () => {
     expect(resolvConf(aPod(), { ...resolution, clusterDns: undefined })).toContain("nameserver 192.0.2.1\n");
   });

@@ -1,6 +1,7 @@
 /** Renders the files that every container of a pod has in /etc. */
 import type { Pod } from "../../api/kinds/pod.ts";
 import { clusterDomain } from "../../api/services/cluster-dns.ts";
+import { parseResolvConf, type ResolvConf } from "../../lib/resolv-conf.ts";
 import { StepError } from "./step-error.ts";
 
 const resolvConfNameserversMax = 3;
@@ -72,18 +73,14 @@ export interface NameResolution {
   readonly boardResolvConf: string;
 }
 
-interface Resolver {
-  nameservers: string[];
-  searches: string[];
-  options: string[];
-}
-
 /** `/etc/resolv.conf` according to `spec.dnsPolicy` and `spec.dnsConfig`. */
 export function resolvConf(pod: Pod, resolution: NameResolution): string {
   const { dnsPolicy, dnsConfig, hostNetwork } = pod.spec;
   const asksCluster = dnsPolicy === "ClusterFirstWithHostNet" || (dnsPolicy === "ClusterFirst" && hostNetwork !== true);
   const board = parseResolvConf(resolution.boardResolvConf);
-  let resolver: Resolver = board;
+  // The interface of a link-local address is the board's, and a pod with a network of its own does not have it.
+  const reachable = board.nameservers.filter((server) => hostNetwork === true || !server.includes("%"));
+  let resolver: ResolvConf = { ...board, nameservers: reachable };
   if (dnsPolicy === "None") resolver = { nameservers: [], searches: [], options: [] };
   else if (asksCluster && resolution.clusterDns !== undefined) {
     resolver = {
@@ -110,15 +107,4 @@ export function resolvConf(pod: Pod, resolution: NameResolution): string {
 /** A later option such as `ndots:2` replaces an earlier `ndots:5`. */
 function withoutOverridden(options: readonly string[]): string[] {
   return [...new Map(options.map((option) => [option.split(":")[0], option])).values()];
-}
-
-function parseResolvConf(text: string): Resolver {
-  const resolver: Resolver = { nameservers: [], searches: [], options: [] };
-  for (const line of text.split("\n")) {
-    const [keyword, ...values] = line.trim().split(/\s+/);
-    if (keyword === "nameserver") resolver.nameservers.push(...values.slice(0, 1));
-    else if (keyword === "search" || keyword === "domain") resolver.searches = values;
-    else if (keyword === "options") resolver.options.push(...values);
-  }
-  return resolver;
 }

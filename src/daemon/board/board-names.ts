@@ -72,7 +72,7 @@ export async function startBoardNames(options: BoardNamesOptions): Promise<Board
   const show = () => {
     if (podCidr === undefined || holder !== undefined) return;
     const { address } = gatewayOf(podCidr);
-    const forwarders = forwardersOf(resolvers.own, [dnsAddress, address]);
+    const forwarders = forwardersOf(resolvers.own, [dnsAddress, address], new Map(resolvers.interfaces));
     names.setSurroundings({ address, clients: podCidr, forwarders });
   };
   const endWatch = watchBoardResolvers(resolvers, clock, (next) => {

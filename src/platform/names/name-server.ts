@@ -119,7 +119,10 @@ export class NameServer {
     const free = ports.filter((port) => !others.some((other) => other.port === port));
     const port = free[this.#failures % free.length] ?? ports[0];
     const { address } = wanted;
-    const started = await startServer(renderServerConfig({ ...wanted, port }, await knownSettings()), log);
+    const { explain, ...started } = await startServer(
+      renderServerConfig({ ...wanted, port }, await knownSettings()),
+      log,
+    );
     const next: RecordedServer = { ...started, address, port, config: wanted.digest };
     await this.#record([...others, next], wanted.primaryPort);
     try {
@@ -127,7 +130,7 @@ export class NameServer {
     } catch (error) {
       endProcess(next);
       await this.#record(others, wanted.primaryPort);
-      throw error;
+      throw new Error(await explain(messageOf(error)), { cause: error });
     }
     await this.#record([next, ...others], wanted.primaryPort);
     log.info("the name server of this board answers", { address, port });
@@ -140,8 +143,8 @@ export class NameServer {
     const deadlineMs = clock.monotonicMs() + answersWithinMs;
     for (const zone of zones) {
       while ((await serialOf(server, zone)) === undefined) {
-        if (!isRunning(server)) throw new Error("it ended before it answered");
-        if (clock.monotonicMs() > deadlineMs) throw new Error(`it does not answer for ${zone}`);
+        if (!isRunning(server)) throw new Error("ended before it answered");
+        if (clock.monotonicMs() > deadlineMs) throw new Error(`does not answer for ${zone}`);
         await delay(clock, pauseMs, this.#stop.signal);
       }
     }

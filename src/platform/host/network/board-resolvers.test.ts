@@ -28,13 +28,13 @@ it("are those of a lease that comes after the board has started", async () => {
     return heard.length > 0;
   });
   end();
-  expect(heard).toEqual([{ own: lease, forPods: lease }]);
+  expect(heard).toEqual([{ own: lease, forPods: lease, interfaces: [] }]);
 });
 
 it("are for pods the servers behind a stub on loopback, once it has some", async () => {
   const stub = "nameserver 127.0.0.53\n";
   await write("etc/resolv.conf", stub);
-  expect(await readBoardResolvers(root)).toEqual({ own: stub, forPods: stub });
+  expect(await readBoardResolvers(root)).toEqual({ own: stub, forPods: stub, interfaces: [] });
   await write("run/systemd/resolve/resolv.conf", "nameserver 192.0.2.1\n");
-  expect(await readBoardResolvers(root)).toEqual({ own: stub, forPods: "nameserver 192.0.2.1\n" });
+  expect(await readBoardResolvers(root)).toEqual({ own: stub, forPods: "nameserver 192.0.2.1\n", interfaces: [] });
 });
