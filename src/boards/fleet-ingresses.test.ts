@@ -2,6 +2,7 @@ import { afterEach, expect, it } from "vitest";
 import { ingressResource } from "../api/kinds/networking/ingress.ts";
 import { ingressClassResource } from "../api/kinds/networking/ingress-class.ts";
 import { secretResource } from "../api/kinds/secret.ts";
+import { serviceResource } from "../api/kinds/service.ts";
 import { anIngress, aRule } from "../api/rules/ingress/testing/ingresses.ts";
 import { SmallFleet } from "./testing/small-fleet.ts";
 
@@ -30,4 +31,22 @@ it("every board gets the Ingresses, and only those that serve them get their cer
   await fleet.pass(5_000);
   expect(told("c2VjcmV0a2V5")).toEqual(new Set(["b2"]));
   expect(told('"name":"unused"')).toEqual(new Set());
+});
+
+it("boards get the annotations that close a site, of the Ingress and of its Service, and no others", async () => {
+  fleet = await SmallFleet.start(["b1"]);
+  const { client, socket } = fleet;
+  const metadata = (key: string) => ({ annotations: { [key]: "guard", "gethomepage.dev/name": "needless" } });
+  const keys = ["traefik.ingress.kubernetes.io/router.middlewares", "konghq.com/plugins"] as const;
+  await client.create(ingressResource, anIngress("site", { rules: [aRule("a", "web")] }, metadata(keys[0])));
+  const service = {
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name: "web", namespace: "default", ...metadata(keys[1]) },
+    spec: { ports: [{ port: 80 }] },
+  };
+  await client.create(serviceResource, serviceResource.schema.parse(service));
+  const isTold = (text: string) => socket.sent.some((line) => line.includes(text));
+  await fleet.until("the board knows both", () => keys.every(isTold));
+  expect(isTold("needless")).toBe(false);
 });

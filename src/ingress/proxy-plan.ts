@@ -76,7 +76,9 @@ export function planProxy(
   const prefixes = new Map<string, string>();
   const defaults = new Map<string, string>();
   const pools = new Map<string, ProxyPool>();
-  for (const route of ingressRoutes(ingresses).routes) {
+  const guardsOf = ({ metadata }: Ingress, name: string) =>
+    services.get(`${metadata.namespace ?? ""}/${name}`)?.guards ?? [];
+  for (const route of ingressRoutes(ingresses, guardsOf).routes) {
     const { host, path } = route;
     const pool = poolOf(route, services);
     pools.set(pool.name, pool);

@@ -2,9 +2,11 @@
  * The Services from this board's point of view. It corrects the fleet's data with facts that the board learns earlier
  * and more reliably: which of its own pods are ready, and which other boards it cannot reach.
  */
+
 import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
+import { guardsOfService } from "../../api/rules/ingress/foreign-guards.ts";
 import type { BoardService, BoardServiceChange, BoardServiceEndpoint } from "../../api/services/board-service.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
 import {
@@ -209,6 +211,7 @@ function endpointsOfSlice({ endpoints, ports, addressType }: EndpointSlice, self
 function boardService(service: Service, endpoints: readonly BoardServiceEndpoint[]): BoardService {
   const { metadata, spec, status } = service;
   const lanAddress = lanAddressOf(service);
+  const guards = guardsOfService(metadata.annotations);
   return {
     namespace: metadata.namespace ?? "",
     name: metadata.name,
@@ -229,6 +232,7 @@ function boardService(service: Service, endpoints: readonly BoardServiceEndpoint
     externalLocal: spec.externalTrafficPolicy === "Local",
     healthCheckNodePort: spec.healthCheckNodePort === 0 ? undefined : spec.healthCheckNodePort,
     sourceRanges: spec.loadBalancerSourceRanges ?? [],
+    ...(guards.length > 0 && { guards }),
     endpoints,
   };
 }

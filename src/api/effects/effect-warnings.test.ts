@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 import { daemonSetResource } from "../kinds/apps/daemon-set.ts";
-import { ingressResource } from "../kinds/networking/ingress.ts";
 import { podResource } from "../kinds/pod.ts";
 import { parseOrRefuse } from "../parse-object.ts";
 import { effectWarnings } from "./effect-warnings.ts";
@@ -70,27 +69,5 @@ describe("an object is warned of", () => {
     expect(effectWarnings(daemonSetResource, set)).toEqual([
       "spec.template.spec.containers[0].securityContext.seLinuxOptions has no effect yet: boards run without SELinux",
     ]);
-  });
-
-  it("annotations of an Ingress that the boards do not obey, if they serve its class", () => {
-    const annotations = Object.fromEntries(
-      Object.entries({
-        "auth-type": "basic",
-        "server-snippet": "x",
-        "proxy-body-size": "much",
-        affinity: "cookie",
-      }).map(([name, value]) => [`nginx.ingress.kubernetes.io/${name}`, value]),
-    );
-    const defaultBackend = { service: { name: "x", port: { number: 80 } } };
-    const warningsOf = (ingressClassName: string) => {
-      const body = { metadata: { name: "x", annotations }, spec: { ingressClassName, defaultBackend } };
-      return effectWarnings(ingressResource, parseOrRefuse(ingressResource, body));
-    };
-    expect(warningsOf("bramble")).toEqual([
-      "nginx.ingress.kubernetes.io/server-snippet has no effect: it is not supported",
-      "nginx.ingress.kubernetes.io/proxy-body-size has no effect: its value must be a size such as 8m, or 0 for no limit",
-      "requests are refused, because nginx.ingress.kubernetes.io/auth-type cannot be obeyed: remove the annotation, or correct its value",
-    ]);
-    expect(warningsOf("nginx")).toEqual([]);
   });
 });

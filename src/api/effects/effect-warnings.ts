@@ -1,11 +1,10 @@
 /** Warnings about fields and annotations that have no effect, and about mistakes that are valid. */
-import { isIngress, isVolume } from "../kinds/kind-guards.ts";
+import { isVolume } from "../kinds/kind-guards.ts";
 import type { PodSpec } from "../kinds/pod-spec.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
 import { definitionPrefix, isPlainObject } from "../meta/schema.ts";
 import { fieldsOf, type Unwrapped, unwrap } from "../meta/schema-walk.ts";
 import type { AnyResource } from "../resource.ts";
-import { ingressWarnings } from "../rules/ingress/ingress-warnings.ts";
 import { type Around, fieldsWithoutEffect, type WithoutEffect } from "./fields-without-effect.ts";
 import { kindEffect } from "./kind-effects.ts";
 import { podWarnings } from "./pod-warnings.ts";
@@ -20,7 +19,7 @@ export function effectWarnings(resource: AnyResource, object: ApiObject): readon
   if (kindEffect(resource) === undefined) return [];
   const found: Found = new Map();
   collect(unwrap(resource.schema), { ...object, status: undefined }, "", [], found);
-  return [...found.values(), ...(isIngress(object) ? ingressWarnings(object) : []), ...deprecations(object)];
+  return [...found.values(), ...deprecations(object)];
 }
 
 /** In Kubernetes' words. */

@@ -32,11 +32,13 @@ import { runtimeOfPod } from "./runtime-class.ts";
 import { firstServiceAccount, serviceAccountOfPod } from "./service-account.ts";
 import { allocateToService } from "./service-allocation.ts";
 import { warnOfEffects } from "./warn-of-effects.ts";
+import { warnOfIngresses } from "./warn-of-ingresses.ts";
 
 /** In this order: each sees what those before it made of the object. */
 const mutatingSteps: readonly MutatingStep[] = [
   classOfIngress,
   warnOfEffects,
+  warnOfIngresses,
   nameRequester,
   contentFinalizer,
   defaultStorageClass,

@@ -7,9 +7,14 @@ import type { Ingress } from "../../api/kinds/networking/ingress.ts";
 import type { IngressClass } from "../../api/kinds/networking/ingress-class.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import type { ObjectMeta } from "../../api/meta/object-meta.ts";
+import { guardsOfService } from "../../api/rules/ingress/foreign-guards.ts";
+import { olderClassAnnotation } from "../../api/rules/ingress/ingress-class.ts";
+import { affectsSettings } from "../../api/rules/ingress/ingress-settings.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
+
+type IsKept = (key: string, value: string) => boolean;
 
 const serviceNameLabel = "kubernetes.io/service-name";
 
@@ -29,8 +34,13 @@ export function serviceForBoards(service: Service): SliceObject {
     spec: { ...needed, ports: spec.ports?.map(({ appProtocol: _, ...port }) => port) },
     ...(loadBalancer.ingress !== undefined && { status: { loadBalancer, ...(hasLanAddress && { conditions }) } }),
   };
-  // Boards record events about the Service's address.
-  return reduced("v1", "Service", metadata, hasLanAddress ? { uid: metadata.uid } : {}, content);
+  const guards = guardsOfService(metadata.annotations);
+  const kept = {
+    // Boards record events about the Service's address.
+    ...(hasLanAddress && { uid: metadata.uid }),
+    ...(guards.length > 0 && { annotations: annotationsOf(metadata, (key) => guards.includes(key)) }),
+  };
+  return reduced("v1", "Service", metadata, kept, content);
 }
 
 /** Undefined if the slice belongs to no Service. */
@@ -56,24 +66,28 @@ export function endpointSliceForBoards(slice: EndpointSlice): SliceObject | unde
 }
 
 /** The annotations that say which class an Ingress has, and how requests are treated. */
-const ingressAnnotations = /^(kubernetes\.io\/ingress\.class$|(nginx\.ingress\.kubernetes|ingress\.bramble)\.io\/)/;
+const isIngressAnnotation: IsKept = (key, value) => key === olderClassAnnotation || affectsSettings(key, value);
 /** Likewise for an IngressClass: whether it is the default, which boards serve it, and how they answer its issuer. */
 const classAnnotations = /^(ingressclass\.kubernetes\.io\/is-default-class|bramble\.io\/(boards|acme-thumbprint))$/;
 
 export function ingressForBoards({ metadata, spec }: Ingress): SliceObject {
-  return reduced("networking.k8s.io/v1", "Ingress", metadata, agedMetadata(metadata, ingressAnnotations), { spec });
+  return reduced("networking.k8s.io/v1", "Ingress", metadata, agedMetadata(metadata, isIngressAnnotation), { spec });
 }
 
 export function ingressClassForBoards({ metadata, spec }: IngressClass): SliceObject {
   const { controller } = spec;
-  const kept = agedMetadata(metadata, classAnnotations);
+  const kept = agedMetadata(metadata, (key) => classAnnotations.test(key));
   return reduced("networking.k8s.io/v1", "IngressClass", metadata, kept, { spec: { controller } });
 }
 
 /** With the age, which decides between two that want the same. */
-function agedMetadata({ uid, creationTimestamp, annotations = {} }: ObjectMeta, kept: RegExp) {
-  const entries = Object.entries(annotations).filter(([name]) => kept.test(name));
-  return { uid, creationTimestamp, annotations: Object.fromEntries(entries) };
+function agedMetadata(metadata: ObjectMeta, isKept: IsKept) {
+  const { uid, creationTimestamp } = metadata;
+  return { uid, creationTimestamp, annotations: annotationsOf(metadata, isKept) };
+}
+
+function annotationsOf({ annotations = {} }: ObjectMeta, isKept: IsKept): Readonly<Record<string, string>> {
+  return Object.fromEntries(Object.entries(annotations).filter(([key, value]) => isKept(key, value)));
 }
 
 function reduced(

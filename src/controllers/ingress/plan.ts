@@ -4,6 +4,7 @@ import type { IngressClass } from "../../api/kinds/networking/ingress-class.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { Secret } from "../../api/kinds/secret.ts";
 import type { Service } from "../../api/kinds/service.ts";
+import { guardsOfService } from "../../api/rules/ingress/foreign-guards.ts";
 import {
   byAge,
   classOf,
@@ -92,7 +93,9 @@ export function boardsServing(ingressClass: IngressClass, nodes: Iterable<Node>)
 }
 
 function problemsOf(ingresses: readonly Ingress[], world: IngressWorld): readonly IngressProblem[] {
-  const { routes, problems } = ingressRoutes(ingresses);
+  const { routes, problems } = ingressRoutes(ingresses, ({ metadata }, name) =>
+    guardsOfService(world.service(`${metadata.namespace ?? ""}/${name}`)?.metadata.annotations),
+  );
   return [
     ...problems,
     ...routes.flatMap((route) => serviceProblem(route, world) ?? []),

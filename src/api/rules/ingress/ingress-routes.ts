@@ -1,8 +1,9 @@
 /** Lists where the Ingresses of a board lead requests, and which of them ask for something that cannot be done. */
 import type { Ingress } from "../../kinds/networking/ingress.ts";
 import type { IngressBackend } from "../../kinds/networking/ingress-spec.ts";
+import { serveWithoutAnnotation, waivedGuards } from "./foreign-guards.ts";
 import { type IngressSettings, readIngressSettings } from "./ingress-settings.ts";
-import { type RoutePath, readRoutePath } from "./route-path.ts";
+import { pathLengthMax, type RoutePath, readRoutePath } from "./route-path.ts";
 
 /** The host of a rule that names none. */
 export const anyHost = "*";
@@ -32,12 +33,15 @@ export interface IngressRoutes {
   readonly problems: readonly IngressProblem[];
 }
 
+/** `guardsOfService` of the Service with this name in the Ingress's namespace. */
+export type ServiceGuards = (ingress: Ingress, service: string) => readonly string[];
+
 /** `ingresses`: the oldest first. A host and path belongs to the first that names it. */
-export function ingressRoutes(ingresses: readonly Ingress[]): IngressRoutes {
+export function ingressRoutes(ingresses: readonly Ingress[], serviceGuards: ServiceGuards = () => []): IngressRoutes {
   const problems: IngressProblem[] = [];
   const holders = new Map<string, IngressRoute>();
   for (const ingress of ingresses) {
-    for (const route of routesOf(ingress, problems)) {
+    for (const route of routesOf(ingress, serviceGuards, problems)) {
       const key = placeOf(route);
       const holder = holders.get(key)?.ingress;
       if (holder === undefined) holders.set(key, route);
@@ -53,14 +57,13 @@ export function ingressRoutes(ingresses: readonly Ingress[]): IngressRoutes {
   return { routes: Array.from(holders.values()), problems };
 }
 
-function routesOf(ingress: Ingress, problems: IngressProblem[]): readonly IngressRoute[] {
+function routesOf(ingress: Ingress, serviceGuards: ServiceGuards, problems: IngressProblem[]): readonly IngressRoute[] {
   const { settings, unprotected } = readIngressSettings(ingress.metadata.annotations);
   const complain = (reason: string, message: string) => problems.push({ ingress, reason, message });
-  if (unprotected.length > 0)
-    complain(
-      "AccessNotRestricted",
-      `requests are refused, because ${unprotected.join(", ")} cannot be obeyed: remove the annotation, or correct its value`,
-    );
+  const waived = waivedGuards(ingress.metadata.annotations);
+  const unwaived = (keys: readonly string[]) => keys.filter((key) => !waived.includes(key));
+  const own = unwaived(unprotected);
+  const ofServices = new Map<string, readonly string[]>();
   const { defaultBackend, rules = [], tls = [] } = ingress.spec;
   if (settings.certificateIssuer !== undefined && !tls.some(({ secretName }) => secretName))
     complain(
@@ -77,12 +80,19 @@ function routesOf(ingress: Ingress, problems: IngressProblem[]): readonly Ingres
     }
     const isCertified = certified.has(host) || certified.has(host.replace(/^[^.]+/, "*"));
     const redirects = settings.redirect === "always" || (settings.redirect === "certified" && isCertified);
-    routes.push({ ingress, settings, isClosed: unprotected.length > 0, host, path, service, redirects });
+    const guards = unwaived(serviceGuards(ingress, service.name));
+    ofServices.set(service.name, guards);
+    routes.push({ ingress, settings, isClosed: own.length + guards.length > 0, host, path, service, redirects });
   };
   for (const { host = anyHost, http } of rules) {
     for (const each of http?.paths ?? []) {
       const path = readRoutePath(each, isPattern);
-      if (path !== undefined) add(host, path, each.backend);
+      if ((each.path ?? "").length > pathLengthMax)
+        complain(
+          "PathNotSupported",
+          `a path is not served, because it has more than ${pathLengthMax} characters: shorten it`,
+        );
+      else if (path !== undefined) add(host, path, each.backend);
       else
         complain(
           "PathNotSupported",
@@ -92,7 +102,24 @@ function routesOf(ingress: Ingress, problems: IngressProblem[]): readonly Ingres
     if (defaultBackend !== undefined && host !== anyHost) add(host, undefined, defaultBackend);
   }
   if (defaultBackend !== undefined) add(anyHost, undefined, defaultBackend);
+  const closure = closureMessage(own, ofServices, waived);
+  if (closure !== undefined) complain("AccessNotRestricted", closure);
   return routes;
+}
+
+/** `own` and `ofServices`: keys of the annotations that close the site. Undefined if there are none. */
+function closureMessage(
+  own: readonly string[],
+  ofServices: ReadonlyMap<string, readonly string[]>,
+  waived: readonly string[],
+): string | undefined {
+  const causes = [
+    ...own,
+    ...Array.from(ofServices).flatMap(([name, keys]) => keys.map((key) => `${key} of Service ${name}`)),
+  ];
+  if (causes.length === 0) return undefined;
+  const keys = new Set([...waived, ...own, ...Array.from(ofServices.values()).flat()]);
+  return `requests are refused, because ${causes.join(", ")} may restrict access and cannot be obeyed: remove the annotation, or correct its value. To serve the site without this protection, annotate the Ingress with ${serveWithoutAnnotation}=${Array.from(keys).join(",")}`;
 }
 
 export interface CertifiedHost {

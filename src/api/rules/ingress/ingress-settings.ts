@@ -3,9 +3,21 @@
  * where the meaning is the same.
  */
 import { type Prefix, parseAddress, parsePrefix } from "../../../lib/ipv4.ts";
+import { ownValue } from "../../../lib/own-value.ts";
 import { dnsSubdomain } from "../../validation/names.ts";
+import {
+  asksForHttpsOnly,
+  isForOtherProxy,
+  mayRestrictAccess,
+  readPrefixes,
+  serveWithoutAnnotation,
+} from "./foreign-guards.ts";
+import { pathLengthMax } from "./route-path.ts";
 
-const prefixes = ["nginx.ingress.kubernetes.io/", "ingress.bramble.io/"] as const;
+/** HAProxy counts milliseconds in 31 bits, and refuses a configuration with a longer timeout. */
+const timeoutSecondsMax = 2_147_483;
+/** Some browsers count a cookie's life in 31 bits. */
+const cookieSecondsMax = 2 ** 31 - 1;
 
 export interface IngressSettings {
   /** Whether HTTP requests are redirected to HTTPS: for hosts with a certificate, for all, or for none. */
@@ -39,9 +51,9 @@ export type BackendProtocol = "http" | "https" | "grpc" | "grpcs";
 
 export interface ReadSettings {
   readonly settings: IngressSettings;
-  /** Annotations without effect: `<annotation> has no effect: <reason>`. */
+  /** Annotations without effect, or with less: `<annotation> has no effect: <reason>`. */
   readonly ignored: readonly string[];
-  /** Annotations that restrict access and cannot be obeyed. Nobody may reach the application then. */
+  /** Annotations that may restrict access and cannot be obeyed. Nobody may reach the application then. */
   readonly unprotected: readonly string[];
 }
 
@@ -64,8 +76,11 @@ const usual: IngressSettings = {
   certificateIssuer: undefined,
 };
 
-/** Returns the settings, or the values that would be understood. */
-type Reader = (value: string) => Partial<IngressSettings> | string;
+/** The settings, or the values that would be understood. `limit`: applies in place of a value that is too large. */
+type Read = (Partial<IngressSettings> & { readonly limit?: string }) | string;
+type Reader = (value: string) => Read;
+
+const aPath = `a path that begins with /, of at most ${pathLengthMax} characters`;
 
 const readers: Readonly<Record<string, Reader>> = {
   "ssl-redirect": (value) => whether(value, (isSet) => ({ redirect: isSet ? "certified" : "never" })),
@@ -76,17 +91,18 @@ const readers: Readonly<Record<string, Reader>> = {
       ? "a size such as 8m, or 0 for no limit"
       : { bodyBytesMax: bytes === 0 ? undefined : bytes };
   },
-  "proxy-connect-timeout": (value) => seconds(value, (connectSeconds) => ({ connectSeconds })),
-  "proxy-read-timeout": (value) => seconds(value, (readSeconds) => ({ readSeconds })),
+  "proxy-connect-timeout": (value) => seconds(value, timeoutSecondsMax, (connectSeconds) => ({ connectSeconds })),
+  "proxy-read-timeout": (value) => seconds(value, timeoutSecondsMax, (readSeconds) => ({ readSeconds })),
   "rewrite-target": (value) =>
-    value.startsWith("/") && !/[?#\s]/.test(value) ? { rewriteTarget: value } : "a path that begins with /",
+    value.startsWith("/") && !/[?#\s]/.test(value) && value.length <= pathLengthMax ? { rewriteTarget: value } : aPath,
   "use-regex": (value) => whether(value, (usesPatterns) => ({ usesPatterns })),
   affinity: (value) => (value === "cookie" ? { isSticky: true } : "cookie"),
   "session-cookie-name": (value) =>
     /^[\w-]{1,64}$/.test(value) ? { cookieName: value } : "letters, digits, - and _, at most 64",
-  "session-cookie-max-age": (value) => seconds(value, (cookieSeconds) => ({ cookieSeconds })),
-  "session-cookie-expires": (value) => seconds(value, (cookieSeconds) => ({ cookieSeconds })),
-  "session-cookie-path": (value) => (/^\/[\w./~-]*$/.test(value) ? { cookiePath: value } : "a path that begins with /"),
+  "session-cookie-max-age": (value) => seconds(value, cookieSecondsMax, (cookieSeconds) => ({ cookieSeconds })),
+  "session-cookie-expires": (value) => seconds(value, cookieSecondsMax, (cookieSeconds) => ({ cookieSeconds })),
+  "session-cookie-path": (value) =>
+    /^\/[\w./~-]*$/.test(value) && value.length <= pathLengthMax ? { cookiePath: value } : aPath,
   "session-cookie-samesite": (value) =>
     /^(None|Lax|Strict)$/.test(value) ? { cookieSameSite: value } : "None, Lax or Strict",
   "backend-protocol": (value) => {
@@ -110,9 +126,6 @@ const guards: Readonly<Record<string, Reader>> = {
   "denylist-source-range": (value) => sources(value, (deniedSources) => ({ deniedSources })),
 };
 
-/** Restrict access, too, and are not supported. */
-const foreignGuards = /^(auth-(type|url|secret|tls-secret|tls-verify-client)|enable-global-auth|satisfy)$/;
-
 /** These ask for what happens anyway, or concern how nginx works inside. */
 const needless =
   /^(proxy-(request-)?buffering|proxy-buffers?-(size|number)|proxy-busy-buffers-size|proxy-max-temp-file-size|proxy-http-version|proxy-send-timeout|proxy-next-upstream.*|client-body-buffer-size|websocket-services|affinity-mode|affinity-canary-behavior|session-cookie-(hash|change-on-failure|conditional-samesite-none|secure)|service-upstream|ssl-prefer-server-ciphers)$/;
@@ -121,20 +134,36 @@ export function readIngressSettings(annotations: Readonly<Record<string, string>
   let settings = usual;
   const ignored: string[] = [];
   const unprotected: string[] = [];
-  // Bramble's own come last, so that they count.
-  for (const prefix of prefixes) {
-    for (const [key, value] of Object.entries(annotations).sort(byKey)) {
-      const name = key.startsWith(prefix) ? key.slice(prefix.length) : undefined;
-      if (name === undefined || needless.test(name)) continue;
-      const isGuard = Object.hasOwn(guards, name);
-      const reader = isGuard ? guards[name] : Object.hasOwn(readers, name) ? readers[name] : undefined;
-      const read = reader?.(value.trim()) ?? "it is not supported";
-      if (typeof read !== "string") settings = { ...settings, ...read };
-      else if (isGuard || foreignGuards.test(name)) unprotected.push(key);
-      else ignored.push(`${key} has no effect: ${reader === undefined ? read : `its value must be ${read}`}`);
-    }
+  // Other proxies' come first and Bramble's own last, so that these count.
+  const entries = Object.entries(annotations)
+    .sort(byKey)
+    .sort(([one], [other]) => prefixIndex(one) - prefixIndex(other));
+  for (const [key, value] of entries) {
+    const name = prefixIndex(key) < 0 ? "" : key.slice(key.indexOf("/") + 1);
+    if (needless.test(name) || key === serveWithoutAnnotation) continue;
+    const guard = ownValue(guards, name);
+    const read = (guard ?? ownValue(readers, name))?.(value.trim());
+    if (typeof read === "object") {
+      const { limit, ...more } = read;
+      settings = { ...settings, ...more };
+      if (limit !== undefined) ignored.push(`${key} is too large: ${limit} applies`);
+    } else if (guard !== undefined) unprotected.push(key);
+    else if (read !== undefined) ignored.push(`${key} has no effect: its value must be ${read}`);
+    else if (asksForHttpsOnly(key, value)) settings = { ...settings, redirect: "always" };
+    else if (mayRestrictAccess(key, value)) unprotected.push(key);
+    else if (name !== "") ignored.push(`${key} has no effect: it is not supported`);
+    else if (isForOtherProxy(key)) ignored.push(`${key} has no effect: it is for another Ingress controller`);
   }
   return { settings, ignored, unprotected };
+}
+
+/** Whether boards need the annotation to find an Ingress's settings. */
+export function affectsSettings(key: string, value: string): boolean {
+  return prefixIndex(key) >= 0 || asksForHttpsOnly(key, value) || mayRestrictAccess(key, value);
+}
+
+function prefixIndex(key: string): number {
+  return readPrefixes.findIndex((prefix) => key.startsWith(prefix));
 }
 
 /** By name, so that `force-ssl-redirect` and `ssl-redirect` give the same result in either order. */
@@ -146,9 +175,10 @@ function whether(value: string, use: (isSet: boolean) => Partial<IngressSettings
   return value === "true" || value === "false" ? use(value === "true") : "true or false";
 }
 
-function seconds(value: string, use: (seconds: number) => Partial<IngressSettings>): Partial<IngressSettings> | string {
-  const [, digits] = /^(\d{1,8})s?$/.exec(value) ?? [];
-  return digits === undefined || Number(digits) === 0 ? "a number of seconds" : use(Number(digits));
+function seconds(value: string, max: number, use: (seconds: number) => Partial<IngressSettings>): Read {
+  const count = Number(/^(\d+)s?$/.exec(value)?.[1] ?? 0);
+  if (count === 0) return "a number of seconds";
+  return count > max ? { ...use(max), limit: `the maximum of ${max} seconds` } : use(count);
 }
 
 function byteCount(value: string): number | undefined {

@@ -1,14 +1,9 @@
-import { ownValue } from "../../../lib/own-value.ts";
 import type { Ingress } from "../../kinds/networking/ingress.ts";
-import { olderClassAnnotation, ownClassName } from "./ingress-class.ts";
-import { ingressRoutes } from "./ingress-routes.ts";
+import { ingressRoutes, type ServiceGuards } from "./ingress-routes.ts";
 import { readIngressSettings } from "./ingress-settings.ts";
 
-/** Tells whoever writes an Ingress which parts of it the boards do not obey. Those of other classes are not judged. */
-export function ingressWarnings(ingress: Ingress): readonly string[] {
-  const { metadata, spec } = ingress;
-  const name = spec.ingressClassName ?? ownValue(metadata.annotations, olderClassAnnotation);
-  if (name !== ownClassName) return [];
-  const { ignored } = readIngressSettings(metadata.annotations);
-  return [...ignored, ...new Set(ingressRoutes([ingress]).problems.map(({ message }) => message))];
+/** The parts of an Ingress that the boards do not obey, if they serve it. */
+export function ingressWarnings(ingress: Ingress, serviceGuards: ServiceGuards): readonly string[] {
+  const { ignored } = readIngressSettings(ingress.metadata.annotations);
+  return [...ignored, ...new Set(ingressRoutes([ingress], serviceGuards).problems.map(({ message }) => message))];
 }

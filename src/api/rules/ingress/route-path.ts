@@ -17,6 +17,9 @@ export interface RoutePath {
 /** `slash`: `/`, or nothing at the end; `rest`: `x`; `slashAndRest`: `/x`. */
 export type Capture = "slash" | "rest" | "slashAndRest";
 
+/** Encoded, a path may be nine times as long, and HAProxy reads lines of 16 kB from its maps. */
+export const pathLengthMax = 1024;
+
 /** Endings of regular expressions that people write for nginx, and their groups. No others are understood. */
 const endings: readonly (readonly [ending: string, captures: readonly Capture[]])[] = [
   ["(/|$)(.*)", ["slash", "rest"]],

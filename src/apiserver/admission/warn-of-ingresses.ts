@@ -1,0 +1,52 @@
+/** Warns of what the boards do not obey in the Ingresses that they serve, and in the Services behind them. */
+import { isIngress, isIngressClass, isService } from "../../api/kinds/kind-guards.ts";
+import { type Ingress, ingressResource } from "../../api/kinds/networking/ingress.ts";
+import { ingressClassResource } from "../../api/kinds/networking/ingress-class.ts";
+import { serviceResource } from "../../api/kinds/service.ts";
+import type { ApiObject } from "../../api/meta/object-meta.ts";
+import type { AnyResource } from "../../api/resource.ts";
+import { guardsOfService } from "../../api/rules/ingress/foreign-guards.ts";
+import { classOf, isOwnClass } from "../../api/rules/ingress/ingress-class.ts";
+import { nameOf } from "../../api/rules/ingress/ingress-routes.ts";
+import { ingressWarnings } from "../../api/rules/ingress/ingress-warnings.ts";
+import { type ObjectStore, readCollection } from "../storage/object-store.ts";
+import type { MutatingStep } from "./admission.ts";
+
+/** Of a change, only the warnings that it adds. */
+export const warnOfIngresses: MutatingStep = (context, { subresource, namespace, object, oldObject, warn }) => {
+  const isGuarded = isService(object) && guardsOfService(object.metadata.annotations).length > 0;
+  if (subresource !== undefined || !(isIngress(object) || isGuarded)) return object;
+  return addedWarnings(context.fleet, namespace, object, oldObject).then((warnings) => {
+    for (const text of warnings) warn(text);
+    return object;
+  });
+};
+
+async function addedWarnings(
+  fleet: ObjectStore,
+  namespace: string | undefined,
+  object: ApiObject,
+  oldObject: ApiObject | undefined,
+): Promise<readonly string[]> {
+  const read = async (resource: AnyResource, within: string | undefined) =>
+    (await readCollection(fleet, resource, within)).map((found) => found.object);
+  const classes = (await read(ingressClassResource, undefined)).filter(isIngressClass);
+  const stored = await read(serviceResource, namespace);
+  const warningsOf = (ingress: Ingress, services: readonly ApiObject[]) => {
+    const guardsOf = (_: Ingress, name: string) =>
+      guardsOfService(services.find(({ metadata }) => metadata.name === name)?.metadata.annotations);
+    return isOwnClass(classOf(ingress, classes)) ? ingressWarnings(ingress, guardsOf) : [];
+  };
+  const added = (now: readonly string[], before: readonly string[]) => now.filter((text) => !before.includes(text));
+  if (isIngress(object)) {
+    const before = oldObject !== undefined && isIngress(oldObject) ? warningsOf(oldObject, stored) : [];
+    return added(warningsOf(object, stored), before);
+  }
+  return (await read(ingressResource, namespace))
+    .filter(isIngress)
+    .flatMap((ingress) =>
+      added(warningsOf(ingress, [object, ...stored]), warningsOf(ingress, stored)).map(
+        (text) => `Ingress ${nameOf(ingress)}: ${text}`,
+      ),
+    );
+}
