@@ -256,6 +256,16 @@ describe("a Job whose pods fail", () => {
     expect(model.job.status).toMatchObject({ failed: 1, terminating: 0 });
   });
 
+  it("is no longer Suspended if its pod ends before the status says that it was resumed", () => {
+    const model = new ModelJob({ suspend: true });
+    model.settle();
+    model.change({ suspend: false });
+    expect(model.step().type).toBe("create");
+    model.end(model.active[0], "Succeeded");
+    model.settle();
+    expect(model.conditions).toEqual(["SuccessCriteriaMet", "Complete"]);
+  });
+
   it("has no pods and no start while it is suspended from the beginning", () => {
     const model = started({ suspend: true });
     expect([model.created, model.job.status.startTime, model.conditions]).toEqual([0, undefined, ["Suspended"]]);
@@ -334,7 +344,7 @@ describe("any Job", () => {
     parallelism: fc.integer({ min: 1, max: 4 }),
     isIndexed: fc.boolean(),
     replacement: fc.constantFrom("Failed", "TerminatingOrFailed"),
-    turns: fc.array(turn, { maxLength: 80 }),
+    turns: fc.array(turn, { maxLength: 80, size: "max" }),
   });
 
   it("counts each success once wherever its leader ends, and comes to rest", () => {
@@ -348,13 +358,16 @@ describe("any Job", () => {
           ...(isIndexed && { completionMode: "Indexed" }),
         });
         let successes = 0;
+        // A Job that became complete while it was suspended keeps that condition.
+        const resume = () => model.conditions.includes("Complete") || model.change({ suspend: false });
         for (const { act, which, part } of turns) {
           const pod = model.active[which % Math.max(1, model.active.length)];
           const leaving = model.pods.filter(({ metadata }) => metadata.deletionTimestamp !== undefined);
           const gone = leaving[which % Math.max(1, leaving.length)];
           if (act === "step") model.step(part);
           if (act === "wait") model.nowMs += which * 10_000;
-          if (act === "suspend" || act === "resume") model.change({ suspend: act === "suspend" });
+          if (act === "suspend") model.change({ suspend: true });
+          if (act === "resume") resume();
           if (act === "confirm" && gone !== undefined) model.confirmGone(gone);
           if (pod === undefined) continue;
           if (act === "delete") model.delete(pod);
@@ -367,7 +380,7 @@ describe("any Job", () => {
           }
           expect(model.active.length).toBeLessThanOrEqual(parallelism);
         }
-        model.change({ suspend: false });
+        resume();
         for (let rounds = 0; rounds < 50 && !model.conditions.includes("Complete"); rounds += 1) {
           for (const pod of model.pods) if (pod.metadata.deletionTimestamp !== undefined) model.confirmGone(pod);
           model.settleInTime();
@@ -376,7 +389,8 @@ describe("any Job", () => {
           model.end(pod, "Succeeded");
           successes += 1;
         }
-        expect(model.conditions).toEqual(["SuccessCriteriaMet", "Complete"]);
+        const conditions = model.conditions.filter((type) => type !== "Suspended" || !model.job.spec.suspend);
+        expect(conditions).toEqual(["SuccessCriteriaMet", "Complete"]);
         expect(model.job.status.succeeded).toBe(isIndexed ? completions : successes);
         expect(model.job.status.uncountedTerminatedPods).toEqual({});
         expect(model.plan()).toEqual({ type: "rest", recheckMs: undefined });

@@ -75,7 +75,9 @@ export function nextStatus(tally: Tally, ending: Ending | undefined, ended: Ende
     uncounted.succeeded.length + uncounted.failed.length === 0 &&
     leaving.every(({ spec: { nodeName = "" } }) => tally.boardsAway.has(nodeName));
   const isOver = ending !== undefined && isSettled;
-  const conditions = ending === undefined ? suspension(job, now) : endConditions(job, ending, isOver, now);
+  // Pods are created before the status is written, so a resumed Job may end before its status says that it was resumed.
+  const known = ending === undefined || isResumed ? suspension(job, now) : (status.conditions ?? []);
+  const conditions = ending === undefined ? known : endConditions(known, ending, isOver, now);
   const startTime = spec.suspend === true ? status.startTime : isResumed ? now : (status.startTime ?? now);
   const succeeded = isIndexed(job) ? sizeOf(succeededIndexes) : uncounted.countedSucceeded;
   const completedIndexes = formatIndexSet(succeededIndexes);
@@ -129,9 +131,8 @@ function suspension({ spec, status }: Job, now: string): Conditions {
     : withCondition(known, fact("Suspended", "False", "JobResumed", "Job resumed", now), now);
 }
 
-function endConditions({ status }: Job, ending: Ending, isOver: boolean, now: string): Conditions {
+function endConditions(known: Conditions, ending: Ending, isOver: boolean, now: string): Conditions {
   const { type, reason, message } = ending;
-  const known = status.conditions ?? [];
   const decided =
     findCondition(known, type)?.status === "True"
       ? known
