@@ -32,7 +32,8 @@ const noPodsEnd: Step = {
 /**
  * Declares the tests of `transcripts/<session>.txt`, or of `docs/guides/<session>` where it ends in `.md`, in this order: later ones find what
  * earlier ones left. `lab` is the name of a lab of their own. Besides `kubectl` they find `bramble`, and `lab` for power and
- * cables, and `visit` for a browser; its boards b1, b2 and b3 stand for 192.168.1.11, .12 and .13.
+ * cables, `visit` for a browser, and `await TEXT FILE`, which waits for a command in the background; its boards b1, b2 and b3
+ * stand for 192.168.1.11, .12 and .13.
  */
 export function playSessions(lab: string, sessions: readonly string[]): void {
   const home = mkdtempSync(join(tmpdir(), "session-"));
@@ -92,6 +93,7 @@ async function openShell(name: string, home: string): Promise<Record<string, str
   writeProgram(join(home, "bramble"), `exec ${brambleProgram} "$@"`);
   writeProgram(join(home, "lab"), `command=$1; shift; exec ${root}/scripts/lab "$command" --name ${name} "$@"`);
   writeProgram(join(home, "visit"), `exec ${process.execPath} ${join(root, "test/lab/visit-site.ts")} "$@"`);
+  writeProgram(join(home, "await"), `exec timeout 60 sh -c 'until grep -qs -- "$0" "$1"; do sleep 0.1; done' "$@"`);
   // Sessions name the project's files, and leave files of their own.
   for (const folder of ["config", "test"]) symlinkSync(join(root, folder), join(home, folder));
   const { PATH: path = "" } = process.env;
