@@ -1,0 +1,255 @@
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { podStatusSchema } from "../api/kinds/pod-status.ts";
+import { makeService } from "../client/testing/objects.ts";
+import { eventually } from "../lib/testing/eventually.ts";
+import type { VirtualClock } from "../lib/testing/virtual-clock.ts";
+import { apiObject } from "../protocol/board-link.ts";
+import { label } from "./pod/observed-pod.ts";
+import type { SimulatedRuntime } from "./runtime-simulated.ts";
+import { type AgentBench, agentBench } from "./testing/agent-bench.ts";
+import { nodeObject, podObject, TestBoard } from "./testing/test-board.ts";
+
+const image = "busybox:test";
+
+describe("a board's agent", () => {
+  let bench: AgentBench;
+  let clock: VirtualClock;
+  let engine: SimulatedRuntime;
+  let board: TestBoard;
+
+  beforeEach(async () => {
+    bench = await agentBench();
+    ({ clock, engine, board } = bench);
+  });
+  afterEach(() => board.remove());
+
+  it("keeps containers over a restart of the agent, with nobody to talk to", async () => {
+    board.voter.put(nodeObject, podObject("web"), podObject("db"));
+    await board.startAgent();
+    board.voter.connect();
+    await bench.settled("web", "Running");
+    await bench.settled("db", "Running");
+    const before = bench.containers();
+    board.voter.disconnect();
+    await board.stopAgent();
+    board.voter.items.length = 0;
+    await board.startAgent();
+    clock.advance(300_000);
+    await eventually("the network is attached again", () => board.network.attached.size === 2);
+    board.voter.connect();
+    await eventually("the board reports", () => board.voter.nodes.length > 0);
+    expect(bench.containers()).toEqual(before);
+    expect(board.voter.sent.at(-1)).toBe("current");
+  });
+
+  describe("after a restart, of a pod whose readiness is probed", () => {
+    const isReady = (status: string) => () => bench.conditionsOf("web")["Ready"] === status;
+    /** What the board's own Services were told of the pod. */
+    const endpoints = () =>
+      board.services.flatMap(({ upserts }) =>
+        upserts.flatMap((service) => service.endpoints.map(({ ready }) => ready)),
+      );
+    const reports = () => board.voter.items.filter((item) => item.type === "podStatus").length;
+
+    beforeEach(async () => {
+      const readinessProbe = { exec: { command: ["true"] }, periodSeconds: 60, failureThreshold: 3 };
+      const web = { containers: [{ name: "main", image, readinessProbe }] };
+      board.voter.put(nodeObject, podObject("web", web, { labels: { app: "web" } }));
+      board.store.keepFleet({ upserts: [apiObject.parse(makeService("web"))], removes: [] });
+      await board.store.writeFleet();
+      await board.startAgent();
+      board.voter.connect();
+      await bench.advanceUntil("it is ready", isReady("True"));
+      board.voter.disconnect();
+      await board.stopAgent();
+      board.voter.items.length = 0;
+      board.services.length = 0;
+    });
+
+    it("says that it is ready, to the fleet and to its own Services, and nothing before", async () => {
+      await board.startAgent();
+      board.voter.connect();
+      await bench.advanceUntil("the Services are told", () => board.services.length > 0);
+      await bench.advanceUntil("the pod is reported", isReady("True"));
+      expect(endpoints()).toEqual([true]);
+      expect(reports()).toBe(1);
+    });
+
+    it("says nothing while its probe fails less often than it may", async () => {
+      bench.commands.isWell = false;
+      await board.startAgent();
+      board.voter.connect();
+      const failures = () => board.voter.eventReasons.filter((reason) => reason === "Unhealthy").length;
+      await bench.advanceUntil("a probe has failed", () => failures() > 0);
+      bench.commands.isWell = true;
+      await bench.advanceUntil("the pod is reported", isReady("True"));
+      expect(endpoints()).toEqual([true]);
+      expect(reports()).toBe(1);
+    });
+
+    it("says that it is not ready once its probe has failed as often as it may", async () => {
+      bench.commands.isWell = false;
+      await board.startAgent();
+      board.voter.connect();
+      await bench.advanceUntil("the pod is reported", isReady("False"));
+      expect(reports()).toBe(1);
+      await bench.advanceUntil("the Services are told", () => endpoints().length > 0);
+      expect(endpoints()).toEqual([false]);
+    });
+  });
+
+  it("brings every pod back after a power loss without any voter, under its old address", async () => {
+    board.voter.put(nodeObject, podObject("web"), podObject("db"));
+    await board.startAgent();
+    board.voter.connect();
+    await bench.settled("db", "Running");
+    await bench.settled("web", "Running");
+    const addresses = [...board.network.attached];
+    board.voter.disconnect();
+    engine.losePower();
+    await board.stopAgent();
+    board.network.attached.clear();
+    engine.comeBack();
+    await board.startAgent();
+    await eventually("both pods run", () => bench.running().length === 4);
+    expect(new Set(board.network.attached)).toEqual(new Set(addresses));
+    board.voter.connect();
+    await eventually("the restart is reported", () => bench.restarts("web") === 1 && bench.restarts("db") === 1);
+    expect(board.voter.status("web")).toMatchObject({
+      phase: "Running",
+      containerStatuses: [{ lastState: { terminated: { exitCode: 255 } } }],
+    });
+  });
+
+  describe("starts a pod of a StatefulSet after a power loss", () => {
+    const labels = { "statefulset.kubernetes.io/pod-name": "db-0" };
+    const own = () => engine.containers.filter((one) => one.labels[label.pod] === "db-0");
+    const isBack = () => own().some(({ state }) => state === "running");
+
+    beforeEach(async () => {
+      board.voter.put(nodeObject, podObject("web"), podObject("db-0", {}, { labels }));
+      await board.startAgent();
+      board.voter.connect();
+      await bench.settled("db-0", "Running");
+      await bench.settled("web", "Running");
+      board.voter.disconnect();
+      engine.losePower();
+      await board.stopAgent();
+      engine.comeBack();
+      board.network.hostPorts.clear();
+    });
+
+    it("once a voter has said that no other board runs it", async () => {
+      await board.startAgent();
+      await eventually("the other pod runs", () => bench.running().length === 2);
+      expect(isBack()).toBe(false);
+      board.voter.connect();
+      await eventually("it runs", isBack);
+    });
+
+    it("never if a person had it replaced meanwhile", async () => {
+      board.voter.remove("Pod default/db-0");
+      await board.startAgent();
+      await eventually("the other pod runs", () => bench.running().length === 2);
+      board.voter.connect();
+      await eventually("nothing is left of it", () => own().length === 0);
+      expect([...board.network.hostPorts.keys()], "it never got a network").toEqual(["uid-web"]);
+    });
+
+    it("after 15 s without any voter", async () => {
+      await board.startAgent();
+      await eventually("the other pod runs", () => bench.running().length === 2);
+      clock.advance(14_000);
+      await new Promise(setImmediate);
+      expect(isBack()).toBe(false);
+      clock.advance(1000);
+      await eventually("it runs", isBack);
+    });
+  });
+
+  it("tells pods that a power loss ended, or restarted, from those that failed", async () => {
+    board.voter.put(
+      nodeObject,
+      podObject("once", { restartPolicy: "Never" }),
+      podObject("faulty", { restartPolicy: "Never" }),
+      podObject("again", { restartPolicy: "OnFailure" }),
+    );
+    await board.startAgent();
+    board.voter.connect();
+    for (const name of ["once", "faulty", "again"]) await bench.settled(name, "Running");
+    board.voter.disconnect();
+    const faulty = engine.containers.find(
+      ({ labels }) => labels["bramble.io/pod-name"] === "faulty" && labels["bramble.io/role"] === "app",
+    );
+    engine.exit(faulty?.id ?? "", 1);
+    engine.losePower();
+    await board.stopAgent();
+    engine.comeBack();
+    board.facts = { ...board.facts, bootId: "another" };
+    await board.startAgent();
+    board.voter.connect();
+    await bench.settled("once", "Failed");
+    await bench.settled("faulty", "Failed");
+    await eventually("the restart is reported", () => bench.restarts("again") === 1);
+    const told = (name: string) =>
+      (podStatusSchema.parse(board.voter.status(name)).conditions ?? [])
+        .filter(({ reason }) => reason === "BoardRestarted")
+        .map(({ type }) => type);
+    expect(told("once")).toEqual(["DisruptionTarget"]);
+    expect(told("faulty")).toEqual([]);
+    expect(told("again")).toEqual(["bramble.io/BoardRestarts"]);
+  });
+
+  it("removes what the slice no longer names, but only once it knows its slice", async () => {
+    board.voter.put(nodeObject, podObject("web"));
+    await board.startAgent();
+    board.voter.connect();
+    await bench.settled("web", "Running");
+    const { store } = board;
+    await board.stopAgent();
+    const forgetful = await TestBoard.make(engine, clock);
+    try {
+      await forgetful.startAgent();
+      clock.advance(600_000);
+      await new Promise(setImmediate);
+      expect(bench.running()).toHaveLength(2);
+      forgetful.voter.put(nodeObject);
+      forgetful.voter.connect();
+      await eventually("nothing of the pod is left", () => engine.containers.length === 0);
+    } finally {
+      await forgetful.remove();
+    }
+    expect(store.writes).toBe(1);
+  });
+
+  /** All containers run on, and another pod starts afterwards. */
+  async function loseEngineForAWhile(): Promise<void> {
+    const before = bench.containers();
+    engine.goDown();
+    await bench.advanceUntil("the node is reported not ready", () => bench.readiness() === "False");
+    engine.comeBack();
+    await bench.advanceUntil("the node is ready again", () => bench.readiness() === "True");
+    board.voter.put(podObject("late"));
+    await bench.settled("late", "Running");
+    expect(bench.containers()).toEqual(expect.arrayContaining(before));
+  }
+
+  it("waits for an engine that dies, and adopts what still runs", async () => {
+    board.voter.put(nodeObject, podObject("web"));
+    await board.startAgent();
+    board.voter.connect();
+    await bench.settled("web", "Running");
+    await loseEngineForAWhile();
+  });
+
+  it("fails no probe because the engine does not answer", async () => {
+    const probe = { exec: { command: ["true"] }, periodSeconds: 1, failureThreshold: 1 };
+    const main = { name: "main", image: "busybox:test", livenessProbe: probe, readinessProbe: probe };
+    board.voter.put(nodeObject, podObject("web", { containers: [main] }));
+    await board.startAgent();
+    board.voter.connect();
+    await bench.advanceUntil("it is ready", () => bench.conditionsOf("web")["Ready"] === "True");
+    await loseEngineForAWhile();
+    expect(board.voter.eventReasons).not.toContain("Unhealthy");
+  });
+});

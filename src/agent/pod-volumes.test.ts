@@ -1,0 +1,135 @@
+import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { eventually } from "../lib/testing/eventually.ts";
+import type { VirtualClock } from "../lib/testing/virtual-clock.ts";
+import type { SimulatedRuntime } from "./runtime-simulated.ts";
+import { type AgentBench, agentBench } from "./testing/agent-bench.ts";
+import { nodeObject, podObject, type TestBoard } from "./testing/test-board.ts";
+
+describe("a board's agent", () => {
+  let bench: AgentBench;
+  let clock: VirtualClock;
+  let engine: SimulatedRuntime;
+  let board: TestBoard;
+
+  beforeEach(async () => {
+    bench = await agentBench();
+    ({ clock, engine, board } = bench);
+  });
+  afterEach(() => board.remove());
+
+  it("says what a container waits for, and goes on when the slice brings it", async () => {
+    const env = [{ name: "COLOUR", valueFrom: { configMapKeyRef: { name: "settings", key: "colour" } } }];
+    board.voter.put(
+      nodeObject,
+      podObject("web", { containers: [{ name: "main", image: "busybox:test", env }] }),
+      podObject("never", { containers: [{ name: "main", image: "absent:1", imagePullPolicy: "Never" }] }),
+      podObject("pull", { containers: [{ name: "main", image: "absent:2", imagePullPolicy: "IfNotPresent" }] }),
+    );
+    await board.startAgent();
+    board.voter.connect();
+    const reason = (name: string) => {
+      const [main] = Object(board.voter.status(name)?.["containerStatuses"]);
+      return main?.state.waiting;
+    };
+    await eventually("web waits", () => reason("web")?.reason === "CreateContainerConfigError");
+    expect(reason("web").message).toBe('configmap "settings" not found');
+    await eventually("never waits", () => reason("never")?.reason === "ErrImageNeverPull");
+    await eventually("pull waits", () => reason("pull")?.reason === "ErrImagePull");
+    clock.advance(10_000);
+    await eventually("pull has failed twice", () => reason("pull")?.reason === "ImagePullBackOff");
+    expect(reason("pull").message).toBe(
+      'Failed to pull image "absent:2": manifest for absent:2 not found ' +
+        "(the registry has no such image, tag or digest); next attempt within 20s",
+    );
+    await eventually("the back-off is an event", () => board.voter.eventReasons.includes("BackOff"));
+    board.voter.put({
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { name: "settings", namespace: "default" },
+      data: { colour: "green" },
+    });
+    await bench.settled("web", "Running");
+  });
+
+  it("empties a volume that is recycled, but only once a voter says that this is still due", async () => {
+    const path = join(board.dataDir, "volumes/photos");
+    await mkdir(join(path, "summer"), { recursive: true });
+    await writeFile(join(path, ".hidden"), "");
+    const volume = (claim: string) => ({
+      apiVersion: "v1",
+      kind: "PersistentVolume",
+      metadata: { name: "photos", uid: "uid-photos", annotations: { "bramble.io/used-on": "b1" } },
+      spec: {
+        hostPath: { path },
+        persistentVolumeReclaimPolicy: "Recycle",
+        claimRef: { namespace: "default", name: "album", uid: claim },
+      },
+      status: { phase: "Released" },
+    });
+    board.voter.put(nodeObject, volume("uid-1"));
+    await board.startAgent();
+    clock.advance(60_000);
+    expect(await readdir(path)).toHaveLength(2);
+    board.voter.connect();
+    await eventually("it is empty", () => board.voter.goneVolumes.length === 1);
+    expect(await readdir(path)).toEqual([]);
+    // Another claim has used it.
+    await writeFile(join(path, "one"), "");
+    board.voter.put(volume("uid-2"));
+    await eventually("it is empty again", () => board.voter.goneVolumes.length === 2);
+    expect(await readdir(path)).toEqual([]);
+    // Without a voter, nobody can say whether it still belongs to no claim.
+    await rm(path, { recursive: true });
+    await writeFile(path, "");
+    board.voter.put(volume("uid-3"));
+    await eventually("it fails", () => board.voter.eventReasons.includes("VolumeFailedRecycle"));
+    board.voter.disconnect();
+    await rm(path);
+    await mkdir(join(path, "winter"), { recursive: true });
+    clock.advance(300_000);
+    expect(await readdir(path)).toEqual(["winter"]);
+    board.voter.connect();
+    await eventually("it is empty once more", () => board.voter.goneVolumes.length === 3);
+  });
+
+  it.each(["Filesystem", "Block"])(
+    "keeps a claim's directory when the pod goes, and removes it with the volume (volumeMode %s)",
+    async (volumeMode) => {
+      const volume = (metadata: object = {}) => ({
+        apiVersion: "v1",
+        kind: "PersistentVolume",
+        metadata: { name: "pv-1", uid: "uid-pv-1", ...metadata },
+        spec: { local: { path: "pv-1" }, claimRef: { namespace: "default", name: "data" }, volumeMode },
+      });
+      const claim = {
+        apiVersion: "v1",
+        kind: "PersistentVolumeClaim",
+        metadata: { name: "data", namespace: "default", uid: "uid-data" },
+        spec: { volumeName: "pv-1", volumeMode },
+      };
+      const { access } = await import("node:fs/promises");
+      const directory = `${board.dataDir}/volumes/pv-1`;
+      board.voter.put(
+        nodeObject,
+        claim,
+        volume(),
+        podObject("db", {
+          volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }],
+          containers: [{ name: "main", image: "busybox:test", volumeMounts: [{ name: "data", mountPath: "/data" }] }],
+        }),
+      );
+      await board.startAgent();
+      board.voter.connect();
+      await bench.settled("db", "Running");
+      await access(directory);
+      // Deleted while its pod still runs: the directory stays until the pod has gone.
+      board.voter.put(volume({ deletionTimestamp: "2026-01-01T00:00:00Z" }));
+      board.voter.remove("Pod default/db");
+      await eventually("the volume is gone", () => board.voter.goneVolumes.includes("pv-1"));
+      await expect(access(directory)).rejects.toThrow();
+      expect(engine.containers).toEqual([]);
+    },
+  );
+});
