@@ -26,6 +26,7 @@ export async function prepareGitVolume(
   await makeDirectory(aside, 0o755);
   const place = join(aside, name === "" ? nameOf(repository) : name);
   try {
+    await makeDirectory(dirname(place), 0o755);
     await clone({ repository, revision }, place, signal);
   } catch (thrown) {
     await rm(aside, { recursive: true, force: true });

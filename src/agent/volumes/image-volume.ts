@@ -1,5 +1,5 @@
 /**
- * Volumes with the files of an image. Engines since Docker 28 mount them. For others, the files are copied out of a
+ * Volumes with the files of an image. Engines since Docker 29.1.4 mount them. For others, the files are copied out of a
  * container that never starts.
  */
 import { lstat, readFile, rename, rm, rmdir, writeFile } from "node:fs/promises";
@@ -26,7 +26,7 @@ export interface ImageSource {
 
 /**
  * Returns `directory`. It has the files of the image, or is a file with the id of the image, if the engine can mount it. The
- * image is looked up once in the life of the pod, and again if the engine no longer has it or cannot mount it.
+ * image is looked up once in the life of the pod, and again if the engine no longer has it.
  */
 export async function prepareImageVolume(
   directory: string,
@@ -37,7 +37,7 @@ export async function prepareImageVolume(
   }: { readonly images: ImageSource; readonly signal?: AbortSignal | undefined },
 ): Promise<string> {
   if (await isPrepared(directory, images)) return directory;
-  const imageId = await images.ensure(image);
+  const imageId = (await recordedImage(directory, images)) ?? (await images.ensure(image));
   const aside = join(dirname(directory), `.copying-${basename(directory)}`);
   await rm(aside, { recursive: true, force: true });
   // Flushed: after a power cut, the file might exist without its content.
@@ -61,7 +61,14 @@ export async function prepareImageVolume(
 async function isPrepared(directory: string, images: ImageSource): Promise<boolean> {
   if (!(await isThere(directory))) return false;
   if ((await lstat(directory)).isDirectory()) return true;
-  return (await images.canMount()) && (await images.has(await readFile(directory, "utf8")));
+  return (await images.canMount()) && (await recordedImage(directory, images)) !== undefined;
+}
+
+/** The id in the volume's file, if the engine still has that image. */
+async function recordedImage(file: string, images: ImageSource): Promise<string | undefined> {
+  if (!(await isThere(file))) return undefined;
+  const imageId = await readFile(file, "utf8");
+  return (await images.has(imageId)) ? imageId : undefined;
 }
 
 /**

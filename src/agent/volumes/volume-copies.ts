@@ -8,6 +8,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Archiver, Mounts } from "../ports.ts";
 import { StreamRefusal } from "../streams/stream-refusal.ts";
 import { type ArchiveSum, ArchiveSummer } from "./archive-sum.ts";
+import { makeDirectory } from "./make-path.ts";
 import {
   besides,
   incomingPrefix,
@@ -102,7 +103,8 @@ export class VolumeCopies {
     };
     try {
       await rm(place, { recursive: true, force: true });
-      await mkdir(place, { mode: 0o700 });
+      // An archive that was made by hand may have no entry for its top directory, which then keeps this mode.
+      await makeDirectory(place, 0o755);
     } catch (thrown) {
       await discard();
       throw thrown;

@@ -136,8 +136,15 @@ describe("a pod's volumes", () => {
   });
 
   it("leaves out what is optional", async () => {
-    await prepare({ configMap: { name: "c", optional: true } });
-    await prepare({ projected: { sources: [{ secret: { name: "s", optional: true } }] } });
+    const volumes = [
+      { configMap: { name: "c", optional: true } },
+      { projected: { sources: [{ secret: { name: "s", optional: true } }] } },
+    ];
+    for (const volume of volumes) {
+      const path = await prepare(volume);
+      expect((await readdir(path)).filter((name) => !name.startsWith(".."))).toEqual([]);
+      expect(await readdir(join(path, "..data"))).toEqual([]);
+    }
   });
 
   it("keeps secrets and memory volumes off the disk", async () => {

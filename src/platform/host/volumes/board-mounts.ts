@@ -9,7 +9,7 @@ import { runInShell } from "../command-shell.ts";
 import { CommandError, runCommand } from "../run-command.ts";
 import { ensureFileSystem } from "./ensure-file-system.ts";
 import { isBelow, isServed, mountsBelow, parseMountTable } from "./mount-table.ts";
-import { nfsFailure, nfsSource } from "./nfs-share.ts";
+import { hasNfsClient, nfsFailure, nfsSource } from "./nfs-share.ts";
 
 const fstat = promisify(fstatCallback);
 
@@ -50,7 +50,8 @@ export const boardMounts: Mounts = {
         await runCommand(["mount.nfs", source, place, ...optionsOf(["retry=0", ...share.options])]);
       }
     } catch (cause) {
-      throw cause instanceof CommandError ? nfsFailure(source, cause) : cause;
+      if (!(cause instanceof CommandError)) throw cause;
+      throw nfsFailure(source, cause, await kernelHasNfs());
     }
   },
 
@@ -116,6 +117,14 @@ export const boardMounts: Mounts = {
     throw new OperationalError(`${left.path} is still mounted: unmount it`, { cause: failure });
   },
 };
+
+/** A mount that fails early, as for an unknown server, has not loaded the module. */
+async function kernelHasNfs(): Promise<boolean> {
+  const isLoaded = async () => hasNfsClient(await readFile("/proc/filesystems", "utf8"));
+  if (await isLoaded()) return true;
+  await runCommand(["modprobe", "nfs"]).catch(() => {});
+  return isLoaded();
+}
 
 /** Rejects with the reason of mount(8). */
 async function runMount(args: readonly string[]): Promise<void> {

@@ -69,6 +69,16 @@ it("clones a repository for root, without hooks, at the revision that is asked f
   expect(leftovers()).toEqual([]);
 });
 
+it("makes files that every user can read, under the umask of the service", async () => {
+  const directory = join(home, "readable");
+  const umask = process.umask(0o077);
+  await cloneRepository({ repository: `${url}/site.git`, revision: "one" }, directory).finally(() =>
+    process.umask(umask),
+  );
+  const modes = ["", "page", ".git", ".git/HEAD"].map((name) => statSync(join(directory, name)).mode & 0o777);
+  expect(modes).toEqual([0o755, 0o644, 0o755, 0o644]);
+});
+
 it.each([
   ["/private.git", undefined, /asks for a password/],
   ["/none.git", undefined, /not found/],

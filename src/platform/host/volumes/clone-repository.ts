@@ -6,6 +6,7 @@ import { join } from "node:path";
 import type { CloneRepository } from "../../../agent/ports.ts";
 import { OperationalError, UsageError } from "../../../lib/errors.ts";
 import { endGroup } from "../end-group.ts";
+import { underUsualUmask } from "./usual-umask.ts";
 
 const timeoutMs = 300_000;
 const errorLengthMax = 8_192;
@@ -57,7 +58,7 @@ export const cloneRepository: CloneRepository = async ({ repository, revision },
     const place = join(home, "clone");
     const asUser = { uid: user, gid: user, cwd: home, signal };
     const git = (...args: readonly string[]) =>
-      run(["prlimit", ...limits, "git", "-c", "core.hooksPath=/dev/null", ...args], asUser);
+      run(["prlimit", ...limits, ...underUsualUmask(["git", "-c", "core.hooksPath=/dev/null", ...args])], asUser);
     await git("clone", "--quiet", "--template=", "--no-recurse-submodules", "--", repository, place);
     if (revision !== undefined) await git("-C", place, "checkout", "--quiet", revision, "--");
     const copy = ["cp", "--recursive", "--no-dereference", "--preserve=mode,timestamps,links"] as const;
@@ -107,16 +108,20 @@ function run([file, ...args]: readonly [string, ...string[]], { cwd, signal, ...
       end();
       if (status === 0) resolve();
       else if (signal?.aborted === true) reject(new OperationalError("it was interrupted"));
-      else reject(new OperationalError(killedBy === null ? reasonOf(stderr) : "it took too long, or is too large"));
+      else
+        reject(
+          new OperationalError(killedBy === null ? reasonOf(status, stderr) : "it took too long, or is too large"),
+        );
     });
   });
 }
 
-function reasonOf(stderr: string): string {
+function reasonOf(status: number | null, stderr: string): string {
+  if (status === 127) return "git is missing on this board; install it with: apt-get install git";
+  // git ends with 128 for every failure.
   if (/could not read (Username|Password)|Authentication failed/i.test(stderr)) {
     return "the repository asks for a password, which a gitRepo volume cannot have; clone it in an init container that has a Secret";
   }
-  if (/failed to execute git/.test(stderr)) return "git is missing on this board; install it with: apt-get install git";
   const lines = stderr.split("\n").filter((line) => line !== "");
   const reason = lines.find((line) => /^(fatal|error): /.test(line)) ?? lines.at(-1) ?? "git failed";
   return reason.replace(/^(fatal|error): /, "");

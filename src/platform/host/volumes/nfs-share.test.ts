@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { CommandError } from "../run-command.ts";
-import { nfsFailure, nfsSource } from "./nfs-share.ts";
+import { hasNfsClient, nfsFailure, nfsSource } from "./nfs-share.ts";
 
 describe("a directory of an NFS server", () => {
   it("is named as mount.nfs reads it", () => {
@@ -31,10 +31,26 @@ describe("a directory of an NFS server", () => {
       "mount.nfs: Failed to resolve server nas: Name or service not known",
       "Failed to resolve server nas: Name or service not known; use the server's address, or a name that this board can resolve",
     ],
-    [32, "mount.nfs: No such device", "No such device; this board's kernel has no NFS client"],
     [32, "mount.nfs: Something else", "Something else"],
   ])("that cannot be mounted (%s, %s) says why", (outcome, stderr, reason) => {
     const failure = nfsFailure("nas:/srv", new CommandError(["mount.nfs"], outcome, `${stderr}\n`));
     expect(failure.message).toBe(`cannot mount nas:/srv: ${reason}`);
+  });
+
+  it.each(["Protocol not supported", "requested NFS version or transport protocol is not supported"])(
+    "whose server lacks what is asked for (%s) points to the mount options",
+    (words) => {
+      const { message } = nfsFailure("nas:/srv", new CommandError(["mount.nfs"], 32, `mount.nfs: ${words}\n`));
+      expect(message).toMatch(new RegExp(`^cannot mount nas:/srv: ${words}; check that the server offers .*nfsvers`));
+    },
+  );
+
+  it("blames the kernel only if that lists no NFS client", () => {
+    expect(hasNfsClient("\text4\nnodev\tnfs\nnodev\tnfs4\n")).toBe(true);
+    expect(hasNfsClient("\text4\nnodev\tnfsd\n")).toBe(false);
+    const cause = new CommandError(["mount.nfs"], 32, "mount.nfs: No such device\n");
+    expect(nfsFailure("nas:/srv", cause, false).message).toContain(
+      "No such device; this board's kernel has no NFS client",
+    );
   });
 });

@@ -8,17 +8,25 @@ export function nfsSource({ server, path }: Pick<NfsShare, "server" | "path">): 
   return `${server.includes(":") && !server.startsWith("[") ? `[${server}]` : server}:${path}`;
 }
 
-/** What mount.nfs prints, and what a person can do about it. */
+/** mount.nfs ends with status 32 for all of these. Its words are always passed on, and only choose the advice. */
 const remedies: readonly (readonly [RegExp, string])[] = [
   [/timed out|no route to host|refused|unreachable/i, "check that the server runs, and that this board reaches it"],
   [/access denied|not permitted/i, "allow this board's address in the server's exports"],
   [/no such file/i, "check that the server exports this path"],
   [/resolve|name or service/i, "use the server's address, or a name that this board can resolve"],
-  [/no such device|not supported|unknown filesystem/i, "this board's kernel has no NFS client"],
+  [
+    /not supported|version|transport|flavou?r/i,
+    "check that the server offers the version, transport and security of the mount options (nfsvers, proto, sec)",
+  ],
   [/incorrect mount option|invalid argument/i, "check the mount options"],
 ];
 
-export function nfsFailure(source: string, cause: CommandError): OperationalError {
+/** Whether `/proc/filesystems` lists NFS. */
+export function hasNfsClient(fileSystems: string): boolean {
+  return /\snfs4?$/m.test(fileSystems);
+}
+
+export function nfsFailure(source: string, cause: CommandError, hasClient = true): OperationalError {
   const failed = `cannot mount ${source}`;
   if (cause.isKilled) {
     return new OperationalError(`${failed}: the NFS server does not answer; check that it runs and is reachable`, {
@@ -31,7 +39,8 @@ export function nfsFailure(source: string, cause: CommandError): OperationalErro
       .split("\n")
       .at(-1)
       ?.replace(/^(mount\.nfs4?|stat): /, "") ?? "";
-  const remedy = remedies.find(([pattern]) => pattern.test(reason))?.[1];
+  const advice = remedies.find(([pattern]) => pattern.test(reason.replace(source, "")))?.[1];
+  const remedy = hasClient ? advice : "this board's kernel has no NFS client: install a kernel with the module nfs";
   return new OperationalError([`${failed}: ${reason}`, ...(remedy === undefined ? [] : [remedy])].join("; "), {
     cause,
   });

@@ -3,11 +3,14 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import type { Readable, Writable } from "node:stream";
 import type { Archiver } from "../../../agent/ports.ts";
 import { messageOf, OperationalError } from "../../../lib/errors.ts";
+import { underUsualUmask } from "./usual-umask.ts";
 
 /** Numeric owners, because the boards' users differ. */
 const keepsAll = ["--numeric-owner", "--acls", "--xattrs", "--xattrs-include=*"];
 /** Without the times at which the source was read and changed, which no copy can have. */
 const format = ["--format=posix", "--pax-option=delete=atime,delete=ctime", "--sparse", "--one-file-system"];
+/** A socket is an address of a running program, and no loss. */
+const quiet = "--warning=no-file-ignored";
 /** So much of a program's error output is kept. */
 const errorLengthMax = 4_096;
 
@@ -18,12 +21,16 @@ export const tarArchiver: Archiver = {
   },
 
   async *pack(directory, signal, onProblem) {
-    const child = spawn("tar", ["--create", "--file=-", `--directory=${directory}`, ...format, ...keepsAll, "."], {
-      stdio: ["ignore", "pipe", "pipe"],
-      env,
-      signal,
-      killSignal: "SIGKILL",
-    });
+    const child = spawn(
+      "tar",
+      ["--create", "--file=-", `--directory=${directory}`, quiet, ...format, ...keepsAll, "."],
+      {
+        stdio: ["ignore", "pipe", "pipe"],
+        env,
+        signal,
+        killSignal: "SIGKILL",
+      },
+    );
     const ending = endOf(child, onProblem);
     let isRead = false;
     try {
@@ -39,7 +46,9 @@ export const tarArchiver: Archiver = {
 
   async unpack(archive, directory, signal) {
     const args = ["--extract", "--file=-", `--directory=${directory}`, "--same-owner", "--preserve-permissions"];
-    const child = spawn("tar", [...args, ...keepsAll], {
+    // For directories that have files in the archive, but no entry of their own.
+    const [shell, ...command] = underUsualUmask(["tar", ...args, ...keepsAll]);
+    const child = spawn(shell, command, {
       stdio: ["pipe", "ignore", "pipe"],
       env,
       signal,
@@ -102,9 +111,9 @@ function endOf(child: Program, onLine?: (line: string) => void): Promise<{ statu
   });
 }
 
-/** A socket is an address of a running program, and the last line only repeats that there were errors. */
+/** The last line only repeats that there were errors. */
 function isHarmless(line: string): boolean {
-  return /: socket ignored$|: Exiting with failure status|: Error is not recoverable/.test(line);
+  return /: Exiting with failure status|: Error is not recoverable/.test(line);
 }
 
 function firstReason(stderr: string): string {
