@@ -8,6 +8,7 @@ import type { Random } from "../lib/random.ts";
 import type { Semaphore } from "../lib/semaphore.ts";
 import type { ReportItem } from "../protocol/board-link.ts";
 import type { Refusal } from "./admission/plan.ts";
+import type { ImageHistory } from "./disk/image-history.ts";
 import type { EventRecorder } from "./events/event-recorder.ts";
 import type { AddressBook } from "./pod/address-book.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
@@ -32,6 +33,7 @@ export interface AgentContext {
   readonly log: Logger;
   readonly events: EventRecorder;
   readonly addresses: AddressBook;
+  readonly imageHistory: ImageHistory;
   /** `<data directory>/seccomp`: profiles that containers can name. */
   readonly seccompDirectory: string;
   /** The board's architecture, `arm64`. */

@@ -62,6 +62,13 @@ it("gives a pod kernel parameters of its own, and no filter of system calls wher
   expect(text).toMatch(/^Seccomp:\s0$/m);
 });
 
+it("has the pod's name in /etc/hostname, for any user", async () => {
+  const securityContext = { runAsUser: 1000, readOnlyRootFilesystem: true };
+  expect(await inside("cat /etc/hostname; hostname", { securityContext }, { hostname: "shop-0" })).toBe(
+    "shop-0\nshop-0",
+  );
+});
+
 it("filters system calls by a profile of the board's own", async () => {
   const profile = { defaultAction: "SCMP_ACT_ALLOW", syscalls: [{ names: ["symlink"], action: "SCMP_ACT_ERRNO" }] };
   mkdirSync(join(board.dataDir, "seccomp"));

@@ -57,6 +57,8 @@ export interface SimulatedRuntimeOptions {
   readonly mountsImages?: boolean;
   /** True by default. */
   readonly limitsMemory?: boolean;
+  /** False for an engine that cannot tell pulled images from loaded ones. */
+  readonly recordsOrigins?: boolean;
   readonly exec?: (spec: RuntimeContainerSpec, command: readonly string[]) => ExecEnd | Promise<ExecEnd>;
 }
 
@@ -299,9 +301,10 @@ export class SimulatedRuntime implements Runtime {
   async images(): Promise<readonly StoredImage[]> {
     this.#check();
     const used = new Set(this.containers.map(({ imageId }) => imageId));
+    const isFromRegistry = this.#options.recordsOrigins !== false;
     return Array.from(this.#images, ([name, taggedAtMs]) => {
       const id = `sha256:${name}`;
-      return { id, names: [name], sizeBytes: 0, isUsed: used.has(id), isFromRegistry: true, taggedAtMs };
+      return { id, names: [name], sizeBytes: 0, isUsed: used.has(id), isFromRegistry, taggedAtMs };
     });
   }
 

@@ -13,6 +13,7 @@ import type { AgentLink, SliceObject } from "../protocol/board-link.ts";
 import type { HomeStreamCarrier } from "../protocol/board-streams/stream-carriers.ts";
 import type { FleetChange } from "../protocol/fleet-part.ts";
 import { BoardAgent } from "./board-agent.ts";
+import { ImageHistory } from "./disk/image-history.ts";
 import { keepDiskLimits } from "./disk/keep-disk-limits.ts";
 import { type DiskSpaceOptions, makeRoom, watchDiskSpace } from "./disk/watch-disk-space.ts";
 import { watchEngine } from "./engine-watch.ts";
@@ -213,6 +214,8 @@ export async function startAgent(options: AgentOptions, signal: AbortSignal): Pr
     onChange: () => agent.sliceChanged(),
   });
   await staticPods.load(signal);
+  const imageHistory = new ImageHistory({ runtime, dataDir, clock, log });
+  await imageHistory.load();
   const agent = new BoardAgent(
     {
       slice,
@@ -247,6 +250,7 @@ export async function startAgent(options: AgentOptions, signal: AbortSignal): Pr
       log,
       events,
       addresses,
+      imageHistory,
       starts: new Semaphore(startsAtOnce),
       makeRoom: async () => void (await makeRoom(disk, signal, { isUrgent: true })),
       tokens: new PodTokens({ questions: new TokenRequester(options.link, clock, random), clock, log }),
@@ -254,7 +258,7 @@ export async function startAgent(options: AgentOptions, signal: AbortSignal): Pr
     },
   );
   const images = new ImageList({
-    runtime,
+    runtime: imageHistory,
     clock,
     log,
     neededImages: () => agent.neededImages,
@@ -290,6 +294,7 @@ export async function startAgent(options: AgentOptions, signal: AbortSignal): Pr
   const { highPercent, lowPercent } = upkeep.imageGc;
   const disk: DiskSpaceOptions = {
     runtime,
+    history: imageHistory,
     clock,
     log,
     dataRoom: options.dataRoom,

@@ -93,6 +93,27 @@ it("a full disk takes the logs of a pod that has ended only after an hour", asyn
   await board.remove();
 });
 
+it("an engine that records no origins loses what the agent has pulled, also after a restart, and nothing else", async () => {
+  const clock = new VirtualClock();
+  let otherBytes = 0;
+  const disk = { sizeBytes: 1_000, otherBytes: () => otherBytes, imageBytes: () => 1 };
+  const engine = new SimulatedRuntime({ clock, images: ["loaded:1"], disk, recordsOrigins: false });
+  const board = await TestBoard.make(engine, clock);
+  board.voter.put(nodeObject, podObject("web"));
+  await board.startAgent();
+  board.voter.connect();
+  await eventually("the pod runs", () => board.voter.status("web")?.["phase"] === "Running");
+  board.voter.remove("Pod default/web");
+  await eventually("the pod is gone", () => engine.containers.length === 0);
+  await board.stopAgent();
+  clock.advance(3_600_000);
+  otherBytes = 900;
+  await board.startAgent();
+  await eventually("the pulled image is gone", async () => (await engine.image("busybox:test")) === undefined);
+  await board.remove();
+  expect(await engine.image("loaded:1")).toBeDefined();
+});
+
 describe("images that can go", () => {
   const nowMs = 10_000_000;
   const image = (id: string, change: Partial<StoredImage> = {}): StoredImage => ({

@@ -11,11 +11,18 @@ import { diskPressure, type Marks, needsRoom } from "./disk-pressure.ts";
 const lookMs = 60_000;
 /** Images younger than this are kept, because a person who pulls one by hand is about to use it. */
 const ageMsMin = 120_000;
+/**
+ * Images are listed when this share of the disk has filled up, so that large ones that came by hand are seen soon. Otherwise
+ * they would count as new when space is needed.
+ */
+const arrivalShare = 0.01;
 /** For so long, the logs of a pod that has ended stay readable, unless pods would be evicted for want of space. */
 const logMsMin = 3_600_000;
 
 export interface DiskSpaceOptions {
   readonly runtime: Runtime;
+  /** Adds to what the engine records of its images. */
+  readonly history?: Pick<Runtime, "images">;
   readonly clock: Clock;
   readonly log: Logger;
   readonly dataRoom: (() => Promise<DiskRoom>) | undefined;
@@ -35,10 +42,17 @@ export interface DiskSpaceOptions {
 
 /** Resolves when `signal` aborts. */
 export async function watchDiskSpace(options: DiskSpaceOptions, signal: AbortSignal): Promise<void> {
-  const { clock, log, dataRoom, isPressed, onLook, marks } = options;
+  const { clock, log, dataRoom, isPressed, onLook, marks, history } = options;
+  // The most that was free since the images were last listed.
+  let freeBytesMax = 0;
   while (!signal.aborted) {
     try {
       const images = await makeRoom(options, signal, { keepsLogs: true });
+      if (freeBytesMax - images.freeBytes > images.sizeBytes * arrivalShare) {
+        await history?.images();
+        freeBytesMax = 0;
+      }
+      freeBytesMax = Math.max(freeBytesMax, images.freeBytes);
       const rooms = { images, data: await dataRoom?.() };
       if (!signal.aborted) onLook(diskPressure(rooms, isPressed(), marks));
     } catch (thrown) {
@@ -69,10 +83,10 @@ export async function makeRoom(
 }
 
 async function removeUnused(options: DiskSpaceOptions, before: DiskRoom, signal: AbortSignal): Promise<DiskRoom> {
-  const { runtime, clock, log, neededImages, onRemoved, marks } = options;
+  const { runtime, clock, log, neededImages, onRemoved, marks, history = runtime } = options;
   let room = before;
   // Listed first, so that images pulled from now on are not in the list.
-  const stored = await runtime.images();
+  const stored = await history.images();
   const names = neededImages();
   if (names === undefined) return room;
   const needed = new Set<string>();
@@ -110,10 +124,10 @@ async function removeEnded(
 }
 
 /**
- * Images that can be removed, the oldest first. An image that did not come from a registry is kept, because it could
- * not be pulled again. Pure.
+ * Images that can be removed, the least recently used first. An image that did not come from a registry is kept, because
+ * it could not be pulled again. Pure.
  *
- * The newest unused version of an application that runs here comes last: a rollout may go back to it.
+ * The last used version of an application that runs here comes last: a rollout may go back to it.
  */
 export function removable(
   stored: readonly StoredImage[],
@@ -124,7 +138,7 @@ export function removable(
     .filter(({ id, isUsed }) => !isUsed && !needed.has(id))
     .filter(({ names, isFromRegistry }) => isFromRegistry || names.length === 0)
     .filter(({ taggedAtMs }) => Math.abs(nowMs - taggedAtMs) >= ageMsMin)
-    .sort((a, b) => a.taggedAtMs - b.taggedAtMs);
+    .sort((a, b) => lastNeededMs(a) - lastNeededMs(b) || (a.builtAtMs ?? 0) - (b.builtAtMs ?? 0));
   const running = new Set(stored.filter(({ id, isUsed }) => isUsed || needed.has(id)).flatMap(repositoriesOf));
   const previous = new Map(
     unused.flatMap((image) =>
@@ -135,6 +149,10 @@ export function removable(
   );
   const last = new Set(previous.values());
   return [...unused.filter((image) => !last.has(image)), ...unused.filter((image) => last.has(image))];
+}
+
+function lastNeededMs({ taggedAtMs, usedAtMs = 0 }: StoredImage): number {
+  return Math.max(taggedAtMs, usedAtMs);
 }
 
 /** `registry.home:5000/shop` for `registry.home:5000/shop:1`. */

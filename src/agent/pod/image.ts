@@ -8,6 +8,8 @@ import { StepError } from "./step-error.ts";
 export interface LocalImage {
   readonly id: string;
   readonly user: string;
+  /** It has just come from its registry. */
+  readonly isPulled?: boolean;
   /** The message of the event: `Successfully pulled image "hello:1"`. */
   readonly message: string;
 }
@@ -62,7 +64,7 @@ export async function ensureImage(
   }
   const pulled = await runtime.image(reference);
   if (pulled === undefined) throw new StepError("ErrImagePull", `Image "${reference}" is missing after its pull`);
-  return { ...pulled, message: `Successfully pulled image "${reference}"` };
+  return { ...pulled, isPulled: true, message: `Successfully pulled image "${reference}"` };
 }
 
 /** In a kubelet's words. Undefined if the engine has refused something else than the name. */

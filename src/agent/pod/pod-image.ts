@@ -9,7 +9,7 @@ import { ensureImage, type LocalImage } from "./image.ts";
 import { pullCredentials } from "./pull-credentials.ts";
 
 /** Throws `StepError` as `ensureImage` does. */
-export function ensurePodImage(
+export async function ensurePodImage(
   pod: Pod,
   image: Pick<Container, "image" | "imagePullPolicy">,
   context: AgentContext,
@@ -17,7 +17,9 @@ export function ensurePodImage(
 ): Promise<LocalImage> {
   const { runtime, arch, makeRoom } = context;
   const credentials = (reference: string) => pullCredentials(reference, pullSecretsOf(pod, context));
-  return ensureImage(image, runtime, { signal, credentials, arch, makeRoom });
+  const local = await ensureImage(image, runtime, { signal, credentials, arch, makeRoom });
+  await context.imageHistory.noteUse(local.id, local.isPulled === true);
+  return local;
 }
 
 /**

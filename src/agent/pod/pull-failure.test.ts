@@ -10,6 +10,10 @@ it.each([
     "manifest for registry.home:5000/shop:9 not found: manifest unknown: manifest unknown",
     "the registry has no such image, tag or digest",
   ],
+  [
+    'failed to resolve reference "registry.home:5000/shop:9": registry.home:5000/shop:9: not found',
+    "the registry has no such image, tag or digest",
+  ],
   ["failed to register layer: write /bin/sh: no space left on device", "the board's disk has no room for it"],
   [
     "pull access denied for shop, repository does not exist or may require 'docker login'",

@@ -1,17 +1,23 @@
 /** Explains why an image could not be pulled: the registry's own words, and what a person can do. Pure. */
 import { fullImageName } from "../../api/rules/scheduling/image-name.ts";
 
-/** Engines pass on the words of a registry, and each version adds its own. The first that matches applies. */
+/**
+ * A pull fails behind a status of 200, with nothing but a sentence. That is always passed on, and only chooses the advice.
+ * The first that matches applies.
+ */
 const explanations: readonly (readonly [answer: RegExp, explain: (host: string, arch: string) => string])[] = [
   [
     /no matching manifest|no match for platform|does not match the specified platform/i,
     (_, arch) => `the image has no build for this board's architecture, ${arch}`,
   ],
   [/no space left on device/i, () => "the board's disk has no room for it"],
-  [/manifest unknown|manifest for .* not found|name unknown/i, () => "the registry has no such image, tag or digest"],
+  [
+    /manifest unknown|manifest for .* not found|name unknown|failed to resolve .*: not found/i,
+    () => "the registry has no such image, tag or digest",
+  ],
   [
     // After a refusal, engines ask an "insecure" registry once more without TLS, and pass on only what came of that.
-    /unauthorized|authentication required|no basic auth credentials|denied|HTTP request to an HTTPS server/i,
+    /unauthorized|authentication required|no basic auth credentials|denied|403 Forbidden|HTTP request to an HTTPS server/i,
     (host) => `${host} refuses access: check the pod's imagePullSecrets, and that the image exists`,
   ],
   [

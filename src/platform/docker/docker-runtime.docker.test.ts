@@ -2,7 +2,7 @@ import { afterAll, describe, expect, it } from "vitest";
 import { ensurePauseImage } from "../../agent/pause-image/pause-image.ts";
 import { pauseImage } from "../../agent/pause-image/pause-name.ts";
 import type { RuntimeContainerSpec } from "../../agent/ports.ts";
-import { RuntimeUnavailableError } from "../../agent/ports.ts";
+import { InvalidImageNameError, RuntimeUnavailableError } from "../../agent/ports.ts";
 import { conformanceImage, runtimeConformance } from "../../agent/testing/runtime-conformance.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { dockerRuntime, dockerSocketPath, requireDocker } from "./docker-runtime.ts";
@@ -86,6 +86,24 @@ describe("dockerRuntime", () => {
   it("says in one line what to do where no engine answers", async () => {
     await expect(requireDocker("/nowhere/docker.sock")).rejects.toThrow(/apt install docker\.io/);
     await expect(dockerRuntime("/nowhere/docker.sock").list("x")).rejects.toThrow(RuntimeUnavailableError);
+  });
+
+  it("tells an invalid name of an image from a missing image", async () => {
+    for (const name of ["Shop:2", "shop::2", "shop@sha256:1"])
+      await expect(runtime.image(name)).rejects.toThrow(InvalidImageNameError);
+  });
+
+  it("does not take an imported image for one that can be pulled again", async () => {
+    const imported = (await runtime.images()).find(({ names }) => names.includes(conformanceImage));
+    expect(imported).toMatchObject({ isFromRegistry: false });
+  });
+
+  it("counts the files that a container writes to its own layer", async () => {
+    const security = { ...base.security, readOnlyRootFilesystem: false };
+    const id = await runtime.create({ ...base, name: "writer", user: undefined, security, command: ["sleep", "600"] });
+    await runtime.start(id);
+    await runtime.exec(id, ["sh", "-c", "for i in $(busybox seq 100); do echo > /tmp/$i; done"], 20_000);
+    expect((await runtime.diskUse([id])).get(id)?.inodes).toBeGreaterThan(100);
   });
 
   it("ends a command that outlasts its time", async () => {

@@ -1,0 +1,108 @@
+/**
+ * Records what engines do not: which images the agent has pulled, when an image came to the board, and when it was last used.
+ * The record is written only after a pull of a new image, or after the removal of a pulled one.
+ */
+import { readFile, rename, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { z } from "zod";
+import type { Clock } from "../../lib/clock.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/logger.ts";
+import type { Runtime, StoredImage } from "../ports.ts";
+
+/** Times of 0 are unknown. */
+const entrySchema = z.object({ isPulled: z.boolean(), arrivedAtMs: z.number(), usedAtMs: z.number() });
+const historySchema = z.object({ images: z.record(z.string(), entrySchema) });
+type Entry = z.infer<typeof entrySchema>;
+
+export interface ImageHistoryOptions {
+  readonly runtime: Pick<Runtime, "images">;
+  readonly dataDir: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+export class ImageHistory {
+  readonly #options: ImageHistoryOptions;
+  readonly #path: string;
+  /** By the id of the image. */
+  #entries = new Map<string, Entry>();
+  #hasListed = false;
+  #isUnsaved = false;
+  #saving = Promise.resolve();
+
+  constructor(options: ImageHistoryOptions) {
+    this.#options = options;
+    this.#path = join(options.dataDir, "images.json");
+  }
+
+  /** Never rejects: without its record, the board only keeps more images. */
+  async load(): Promise<void> {
+    try {
+      const { images } = historySchema.parse(JSON.parse(await readFile(this.#path, "utf8")));
+      this.#entries = new Map(Object.entries(images));
+    } catch (thrown) {
+      if (thrown instanceof Error && "code" in thrown && thrown.code === "ENOENT") return;
+      this.#options.log.warn("cannot read the record of images, beginning a new one", { error: messageOf(thrown) });
+    }
+  }
+
+  /** A pod is about to use the image. `isPulled`: it has just come from a registry. Never rejects. */
+  async noteUse(id: string, isPulled: boolean): Promise<void> {
+    const nowMs = this.#options.clock.nowMs();
+    const known = this.#entries.get(id) ?? { isPulled: false, arrivedAtMs: isPulled ? nowMs : 0, usedAtMs: 0 };
+    this.#entries.set(id, { ...known, isPulled: known.isPulled || isPulled, usedAtMs: nowMs });
+    if (!isPulled || known.isPulled) return;
+    this.#isUnsaved = true;
+    await this.#save();
+  }
+
+  /** The engine's images, completed from the record. */
+  async images(): Promise<readonly StoredImage[]> {
+    // An image that is pulled during the listing may be missing from it.
+    const gone = new Map(this.#entries);
+    const stored = await this.#options.runtime.images();
+    const nowMs = this.#options.clock.nowMs();
+    const images = stored.map((image) => this.#complete(image, nowMs));
+    this.#hasListed = true;
+    for (const { id } of stored) gone.delete(id);
+    for (const [id, entry] of gone) {
+      if (this.#entries.get(id) !== entry) continue;
+      this.#entries.delete(id);
+      this.#isUnsaved ||= entry.isPulled;
+    }
+    await this.#save();
+    return images;
+  }
+
+  #complete(image: StoredImage, nowMs: number): StoredImage {
+    // The images of the first listing came before this process, at an unknown time.
+    const arrivedAtMs = this.#hasListed && image.taggedAtMs === 0 ? nowMs : 0;
+    const known = this.#entries.get(image.id) ?? { isPulled: false, arrivedAtMs, usedAtMs: 0 };
+    const entry = image.isUsed ? { ...known, usedAtMs: nowMs } : known;
+    this.#entries.set(image.id, entry);
+    return {
+      ...image,
+      isFromRegistry: image.isFromRegistry || entry.isPulled,
+      taggedAtMs: Math.max(image.taggedAtMs, entry.arrivedAtMs),
+      usedAtMs: entry.usedAtMs,
+    };
+  }
+
+  /** One write at a time. A failed one, as on a full disk, is repeated with the next listing. */
+  #save(): Promise<void> {
+    this.#saving = this.#saving.then(async () => {
+      if (!this.#isUnsaved) return;
+      this.#isUnsaved = false;
+      try {
+        const text = JSON.stringify({ images: Object.fromEntries(this.#entries) });
+        await writeFile(`${this.#path}.new`, text, { mode: 0o600, flush: true });
+        await rename(`${this.#path}.new`, this.#path);
+      } catch (thrown) {
+        this.#isUnsaved = true;
+        this.#options.log.warn("cannot write the record of images, will retry", { error: messageOf(thrown) });
+      }
+    });
+    return this.#saving;
+  }
+}
