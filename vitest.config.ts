@@ -1,4 +1,5 @@
 import { defineConfig } from "vitest/config";
+import { LongestFirst } from "./test/support/longest-first.ts";
 
 /** Files that run what boards run do so under the settings of the packaged service. */
 const setupFiles = ["./test/support/as-installed.ts"];
@@ -6,8 +7,21 @@ const setupFiles = ["./test/support/as-installed.ts"];
 /** A test's suffix names what it needs; each need is a project, so that what runs where is one list. */
 const needs = ["broker", "browser", "docker", "root", "lab", "install", "image", "systems"] as const;
 
+/** Unit tests that measure or tune the memory of their process, which they therefore cannot share with other files. */
+const alone = [
+  "src/apiserver/http/hostile-requests.test.ts",
+  "src/apiserver/streams/{kubectl-streams,upgrades}.test.ts",
+  "src/platform/host/heap-tuning.test.ts",
+];
+
 /** These tests wait for nobody outside their own process, so that every core may work; vitest leaves one core idle by itself. */
 const everyCore = { maxWorkers: "100%" };
+
+/**
+ * These tests mostly wait: for power, for pods, for one another. So four files run at a time, when those that keep the cores
+ * busy are done. Files of one `groupOrder` run side by side, and must not share an address or a name.
+ */
+const sideBySide = (groupOrder: number) => ({ maxWorkers: 4, sequence: { groupOrder } });
 
 /**
  * These tests use real clocks, links and engines, and a busy machine can make one late. The last lines of a run list each test
@@ -24,6 +38,7 @@ export default defineConfig({
   test: {
     reporters: ["default", "./test/support/closing-line-reporter.ts"],
     passWithNoTests: false,
+    sequence: { sequencer: LongestFirst, setupFiles: "list" },
     // For files where a second try could hide a fault, such as a lost write or a packet that a policy forbids.
     tags: [{ name: "first-try", description: "must pass at the first try", retry: 0 }],
     projects: [
@@ -35,36 +50,38 @@ export default defineConfig({
           "test/{architecture,dashboard,disk,install,integration,linearizability,support}/**/*.test.ts",
         ],
         {
-          exclude: needs.map((need) => `**/*.${need}.test.ts`),
+          exclude: [...needs.map((need) => `**/*.${need}.test.ts`), ...alone],
           testTimeout: 20_000,
           hookTimeout: 60_000,
           ...everyCore,
+          // Files share a process: loading the schemas for each of them would take longer than all their tests.
+          isolate: false,
         },
       ),
+      project("unit-alone", alone, { testTimeout: 20_000, hookTimeout: 60_000, ...everyCore }),
       project("simulation", ["test/simulation/**/*.test.ts"], { testTimeout: 300_000, ...everyCore }),
       project("broker", ["{src,test}/**/*.broker.test.ts"], {
         ...secondTry,
-        fileParallelism: false,
+        ...sideBySide(1),
         testTimeout: 60_000,
       }),
       project("browser", ["test/dashboard/**/*.browser.test.ts"], {
         ...secondTry,
-        fileParallelism: false,
+        ...sideBySide(1),
         testTimeout: 60_000,
         hookTimeout: 60_000,
       }),
       project("docker", ["{src,test}/**/*.docker.test.ts"], {
         ...secondTry,
-        globalSetup: "./test/support/docker-global-setup.ts",
-        setupFiles,
-        fileParallelism: false,
+        ...sideBySide(1),
+        setupFiles: [...setupFiles, "./test/support/own-engine.ts"],
         testTimeout: 120_000,
         hookTimeout: 60_000,
       }),
       project("root", ["{src,test}/**/*.root.test.ts"], {
         ...secondTry,
+        ...sideBySide(1),
         setupFiles,
-        fileParallelism: false,
         testTimeout: 120_000,
       }),
       // Hours of emulation on a small machine: only when asked for, by `scripts/test --image`.
@@ -86,11 +103,9 @@ export default defineConfig({
             }),
           ]
         : []),
-      // Boards mostly wait: for power, for pods, for one another. So two labs at a time, when the other tests are done.
       project("lab", ["test/lab/**/*.lab.test.ts"], {
         ...secondTry,
-        maxWorkers: 2,
-        sequence: { groupOrder: 1 },
+        ...sideBySide(1),
         testTimeout: 600_000,
         hookTimeout: 300_000,
       }),

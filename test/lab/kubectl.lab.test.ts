@@ -7,20 +7,12 @@ const sessions = [
   "changing",
   "jobs",
   "workloads",
-  "deployments",
-  "replicas",
-  "services",
-  "names",
-  "endpoints",
-  "service-traffic",
   "streams",
   "boards",
   "draining",
   "access",
   "extending",
   "bramble",
-  "lost-board",
-  "stateful-sets",
 ];
 
 playSessions("test-kubectl", sessions);

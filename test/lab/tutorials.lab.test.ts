@@ -1,4 +1,4 @@
-/** What introductions to Kubernetes have people type, and what our guides do. */
+/** What introductions to Kubernetes have people type. */
 import { playSessions } from "./play-sessions.ts";
 
 /** Each begins with an empty namespace `default`. */
@@ -12,14 +12,6 @@ const sessions = [
   "tutorial-older-manifests",
   "tutorial-autoscaling",
   "tutorial-scheduling",
-  "tutorial-ingress",
-  "tutorial-website",
-  "tutorial-policies",
-  "reach-an-application.md",
-  "serve-web-sites.md",
-  "restrict-traffic.md",
-  "keep-data.md",
-  "run-a-database.md",
 ];
 
 playSessions("test-tutorials", sessions);

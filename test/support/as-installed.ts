@@ -1,8 +1,7 @@
 /**
- * Set-up of test files that do what boards do: the process gets the packaged service's umask, a time zone, its project's
- * engine, and the programs of the system that `BRAMBLE_TEST_SYSTEM` names.
+ * Set-up of test files that do what boards do: the process gets the packaged service's umask, a time zone, and the
+ * programs of the system that `BRAMBLE_TEST_SYSTEM` names.
  */
-import { inject } from "vitest";
 import { fetchSystem, ownSystem, pathWith } from "../lab/lab-systems.ts";
 import { serviceSetting, testTimeZone } from "./service-settings.ts";
 
@@ -13,6 +12,3 @@ process.env["TZ"] = testTimeZone;
 const system = process.env["BRAMBLE_TEST_SYSTEM"] || ownSystem;
 await fetchSystem(system);
 process.env["PATH"] = pathWith(system);
-
-const dockerHost = inject("dockerHost");
-if (dockerHost !== undefined) process.env["DOCKER_HOST"] = dockerHost;

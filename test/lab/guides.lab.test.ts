@@ -1,0 +1,16 @@
+/** What our guides have people type, and the tutorials on the same subjects. */
+import { playSessions } from "./play-sessions.ts";
+
+/** Each begins with an empty namespace `default`. */
+const sessions = [
+  "tutorial-ingress",
+  "tutorial-website",
+  "tutorial-policies",
+  "reach-an-application.md",
+  "serve-web-sites.md",
+  "restrict-traffic.md",
+  "keep-data.md",
+  "run-a-database.md",
+];
+
+playSessions("test-guides", sessions);

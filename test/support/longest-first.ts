@@ -1,0 +1,25 @@
+import { basename } from "node:path";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
+
+/** The files that take minutes, longest first. A long file that starts late keeps the run waiting for it alone. */
+export const longestFiles = [
+  "faults.lab.test.ts",
+  "tutorials.lab.test.ts",
+  "kubectl-applications.lab.test.ts",
+  "kubectl.lab.test.ts",
+  "guides.lab.test.ts",
+  "moving.root.test.ts",
+];
+
+/** Starts long files first, also in a new clone, where vitest has no earlier times and goes by the size of the files. */
+export class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    return (await super.sort(files)).toSorted((one, other) => rankOf(one) - rankOf(other));
+  }
+}
+
+function rankOf({ moduleId, project }: TestSpecification): number {
+  const place = longestFiles.indexOf(basename(moduleId));
+  if (place >= 0) return place;
+  return longestFiles.length + (project.name === "lab" ? 0 : 1);
+}
