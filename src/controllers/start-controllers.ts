@@ -1,4 +1,5 @@
 /** Creates the leader's controllers and runs them on shared informers. */
+import { runtimeTimeZone, type TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import type { Secret } from "../api/kinds/secret.ts";
 import { defaultServiceRange, type ServiceRange } from "../api/services/service-range.ts";
 import type { Controller } from "../client/controller.ts";
@@ -52,6 +53,8 @@ export interface FleetFacts {
   readonly apiServers: ApiServersSource;
   /** The time that schedules go by; undefined while it may be wrong. */
   readonly timeMs: () => number | undefined;
+  /** The zones of schedules; the runtime's unless given. */
+  readonly timeZones?: TimeZones;
   /** Why browsers do not trust a Secret's certificate for these hosts; undefined if they may. */
   readonly certificateFault: (secret: Secret, hosts: readonly string[]) => string | undefined;
   /** Orders the certificates of Ingresses. */
@@ -69,7 +72,7 @@ export function makeControllers(context: ControllerContext, facts: FleetFacts): 
     statefulSetController(context),
     replicaSetController(context),
     replicationControllerController(context),
-    cronJobController(context, timeMs),
+    cronJobController(context, timeMs, facts.timeZones ?? runtimeTimeZone),
     jobController(context),
     jobOrphansController(context),
     ttlAfterFinishedController(context),

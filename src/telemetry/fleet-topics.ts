@@ -1,4 +1,5 @@
 /** The current payload of each topic of the fleet, from informers and from boards' measurements. */
+import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { daemonSetResource } from "../api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "../api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "../api/kinds/apps/stateful-set.ts";
@@ -53,6 +54,7 @@ export interface FleetTopicsOptions {
   readonly fleet: string;
   readonly version: string;
   readonly clock: Clock;
+  readonly timeZones: TimeZones;
   readonly informers: SharedInformers;
   readonly facts: () => FleetFacts;
 }
@@ -200,7 +202,7 @@ export class FleetTopics {
       }
       case "cronjobs": {
         const cronJob = cronjobs.cache.get(key);
-        return cronJob && cronJobTelemetry(cronJob, this.#options.clock.nowMs());
+        return cronJob && cronJobTelemetry(cronJob, this.#options.clock.nowMs(), this.#options.timeZones);
       }
       default:
         return undefined;

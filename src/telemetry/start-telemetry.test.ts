@@ -1,4 +1,5 @@
 /** The public topics of workloads, from an API server in this process. */
+import { runtimeTimeZone } from "../api/rules/cron-job/time-zone.ts";
 import { afterEach, expect, it } from "vitest";
 import { deploymentResource } from "../api/kinds/apps/deployment.ts";
 import { autoscalerResource } from "../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
@@ -40,6 +41,7 @@ it("tells a workload again when its autoscaler changes, and when a CronJob runs 
         connected: new Set(),
       },
       voters: { sendToOthers: () => {}, onMessage: () => {}, onEnded: () => {} },
+      timeZones: runtimeTimeZone,
       facts: () => ({ leadership: { term: 1 }, voters: [] }),
       onFactsChange: () => () => {},
     },

@@ -3,7 +3,7 @@ import type { CronJob } from "../../api/kinds/batch/cron-job.ts";
 import type { Job } from "../../api/kinds/batch/job.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import { formatTime, parseTime } from "../../api/meta/time.ts";
-import { zoneOffsetMs } from "../../api/rules/cron-job/time-zone.ts";
+import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { controllerReference } from "../pod-from-template.ts";
 
@@ -42,7 +42,7 @@ export function surplusOfHistory({ spec }: CronJob, jobs: readonly Job[]): reado
 }
 
 /** The Job for this time. Its name is derived from the time, so that another leader cannot create it again. */
-export function jobAt(cronJob: CronJob, atMs: number): Job {
+export function jobAt(cronJob: CronJob, atMs: number, timeZones: TimeZones): Job {
   const { metadata, spec } = cronJob;
   const { labels, annotations } = spec.jobTemplate.metadata;
   return {
@@ -52,7 +52,7 @@ export function jobAt(cronJob: CronJob, atMs: number): Job {
       name: `${metadata.name}-${Math.floor(atMs / 60_000)}`,
       ...(metadata.namespace !== undefined && { namespace: metadata.namespace }),
       ...(labels !== undefined && { labels }),
-      annotations: { ...annotations, [scheduledKey]: localTime(atMs, spec.timeZone) },
+      annotations: { ...annotations, [scheduledKey]: localTime(atMs, timeZones(spec.timeZone ?? "UTC")(atMs)) },
       ownerReferences: [controllerReference(cronJob)],
     },
     spec: spec.jobTemplate.spec,
@@ -61,8 +61,7 @@ export function jobAt(cronJob: CronJob, atMs: number): Job {
 }
 
 /** `2026-01-01T02:00:00+01:00` */
-function localTime(atMs: number, timeZone = "UTC"): string {
-  const offsetMs = zoneOffsetMs(timeZone, atMs);
+function localTime(atMs: number, offsetMs: number): string {
   const offset = new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
   return formatTime(atMs + offsetMs).replace("Z", offsetMs === 0 ? "Z" : `${offsetMs < 0 ? "-" : "+"}${offset}`);
 }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
 import type { Job } from "../../api/kinds/batch/job.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { makeCronJob, makeJob } from "../../client/testing/objects.ts";
@@ -13,7 +14,7 @@ const cron = (spec = {}, status = {}) =>
 const lastAt = (time: string) => ({ lastScheduleTime: `2026-01-01T${time}Z` });
 
 function made(time: string, end?: "Complete" | "Failed"): Job {
-  const job = jobAt(cron(), ms(time));
+  const job = jobAt(cron(), ms(time), runtimeTimeZone);
   const condition = { type: end ?? "", status: "True" as const };
   const startTime = formatTime(ms(time));
   const status = end === undefined ? {} : { startTime, completionTime: startTime, conditions: [condition] };
@@ -21,7 +22,7 @@ function made(time: string, end?: "Complete" | "Failed"): Job {
 }
 
 const step = (spec: object, status: object, time: string, jobs: readonly Job[] = []) =>
-  planCronJob({ cronJob: cron(spec, status), jobs, nowMs: ms(time) });
+  planCronJob({ cronJob: cron(spec, status), jobs, nowMs: ms(time), timeZones: runtimeTimeZone });
 
 describe("a CronJob", () => {
   it("makes a Job that is named after its time", () => {
@@ -31,7 +32,7 @@ describe("a CronJob", () => {
       timeZone: "Asia/Kolkata",
       jobTemplate: { metadata: { labels: { a: "b" } }, spec: makeJob("x").spec },
     };
-    expect(jobAt(cron(spec), ms("00:01:00")).metadata).toMatchObject({
+    expect(jobAt(cron(spec), ms("00:01:00"), runtimeTimeZone).metadata).toMatchObject({
       name: "tick-29453761",
       labels: { a: "b" },
       annotations: { "batch.kubernetes.io/cronjob-scheduled-timestamp": "2026-01-01T05:31:00+05:30" },
@@ -109,7 +110,7 @@ describe("a CronJob that has missed times", () => {
 
 describe("a CronJob and the clock", () => {
   it("starts nothing while the clock may be wrong", () => {
-    expect(planCronJob({ cronJob: cron(), jobs: [], nowMs: undefined })).toMatchObject({
+    expect(planCronJob({ cronJob: cron(), jobs: [], nowMs: undefined, timeZones: runtimeTimeZone })).toMatchObject({
       type: "rest",
       recheckMs: 10_000,
       notice: { reason: "ClockNotSet" },

@@ -4,6 +4,7 @@ import { parseCronSchedule } from "../../api/kinds/batch/cron-schedule.ts";
 import type { Job } from "../../api/kinds/batch/job.ts";
 import { parseTime } from "../../api/meta/time.ts";
 import { nextTime, passedTimes } from "../../api/rules/cron-job/schedule-times.ts";
+import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
 import type { EventDetails } from "../../client/event-recorder.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { isActive, scheduledMs, surplusOfHistory } from "./owned-jobs.ts";
@@ -15,6 +16,7 @@ export interface CronJobSnapshot {
   readonly jobs: readonly Job[];
   /** The fleet's time; undefined while it may be wrong. */
   readonly nowMs: number | undefined;
+  readonly timeZones: TimeZones;
 }
 
 /** An event to record, once for each scheduled time. */
@@ -49,8 +51,9 @@ export function planCronJob(snapshot: CronJobSnapshot): CronJobStep {
   return planStart(snapshot, nowMs);
 }
 
-function planStart({ cronJob, jobs }: CronJobSnapshot, nowMs: number): CronJobStep {
-  const { schedule: text, timeZone = "UTC", startingDeadlineSeconds, concurrencyPolicy } = cronJob.spec;
+function planStart({ cronJob, jobs, timeZones }: CronJobSnapshot, nowMs: number): CronJobStep {
+  const { schedule: text, startingDeadlineSeconds, concurrencyPolicy } = cronJob.spec;
+  const timeZone = timeZones(cronJob.spec.timeZone ?? "UTC");
   const schedule = parseCronSchedule(text);
   if (typeof schedule === "string")
     return rest(

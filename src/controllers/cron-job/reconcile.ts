@@ -2,6 +2,7 @@
 import { type CronJob, cronJobResource } from "../../api/kinds/batch/cron-job.ts";
 import { type Job, jobResource } from "../../api/kinds/batch/job.ts";
 import { eventResource } from "../../api/kinds/event.ts";
+import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController } from "../../client/define-controller.ts";
@@ -19,7 +20,7 @@ import { eventsOf } from "./status.ts";
 const stepsMax = 20;
 
 /** `fleetTimeMs` returns undefined while the time may be wrong: then no Job is started. */
-export function cronJobController(context: ControllerContext, fleetTimeMs: () => number | undefined): Controller {
+export function cronJobController(context: ControllerContext, fleetTimeMs: () => number | undefined, timeZones: TimeZones): Controller {
   const { client, informers } = context;
   const cronJobs = informers.for(cronJobResource);
   const jobs = informers.for(jobResource);
@@ -36,7 +37,7 @@ export function cronJobController(context: ControllerContext, fleetTimeMs: () =>
         return done;
       }
       const owned = jobsByController.get(cronJob.metadata.uid ?? "");
-      const step = planCronJob({ cronJob, jobs: owned, nowMs: fleetTimeMs() });
+      const step = planCronJob({ cronJob, jobs: owned, nowMs: fleetTimeMs(), timeZones });
       if (step.type === "rest" || step.type === "start") tell(key, cronJob, step.notice);
       if (step.type === "rest") return step.recheckMs === undefined ? done : { kind: "after", delayMs: step.recheckMs };
       await take(cronJob, owned, step, signal);
@@ -66,7 +67,7 @@ export function cronJobController(context: ControllerContext, fleetTimeMs: () =>
 
   async function start(cronJob: CronJob, atMs: number, signal: AbortSignal): Promise<void> {
     try {
-      const { metadata } = await client.create(jobResource, jobAt(cronJob, atMs), signal);
+      const { metadata } = await client.create(jobResource, jobAt(cronJob, atMs, timeZones), signal);
       const message = `Created job ${metadata.name}`;
       recorder.record(cronJob, { type: "Normal", reason: "SuccessfulCreate", message });
       await jobs.caughtUp(metadata.resourceVersion, signal);

@@ -1,4 +1,5 @@
 /** The work of the leader: initial objects, controllers and the scheduler. Its term fences every write. */
+import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
 import { serviceRangeOf } from "../../api/services/service-range.ts";
 import type { ApiServer } from "../../apiserver/api-server.ts";
 import { ensureServiceAccountKey } from "../../apiserver/authentication/service-account-key.ts";
@@ -79,6 +80,7 @@ async function leadTerm(parts: LeaderParts, term: number, signal: AbortSignal): 
   };
   const controllers = [
     ...makeControllers(context, {
+ timeZones: boardTimeZones(),
       presence,
       podCidr: board.identity.podCidr,
       serviceRange: serviceRangeOf(board.identity.serviceCidr),

@@ -1,4 +1,5 @@
 /** A voter's public topics: their broker, the access control for readers, and their publication. */
+import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
 import type { ApiServer } from "../../apiserver/api-server.ts";
 import { clientIdentity } from "../../apiserver/authentication/authenticate.ts";
 import { ownHost } from "../../apiserver/http/foreign-pages.ts";
@@ -101,6 +102,7 @@ export function publishTelemetry(
   };
   startTelemetry(
     {
+ timeZones: boardTimeZones(),
       ...surroundings,
       log: surroundings.log.with({ room: "telemetry" }),
       fleet: identity.fleet,

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
 import { deploymentResource } from "../../api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "../../api/kinds/apps/stateful-set.ts";
 import { autoscalerResource } from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
@@ -86,7 +87,7 @@ it.each([
     },
     status: { lastScheduleTime: "2026-01-01T02:00:00Z" },
   });
-  const { schedule, suspended } = cronJobTelemetry(cronJob, Date.parse("2026-01-01T12:00:00Z"));
+  const { schedule, suspended } = cronJobTelemetry(cronJob, Date.parse("2026-01-01T12:00:00Z"), runtimeTimeZone);
   expect(suspended).toBe(suspend);
   expect(schedule).toEqual({
     ...{ cron: "0 3 * * *", timeZone: "Europe/Berlin", lastRun: "2026-01-01T02:00:00Z" },

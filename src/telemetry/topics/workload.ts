@@ -10,6 +10,7 @@ import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { nextTime } from "../../api/rules/cron-job/schedule-times.ts";
+import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
 import type { WorkloadTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 
 type Figures = Pick<WorkloadTelemetry, "desired" | "updated" | "ready" | "available">;
@@ -72,12 +73,12 @@ export function jobTelemetry(job: Job): WorkloadTelemetry {
 }
 
 /** The figures count running Jobs: a CronJob has no pods of its own. */
-export function cronJobTelemetry({ metadata, spec, status }: CronJob, nowMs: number): WorkloadTelemetry {
+export function cronJobTelemetry({ metadata, spec, status }: CronJob, nowMs: number, timeZones: TimeZones): WorkloadTelemetry {
   const active = status.active?.length ?? 0;
   const figures = { desired: active, updated: active, ready: active, available: active };
   const { timeZone, suspend } = spec;
   const schedule = parseCronSchedule(spec.schedule);
-  const nextMs = typeof schedule === "string" || suspend ? undefined : nextTime(schedule, timeZone ?? "UTC", nowMs);
+  const nextMs = typeof schedule === "string" || suspend ? undefined : nextTime(schedule, timeZones(timeZone ?? "UTC"), nowMs);
   return {
     ...telemetry(metadata, spec.jobTemplate.spec.template.spec, figures, true),
     suspended: suspend,

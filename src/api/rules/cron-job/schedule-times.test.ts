@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { parseCronSchedule } from "../../kinds/batch/cron-schedule.ts";
 import { formatTime } from "../../meta/time.ts";
 import { nextTime, passedTimes } from "./schedule-times.ts";
+import { runtimeTimeZone } from "./time-zone.ts";
 
 function scheduleOf(text: string) {
   const schedule = parseCronSchedule(text);
@@ -14,9 +15,9 @@ function scheduleOf(text: string) {
 function times(text: string, from: string, count: number, timeZone = "UTC"): string[] {
   const schedule = scheduleOf(text);
   const found: string[] = [];
-  for (let at = nextTime(schedule, timeZone, Date.parse(from)); at !== undefined && found.length < count; ) {
+  for (let at = nextTime(schedule, runtimeTimeZone(timeZone), Date.parse(from)); at !== undefined && found.length < count; ) {
     found.push(formatTime(at).slice(5, 16));
-    at = nextTime(schedule, timeZone, at);
+    at = nextTime(schedule, runtimeTimeZone(timeZone), at);
   }
   return found;
 }
@@ -36,7 +37,7 @@ describe("a schedule comes", () => {
   });
 
   it("never, on 30 February", () => {
-    expect(nextTime(scheduleOf("0 0 30 2 *"), "Europe/Berlin", Date.parse("2026-01-01T00:00:00Z"))).toBeUndefined();
+    expect(nextTime(scheduleOf("0 0 30 2 *"), runtimeTimeZone("Europe/Berlin"), Date.parse("2026-01-01T00:00:00Z"))).toBeUndefined();
   });
 
   it.each([
@@ -69,7 +70,7 @@ describe("a schedule comes", () => {
 describe("the times that have passed", () => {
   const nowMs = Date.parse("2026-06-01T12:00:30Z");
   const since = (ms: number, text = "* * * * *") => {
-    const { latestMs, areMany } = passedTimes(scheduleOf(text), "UTC", nowMs - ms, nowMs);
+    const { latestMs, areMany } = passedTimes(scheduleOf(text), runtimeTimeZone("UTC"), nowMs - ms, nowMs);
     return [latestMs === undefined ? undefined : formatTime(latestMs).slice(5, 16), areMany];
   };
 
@@ -92,7 +93,7 @@ describe("the times that have passed", () => {
     fc.assert(
       fc.property(field(59), field(23), field(28), zones, start, (minute, hour, day, timeZone, startMs) => {
         const schedule = scheduleOf(`${minute} ${hour} ${day} * *`);
-        const next = nextTime(schedule, timeZone, startMs);
+        const next = nextTime(schedule, runtimeTimeZone(timeZone), startMs);
         const format = new Intl.DateTimeFormat("en-GB", {
           timeZone,
           day: "2-digit",

@@ -3,7 +3,7 @@
  * at all if summer time skips it, and twice if the end of summer time repeats it.
  */
 import type { CronSchedule } from "../../kinds/batch/cron-schedule.ts";
-import { zoneOffsetMs } from "./time-zone.ts";
+import type { TimeZone } from "./time-zone.ts";
 
 type CronMoments = Exclude<CronSchedule, { readonly everySeconds: number }>;
 
@@ -14,12 +14,12 @@ const dayMs = 24 * hourMs;
 const horizonMs = 5 * 366 * dayMs;
 
 /** The first time after `afterMs`; undefined if there is none, as for 30 February. */
-export function nextTime(schedule: CronSchedule, timeZone: string, afterMs: number): number | undefined {
+export function nextTime(schedule: CronSchedule, timeZone: TimeZone, afterMs: number): number | undefined {
   if ("everySeconds" in schedule) return Math.floor(afterMs / 1000) * 1000 + schedule.everySeconds * 1000;
   let atMs = (Math.floor(afterMs / minuteMs) + 1) * minuteMs;
   while (atMs < afterMs + horizonMs) {
     // Its UTC fields are those of the zone.
-    const local = new Date(atMs + zoneOffsetMs(timeZone, atMs));
+    const local = new Date(atMs + timeZone(atMs));
     const [year, month, day] = [local.getUTCFullYear(), local.getUTCMonth(), local.getUTCDate()];
     const minute = local.getUTCMinutes();
     if (!schedule.months.has(month + 1)) atMs = startOfDay(timeZone, Date.UTC(year, month + 1, 1), atMs);
@@ -37,8 +37,8 @@ function isDay({ days, weekdays, isAnyDay, isAnyWeekday }: CronMoments, local: D
 }
 
 /** A time after `atMs` and not after the local midnight in `localMs`, whose UTC fields are those of the time zone. */
-function startOfDay(timeZone: string, localMs: number, atMs: number): number {
-  const offsets = [localMs - dayMs, localMs + dayMs].map((near) => zoneOffsetMs(timeZone, near));
+function startOfDay(timeZone: TimeZone, localMs: number, atMs: number): number {
+  const offsets = [localMs - dayMs, localMs + dayMs].map((near) => timeZone(near));
   const startMs = localMs - Math.max(...offsets);
   return startMs > atMs ? startMs : atMs + minuteMs;
 }
@@ -53,7 +53,7 @@ export interface PassedTimes {
 const passedMax = 100;
 
 /** The times after `sinceMs` and up to `nowMs`. */
-export function passedTimes(schedule: CronSchedule, timeZone: string, sinceMs: number, nowMs: number): PassedTimes {
+export function passedTimes(schedule: CronSchedule, timeZone: TimeZone, sinceMs: number, nowMs: number): PassedTimes {
   let latestMs: number | undefined;
   let atMs = nextTime(schedule, timeZone, sinceMs);
   for (let count = 1; atMs !== undefined && atMs <= nowMs; count += 1) {
@@ -65,7 +65,7 @@ export function passedTimes(schedule: CronSchedule, timeZone: string, sinceMs: n
 }
 
 /** Searches longer and longer periods before now, so that it need not go through all times. */
-function latestTime(schedule: CronSchedule, timeZone: string, sinceMs: number, nowMs: number): number | undefined {
+function latestTime(schedule: CronSchedule, timeZone: TimeZone, sinceMs: number, nowMs: number): number | undefined {
   if ("everySeconds" in schedule) {
     const everyMs = schedule.everySeconds * 1000;
     return nowMs - ((nowMs - Math.floor(sinceMs / 1000) * 1000) % everyMs);

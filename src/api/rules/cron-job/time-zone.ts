@@ -1,10 +1,20 @@
-/** Time zones, from the tables of the JavaScript runtime. */
+/** Time zones, and those from the tables of the JavaScript runtime. */
+
+/** How far the zone is ahead of UTC at that moment, in milliseconds. */
+export type TimeZone = (atMs: number) => number;
+
+/** Finds a zone by its name, `Europe/Berlin`. */
+export type TimeZones = (name: string) => TimeZone;
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 const formatsMax = 100;
 
-/** How far the time zone is ahead of UTC at that moment. Throws a `RangeError` if the zone is unknown. */
-export function zoneOffsetMs(timeZone: string, atMs: number): number {
+/** The zone throws a `RangeError` if its name is unknown. */
+export function runtimeTimeZone(name: string): TimeZone {
+  return (atMs) => zoneOffsetMs(name, atMs);
+}
+
+function zoneOffsetMs(timeZone: string, atMs: number): number {
   if (timeZone === "UTC") return 0;
   const parts = new Map(
     formatOf(timeZone)

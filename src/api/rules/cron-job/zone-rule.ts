@@ -1,0 +1,49 @@
+/** A zone's yearly rule, as the last line of its file states it: `CET-1CEST,M3.5.0,M10.5.0/3` (RFC 9636, section 3.3). */
+import type { TimeZone } from "./time-zone.ts";
+
+const hourMs = 3_600_000;
+const dayMs = 24 * hourMs;
+
+const name = "(?:[A-Za-z]+|<[^>]+>)";
+const time = String.raw`([+-]?\d+(?::\d+){0,2})`;
+const change = String.raw`,(M\d+\.\d\.\d|J?\d+)(?:/${time})?`;
+const rule = new RegExp(`^${name}${time}(?:${name}${time}?${change}${change})?$`);
+
+/** Undefined for a text that is no such rule. */
+export function parseZoneRule(text: string): TimeZone | undefined {
+  const [, standard, summer, startDay, startTime = "2", endDay, endTime = "2"] = rule.exec(text) ?? [];
+  if (standard === undefined) return undefined;
+  // The rule counts hours west of Greenwich.
+  const standardMs = 0 - durationMs(standard);
+  if (startDay === undefined || endDay === undefined) return () => standardMs;
+  const summerMs = summer === undefined ? standardMs + hourMs : 0 - durationMs(summer);
+  const changesOf = (year: number) => [
+    { atMs: midnightMs(startDay, year) + durationMs(startTime) - standardMs, offsetMs: summerMs },
+    { atMs: midnightMs(endDay, year) + durationMs(endTime) - summerMs, offsetMs: standardMs },
+  ];
+  return (atMs) => {
+    const year = new Date(atMs).getUTCFullYear();
+    // South of the equator, summer time began in the year before.
+    const changes = [year - 1, year, year + 1].flatMap(changesOf).sort((one, other) => one.atMs - other.atMs);
+    return changes.findLast((each) => each.atMs <= atMs)?.offsetMs ?? standardMs;
+  };
+}
+
+/** `-3:30` */
+function durationMs(text: string): number {
+  const [hours = 0, minutes = 0, seconds = 0] = text.replace(/^[+-]/, "").split(":").map(Number);
+  return (text.startsWith("-") ? -1000 : 1000) * (hours * 3600 + minutes * 60 + seconds);
+}
+
+/** `M3.5.0` is the last Sunday of March. `J60` counts days from 1 without 29 February, `59` from 0 with it. */
+function midnightMs(day: string, year: number): number {
+  if (day.startsWith("J")) {
+    const count = Number(day.slice(1));
+    return count < 60 ? Date.UTC(year, 0, count) : Date.UTC(year, 2, count - 59);
+  }
+  if (!day.startsWith("M")) return Date.UTC(year, 0, Number(day) + 1);
+  const [month = 1, week = 1, weekday = 0] = day.slice(1).split(".").map(Number);
+  const firstMs = Date.UTC(year, month - 1, 1);
+  const foundMs = firstMs + (((weekday - new Date(firstMs).getUTCDay() + 7) % 7) + (week - 1) * 7) * dayMs;
+  return foundMs < Date.UTC(year, month, 1) ? foundMs : foundMs - 7 * dayMs;
+}

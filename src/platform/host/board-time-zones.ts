@@ -1,0 +1,34 @@
+/** Time zones from the board's package tzdata while that is newer than the tables in Node, which only a release updates. */
+import { closeSync, openSync, readFileSync, readSync } from "node:fs";
+import { join } from "node:path";
+import { runtimeTimeZone, type TimeZones } from "../../api/rules/cron-job/time-zone.ts";
+import { parseZoneFile } from "../../api/rules/cron-job/zone-file.ts";
+
+const zoneName = /^[\w+-]+(\/[\w+-]+)*$/;
+
+/** Reads the files at each call, so that an update needs no restart. Without a readable file, Node's tables apply. */
+export function boardTimeZones(directory = "/usr/share/zoneinfo", runtimeRelease = process.versions["tz"] ?? ""): TimeZones {
+  const read = (name: string) => {
+    try {
+      return releaseIn(directory) > runtimeRelease ? readFileSync(join(directory, name)) : undefined;
+    } catch {
+      return undefined;
+    }
+  };
+  return (name) => {
+    const bytes = name !== "UTC" && zoneName.test(name) ? read(name) : undefined;
+    return (bytes && parseZoneFile(bytes)) ?? runtimeTimeZone(name);
+  };
+}
+
+/** `2026f`: releases sort as texts. Empty if the file names none. */
+function releaseIn(directory: string): string {
+  const start = Buffer.alloc(32);
+  const file = openSync(join(directory, "tzdata.zi"), "r");
+  try {
+    readSync(file, start);
+  } finally {
+    closeSync(file);
+  }
+  return /^# version (\d{4}[a-z]+)/.exec(start.toString("latin1"))?.[1] ?? "";
+}
