@@ -277,6 +277,8 @@ export interface CliActions {
   restoreSnapshot(options: RestoreOptions, progress: (line: string) => void): Promise<RestoredFleet>;
   /** Resolves with the program's exit code. Throws `ApiError` where it could not be started. */
   exec(files: AdministratorFiles, request: ExecRequest): Promise<number>;
+  /** Throws `UsageError` for a file that cannot be written, or is no intact archive. Changes nothing. */
+  checkVolumeFile(path: string, purpose: "save" | "restore"): Promise<void>;
   /**
    * Resolves when the copy was checked and is in place, with what could not be read. `progress` is called with the bytes
    * copied and an estimate of their total.

@@ -44,6 +44,7 @@ const actions: CliActions = {
   inspectSnapshot: async (path) => (await import("./commands/snapshot-files.ts")).inspectSnapshot(path),
   restoreSnapshot: async (options, progress) => (await import("./commands/restore.ts")).restoreFleet(options, progress),
   connect: async (files) => (await import("./commands/administrator.ts")).connectAsAdministrator(files),
+  checkVolumeFile: async (path, purpose) => (await import("./commands/copy-volume.ts")).checkVolumeFile(path, purpose),
   copyVolume: async (files, request, progress, signal) =>
     (await import("./commands/copy-volume.ts")).copyVolume(files, request, progress, signal),
   exec: async (files, request) => (await import("./commands/administrator.ts")).executeAsAdministrator(files, request),

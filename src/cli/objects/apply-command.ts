@@ -2,6 +2,7 @@
 import { ApiError } from "../../api/api-error.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
+import { sameJson } from "../../lib/same-json.ts";
 import { type ObjectSession, shownName } from "./object-session.ts";
 import { type OutputForm, printObjects } from "./output-form.ts";
 import { type PlainObject, plainObject } from "./plain-object.ts";
@@ -19,12 +20,12 @@ export async function applyObjects(
   manifests: readonly PlainObject[],
   flags: ApplyFlags,
 ): Promise<void> {
+  const named = manifests.map((manifest) => ({ manifest, name: nameOf(manifest) }));
   const applied: PlainObject[] = [];
-  for (const manifest of manifests) {
+  for (const { manifest, name } of named) {
     const kind = session.kinds.ofObject(manifest.apiVersion, manifest.kind);
-    const { name, namespace } = manifest.metadata;
-    if (name === undefined) throw new UsageError(`a ${manifest.kind} without metadata.name cannot be applied: name it`);
-    const path = session.pathOf({ kind, name }, namespace ?? session.namespace);
+    const namespace = manifest.metadata.namespace ?? session.namespace;
+    const path = session.pathOf({ kind, name }, namespace);
     const before = await session.reply({ method: "GET", path });
     const reply = await session.reply({
       method: "PATCH",
@@ -39,11 +40,13 @@ export async function applyObjects(
       body: manifest,
     });
     if (reply.status === 409) throw conflictOf(ApiError.fromReply(reply.status, reply.body), shownName(kind, name));
-    const after = plainObject(successBody(reply));
+    // A dry run has not created the namespace that an earlier manifest describes.
+    const awaitsNamespace = flags.dryRun && reply.status === 404 && applied.some((each) => isNamespace(each, namespace));
+    const after = awaitsNamespace ? manifest : plainObject(successBody(reply));
     applied.push(after);
     if (flags.output === undefined || flags.output === "wide")
       session.io.out(
-        `${shownName(kind, name)} ${outcome(before.status, before.body, after)}${flags.dryRun ? " (server dry run)" : ""}\n`,
+        `${shownName(kind, name)} ${outcome(before.status, before.body, after, flags.dryRun)}${flags.dryRun ? " (server dry run)" : ""}\n`,
       );
     else if (flags.output === "name") session.io.out(`${shownName(kind, name)}\n`);
   }
@@ -51,10 +54,28 @@ export async function applyObjects(
     session.io.out(printObjects(applied, flags.output, applied.length === 1));
 }
 
-function outcome(statusBefore: number, before: unknown, after: PlainObject): string {
+function nameOf({ kind, metadata: { name } }: PlainObject): string {
+  if (name === undefined) throw new UsageError(`a ${kind} without metadata.name cannot be applied: name it`);
+  return name;
+}
+
+function isNamespace({ apiVersion, kind, metadata }: PlainObject, name: string | undefined): boolean {
+  return apiVersion === "v1" && kind === "Namespace" && metadata.name === name;
+}
+
+function outcome(statusBefore: number, bodyBefore: unknown, after: PlainObject, isDryRun: boolean): string {
   if (statusBefore === 404) return "created";
-  const { metadata } = plainObject(before);
-  return metadata.resourceVersion === after.metadata.resourceVersion ? "unchanged" : "configured";
+  const before = plainObject(bodyBefore);
+  // A dry run keeps the resource version, so there it only shows whether somebody else has written meanwhile.
+  const isSameVersion = before.metadata.resourceVersion === after.metadata.resourceVersion;
+  if (isDryRun && !isSameVersion) return sameJson(desired(before), desired(after)) ? "unchanged" : "configured";
+  return isSameVersion && (!isDryRun || sameJson(before, after)) ? "unchanged" : "configured";
+}
+
+/** Without what a controller changes when it reports the object's status. */
+function desired({ status: _status, metadata, ...rest }: PlainObject) {
+  const { resourceVersion: _version, managedFields: _managers, ...kept } = metadata;
+  return { ...rest, metadata: kept };
 }
 
 function conflictOf(error: ApiError, shown: string): Error {

@@ -1,5 +1,5 @@
 /** Options that several commands for objects have. */
-import { type Command, Option } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import type { AdministratorFiles } from "../cli-actions.ts";
 import { administratorOptions } from "../shared-options.ts";
 import type { ObjectSession } from "./object-session.ts";
@@ -29,6 +29,12 @@ export const outputOption = () =>
   new Option("-o, --output <form>", "wide, name, json or yaml").argParser(outputFormValue);
 export const selectorOption = () =>
   new Option("-l, --selector <labels>", "objects with these labels, as in app=web,tier!=test");
-export const dryRunOption = () => new Option("--dry-run [server]", "only show what would change").default(false);
+export const dryRunOption = () => new Option("--dry-run [server]", "only show what would change").default(false).argParser(dryRunValue);
+
+/** The option takes the next word, which may be meant as the name of an object. */
+function dryRunValue(text: string): string {
+  if (["server", "client", "none", "true", "false"].includes(text)) return text;
+  throw new InvalidArgumentError("write --dry-run=server, or put --dry-run last");
+}
 export const graceOption = () =>
   new Option("--grace-period <seconds>", "time that pods have to stop").argParser(naturalValue);

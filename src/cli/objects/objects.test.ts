@@ -69,6 +69,40 @@ describe("bramble apply", () => {
     expect((await fleet.get("/api/v1/namespaces/default/configmaps/settings")).status).toBe(404);
   });
 
+  it.each([
+    ["a ConfigMap", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {colour: red}"],
+    ["a Service", service("{ports: [{port: 80}], type: NodePort, selector: {colour: red}}")],
+    [
+      "a Deployment",
+      `apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: a}
+spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: red}]}}}`,
+    ],
+  ])("says in a dry run whether %s would change", async (_, text) => {
+    const dryRun = async (changed: string) => (await bramble("apply", "-f", manifest(changed), "--dry-run")).out;
+    await bramble("apply", "-f", manifest(text));
+    expect(await dryRun(text.replace("red", "blue"))).toMatch(/ configured \(server dry run\)\n$/);
+    expect(await dryRun(text)).toMatch(/ unchanged \(server dry run\)\n$/);
+  });
+
+  it("shows in a dry run a new namespace with its objects", async () => {
+    const namespace = "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\n";
+    const inside = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: shop}\n";
+    expect((await bramble("apply", "-f", manifest(namespace + inside), "--dry-run")).out).toBe(
+      "namespace/shop created (server dry run)\nconfigmap/a created (server dry run)\n",
+    );
+    expect((await bramble("apply", "-f", manifest(inside), "--dry-run")).code).toBe(1);
+  });
+
+  it("does not take an object's name for the kind of dry run", async () => {
+    const { code, err } = await bramble("delete", "--dry-run", "configmap/a", "configmap/b");
+    expect([code > 0, err]).toEqual([true, expect.stringContaining("put --dry-run last")]);
+  });
+
+  it("applies nothing if a later manifest has no name", async () => {
+    const text = `${service("{ports: [{port: 80}]}")}---\napiVersion: v1\nkind: ConfigMap\nmetadata: {}\n`;
+    expect(await bramble("apply", "-f", manifest(text))).toMatchObject({ code: 1, out: "" });
+  });
+
   it("does not take fields over unless it is told to", async () => {
     await bramble("apply", "-f", settings("red"), "--field-manager", "somebody");
     const refused = await bramble("apply", "-f", settings("blue"));

@@ -8,10 +8,13 @@ export async function scaleWorkloads(
   words: readonly string[],
   replicas: number,
 ): Promise<void> {
-  for (const { kind, name } of parseTargets(session.kinds, words)) {
+  const targets = parseTargets(session.kinds, words).map(({ kind, name }) => {
     if (name === undefined) throw new UsageError(`name the ${kind.singular} to scale, as in \`${kind.singular}/web\``);
     if (!kind.isScalable)
       throw new UsageError(`a ${kind.singular} cannot be scaled: use a deployment, replicaset or statefulset`);
+    return { kind, name };
+  });
+  for (const { kind, name } of targets) {
     await session.ask({
       method: "PATCH",
       path: `${session.pathOf({ kind, name })}/scale`,

@@ -34,6 +34,7 @@ const noActions: CliActions = {
   endPods: unexpected,
   connect: unexpected,
   exec: unexpected,
+  checkVolumeFile: unexpected,
   copyVolume: unexpected,
   kubeconfig: unexpected,
   saveSnapshot: unexpected,

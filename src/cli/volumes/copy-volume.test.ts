@@ -113,3 +113,18 @@ it("a volume stays where pods may have changed it during the copy", async () => 
   expect([code, await boardOfVolume()]).toEqual([1, "b1"]);
   expect(err).toContain("pods may have changed notes during the copy");
 });
+
+it("no pod stops if another one of the claim is on a board that is away", async () => {
+  const pods = "/api/v1/namespaces/default/pods";
+  await fleet.send("POST", "/api/v1/nodes", { metadata: { name: "b3" } });
+  for (const nodeName of ["b1", "b3"]) {
+    const owner = { apiVersion: "apps/v1", kind: "ReplicaSet", name: "notes", uid: "u", controller: true };
+    const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "notes" } }];
+    await fleet.send("POST", pods, {
+      metadata: { name: `on-${nodeName}`, ownerReferences: [owner] },
+      spec: { nodeName, volumes, containers: [{ name: "a", image: "a" }] },
+    });
+  }
+  expect((await move(0)).err).toContain("is on board b3, which is not connected");
+  expect((await fleet.get(`${pods}/on-b1`)).body.metadata.deletionTimestamp).toBeUndefined();
+});

@@ -26,7 +26,9 @@ export function addVolumeCommands(program: Command, actions: CliActions, io: Cli
         claim: string,
         file: string,
         flags: Flags & { readonly live: boolean; readonly partial: boolean; readonly force: boolean },
-      ) => saveVolume(await open(flags), claim, file, flags, copyWith(actions, flags, io)),
+      ) => {
+await actions.checkVolumeFile(file, "save");
+await saveVolume(await open(flags), claim, file, flags, copyWith(actions, flags, io));},
     );
   namespacedCommand(volume.command("restore").description("replace a claim's data by that of a tar file"))
     .argument("<claim>")
@@ -34,8 +36,8 @@ export function addVolumeCommands(program: Command, actions: CliActions, io: Cli
     .option("--to <board>", "the board that gets the data; by default the one that has the volume")
     .option("--force", forceText, false)
     .action(async (claim: string, file: string, flags: Flags & { readonly to?: string; readonly force: boolean }) =>
-      restoreVolume(await open(flags), claim, file, flags, copyWith(actions, flags, io)),
-    );
+{ await actions.checkVolumeFile(file, "restore");
+await restoreVolume(await open(flags), claim, file, flags, copyWith(actions, flags, io));}    );
 }
 
 const forceText = "also stop pods that no controller starts again, and pods of boards that will not come back";

@@ -39,9 +39,10 @@ export async function withoutPods<T>(
   return session.io.interruptible(async (signal) => {
     const pods = await podsOf(session, claim);
     for (const pod of pods) requireMovable(pod, reason, flags);
+    const away = await Promise.all(pods.map((pod) => isOnAbsentBoard(session, pod, flags)));
     await annotate(session, claim, { [copyingAnnotation]: reason.why });
     try {
-      await Promise.all(pods.map((pod) => stopPod(session, pod, flags, signal)));
+      await Promise.all(pods.map((pod, index) => stopPod(session, pod, away[index] === true, signal)));
       return await patiently(session, signal, () => action(signal));
     } finally {
       await release(session, claim);
@@ -80,20 +81,20 @@ function requireMovable(pod: Pod, { board }: Reason, { force }: VolumeFlags): vo
   }
 }
 
-async function stopPod(
-  session: ObjectSession,
-  { metadata, spec }: Pod,
-  { force }: VolumeFlags,
-  signal: AbortSignal,
-): Promise<void> {
-  const { name, namespace, uid } = metadata;
-  const path = objectPath(podResource, { name, ...(namespace && { namespace }) });
+/** Throws `UsageError` for such a pod, unless it is to be stopped by force. */
+async function isOnAbsentBoard(session: ObjectSession, { metadata: { name }, spec }: Pod, { force }: VolumeFlags): Promise<boolean> {
   const board = spec.nodeName === undefined ? undefined : await read(session, nodeResource, spec.nodeName);
   const isAway = board !== undefined && !isReady(board);
   if (isAway && !force) {
     const where = `pod ${name} is on board ${spec.nodeName}, which is not connected`;
     throw new UsageError(`${where}: start the board, or use --force if it will not come back`);
   }
+  return isAway;
+}
+
+async function stopPod(session: ObjectSession, { metadata }: Pod, isAway: boolean, signal: AbortSignal): Promise<void> {
+  const { name, namespace, uid } = metadata;
+  const path = objectPath(podResource, { name, ...(namespace && { namespace }) });
   const body = { preconditions: { uid }, ...(isAway && { gracePeriodSeconds: 0 }) };
   const reply = await session.reply({ method: "DELETE", path, body });
   if (reply.status >= 400 && reply.status !== 404) throw new UsageError(`pod ${name} cannot be stopped`);

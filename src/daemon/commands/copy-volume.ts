@@ -1,11 +1,12 @@
 /** Copies volumes between boards, and between boards and files of this machine. */
 import { createReadStream } from "node:fs";
-import { open, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
+import { open, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { ArchiveSummer } from "../../agent/volumes/archive-sum.ts";
 import type { AdministratorFiles, VolumeCopyRequest } from "../../cli/cli-actions.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { type ClientEnds, requestVolumeCopy } from "../../platform/host/clients/volume-client.ts";
+import { requireNewFile } from "../../platform/host/new-file.ts";
 import { syncDirectory } from "../../platform/host/write-durably.ts";
 import type { NoteOf, VolumeNote } from "../../protocol/volume-copy.ts";
 import { administratorTransport } from "./administrator.ts";
@@ -47,6 +48,17 @@ export async function copyVolume(
   return [];
 }
 
+/** Throws `UsageError` for a file with which the copy would fail. */
+export async function checkVolumeFile(path: string, purpose: "save" | "restore"): Promise<void> {
+  if (purpose === "save") return requireNewFile(path);
+  await sizeOfArchive(path);
+  const expected = await expectedSum(path);
+  if (expected === undefined) return;
+  const sum = new ArchiveSummer();
+  for await (const chunk of createReadStream(path, { highWaterMark: chunkBytes })) sum.add(chunk);
+  requireSum(path, expected, sum.result().sha256);
+}
+
 type Ask = (
   ends: ClientEnds,
   onNote: (note: VolumeNote) => void,
@@ -54,7 +66,7 @@ type Ask = (
 ) => Promise<void>;
 
 async function save(path: string, ask: Ask, progress: Progress): Promise<readonly string[]> {
-  if (await isThere(path)) throw new UsageError(`${path} already exists: choose another name`);
+  await requireNewFile(path);
   const aside = `${path}.part`;
   try {
     const sum = new ArchiveSummer();
@@ -96,7 +108,7 @@ async function save(path: string, ask: Ask, progress: Progress): Promise<readonl
 
 async function restore(path: string, ask: Ask, progress: Progress): Promise<void> {
   const size = await sizeOfArchive(path);
-  const [expected] = (await readFile(sumPath(path), "utf8").catch(() => "")).split(" ");
+  const expected = await expectedSum(path);
   const sum = new ArchiveSummer();
   async function* archive(): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const chunk of createReadStream(path, { highWaterMark: chunkBytes })) {
@@ -108,9 +120,7 @@ async function restore(path: string, ask: Ask, progress: Progress): Promise<void
   const whole = (): NoteOf<"whole"> => {
     const result = sum.result();
     // The board discards a copy whose sender does not confirm it.
-    if (expected && expected !== result.sha256) {
-      throw new UsageError(`${path} is damaged: it does not match ${sumPath(path)}. The volume is unchanged`);
-    }
+    requireSum(path, expected, result.sha256);
     return { type: "whole", ...result };
   };
   await ask({ read: { archive: archive(), whole } }, () => {}, { bytes: `${size}` });
@@ -135,14 +145,18 @@ async function sizeOfArchive(path: string): Promise<number> {
   throw new UsageError(`${path} is not a complete tar file: it is cut short, or compressed (unpack it first)`);
 }
 
+/** Undefined for an archive without a checksum beside it. */
+async function expectedSum(path: string): Promise<string | undefined> {
+  const [expected] = (await readFile(sumPath(path), "utf8").catch(() => "")).split(" ");
+  return expected || undefined;
+}
+
+function requireSum(path: string, expected: string | undefined, found: string): void {
+  if (expected === undefined || expected === found) return;
+  throw new UsageError(`${path} is damaged: it does not match ${sumPath(path)}. The volume is unchanged`);
+}
+
 /** As sha256sum(1) writes and checks it. */
 function sumPath(path: string): string {
   return `${path}.sha256`;
-}
-
-function isThere(path: string): Promise<boolean> {
-  return stat(path).then(
-    () => true,
-    () => false,
-  );
 }

@@ -155,6 +155,14 @@ describe("join", () => {
     await expect(joinFleet(options, machine)).rejects.toThrow(/already/);
   });
 
+  it("does not ask the fleet if it cannot keep the answer", async () => {
+    const fleet = await found();
+    const { address, requests } = await serve(fleet.pki, await takesIn(fleet));
+    const options = joinOptions(address, fleet.pki.caPem, { dataDir: "/sys/kernel/bramble" });
+    await expect(joinFleet(options, machine)).rejects.toThrow("use another --data-dir");
+    expect(requests).toEqual([]);
+  });
+
   it("brings a voter in with an id of its own and the members it must find", async () => {
     const fleet = await found();
     const { address } = await serve(fleet.pki, await takesIn(fleet));

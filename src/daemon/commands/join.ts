@@ -19,6 +19,8 @@ export async function joinFleet(options: JoinOptions, machine: Machine = thisMac
   const { server, token, voter, dataDir, ports, labels } = options;
   const directory = new FleetDirectory(dataDir);
   await directory.requireEmpty();
+  // The fleet would keep the name for a board that has lost its key.
+  await directory.requireWritable();
   const { node, address } = describeBoard(options, machine);
 
   const caPem = await authorityOfServer(server, token.caSha256);

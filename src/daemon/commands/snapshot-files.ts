@@ -1,5 +1,5 @@
 /** Saves snapshots as files and verifies them completely before they get their final name. */
-import { open, readFile, rename, rm, stat } from "node:fs/promises";
+import { open, readFile, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { z } from "zod";
 import type { ApiTransport } from "../../api/exchange.ts";
@@ -8,6 +8,7 @@ import { decodeSnapshotFile, type SnapshotFile } from "../../apiserver/operation
 import type { AdministratorFiles, SnapshotSummary } from "../../cli/cli-actions.ts";
 import { successBody } from "../../client/reply.ts";
 import { messageOf, TerminalError, UsageError } from "../../lib/errors.ts";
+import { requireNewFile } from "../../platform/host/new-file.ts";
 import { syncDirectory, writeDurably } from "../../platform/host/write-durably.ts";
 import { encryptionKeysPath, snapshotPath } from "../../protocol/operations-exchange.ts";
 import { decodeSnapshot } from "../../store/snapshot-codec.ts";
@@ -21,7 +22,7 @@ export async function saveSnapshot(
   path: string,
   progress: (bytes: number, of: number) => void,
 ): Promise<SnapshotSummary> {
-  if (await isThere(path)) throw new UsageError(`${path} already exists: choose another name`);
+  await requireNewFile(path);
   const { transport } = await administratorTransport(files);
   const aside = `${path}.part`;
   try {
@@ -132,8 +133,4 @@ async function writeSecretly(path: string, chunks: AsyncIterable<Uint8Array>, pr
   } finally {
     await file.close();
   }
-}
-
-async function isThere(path: string): Promise<boolean> {
-  return (await stat(path).catch(() => undefined)) !== undefined;
 }

@@ -1,4 +1,5 @@
 /** A board's data directory: `identity.json`, which exists only on a member of a fleet, and the board's keys. */
+import { requireNewFile } from "./new-file.ts";
 import { chmod, mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
@@ -47,6 +48,16 @@ export class FleetDirectory {
     throw new UsageError(
       `${this.path} already holds ${identity.node} of the fleet ${identity.fleet}: start it with \`bramble run\`, or use another --data-dir`,
     );
+  }
+
+  /** Throws `UsageError` if `write` would fail to create its files. Leaves nothing behind. */
+  async requireWritable(): Promise<void> {
+    const madeFirst = await this.#makeDirectories();
+    try {
+      await requireNewFile(this.#identityPath);
+    } finally {
+      if (madeFirst !== undefined) await rm(madeFirst, { recursive: true, force: true });
+    }
   }
 
   /** Writes all files. The identity comes last, so an interrupted attempt has no effect. Call `requireEmpty` first. */
