@@ -54,6 +54,8 @@ export async function makeDebianPackage(parts: PackageParts, tree: string, out: 
   mkdirSync(join(tree, "lib/systemd/system/docker.service.wants"));
   symlinkSync("../bramble-pods.service", join(tree, "lib/systemd/system/docker.service.wants/bramble-pods.service"));
   place("etc/bramble/config.yaml", read("config/bramble.yaml"));
+  // No conffile, so that it goes as soon as the package is removed.
+  place("etc/apt/apt.conf.d/50bramble", read("packaging/debian/apt.conf"));
   place("usr/share/doc/bramble/copyright", read("packaging/debian/copyright"));
   place("usr/share/doc/bramble/NOTICES.gz", gzipSync(parts.notices, { level: 9 }));
 
@@ -86,7 +88,7 @@ Maintainer: The Bramble developers <bramble@localhost>
 Installed-Size: ${installedKilobytes}
 Depends: libc6 (>= 2.28), libstdc++6 (>= 9), libgcc-s1, iproute2, wireguard-tools, nftables, util-linux, procps
 Recommends: docker-cli | docker.io | docker-ce-cli | moby-cli, docker.io | docker-ce | moby-engine, iptables, conntrack, iputils-arping, unbound
-Suggests: haproxy, wireguard-go, kubernetes-client
+Suggests: haproxy, lego, git, nfs-common, wireguard-go, kubernetes-client
 Section: admin
 Priority: optional
 Description: orchestrator for small fleets of boards that speaks the Kubernetes API
