@@ -5,7 +5,9 @@ import { bundleEntry, bundleParts } from "./bundle.ts";
 import { bundleDashboard } from "./bundle-dashboard.ts";
 import { compileParts } from "./releasing/node-flags.ts";
 import { writeParts } from "./releasing/parts-file.ts";
+import { readArguments } from "./script-arguments.ts";
 
+readArguments(import.meta.filename, 0, {});
 const root = join(import.meta.dirname, "..");
 const entry = join(root, "dist/bramble.cjs");
 const parts = join(root, "dist/bramble.parts");

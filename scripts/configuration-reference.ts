@@ -6,6 +6,7 @@ import { z } from "zod";
 import { configurationSchema } from "../src/cli/configuration.ts";
 import { defaultConfigurationPath } from "../src/cli/configuration-file.ts";
 import { programOfBramble } from "../src/cli/testing/bramble-command.ts";
+import { readArguments } from "./script-arguments.ts";
 
 const propertySchema = z.object({
   type: z.string(),
@@ -78,4 +79,7 @@ export function runCommandOf(program: Command): Command {
   return run;
 }
 
-if (import.meta.main) writeFileSync(referencePath, configurationReference());
+if (import.meta.main) {
+  readArguments(import.meta.filename, 0, {});
+  writeFileSync(referencePath, configurationReference());
+}

@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { messageOf } from "../src/lib/errors.ts";
 import { runCommand } from "../src/platform/host/run-command.ts";
 import { sampleImageName, writeSampleImage } from "./sample-image.ts";
+import { readArguments } from "./script-arguments.ts";
 
-const [file] = process.argv.slice(2);
+const [file] = readArguments(import.meta.filename, Math.min(1, process.argv.length - 2), {}).positionals;
 try {
   if (file !== undefined) {
     await writeSampleImage(file);

@@ -8,6 +8,7 @@
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { readArguments } from "./script-arguments.ts";
 
 const groupVersions = [
   "admissionregistration/v1",
@@ -81,13 +82,7 @@ function definitionsOf(prefix: string, files: readonly string[]): [string, strin
     .map(([name, fields]) => [`${prefix}.${name}`, fields]);
 }
 
-const [api, machinery, aggregator] = process.argv.slice(2);
-if (api === undefined || machinery === undefined || aggregator === undefined) {
-  process.stderr.write(
-    "name the checkouts of kubernetes/api, kubernetes/apimachinery and kubernetes/kube-aggregator, in this order\n",
-  );
-  process.exit(2);
-}
+const [api = "", machinery = "", aggregator = ""] = readArguments(import.meta.filename, 3, {}).positionals;
 const definitions = [
   ...groupVersions.flatMap((version) =>
     definitionsOf(`io.k8s.api.${version.replace("/", ".")}`, [join(api, version, "types.go")]),

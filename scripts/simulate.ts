@@ -4,18 +4,16 @@
  * Prints how far it is every `--progress-seconds`, and for each seed that fails what was violated and how to see it
  * again. `--stop` ends with the first failure. Exits with 1 if there was any.
  */
-import { parseArgs } from "node:util";
 import { simulate } from "../test/simulation/simulate.ts";
 import { Sightings } from "../test/simulation/sometimes.ts";
+import { readArguments } from "./script-arguments.ts";
 
-const { values } = parseArgs({
-  options: {
-    seeds: { type: "string", default: "100" },
-    from: { type: "string", default: "1" },
-    "harm-ms": { type: "string", default: "15000" },
-    "progress-seconds": { type: "string", default: "30" },
-    stop: { type: "boolean", default: false },
-  },
+const { values } = readArguments(import.meta.filename, 0, {
+  seeds: { type: "string", default: "100" },
+  from: { type: "string", default: "1" },
+  "harm-ms": { type: "string", default: "15000" },
+  "progress-seconds": { type: "string", default: "30" },
+  stop: { type: "boolean", default: false },
 });
 const from = Number(values.from);
 const seedCount = Number(values.seeds);

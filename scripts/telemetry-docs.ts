@@ -1,7 +1,9 @@
 /** Writes what is made of the telemetry catalogue: `npx tsx scripts/telemetry-docs.ts`. */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { readArguments } from "./script-arguments.ts";
 import { telemetrySchemas, withTopics } from "./telemetry-documents.ts";
 
+readArguments(import.meta.filename, 0, {});
 const document = new URL("../docs/mqtt.md", import.meta.url);
 const schemas = new URL("../config/telemetry-schemas/", import.meta.url);
 

@@ -1,8 +1,9 @@
 /** Connects so many times, one after the other, and prints how long each took, in ms: connect-times.ts ADDRESS PORT TIMES. */
 import { once } from "node:events";
 import { connect } from "node:net";
+import { readArguments } from "../script-arguments.ts";
 
-const [host = "", port = "", times = ""] = process.argv.slice(2);
+const [host = "", port = "", times = ""] = readArguments(import.meta.filename, 3, {}).positionals;
 /** Code that runs for the first time is slow. */
 const uncounted = 200;
 const took: number[] = [];

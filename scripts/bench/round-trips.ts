@@ -6,8 +6,13 @@
  */
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
+import { readArguments } from "../script-arguments.ts";
 
-const [host = "", port = "", seconds = ""] = process.argv.slice(2);
+const [host = "", port = "", seconds = ""] = readArguments(
+  import.meta.filename,
+  process.argv[2] === "serve" ? 2 : 3,
+  {},
+).positionals;
 const warmUpMs = 300;
 
 if (host === "serve") {

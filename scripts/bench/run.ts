@@ -75,6 +75,7 @@ const { positionals, values } = parseArgs({
     dir: { type: "string", default: tmpdir() },
     profile: { type: "string" },
     kubernetes: { type: "string" },
+    help: { type: "boolean", short: "h", default: false },
   },
 });
 const [name = ""] = positionals;
@@ -82,8 +83,10 @@ const bench = Object.hasOwn(benches, name) ? benches[name] : undefined;
 const boardCount = values.boards === undefined ? undefined : Number(values.boards);
 const seconds = Number(values.seconds ?? defaultSeconds[name] ?? 300);
 const isCount = boardCount === undefined || (Number.isSafeInteger(boardCount) && boardCount > 0);
-if (bench === undefined || positionals.length !== 1 || !(seconds > 0) || !isCount) {
-  console.error(`usage: npm run bench -- ${Object.keys(benches).join("|")} [--quick] [--out FILE] [--dir DIRECTORY]
+if (values.help || bench === undefined || positionals.length !== 1 || !(seconds > 0) || !isCount) {
+  console[
+    values.help ? "log" : "error"
+  ](`usage: npm run bench -- ${Object.keys(benches).join("|")} [--quick] [--out FILE] [--dir DIRECTORY]
   --seconds N   how long memory, idle and idle-writes look, and each input of hostile lasts
   --only NAME   only this one of hostile's inputs, of api-server's rows, of failover's losses, or of network's parts:
                 boards, ingress, policies; of all, the rows that begin so: ${goalRowNames.join(",")}
@@ -94,7 +97,7 @@ if (bench === undefined || positionals.length !== 1 || !(seconds > 0) || !isCoun
   --out FILE    the raw data as JSON; of all, its figures, for the next run to compare with
   --dir D       on whose disk the others write
   --profile D   leaves profiles of time and memory there, with flame graphs; the figures are slower then`);
-  process.exit(1);
+  process.exit(values.help ? 0 : 1);
 }
 
 const directory = mkdtempSync(join(values.dir, "bramble-bench-"));

@@ -9,9 +9,10 @@ import { createRequire } from "node:module";
 import { setFlagsFromString } from "node:v8";
 import { Script } from "node:vm";
 import { partLoader, readIndex, thisV8 } from "../../src/daemon/program-parts.ts";
+import { readArguments } from "../script-arguments.ts";
 import { writeParts } from "./parts-file.ts";
 
-const [source = "", compiled = ""] = process.argv.slice(2);
+const [source = "", compiled = ""] = readArguments(import.meta.filename, 2, {}).positionals;
 const bytes = readFileSync(source);
 const read = (at: number, length: number) => bytes.subarray(at, at + length);
 const { index, begin } = readIndex(read);
