@@ -7,6 +7,7 @@ import { checkHardware } from "./checks/hardware.ts";
 import { checkIdentity } from "./checks/identity.ts";
 import { checkKernel } from "./checks/kernel.ts";
 import { checkNetwork } from "./checks/network.ts";
+import { checkPrograms } from "./checks/programs.ts";
 import { checkRequirements } from "./checks/requirements.ts";
 import { checkStorage } from "./checks/storage.ts";
 import type { HostFacts } from "./facts.ts";
@@ -22,6 +23,7 @@ export function examine(facts: HostFacts): readonly Finding[] {
   const rest = [
     checkKernel,
     checkEngine,
+    checkPrograms,
     checkClock,
     checkStorage,
     checkNetwork,

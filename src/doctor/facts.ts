@@ -16,8 +16,12 @@ export interface RequirementFacts {
 export const programNames = ["ip", "wg", "nft", "nsenter", "wireguard-go", "dockerd", "unbound", "arping"] as const;
 export type ProgramName = (typeof programNames)[number];
 
+/** By the names in `programs.ts`; absent if missing. The version is undefined if the program does not tell it. */
+export type InstalledPrograms = Readonly<Record<string, { readonly version: string | undefined }>>;
+
 export interface HostFacts {
   readonly requirements: RequirementFacts;
+  readonly installed: InstalledPrograms;
   readonly wanted: Wanted;
   readonly system: SystemFacts;
   readonly kernel: KernelFacts;

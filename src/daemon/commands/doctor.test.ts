@@ -87,6 +87,30 @@ describe("bramble doctor", () => {
       ["error engine"],
       /no Docker engine at \/var\/run\/docker\.sock/,
     ],
+    [
+      "without conntrack",
+      { files: { "/usr/sbin/conntrack": undefined } },
+      ["warning program-missing"],
+      /^conntrack is/,
+    ],
+    [
+      "with an old nft",
+      { answers: { "nft --version": "nftables v0.9.8 (E.D.S.)" } },
+      ["warning program-version"],
+      /^nft 0\.9\.8 is too old/,
+    ],
+    [
+      "with a later nft",
+      { answers: { "nft --version": "nftables v1.1.10 (X)" } },
+      ["note program-version"],
+      /^nft 1\.1\.10 is newer/,
+    ],
+    [
+      "with a later Docker",
+      { engine: { ServerVersion: "29.1.3" } },
+      ["note engine-version"],
+      /^Docker 29\.1\.3 is newer/,
+    ],
     ["whose Docker was never started", { engine: "absent" }, ["error engine"], /not running/],
     [
       "without the memory cgroup",
@@ -182,6 +206,15 @@ describe("bramble doctor", () => {
     const report = await examined(await board(ailing));
     expect(report.checks).toEqual(checks);
     expect(report.findings[0]?.what).toMatch(what);
+  });
+
+  it.each([
+    ["nft --version", "nftables v1.0.2 (Lester Gooch)"],
+    ["unbound -V", "Version 1.26.9"],
+    ["ip -V", "ip utility, iproute2-next, libbpf 1.1.2"],
+    ["conntrack --version", ""],
+  ])("has nothing against %s that prints %j", async (command, answer) => {
+    expect((await examined(await board({ answers: { [command]: answer } }))).findings).toEqual([]);
   });
 
   it("a board whose engine waits for the router at each boot, until it is told to wait less", async () => {

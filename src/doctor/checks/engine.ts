@@ -3,9 +3,9 @@
  */
 import type { EngineFacts, HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
+import { engineVersions, placeOfVersion } from "../programs.ts";
+import { untried } from "./programs.ts";
 
-/** The oldest that the tests run against. */
-const majorMin = 20;
 const configuration = "/etc/docker/daemon.json";
 
 export function checkEngine({ engine, kernel }: HostFacts): readonly Finding[] {
@@ -21,14 +21,16 @@ export function checkEngine({ engine, kernel }: HostFacts): readonly Finding[] {
 
 function checkVersion({ version }: EngineFacts): readonly Finding[] {
   if (/^24\.0\.[0-2]\b/.test(version)) return [forgetfulEngine(version)];
-  const major = Number.parseInt(version, 10);
-  if (!(major < majorMin)) return [];
+  const place = placeOfVersion(version, engineVersions);
+  if (place === "tried") return [];
+  if (place === "newer")
+    return [{ check: "engine-version", ...untried("Docker", version, engineVersions.newestTried) }];
   return [
     {
       check: "engine-version",
       severity: "error",
       what: `the Docker engine is ${version}`,
-      why: `bramble needs an engine of version ${majorMin}.10 or newer`,
+      why: `bramble needs an engine of version ${engineVersions.oldest} or newer`,
       fix: "apt-get install docker.io from a current release of the distribution",
     },
   ];

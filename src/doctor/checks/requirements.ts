@@ -1,8 +1,7 @@
 /** The requirements of `bramble run`, which checks exactly these before it starts. */
 import type { RequirementFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
-
-const debianPackages = { ip: "iproute2", wg: "wireguard-tools", nft: "nftables", nsenter: "util-linux" } as const;
+import { debianPackageOf } from "../programs.ts";
 
 /** In the order in which they should be mended; empty for a board that may run. */
 export function checkRequirements(facts: RequirementFacts): readonly Finding[] {
@@ -31,7 +30,7 @@ function checkPrograms({ programs }: RequirementFacts): readonly Finding[] {
       severity: "error",
       what: `${missing.join(", ")} ${missing.length === 1 ? "is" : "are"} missing`,
       why: "bramble creates the pod network with them",
-      fix: `apt-get install ${missing.map((name) => debianPackages[name]).join(" ")}`,
+      fix: `apt-get install ${missing.map(debianPackageOf).join(" ")}`,
     },
   ];
 }

@@ -1,4 +1,5 @@
 import type { HostFacts } from "../facts.ts";
+import { programs } from "../programs.ts";
 
 const gibibyte = 1_024 ** 3;
 
@@ -21,6 +22,7 @@ export const healthyBoard: HostFacts = {
     engine: "answers",
     engineSocket: "/var/run/docker.sock",
   },
+  installed: Object.fromEntries(programs.map(({ name, versions }) => [name, { version: versions?.oldest }])),
   wanted: {
     dataDir: "/var/lib/bramble",
     ports: { api: 6443, mqtt: 8883, telemetry: 8884, wireguard: 51820 },

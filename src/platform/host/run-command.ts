@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { debianPackageOf } from "../../doctor/programs.ts";
 import { UsageError } from "../../lib/errors.ts";
 
 /** A command that ended with another status than 0. */
@@ -30,20 +31,6 @@ export type RunCommand = (command: readonly [string, ...string[]], input?: strin
 const timeoutMs = 30_000;
 const longTimeoutMs = 3_600_000;
 const outputBytesMax = 8 * 1024 * 1024;
-
-/** Where Debian keeps the programs that the board's network and mounts are made with. */
-const packageOf: Readonly<Record<string, string>> = {
-  conntrack: "conntrack",
-  ip: "iproute2",
-  mount: "mount",
-  "mount.nfs": "nfs-common",
-  nsenter: "util-linux",
-  nft: "nftables",
-  sysctl: "procps",
-  umount: "mount",
-  wg: "wireguard-tools",
-  "wireguard-go": "wireguard-go",
-};
 
 /** Runs commands on this board. */
 export const runCommand: RunCommand = (command, input = "") => runIn([], command, input);
@@ -95,7 +82,7 @@ export function commandEnvironment(): NodeJS.ProcessEnv {
 
 /** The one line for a program that is not installed. */
 function missingProgram(program: string): UsageError {
-  const debianPackage = packageOf[program];
+  const debianPackage = debianPackageOf(program === "umount" ? "mount" : program);
   const remedy = debianPackage === undefined ? "install it" : `install it with: apt-get install ${debianPackage}`;
   return new UsageError(`The program ${program} is missing; ${remedy}`);
 }

@@ -8,6 +8,7 @@ import { readFleetFacts } from "./fleet-facts.ts";
 import { readKernelFacts } from "./kernel-facts.ts";
 import { readNetworkFacts } from "./network-facts.ts";
 import { readProcesses } from "./processes.ts";
+import { readInstalledPrograms } from "./program-facts.ts";
 import { gatherRequirementFacts, type Surroundings, thisProcess } from "./requirement-facts.ts";
 import { readStorageFacts, readSwaps } from "./storage-facts.ts";
 
@@ -43,6 +44,7 @@ export async function gatherHostFacts(
   ]);
   return {
     requirements,
+    installed: await readInstalledPrograms(root, surroundings.env["PATH"] ?? ""),
     wanted:
       identity === undefined
         ? wanted

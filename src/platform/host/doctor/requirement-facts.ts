@@ -37,7 +37,7 @@ export async function gatherRequirementFacts(
   };
 }
 
-async function isProgram(root: HostRoot, name: string, path: string): Promise<boolean> {
+export async function isProgram(root: HostRoot, name: string, path: string): Promise<boolean> {
   // As the commands themselves are looked for: a service's path may lack the sbin directories.
   const directories = [...path.split(delimiter), "/usr/sbin", "/sbin", "/usr/bin", "/bin"].filter(
     (part) => part !== "",

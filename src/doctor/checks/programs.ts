@@ -1,0 +1,56 @@
+/** Whether the programs that Bramble runs are installed, and of versions that are known to work. */
+import type { HostFacts } from "../facts.ts";
+import type { Finding } from "../finding.ts";
+import { type Program, placeOfVersion, programs } from "../programs.ts";
+
+/** Every board needs these, but starts without them. Other checks report the rest, or the first object that needs one. */
+const neededByAll = ["conntrack", "iptables", "sysctl", "mount"];
+
+export function checkPrograms({ installed }: HostFacts): readonly Finding[] {
+  return programs.flatMap((program) => {
+    const found = installed[program.name];
+    if (found === undefined) return neededByAll.includes(program.name) ? [missing(program)] : [];
+    return found.version === undefined ? [] : checkVersion(program, found.version);
+  });
+}
+
+function missing({ name, debianPackage, use }: Program): Finding {
+  return {
+    check: "program-missing",
+    severity: "warning",
+    what: `${name} is missing`,
+    why: `bramble needs it for ${use}`,
+    fix: `apt-get install ${debianPackage}`,
+  };
+}
+
+function checkVersion({ name, debianPackage, use, versions }: Program, version: string): readonly Finding[] {
+  if (versions === undefined) return [];
+  const check = "program-version";
+  switch (placeOfVersion(version, versions)) {
+    case "tried":
+      return [];
+    case "older":
+      return [
+        {
+          check,
+          severity: "warning",
+          what: `${name} ${version} is too old`,
+          why: `bramble needs version ${versions.oldest} or newer for ${use}`,
+          fix: `apt-get install ${debianPackage} from a current release of the distribution`,
+        },
+      ];
+    case "newer":
+      return [{ check, ...untried(name, version, versions.newestTried) }];
+  }
+}
+
+/** The note about a program that is newer than any that was tried. */
+export function untried(name: string, version: string, newestTried: string): Omit<Finding, "check"> {
+  return {
+    severity: "note",
+    what: `${name} ${version} is newer than any that this bramble was tried with`,
+    why: `it probably works; the newest that was tried is ${newestTried}`,
+    fix: `nothing while all works; otherwise upgrade bramble, or install ${name} ${newestTried}`,
+  };
+}

@@ -1,0 +1,96 @@
+/** The programs that Bramble runs on a board. `docs/requirements.md` shows this table, and a test keeps the two equal. */
+
+export interface Program {
+  readonly name: string;
+  readonly debianPackage: string;
+  readonly use: string;
+  /** Absent where any version will do. */
+  readonly versions?: VersionRange;
+}
+
+/** A version is compared in as many parts as the limit has: 3.2.26 is not newer than 3.2. */
+export interface VersionRange {
+  readonly oldest: string;
+  readonly newestTried: string;
+  /** The argument for which the program prints its version, and where that is in the text. The engine tells its own. */
+  readonly asked?: readonly [argument: string, pattern: RegExp];
+}
+
+function range(oldest: string, newestTried: string, argument: string, before: string): VersionRange {
+  return { oldest, newestTried, asked: [argument, new RegExp(String.raw`${before}(\d+(?:\.\d+)*)`)] };
+}
+
+export const engineVersions: VersionRange = { oldest: "20.10", newestTried: "28.5" };
+
+export const programs: readonly Program[] = [
+  { name: "dockerd", debianPackage: "docker.io", use: "containers", versions: engineVersions },
+  {
+    name: "nft",
+    debianPackage: "nftables",
+    use: "Services, NetworkPolicies and the pod network",
+    versions: range("1.0.2", "1.1.7", "--version", "nftables v"),
+  },
+  { name: "ip", debianPackage: "iproute2", use: "the pod network", versions: range("5.15", "7.2", "-V", "iproute2-") },
+  {
+    name: "wg",
+    debianPackage: "wireguard-tools",
+    use: "traffic between boards",
+    versions: range("1.0", "1.0", "--version", "wireguard-tools v"),
+  },
+  { name: "wireguard-go", debianPackage: "wireguard-go", use: "kernels without WireGuard" },
+  {
+    name: "conntrack",
+    debianPackage: "conntrack",
+    use: "ending connections to removed pods, and those that a policy forbids",
+    versions: range("1.4.6", "1.4.9", "--version", "conntrack v"),
+  },
+  {
+    name: "iptables",
+    debianPackage: "iptables",
+    use: "letting pods' packets pass the engine's rules",
+    versions: range("1.8", "1.8", "--version", "iptables v"),
+  },
+  {
+    name: "unbound",
+    debianPackage: "unbound",
+    use: "names in pods",
+    versions: range("1.13", "1.26", "-V", "Version "),
+  },
+  { name: "arping", debianPackage: "iputils-arping", use: "Services' addresses on the LAN" },
+  { name: "nsenter", debianPackage: "util-linux", use: "the pod network" },
+  { name: "sysctl", debianPackage: "procps", use: "the kernel's network settings" },
+  { name: "mount", debianPackage: "mount", use: "volumes" },
+  {
+    name: "haproxy",
+    debianPackage: "haproxy",
+    use: "Ingresses",
+    versions: range("2.4", "3.2", "-v", "HA-?Proxy version "),
+  },
+  { name: "openssl", debianPackage: "openssl", use: "the default certificate of Ingresses" },
+  {
+    name: "lego",
+    debianPackage: "lego",
+    use: "ordered certificates",
+    versions: range("4.9", "4.35", "--version", "lego version v?"),
+  },
+  { name: "git", debianPackage: "git", use: "gitRepo volumes" },
+  { name: "mount.nfs", debianPackage: "nfs-common", use: "NFS volumes" },
+];
+
+/** Undefined for a program that is not in the table. */
+export function debianPackageOf(name: string): string | undefined {
+  return programs.find((program) => program.name === name)?.debianPackage;
+}
+
+/** A text that does not begin with a version counts as `tried`. */
+export function placeOfVersion(version: string, { oldest, newestTried }: VersionRange): "older" | "tried" | "newer" {
+  if (difference(version, oldest) < 0) return "older";
+  return difference(version, newestTried) > 0 ? "newer" : "tried";
+}
+
+/** Of the first part that differs; NaN for a part that is missing or no number. */
+function difference(version: string, limit: string): number {
+  const parts = version.split(".");
+  const differences = limit.split(".").map((part, index) => Number.parseInt(parts[index] ?? "", 10) - Number(part));
+  return differences.find((each) => each !== 0) ?? 0;
+}
