@@ -1,6 +1,7 @@
 /** Creates the leader's controllers and runs them on shared informers. */
-import { runtimeTimeZone, type TimeZones } from "../api/rules/cron-job/time-zone.ts";
+
 import type { Secret } from "../api/kinds/secret.ts";
+import { runtimeTimeZone, type TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { defaultServiceRange, type ServiceRange } from "../api/services/service-range.ts";
 import type { Controller } from "../client/controller.ts";
 import type { ControllerContext } from "../client/controller-context.ts";

@@ -1,5 +1,5 @@
 /** The current payload of each topic of the fleet, from informers and from boards' measurements. */
-import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
+
 import { daemonSetResource } from "../api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "../api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "../api/kinds/apps/stateful-set.ts";
@@ -15,6 +15,7 @@ import { persistentVolumeClaimResource } from "../api/kinds/persistent-volume-cl
 import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { storageClassResource } from "../api/kinds/storage/storage-class.ts";
 import { controllerOf } from "../api/meta/owner.ts";
+import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { hasEarlierRevision, type RevisedMetadata } from "../api/rules/workload-revisions.ts";
 import type { Informer } from "../client/informer.ts";
 import { objectKey } from "../client/object-cache.ts";

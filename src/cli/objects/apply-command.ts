@@ -41,7 +41,8 @@ export async function applyObjects(
     });
     if (reply.status === 409) throw conflictOf(ApiError.fromReply(reply.status, reply.body), shownName(kind, name));
     // A dry run has not created the namespace that an earlier manifest describes.
-    const awaitsNamespace = flags.dryRun && reply.status === 404 && applied.some((each) => isNamespace(each, namespace));
+    const awaitsNamespace =
+      flags.dryRun && reply.status === 404 && applied.some((each) => isNamespace(each, namespace));
     const after = awaitsNamespace ? manifest : plainObject(successBody(reply));
     applied.push(after);
     if (flags.output === undefined || flags.output === "wide")

@@ -29,7 +29,8 @@ export const outputOption = () =>
   new Option("-o, --output <form>", "wide, name, json or yaml").argParser(outputFormValue);
 export const selectorOption = () =>
   new Option("-l, --selector <labels>", "objects with these labels, as in app=web,tier!=test");
-export const dryRunOption = () => new Option("--dry-run [server]", "only show what would change").default(false).argParser(dryRunValue);
+export const dryRunOption = () =>
+  new Option("--dry-run [server]", "only show what would change").default(false).argParser(dryRunValue);
 
 /** The option takes the next word, which may be meant as the name of an object. */
 function dryRunValue(text: string): string {

@@ -27,17 +27,19 @@ export function addVolumeCommands(program: Command, actions: CliActions, io: Cli
         file: string,
         flags: Flags & { readonly live: boolean; readonly partial: boolean; readonly force: boolean },
       ) => {
-await actions.checkVolumeFile(file, "save");
-await saveVolume(await open(flags), claim, file, flags, copyWith(actions, flags, io));},
+        await actions.checkVolumeFile(file, "save");
+        await saveVolume(await open(flags), claim, file, flags, copyWith(actions, flags, io));
+      },
     );
   namespacedCommand(volume.command("restore").description("replace a claim's data by that of a tar file"))
     .argument("<claim>")
     .argument("<file>", "a file written by `bramble volume save`, or any tar file")
     .option("--to <board>", "the board that gets the data; by default the one that has the volume")
     .option("--force", forceText, false)
-    .action(async (claim: string, file: string, flags: Flags & { readonly to?: string; readonly force: boolean }) =>
-{ await actions.checkVolumeFile(file, "restore");
-await restoreVolume(await open(flags), claim, file, flags, copyWith(actions, flags, io));}    );
+    .action(async (claim: string, file: string, flags: Flags & { readonly to?: string; readonly force: boolean }) => {
+      await actions.checkVolumeFile(file, "restore");
+      await restoreVolume(await open(flags), claim, file, flags, copyWith(actions, flags, io));
+    });
 }
 
 const forceText = "also stop pods that no controller starts again, and pods of boards that will not come back";

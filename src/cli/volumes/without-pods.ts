@@ -82,7 +82,11 @@ function requireMovable(pod: Pod, { board }: Reason, { force }: VolumeFlags): vo
 }
 
 /** Throws `UsageError` for such a pod, unless it is to be stopped by force. */
-async function isOnAbsentBoard(session: ObjectSession, { metadata: { name }, spec }: Pod, { force }: VolumeFlags): Promise<boolean> {
+async function isOnAbsentBoard(
+  session: ObjectSession,
+  { metadata: { name }, spec }: Pod,
+  { force }: VolumeFlags,
+): Promise<boolean> {
   const board = spec.nodeName === undefined ? undefined : await read(session, nodeResource, spec.nodeName);
   const isAway = board !== undefined && !isReady(board);
   if (isAway && !force) {

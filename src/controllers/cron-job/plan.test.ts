@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
 import type { Job } from "../../api/kinds/batch/job.ts";
 import { formatTime } from "../../api/meta/time.ts";
+import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
 import { makeCronJob, makeJob } from "../../client/testing/objects.ts";
 import { jobAt } from "./owned-jobs.ts";
 import { planCronJob } from "./plan.ts";

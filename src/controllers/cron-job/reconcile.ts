@@ -20,7 +20,11 @@ import { eventsOf } from "./status.ts";
 const stepsMax = 20;
 
 /** `fleetTimeMs` returns undefined while the time may be wrong: then no Job is started. */
-export function cronJobController(context: ControllerContext, fleetTimeMs: () => number | undefined, timeZones: TimeZones): Controller {
+export function cronJobController(
+  context: ControllerContext,
+  fleetTimeMs: () => number | undefined,
+  timeZones: TimeZones,
+): Controller {
   const { client, informers } = context;
   const cronJobs = informers.for(cronJobResource);
   const jobs = informers.for(jobResource);

@@ -1,5 +1,5 @@
 /** The work of the leader: initial objects, controllers and the scheduler. Its term fences every write. */
-import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
+
 import { serviceRangeOf } from "../../api/services/service-range.ts";
 import type { ApiServer } from "../../apiserver/api-server.ts";
 import { ensureServiceAccountKey } from "../../apiserver/authentication/service-account-key.ts";
@@ -17,6 +17,7 @@ import { delay } from "../../lib/clock.ts";
 import { hostOf } from "../../lib/endpoint.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { MetricRegistry } from "../../lib/metrics.ts";
+import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
 import { acmeAuthority } from "../../platform/ingress/acme-authority.ts";
 import { certificateFault } from "../../platform/ingress/certificates.ts";
 import type { ReplicatedStore } from "../../replication/ports.ts";
@@ -80,7 +81,7 @@ async function leadTerm(parts: LeaderParts, term: number, signal: AbortSignal): 
   };
   const controllers = [
     ...makeControllers(context, {
- timeZones: boardTimeZones(),
+      timeZones: boardTimeZones(),
       presence,
       podCidr: board.identity.podCidr,
       serviceRange: serviceRangeOf(board.identity.serviceCidr),

@@ -1,5 +1,5 @@
 /** A voter's public topics: their broker, the access control for readers, and their publication. */
-import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
+
 import type { ApiServer } from "../../apiserver/api-server.ts";
 import { clientIdentity } from "../../apiserver/authentication/authenticate.ts";
 import { ownHost } from "../../apiserver/http/foreign-pages.ts";
@@ -9,6 +9,7 @@ import { telemetryGate } from "../../apiserver/telemetry/telemetry-gate.ts";
 import type { ApiClient } from "../../client/api-client.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
 import type { MetricRegistry } from "../../lib/metrics.ts";
+import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
 import { SharedOutlet } from "../../platform/mqtt/shared/shared-outlet.ts";
 import { TelemetryBroker } from "../../platform/mqtt/telemetry/telemetry-broker.ts";
 import type { ReplicatedStore, VoterId, VoterTransport } from "../../replication/ports.ts";
@@ -102,7 +103,7 @@ export function publishTelemetry(
   };
   startTelemetry(
     {
- timeZones: boardTimeZones(),
+      timeZones: boardTimeZones(),
       ...surroundings,
       log: surroundings.log.with({ room: "telemetry" }),
       fleet: identity.fleet,

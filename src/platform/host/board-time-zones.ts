@@ -7,7 +7,10 @@ import { parseZoneFile } from "../../api/rules/cron-job/zone-file.ts";
 const zoneName = /^[\w+-]+(\/[\w+-]+)*$/;
 
 /** Reads the files at each call, so that an update needs no restart. Without a readable file, Node's tables apply. */
-export function boardTimeZones(directory = "/usr/share/zoneinfo", runtimeRelease = process.versions["tz"] ?? ""): TimeZones {
+export function boardTimeZones(
+  directory = "/usr/share/zoneinfo",
+  runtimeRelease = process.versions["tz"] ?? "",
+): TimeZones {
   const read = (name: string) => {
     try {
       return releaseIn(directory) > runtimeRelease ? readFileSync(join(directory, name)) : undefined;

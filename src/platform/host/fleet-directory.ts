@@ -1,10 +1,11 @@
 /** A board's data directory: `identity.json`, which exists only on a member of a fleet, and the board's keys. */
-import { requireNewFile } from "./new-file.ts";
+
 import { chmod, mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { type BoardIdentity, identityText, parseIdentity } from "./board-identity.ts";
+import { requireNewFile } from "./new-file.ts";
 import { syncDirectory, writeDurably } from "./write-durably.ts";
 
 /** In the data directory. */

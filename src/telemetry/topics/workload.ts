@@ -73,12 +73,17 @@ export function jobTelemetry(job: Job): WorkloadTelemetry {
 }
 
 /** The figures count running Jobs: a CronJob has no pods of its own. */
-export function cronJobTelemetry({ metadata, spec, status }: CronJob, nowMs: number, timeZones: TimeZones): WorkloadTelemetry {
+export function cronJobTelemetry(
+  { metadata, spec, status }: CronJob,
+  nowMs: number,
+  timeZones: TimeZones,
+): WorkloadTelemetry {
   const active = status.active?.length ?? 0;
   const figures = { desired: active, updated: active, ready: active, available: active };
   const { timeZone, suspend } = spec;
   const schedule = parseCronSchedule(spec.schedule);
-  const nextMs = typeof schedule === "string" || suspend ? undefined : nextTime(schedule, timeZones(timeZone ?? "UTC"), nowMs);
+  const nextMs =
+    typeof schedule === "string" || suspend ? undefined : nextTime(schedule, timeZones(timeZone ?? "UTC"), nowMs);
   return {
     ...telemetry(metadata, spec.jobTemplate.spec.template.spec, figures, true),
     suspended: suspend,

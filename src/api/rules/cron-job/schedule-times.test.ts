@@ -15,7 +15,10 @@ function scheduleOf(text: string) {
 function times(text: string, from: string, count: number, timeZone = "UTC"): string[] {
   const schedule = scheduleOf(text);
   const found: string[] = [];
-  for (let at = nextTime(schedule, runtimeTimeZone(timeZone), Date.parse(from)); at !== undefined && found.length < count; ) {
+  for (
+    let at = nextTime(schedule, runtimeTimeZone(timeZone), Date.parse(from));
+    at !== undefined && found.length < count;
+  ) {
     found.push(formatTime(at).slice(5, 16));
     at = nextTime(schedule, runtimeTimeZone(timeZone), at);
   }
@@ -37,7 +40,9 @@ describe("a schedule comes", () => {
   });
 
   it("never, on 30 February", () => {
-    expect(nextTime(scheduleOf("0 0 30 2 *"), runtimeTimeZone("Europe/Berlin"), Date.parse("2026-01-01T00:00:00Z"))).toBeUndefined();
+    expect(
+      nextTime(scheduleOf("0 0 30 2 *"), runtimeTimeZone("Europe/Berlin"), Date.parse("2026-01-01T00:00:00Z")),
+    ).toBeUndefined();
   });
 
   it.each([

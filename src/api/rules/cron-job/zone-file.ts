@@ -36,7 +36,9 @@ function parse(bytes: Uint8Array): TimeZone | undefined {
   if (afterChanges === undefined) return undefined;
   const lastMs = changes.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY;
   return (atMs) =>
-    atMs >= lastMs ? afterChanges(atMs) : (changes.findLast((change) => change.atMs <= atMs)?.offsetMs ?? firstOffsetMs);
+    atMs >= lastMs
+      ? afterChanges(atMs)
+      : (changes.findLast((change) => change.atMs <= atMs)?.offsetMs ?? firstOffsetMs);
 }
 
 /** Where the data behind the header at `at` starts and ends. */
