@@ -8,6 +8,7 @@ import { enterBoard } from "../test/lab/lab-board.ts";
 import { checkLabName, kubeconfigPath } from "../test/lab/lab-names.ts";
 import { boardNamed } from "../test/lab/lab-record.ts";
 import { labStatus } from "../test/lab/lab-status.ts";
+import { systemNames } from "../test/lab/lab-systems.ts";
 import { removeLab } from "../test/lab/remove-lab.ts";
 
 const number = (text: string): number => {
@@ -29,10 +30,21 @@ const lab = () => openLab(labName());
 verb("up", "start a lab and wait until all its boards are Ready")
   .requiredOption("--boards <n>", "how many boards", number)
   .option("--voters <n>", "how many of them vote: 1, 3 or 5 (default: 3, or 1 in a smaller lab)", number)
+  .option(
+    "--system <[boards=]name...>",
+    `whose programs all boards run, or some, as in b2,b3=debian-13: ${systemNames.join(", ")} (default: this machine's)`,
+  )
   .option("--no-bramble", "engines on a LAN only")
-  .action(async (options: { boards: number; voters?: number; bramble: boolean }) => {
+  .action(async (options: { boards: number; voters?: number; system?: string[]; bramble: boolean }) => {
     const voters = options.voters ?? (options.boards < 3 ? 1 : 3);
-    const { kubeconfig } = await upLab({ ...options, name: labName(), voters, say: (line) => console.error(line) });
+    const systems = options.system ?? [];
+    const { kubeconfig } = await upLab({
+      ...options,
+      name: labName(),
+      voters,
+      systems,
+      say: (line) => console.error(line),
+    });
     if (options.bramble) console.log(kubeconfig);
   });
 
@@ -51,10 +63,10 @@ verb("status", "print the boards").action(async () => console.log(await labStatu
 verb("exec <board> <command...>", "run a command on a board: lab exec b1 -- docker ps").action(
   async (board: string, command: string[]) => {
     const { record } = lab();
-    const [file = "", ...args] = [...enterBoard(record, boardNamed(record, board)), ...command];
     // `bramble` is found there too, as on a board that has it installed.
-    const env = { ...process.env, PATH: `${process.env["PATH"] ?? ""}:${import.meta.dirname}` };
-    const child = spawn(file, args, { stdio: "inherit", env });
+    const path = `${process.env["PATH"] ?? ""}:${import.meta.dirname}`;
+    const [file = "", ...args] = [...enterBoard(record, boardNamed(record, board), path), ...command];
+    const child = spawn(file, args, { stdio: "inherit" });
     const [status, signal] = await once(child, "exit");
     process.exitCode = signal === null ? Number(status) : 1;
   },

@@ -31,7 +31,14 @@ export async function boards(bench: BenchRun): Promise<void> {
   const ending = new AbortController();
   try {
     await removeLab(name);
-    const lab = await upLab({ name, boards: 1, voters: 1, bramble: true, say: (line) => console.error(line) });
+    const lab = await upLab({
+      name,
+      boards: 1,
+      voters: 1,
+      bramble: true,
+      systems: [],
+      say: (line) => console.error(line),
+    });
     const voter = brambleProcess(name, founder);
     const resident: Record<string, number> = {};
     const note = (when: string) => {

@@ -52,6 +52,7 @@ async function startAll(): Promise<Readonly<Record<System, Lab>>> {
       name: `idle-${system}`,
       boards: roles.length,
       voters: 1,
+      systems: [],
       runOptions: { b3: ["--metered"] },
       say: (line) => console.error(`${system}: ${line}`),
       ...rest,

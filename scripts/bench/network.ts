@@ -36,7 +36,14 @@ export async function network(bench: BenchRun): Promise<void> {
   const removed = leaves(() => removeLab(name));
   try {
     await removeLab(name);
-    const lab = await upLab({ name, boards: 2, voters: 1, bramble: true, say: (line) => console.error(line) });
+    const lab = await upLab({
+      name,
+      boards: 2,
+      voters: 1,
+      bramble: true,
+      systems: [],
+      say: (line) => console.error(line),
+    });
     const pods = await podsForTraffic(lab);
     const networks = { ...(await podNetworks(lab, "b1")), ...(await podNetworks(lab, "b2")) };
     const length = bench.quick

@@ -12,7 +12,14 @@ export async function onLab(measure: (lab: Lab) => Promise<void>, { boards = 3, 
   const removed = leaves(() => removeLab(benchLab));
   try {
     await removeLab(benchLab);
-    const up = await upLab({ name: benchLab, boards, voters, bramble: true, say: (line) => console.error(line) });
+    const up = await upLab({
+      name: benchLab,
+      boards,
+      voters,
+      bramble: true,
+      systems: [],
+      say: (line) => console.error(line),
+    });
     await up.kubectl(["apply", "-f", new URL("../../config/samples/hello-daemonset.yaml", import.meta.url).pathname]);
     await podsOn(
       up,

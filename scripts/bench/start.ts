@@ -63,7 +63,14 @@ export async function start(bench: BenchRun): Promise<void> {
 
 async function upBoard(): Promise<{ readonly lab: Lab; readonly board: LabBoard }> {
   await removeLab(name);
-  const lab = await upLab({ name, boards: 1, voters: 1, bramble: false, say: (line) => console.error(line) });
+  const lab = await upLab({
+    name,
+    boards: 1,
+    voters: 1,
+    bramble: false,
+    systems: [],
+    say: (line) => console.error(line),
+  });
   const [board] = lab.record.boards;
   if (board === undefined) throw new Error("the lab has a board");
   return { lab, board };

@@ -28,7 +28,7 @@ export async function versionMs(architecture: Architecture, executable: string):
  */
 export async function apiReadyMs({ name }: Architecture, executable: string): Promise<number | undefined> {
   if (process.getuid?.() !== 0 || process.arch !== name || existsSync(labDirectory(lab))) return undefined;
-  const up = await upLab({ name: lab, boards: 1, voters: 1, bramble: false, say: () => {} });
+  const up = await upLab({ name: lab, boards: 1, voters: 1, bramble: false, systems: [], say: () => {} });
   try {
     const address = boardAddress(up.record.subnet, 1);
     const dataDir = boardPaths(lab, "b1").bramble;

@@ -1,8 +1,9 @@
 #!/bin/bash
 # The first process of a lab board, in namespaces of its own: makes the board's private places, then reaps orphans.
 #
-#   board-init.sh HOSTNAME
+#   board-init.sh HOSTNAME [PROGRAMS]
 #
+# PROGRAMS is a directory with the programs of another system, which come before the machine's.
 # Prints "ready" once the board can run programs.
 set -e
 mount -t proc proc /proc
@@ -31,6 +32,7 @@ echo "127.0.0.1 localhost $1" >/etc/hosts
 rm -f /etc/resolv.conf
 ip -4 -o address show dev eth0 | sed -En 's/.* inet ([0-9.]+)\.[0-9]+\/.*/nameserver \1.1/p' >/etc/resolv.conf
 ip link set lo up
+[ -z "${2:-}" ] || mount --bind -o ro "$2" /usr/local/sbin
 # As systemd has it: what is mounted on the board can be seen in containers that ask for that.
 mount --make-rshared /
 echo ready

@@ -4,11 +4,13 @@ import { closeSync, existsSync, mkdirSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { UsageError } from "../../src/lib/errors.ts";
 import { type RunCommand, runCommand, runCommandBehind } from "../../src/platform/host/run-command.ts";
+import { ping } from "../support/private-docker.ts";
 import { serviceUnit, testTimeZone } from "../support/service-settings.ts";
 import { removeCgroups } from "./cgroups.ts";
 import { firstLine } from "./first-line.ts";
 import { boardNamespace, boardPaths, cgroupOf, namespacePath } from "./lab-names.ts";
 import { type LabBoard, type LabRecord, readLinkRecord } from "./lab-record.ts";
+import { programsOf } from "./lab-systems.ts";
 import { layCable, removeCable, setPort } from "./lan.ts";
 import { shapeLink } from "./link-shape.ts";
 import { endProcesses, initOf } from "./namespace-processes.ts";
@@ -18,6 +20,8 @@ const engineReadyMs = 60_000;
 const inTimeZone = ["env", `TZ=${testTimeZone}`];
 const repository = join(import.meta.dirname, "../..");
 export const brambleProgram = join(repository, "scripts/bramble");
+
+const searchPath = () => `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin:/usr/bin:/bin`;
 
 /** Gives a board power: cable as it was left, first process, engine, and bramble if the board belongs to a fleet. */
 export async function powerOn(lab: LabRecord, board: LabBoard): Promise<void> {
@@ -54,11 +58,13 @@ export function hasPower(lab: LabRecord, board: LabBoard): boolean {
 }
 
 /** The command line that enters a board. Throws `UsageError` while it has no power. */
-export function enterBoard(lab: LabRecord, board: LabBoard): readonly string[] {
+export function enterBoard(lab: LabRecord, board: LabBoard, path = searchPath()): readonly string[] {
   const init = initOf(boardNamespace(lab.name, board.name));
   if (init === undefined) throw new UsageError(`Board '${board.name}' has no power: scripts/lab start ${board.name}`);
   const { engineSocket, bramble } = boardPaths(lab.name, board.name);
   const environment = [`DOCKER_HOST=unix://${engineSocket}`, `BRAMBLE_DATA_DIR=${bramble}`];
+  // As in the path of the packaged service; board-init.sh puts the programs of the board's system there.
+  environment.push(`PATH=/usr/local/sbin:${path}`);
   return ["nsenter", "-t", String(init), "--mount", "--net", "--pid", "--uts", "--ipc", "env", ...environment];
 }
 
@@ -78,7 +84,8 @@ export async function startBramble(lab: LabRecord, board: LabBoard): Promise<voi
 /** The client of a board's engine, run on the machine. */
 export function dockerOf(lab: LabRecord, board: LabBoard): (...args: string[]) => Promise<string> {
   const host = `unix://${boardPaths(lab.name, board.name).engineSocket}`;
-  return (...args) => runCommand(["docker", "--host", host, ...args]);
+  const client = join(programsOf(board.system) ?? "", "docker");
+  return (...args) => runCommand([client, "--host", host, ...args]);
 }
 
 async function startInit(lab: LabRecord, board: LabBoard): Promise<void> {
@@ -102,6 +109,7 @@ async function startInit(lab: LabRecord, board: LabBoard): Promise<void> {
       "bash",
       join(import.meta.dirname, "board-init.sh"),
       board.name,
+      programsOf(board.system) ?? "",
     ],
     { detached: true, stdio: ["ignore", "pipe", log] },
   );
@@ -131,13 +139,7 @@ async function startEngine(lab: LabRecord, board: LabBoard): Promise<void> {
     "--log-level=warn",
   ]);
   await waitUntil(`the engine of ${board.name} answers (see ${logs}/dockerd.log)`, engineReadyMs, () =>
-    dockerOf(
-      lab,
-      board,
-    )("version").then(
-      () => true,
-      () => false,
-    ),
+    ping(engineSocket),
   );
 }
 

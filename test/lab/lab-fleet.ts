@@ -8,6 +8,8 @@ import type { LabBoard, LabRecord } from "./lab-record.ts";
 import { waitUntil } from "./wait-until.ts";
 
 const readyMs = 120_000;
+/** Each question costs the starting board a TLS handshake. */
+const readinessEveryMs = 200;
 
 /** Founds the fleet on the first board, joins the others, and waits until the API calls every board Ready. */
 export async function startFleet(
@@ -41,6 +43,7 @@ export async function waitUntilReady(lab: LabRecord, boards: readonly LabBoard[]
       const readiness = await readinessOf(lab);
       return boards.every(({ name }) => readiness?.get(name) === true);
     },
+    readinessEveryMs,
   );
 }
 

@@ -4,12 +4,15 @@ import { dirname } from "node:path";
 import { z } from "zod";
 import { UsageError } from "../../src/lib/errors.ts";
 import { boardPaths, labRecordPath } from "./lab-names.ts";
+import { ownSystem } from "./lab-systems.ts";
 
 const boardSchema = z.object({
   name: z.string(),
   number: z.int().positive(),
   address: z.string(),
   voter: z.boolean(),
+  /** Whose programs it runs, as `debian-13`. */
+  system: z.string().default(ownSystem),
   /** What its `bramble run` is told beside where its data is. */
   runOptions: z.array(z.string()).default([]),
 });

@@ -2,11 +2,11 @@ import { dockerOf, hasPower } from "./lab-board.ts";
 import { readinessOf } from "./lab-fleet.ts";
 import { type LabBoard, type LabRecord, readLinkRecord } from "./lab-record.ts";
 
-/** The lab as a table: power and link of each board, running containers, and what the API says of it. */
+/** The lab as a table: system, power and link of each board, running containers, and what the API says of it. */
 export async function labStatus(lab: LabRecord): Promise<string> {
   const readiness = lab.bramble ? await readinessOf(lab) : undefined;
   const rows = await Promise.all(lab.boards.map((board) => rowOf(lab, board, readiness)));
-  return align([["BOARD", "ADDRESS", "VOTER", "POWER", "LINK", "CONTAINERS", "NODE"], ...rows]);
+  return align([["BOARD", "ADDRESS", "SYSTEM", "VOTER", "POWER", "LINK", "CONTAINERS", "NODE"], ...rows]);
 }
 
 async function rowOf(
@@ -22,6 +22,7 @@ async function rowOf(
   return [
     board.name,
     board.address,
+    board.system,
     board.voter ? "yes" : "no",
     power ? "on" : "off",
     (plugged ? "plugged" : "unplugged") + shaped,

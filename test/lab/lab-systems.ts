@@ -19,9 +19,37 @@ export const ownSystem = readOwnSystem();
 export const otherSystem = ownSystem === "debian-13" ? "debian-12" : "debian-13";
 
 /** Throws `UsageError` for a name that is neither one of `systemNames` nor this machine's system. */
-export function checkSystem(system: string): void {
+function checkSystem(system: string): void {
   if (system === ownSystem || suites.has(system)) return;
   throw new UsageError(`There is no system '${system}': choose one of ${systemNames.join(", ")}`);
+}
+
+/**
+ * Each board's system. A choice is `debian-13` for all boards, or `b2,b3=debian-13` for some, which comes before one for all.
+ * Other boards have the machine's system. Throws `UsageError` for an unknown system or board.
+ */
+export function chooseSystems(boards: readonly string[], choices: readonly string[]): ReadonlyMap<string, string> {
+  const chosen = new Map<string, string>();
+  let forAll = ownSystem;
+  for (const choice of choices) {
+    const [, names, system = ""] = /^(?:(.*)=)?(.*)$/s.exec(choice) ?? [];
+    checkSystem(system);
+    if (names === undefined) forAll = system;
+    for (const name of names?.split(",") ?? []) {
+      if (!boards.includes(name)) {
+        throw new UsageError(`--system ${choice} names no board of this lab: it has ${boards.join(", ")}`);
+      }
+      chosen.set(name, system);
+    }
+  }
+  return new Map(boards.map((name) => [name, chosen.get(name) ?? forAll]));
+}
+
+/** The choices of a test's lab: b2 has the other stable Debian, unless `BRAMBLE_TEST_SYSTEM` names a system for all boards. */
+export function mixedSystems(boards: number, ...further: readonly string[]): readonly string[] {
+  const forAll = process.env["BRAMBLE_TEST_SYSTEM"];
+  if (forAll) return [forAll];
+  return [...(boards < 2 ? [] : [`b2=${otherSystem}`]), ...further];
 }
 
 /** The directory with a system's programs, once they are fetched. Undefined for this machine's own, which are in the path. */

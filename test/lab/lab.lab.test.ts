@@ -6,6 +6,8 @@ import { CommandError, runCommand } from "../../src/platform/host/run-command.ts
 import { type Lab, openLab, upLab } from "./lab.ts";
 import { cgroupOf, labDirectory, uplinkName } from "./lab-names.ts";
 import type { LabRecord } from "./lab-record.ts";
+import { labStatus } from "./lab-status.ts";
+import { otherSystem, ownSystem } from "./lab-systems.ts";
 import { removeLab } from "./remove-lab.ts";
 
 const name = "test-lab";
@@ -15,7 +17,7 @@ let lab: Lab;
 
 beforeAll(async () => {
   for (const each of [name, other]) await removeLab(each);
-  lab = await upLab({ ...plain, name, boards: 2 });
+  lab = await upLab({ ...plain, name, boards: 2, systems: [`b2=${otherSystem}`] });
 });
 afterAll(async () => {
   for (const each of [name, other]) await removeLab(each);
@@ -51,6 +53,14 @@ describe("a lab", () => {
     const program = join(import.meta.dirname, "../../scripts/lab");
     const words = ["--name", name, "exec", "b2", "--", "bramble", "version"];
     expect(await runCommand([program, ...words])).toMatch(/^bramble \d/);
+  });
+
+  it("gives each board the programs of its system", async () => {
+    const [nft, engine] = otherSystem === "debian-12" ? ["v1.0.6", "20.10."] : ["v1.1.3", "26.1."];
+    expect(await lab.on("b2")(["nft", "--version"])).toContain(nft);
+    expect(await lab.on("b1")(["nft", "--version"])).not.toContain(nft);
+    expect(await lab.docker("b2", "version", "--format", "{{.Server.Version}}")).toContain(engine);
+    expect(await labStatus(lab.record)).toMatch(new RegExp(`^b1 .* ${ownSystem} .*\nb2 .* ${otherSystem} `, "m"));
   });
 
   it("keeps an unplugged board unplugged through a power cut", async () => {

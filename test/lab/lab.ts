@@ -17,6 +17,7 @@ import {
   writeLabRecord,
   writeLinkRecord,
 } from "./lab-record.ts";
+import { chooseSystems, fetchSystem, mixedSystems } from "./lab-systems.ts";
 import { healLan, layLan, partitionLan, setPort } from "./lan.ts";
 import { shapeLink, straightenLink } from "./link-shape.ts";
 import { removeLab } from "./remove-lab.ts";
@@ -32,6 +33,8 @@ export interface LabRequest {
   readonly initOptions?: readonly string[];
   /** Options of single boards' `bramble run`, by name. */
   readonly runOptions?: Readonly<Record<string, readonly string[]>>;
+  /** As `--system` takes them: `debian-13`, `b2,b3=debian-testing`. None: the machine's system. Default: `mixedSystems`. */
+  readonly systems?: readonly string[];
   readonly say: (line: string) => void;
 }
 
@@ -61,23 +64,12 @@ const boardsMax = 200;
  * Starts a lab and waits until all its boards are Ready. Throws `UsageError` for a lab that is up, or was left half
  * made; on any other failure the lab stays, with its logs, until `down`.
  */
-export async function upLab({
-  name,
-  boards,
-  voters,
-  bramble,
-  initOptions = [],
-  runOptions = {},
-  say,
-}: LabRequest): Promise<Lab> {
-  checkLabName(name);
-  if (process.getuid?.() !== 0) throw new UsageError("A lab needs root for its namespaces: run it with sudo");
-  if (!Number.isInteger(boards) || boards < 1 || boards > boardsMax) {
-    throw new UsageError(`--boards must be a number from 1 to ${boardsMax}`);
-  }
-  if (![1, 3, 5].includes(voters) || voters > boards) {
-    throw new UsageError("--voters must be 1, 3 or 5, and no more than there are boards");
-  }
+export async function upLab(request: LabRequest): Promise<Lab> {
+  const { name, boards, voters, bramble, initOptions = [], runOptions = {}, say } = request;
+  checkRequest(request);
+  const names = Array.from({ length: boards }, (_, index) => `b${index + 1}`);
+  const systems = chooseSystems(names, request.systems ?? mixedSystems(boards));
+  await Promise.all([...new Set(systems.values())].map((system) => fetchSystem(system, say)));
   if (existsSync(labDirectory(name))) {
     throw new UsageError(`Lab '${name}' is up or was left half made: scripts/lab down --name ${name}`);
   }
@@ -88,12 +80,13 @@ export async function upLab({
     name,
     subnet,
     bramble,
-    boards: Array.from({ length: boards }, (_, index) => ({
-      name: `b${index + 1}`,
+    boards: [...systems].map(([board, system], index) => ({
+      name: board,
+      system,
       number: index + 1,
       address: boardAddress(subnet, index + 1),
       voter: index < voters,
-      runOptions: [...(runOptions[`b${index + 1}`] ?? [])],
+      runOptions: [...(runOptions[board] ?? [])],
     })),
   };
   writeLabRecord(record);
@@ -102,6 +95,17 @@ export async function upLab({
   await loadImage(record, "hello");
   if (bramble) await startFleet(record, initOptions, say);
   return labOf(record);
+}
+
+function checkRequest({ name, boards, voters }: LabRequest): void {
+  checkLabName(name);
+  if (process.getuid?.() !== 0) throw new UsageError("A lab needs root for its namespaces: run it with sudo");
+  if (!Number.isInteger(boards) || boards < 1 || boards > boardsMax) {
+    throw new UsageError(`--boards must be a number from 1 to ${boardsMax}`);
+  }
+  if (![1, 3, 5].includes(voters) || voters > boards) {
+    throw new UsageError("--voters must be 1, 3 or 5, and no more than there are boards");
+  }
 }
 
 /** A lab that is up. Throws `UsageError` where there is none of this name. */

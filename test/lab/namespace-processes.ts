@@ -18,9 +18,18 @@ export function processesIn(namespaces: readonly string[]): NamespaceProcess[] {
     .flatMap((name) => describe(Number(name), inodes));
 }
 
+/** Every command on a board needs its first process, and a search reads all of /proc. */
+const lastInits = new Map<string, number>();
+
 /** The board's first process: 1 in a process namespace directly below the machine's. Undefined without power. */
 export function initOf(namespace: string): number | undefined {
-  return processesIn([namespace]).find(({ pids }) => pids.length === 2 && pids[1] === 1)?.pid;
+  const inode = inodeOf(namespace);
+  if (inode === undefined) return undefined;
+  const isInit = ({ pids }: NamespaceProcess) => pids.length === 2 && pids[1] === 1;
+  const last = describe(lastInits.get(namespace) ?? 0, new Set([inode])).find(isInit);
+  const init = (last ?? processesIn([namespace]).find(isInit))?.pid;
+  if (init !== undefined) lastInits.set(namespace, init);
+  return init;
 }
 
 /** Ends every process of these namespaces at once, and waits until none is left. */

@@ -49,6 +49,10 @@ const web = {
       ...{ apiVersion: "v1", kind: "Service", metadata: { name: "web" } },
       spec: { selector: { app: "web" }, ports: [{ port: 80, targetPort: 8080 }] },
     },
+    {
+      ...{ apiVersion: "v1", kind: "Service", metadata: { name: "sticky" } },
+      spec: { selector: { app: "web" }, sessionAffinity: "ClientIP", ports: [{ port: 80, targetPort: 8080 }] },
+    },
   ],
 };
 
@@ -142,11 +146,16 @@ describe("a Service that is asked a hundred times a second loses no request", ()
       }
     }));
 
-  it("while bramble restarts on every board", () =>
+  // The clients' boards have Debian 12 and 13, whose nft list the rules that a restarted bramble finds in different forms.
+  it("while bramble restarts on every board, after which a changed Service reaches the kernel", () =>
     losesNothing(async () => {
+      await stickyAnswersAt(80);
       for (const { name: board } of lab.record.boards) {
         await restart(board, "SIGTERM");
       }
+      const newPort = [{ op: "replace", path: "/spec/ports/0/port", value: 81 }];
+      await lab.kubectl(["patch", "service", "sticky", "--type=json", "--patch", JSON.stringify(newPort)]);
+      await stickyAnswersAt(81);
     }));
 
   it("while the fleet's leader is lost, and in a rolling update under the next one", () =>
@@ -158,6 +167,14 @@ describe("a Service that is asked a hundred times a second loses no request", ()
       await isRolledOut();
     }));
 });
+
+async function stickyAnswersAt(port: number): Promise<void> {
+  for (const pod of clients) {
+    const ask = () =>
+      lab.kubectl(["exec", pod, "--", "busybox", "timeout", "3", "wget", "-qO-", `http://sticky:${port}/`]);
+    expect(await eventually(`port ${port} of sticky answers ${pod}`, ask, 30_000)).toBe("here\n");
+  }
+}
 
 async function restart(board: string, signal: NodeJS.Signals): Promise<void> {
   const before = brambleProcess(name, board);

@@ -101,7 +101,8 @@ async function answers(socketPath: string): Promise<void> {
   }
 }
 
-function ping(socketPath: string): Promise<boolean> {
+/** Whether an engine answers. Far cheaper than a start of its client. */
+export function ping(socketPath: string): Promise<boolean> {
   return new Promise((resolve) => {
     const question = request({ socketPath, path: "/_ping", agent: false }, (answer) => {
       answer.resume();

@@ -3,10 +3,15 @@
 Usage: asyncio-reader.py PORT CA VERSION PASSWORD FILTER COUNT
 """
 import asyncio
+import contextlib
 import ssl
 import sys
 
-from asyncio_mqtt import Client, ProtocolVersion
+try:
+    from aiomqtt import Client, ProtocolVersion
+except ImportError:
+    # Its name up to Debian 12.
+    from asyncio_mqtt import Client, ProtocolVersion
 
 port, ca, version, password, topic_filter, count = sys.argv[1:]
 
@@ -17,7 +22,9 @@ async def listen():
     async with Client(
         "127.0.0.1", int(port), username="reader", password=password, tls_context=context, protocol=protocol
     ) as client:
-        async with client.messages() as messages:
+        # A method before version 2.
+        queue = client.messages() if callable(client.messages) else contextlib.nullcontext(client.messages)
+        async with queue as messages:
             await client.subscribe(topic_filter)
             for _ in range(int(count)):
                 message = await anext(messages)
