@@ -1,5 +1,6 @@
 import { defineConfig } from "vitest/config";
 import { LongestFirst } from "./test/support/longest-first.ts";
+import { withOtherSystems } from "./test/support/other-systems.ts";
 
 /** Files that run what boards run do so under the settings of the packaged service. */
 const setupFiles = ["./test/support/as-installed.ts"];
@@ -41,7 +42,7 @@ export default defineConfig({
     sequence: { sequencer: LongestFirst, setupFiles: "list" },
     // For files where a second try could hide a fault, such as a lost write or a packet that a policy forbids.
     tags: [{ name: "first-try", description: "must pass at the first try", retry: 0 }],
-    projects: [
+    projects: withOtherSystems([
       project(
         "unit",
         [
@@ -119,6 +120,6 @@ export default defineConfig({
             }),
           ]
         : []),
-    ],
+    ]),
   },
 });

@@ -6,12 +6,7 @@ import { promisify } from "node:util";
 import { messageOf, UsageError } from "../../src/lib/errors.ts";
 
 const cacheDirectory = "/var/cache/bramble-systems";
-const suites = new Map([
-  ["debian-12", "bookworm"],
-  ["debian-13", "trixie"],
-  ["debian-testing", "testing"],
-]);
-export const systemNames: readonly string[] = [...suites.keys()];
+export const systemNames: readonly string[] = ["debian-12", "debian-13", "debian-testing"];
 
 /** This machine's system, as `debian-12`. */
 export const ownSystem = readOwnSystem();
@@ -20,7 +15,7 @@ export const otherSystem = ownSystem === "debian-13" ? "debian-12" : "debian-13"
 
 /** Throws `UsageError` for a name that is neither one of `systemNames` nor this machine's system. */
 function checkSystem(system: string): void {
-  if (system === ownSystem || suites.has(system)) return;
+  if (system === ownSystem || systemNames.includes(system)) return;
   throw new UsageError(`There is no system '${system}': choose one of ${systemNames.join(", ")}`);
 }
 
@@ -70,14 +65,15 @@ export async function fetchSystem(system: string, say: (line: string) => void = 
   if (system === ownSystem || existsSync(`${root}.ready`)) return;
   say(`fetching the programs of ${system} into ${root}`);
   try {
-    await promisify(execFile)(join(import.meta.dirname, "make-system.sh"), [suites.get(system) ?? "", root]);
+    await promisify(execFile)(join(import.meta.dirname, "make-system.sh"), [system]);
   } catch (cause) {
     throw new Error(`cannot fetch the programs of ${system}: ${messageOf(cause)}`, { cause });
   }
 }
 
 function readOwnSystem(): string {
-  const release = readFileSync("/etc/os-release", "utf8");
+  // The unit tests run anywhere.
+  const release = existsSync("/etc/os-release") ? readFileSync("/etc/os-release", "utf8") : "";
   const field = (name: string) => new RegExp(`^${name}="?([^"\\n]*)`, "m").exec(release)?.[1];
   return `${field("ID") ?? "linux"}-${field("VERSION_ID") ?? field("VERSION_CODENAME") ?? "unknown"}`;
 }

@@ -1,10 +1,11 @@
 #!/bin/bash
-# Fetches a suite's programs for boards, and makes them run on this machine: make-system.sh SUITE DIRECTORY
+# Fetches a suite's programs for boards, and makes them run on this machine: make-system.sh SYSTEM
 #
-# DIRECTORY/programs then has copies that load the suite's own libraries. A wrapper around the suite's loader would not do:
-# the engine and runc start themselves again through /proc/self/exe. DIRECTORY.ready appears last.
+# The cache's SYSTEM/programs then has copies that load the suite's own libraries. A wrapper around the suite's loader would
+# not do: the engine and runc start themselves again through /proc/self/exe. SYSTEM.ready appears last.
 set -euo pipefail
-suite=$1 root=$2
+declare -A suites=([debian-12]=bookworm [debian-13]=trixie [debian-testing]=testing)
+suite=${suites[$1]} root=/var/cache/bramble-systems/$1
 packages=(
   docker.io 'docker-cli?' containerd runc nftables iptables conntrack iproute2 iputils-arping wireguard-tools unbound haproxy
   lego util-linux mount patchelf

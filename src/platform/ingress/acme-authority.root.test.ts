@@ -3,6 +3,7 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { loopbackNetwork } from "../../../test/support/loopback-network.ts";
 import { secretResource } from "../../api/kinds/secret.ts";
 import { parseOrRefuse } from "../../api/parse-object.ts";
 import { aClass } from "../../api/rules/ingress/testing/ingresses.ts";
@@ -24,9 +25,9 @@ const externalAccount = {
 let proxy: ProxyUnderTest;
 let server: TestAuthority;
 beforeAll(async () => {
-  proxy = await ProxyUnderTest.start("127.77.4.1");
+  proxy = await ProxyUnderTest.start(`${loopbackNetwork}.4.1`);
   const accounts = { [externalAccount.keyId]: externalAccount.hmacKey };
-  server = await TestAuthority.start({ address: "127.77.4.2", names: proxy.names, accounts });
+  server = await TestAuthority.start({ address: `${loopbackNetwork}.4.2`, names: proxy.names, accounts });
   const annotations = { "bramble.io/acme-thumbprint": authority.thumbprintOf(accountKey) };
   const tls = [{ hosts: ["a.example.org", "site.none"], secretName: "site" }];
   const rules = [

@@ -5,6 +5,7 @@ import { connect as connectHttp2 } from "node:http2";
 import { createServer } from "node:net";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { loopbackNetwork } from "../../../test/support/loopback-network.ts";
 import { runCommand } from "../host/run-command.ts";
 import { removeIngressProxy } from "./ingress-proxy.ts";
 import { aCertificate } from "./testing/a-certificate.ts";
@@ -23,7 +24,7 @@ const secret = "default/site";
 
 let proxy: ProxyUnderTest;
 beforeAll(async () => {
-  proxy = await ProxyUnderTest.start("127.77.2.2");
+  proxy = await ProxyUnderTest.start(`${loopbackNetwork}.2.2`);
 });
 afterAll(() => proxy[Symbol.asyncDispose]());
 
@@ -240,7 +241,7 @@ describe("while things change", () => {
   });
 
   it("leaves neither a process nor a file when the board leaves its fleet", async () => {
-    const gone = await ProxyUnderTest.start("127.77.2.3");
+    const gone = await ProxyUnderTest.start(`${loopbackNetwork}.2.3`);
     await gone.serve([ingress], pods);
     // It fails where it finds none.
     const processes = () => runCommand(["pgrep", "--full", `haproxy.*${gone.directory}`]).catch(() => "");

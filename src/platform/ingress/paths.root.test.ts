@@ -1,5 +1,6 @@
 /** The examples of Kubernetes' documentation of Ingresses, asked of the real proxy. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { loopbackNetwork } from "../../../test/support/loopback-network.ts";
 import { anIngress, ProxyUnderTest, toService } from "./testing/proxy-under-test.ts";
 
 /** Kind, paths, request, and the path that gets it; `-` for none. One host each. */
@@ -43,7 +44,7 @@ const rows = table
 
 let proxy: ProxyUnderTest;
 beforeAll(async () => {
-  proxy = await ProxyUnderTest.start("127.77.2.1");
+  proxy = await ProxyUnderTest.start(`${loopbackNetwork}.2.1`);
   const services = new Map<string, string>();
   const service = (path: string) => {
     if (!services.has(path)) services.set(path, `s${services.size}`);

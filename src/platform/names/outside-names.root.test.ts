@@ -3,6 +3,7 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { decode, encode, type Packet } from "dns-packet";
 import { describe, it, type TestContext, vi } from "vitest";
+import { loopbackNetwork } from "../../../test/support/loopback-network.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { renderServerConfig } from "../../names/server-config.ts";
 import { endProcess, isRunning } from "../host/lasting-process.ts";
@@ -40,7 +41,7 @@ async function aResolver({ onTestFinished }: TestContext, address = "127.0.0.1")
 }
 
 async function aServer({ onTestFinished }: TestContext, ...resolvers: readonly { readonly forwarder: string }[]) {
-  const place = { address: "127.77.0.2", port: nextPort++ };
+  const place = { address: `${loopbackNetwork}.0.2`, port: nextPort++ };
   const forwarders = resolvers.map(({ forwarder }) => forwarder);
   const config = { ...place, clients: "127.0.0.0/8", zones: [], computedZone: "pod.", primaryPort: 1, forwarders };
   const started = await startServer(renderServerConfig(config, known), silentLogger);

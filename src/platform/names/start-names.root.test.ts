@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { decode, encode, type Packet, type RecordType } from "dns-packet";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { loopbackNetwork } from "../../../test/support/loopback-network.ts";
 import type { BoardService } from "../../api/services/board-service.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { anEndpoint, aService } from "../../names/testing/services.ts";
@@ -15,7 +16,7 @@ import { readServerRecord } from "./server-record.ts";
 import { type Names, removeNames, startNames } from "./start-names.ts";
 import type { NameServerAddress } from "./zone-primary.ts";
 
-const address = "127.77.0.1";
+const address = `${loopbackNetwork}.0.1`;
 const patience = { timeout: 20_000 };
 const http = [{ name: "http", protocol: "TCP", port: 8_080 }] as const;
 const services: readonly BoardService[] = [

@@ -1,0 +1,46 @@
+/** The test files that run once more with the programs of other systems: those in which a program's version matters. */
+import { otherSystem } from "../lab/lab-systems.ts";
+
+interface AdapterFiles {
+  readonly system: string;
+  readonly docker: readonly string[];
+  readonly root: readonly string[];
+}
+
+const stable: AdapterFiles = {
+  system: otherSystem,
+  docker: ["src/platform/**/*.docker.test.ts", "src/agent/pull-secret.docker.test.ts"],
+  root: [
+    "src/platform/{nftables,names}/*.root.test.ts",
+    "src/platform/host/network/{docker-forward-filter,lan-answers,policies,services}.root.test.ts",
+    "src/platform/host/volumes/board-mounts.root.test.ts",
+    "src/platform/ingress/{ingress-proxy,paths}.root.test.ts",
+  ],
+};
+
+/** Debian 12 and 13 have the same lego, and the same kind of image store. */
+const testing: AdapterFiles = {
+  system: "debian-testing",
+  docker: ["src/**/*.docker.test.ts"],
+  root: [...stable.root, "src/platform/ingress/acme-authority.root.test.ts"],
+};
+
+interface Project {
+  readonly test: { readonly name: string; readonly include: string[] };
+}
+
+/** Vitest's projects, and copies of `docker` and `root` for other systems, named as `root:debian-13`. */
+export function withOtherSystems<P extends Project>(projects: readonly P[], env = process.env): P[] {
+  // A run that names its system is for that one alone.
+  if (env["BRAMBLE_TEST_SYSTEM"]) return [...projects];
+  const others = env["BRAMBLE_TEST_LONG"] === "1" ? [stable, testing] : [stable];
+  const copies = others.flatMap(({ system, ...files }) =>
+    projects.flatMap((project) => {
+      const { name } = project.test;
+      if (name !== "docker" && name !== "root") return [];
+      const own = { name: `${name}:${system}`, include: [...files[name]], env: { BRAMBLE_TEST_SYSTEM: system } };
+      return [{ ...project, test: { ...project.test, ...own } }];
+    }),
+  );
+  return [...projects, ...copies];
+}
