@@ -1,7 +1,7 @@
 /** Installs programs from Debian's packages when the first Ingress needs them. */
 import { spawn } from "node:child_process";
 import { constants } from "node:fs";
-import { access, mkdir, writeFile } from "node:fs/promises";
+import { access, chmod, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { UsageError } from "../../lib/errors.ts";
 
@@ -71,10 +71,13 @@ async function keepServiceOff(): Promise<void> {
   );
   if (!isThere) return;
   const directory = join(unitDirectory, "haproxy.service.d");
-  await mkdir(directory, { recursive: true, mode: 0o755 });
+  await mkdir(directory, { recursive: true });
   const text = `# Bramble runs haproxy for Ingresses, and not this service. Remove this file to use the service yourself.
 [Unit]
 ConditionPathExists=!/
 `;
-  await writeFile(join(directory, "bramble.conf"), text, { mode: 0o644 });
+  await writeFile(join(directory, "bramble.conf"), text);
+  // systemd warns of unit files that not everybody can read, as under the service's umask.
+  await chmod(directory, 0o755);
+  await chmod(join(directory, "bramble.conf"), 0o644);
 }
