@@ -50,7 +50,7 @@ it.each([
   answers["/version"] = { Version: version, ApiVersion: newest, MinAPIVersion: oldest, Components: "new form" };
   expect(await runtime.version()).toEqual({ name: "docker", version });
   expect(await runtime.mountsImages()).toBe(mounts);
-  await runtime.limitsMemory();
+  await Promise.all([runtime.limitsMemory(), runtime.limitsMemory()]);
   await runtime.version();
   expect(asked).toEqual(["/version", path, "/version"]);
 });

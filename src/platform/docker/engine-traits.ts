@@ -28,7 +28,7 @@ export type EngineInfo = z.infer<typeof infoSchema>;
 export class EngineTraits {
   readonly #docker: Dockerode;
   #version: EngineVersion | undefined;
-  #info: EngineInfo | undefined;
+  #info: Promise<EngineInfo> | undefined;
 
   constructor(docker: Dockerode) {
     this.#docker = docker;
@@ -50,14 +50,18 @@ export class EngineTraits {
     return this.#version ?? this.connect();
   }
 
-  async info(): Promise<EngineInfo> {
-    return this.#info ?? this.currentInfo();
+  /** Pods that start together share one request. */
+  info(): Promise<EngineInfo> {
+    this.#info ??= this.currentInfo().catch((thrown: unknown) => {
+      this.#info = undefined;
+      throw thrown;
+    });
+    return this.#info;
   }
 
   /** For settings that a reload of the engine changes. */
   async currentInfo(): Promise<EngineInfo> {
-    this.#info = infoSchema.parse(await this.#docker.info());
-    return this.#info;
+    return infoSchema.parse(await this.#docker.info());
   }
 }
 
