@@ -1,7 +1,7 @@
 /** A Debian system of the tests' own, booted beside the machine's: its own systemd, engine, files and network. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, mkdirSync, openSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runTool } from "../../scripts/releasing/run-tool.ts";
 import { waitUntil } from "../lab/wait-until.ts";
@@ -44,13 +44,14 @@ export async function makeDebianArchive(
   path: string,
   include = packages,
   hooks: readonly string[] = [],
+  suite = "bookworm",
 ): Promise<void> {
   const options = [
     "--variant=minbase",
     `--include=${include.join(",")}`,
     ...hooks.map((hook) => `--customize-hook=${hook}`),
   ];
-  await runTool(["mmdebstrap", "--quiet", ...options, "bookworm", path]);
+  await runTool(["mmdebstrap", "--quiet", ...options, suite, path]);
 }
 
 /** A network of its own, which reaches neither the machine nor anything else. */
@@ -91,6 +92,10 @@ export async function bootDebian(archive: string, scratch: string, index: number
         "--timezone=off",
         "--console=passive",
       ],
+      // Debian 13's systemd boots on a machine with cgroups of version 1 only with these.
+      ...(existsSync("/sys/fs/cgroup/cgroup.controllers")
+        ? []
+        : ["systemd.unified_cgroup_hierarchy=0", "SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1"]),
     ],
     // An engine needs a /proc/sys that it can write.
     { stdio: ["ignore", log, log], env: { ...process.env, SYSTEMD_NSPAWN_API_VFS_WRITABLE: "1" } },

@@ -5,6 +5,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runTool } from "../../scripts/releasing/run-tool.ts";
+import { toolsDirectory } from "../lab/kubectl.ts";
 import { type DebianRoot, makeDebianArchive } from "./debian-root.ts";
 
 const repository = join(import.meta.dirname, "../..");
@@ -12,10 +13,11 @@ const shelf = "/srv/debian";
 const environment = ["HOME=/root", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"];
 
 /** Writes the archive of a system that can install what these purposes of `scripts/setup` need. */
-export async function makeFreshArchive(path: string, purposes: readonly string[]): Promise<void> {
+export async function makeFreshArchive(path: string, suite: string, purposes: readonly string[]): Promise<void> {
+  const client = suite === "bookworm" ? [] : ["docker-cli"];
   const stock = `set -e
     APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get install --yes -qq --download-only --no-install-recommends \\
-      ${packagesFor(purposes).join(" ")}
+      ${[...packagesFor(purposes), ...client].join(" ")}
     mkdir -p "$1${shelf}"
     cd "$1${shelf}"
     for package in "$1"/var/cache/apt/archives/*.deb; do mv "$package" "$(basename "$package" | tr % _)"; done
@@ -24,7 +26,7 @@ export async function makeFreshArchive(path: string, purposes: readonly string[]
     echo "deb [trusted=yes] file:${shelf} ./" >"$1/etc/apt/sources.list"
     # Its disk need not outlive a power cut.
     echo force-unsafe-io >"$1/etc/dpkg/dpkg.cfg.d/unsafe-io"`;
-  await makeDebianArchive(path, ["systemd", "systemd-sysv", "dbus", "tzdata"], [stock]);
+  await makeDebianArchive(path, ["systemd", "systemd-sysv", "dbus", "tzdata"], [stock], suite);
 }
 
 /** Those that `scripts/setup` names outside of its conditions, and within those on one of `purposes`. */
@@ -45,6 +47,8 @@ function packagesFor(purposes: readonly string[]): readonly string[] {
 export async function bringCheckout({ directory }: DebianRoot, npmCache: string): Promise<void> {
   const home = join(directory, "root");
   await runTool(["git", "clone", "--quiet", repository, join(home, "bramble")]);
+  // `scripts/setup` would fetch Debian 12's kubectl from a mirror.
+  await runTool(["cp", "-a", toolsDirectory, join(home, "bramble")]);
   mkdirSync(join(home, ".npm"), { recursive: true });
   await runTool(["cp", "-a", `${npmCache}/.`, join(home, ".npm")]);
   const registry = (await runTool(["npm", "config", "get", "registry"])).trim();

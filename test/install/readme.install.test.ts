@@ -7,16 +7,12 @@ import { bootDebian, type DebianRoot, layLan, removeLan } from "./debian-root.ts
 import { bringCheckout, fillNpmCache, makeFreshArchive, typeAt } from "./fresh-debian.ts";
 
 let scratch = "";
-let archive = "";
 let npmCache = "";
 let board: DebianRoot | undefined;
 
 beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "bramble-readme-"));
-  const { BRAMBLE_DEBIAN_ARCHIVE: kept = join(scratch, "debian.tar") } = process.env;
-  archive = join(dirname(kept), `fresh-${basename(kept)}`);
-  if (!existsSync(archive)) await makeFreshArchive(archive, ["run", "test"]);
-  npmCache = `${archive}.npm`;
+  npmCache = keptPath("npm");
   await fillNpmCache(scratch, npmCache);
   await layLan();
 });
@@ -26,17 +22,30 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-async function freshBoard(): Promise<DebianRoot> {
+/** Beside the archive that is kept for the next run, if one is. */
+function keptPath(name: string): string {
+  const { BRAMBLE_DEBIAN_ARCHIVE: kept = join(scratch, "debian.tar") } = process.env;
+  return join(dirname(kept), `${name}-${basename(kept)}`);
+}
+
+async function freshBoard(suite: string): Promise<DebianRoot> {
   await board?.stop();
   board = undefined;
-  board = await bootDebian(archive, scratch, 1);
+  board = await bootDebian(keptPath(suite), scratch, 1);
   await bringCheckout(board, npmCache);
   return board;
 }
 
-describe("on a fresh Debian system", () => {
+describe.each([
+  [12, "bookworm"],
+  [13, "trixie"],
+])("on a fresh Debian %i system", (_, suite) => {
+  beforeAll(async () => {
+    if (!existsSync(keptPath(suite))) await makeFreshArchive(keptPath(suite), suite, ["run", "test"]);
+  });
+
   it("scripts/quickstart starts a fleet of one board with an application that answers", async () => {
-    const fresh = await freshBoard();
+    const fresh = await freshBoard(suite);
     const said = await typeAt(fresh, "scripts/quickstart");
     expect(said).toContain('deployment "web" successfully rolled out');
     const open = /on this machine: +(curl http:\S+)/.exec(said)?.[1] ?? "";
@@ -45,7 +54,7 @@ describe("on a fresh Debian system", () => {
 
   it("scripts/test installs what the tests need, and passes them", async () => {
     // Not all of them: that takes most of an hour.
-    const said = await typeAt(await freshBoard(), "scripts/test --project root src/agent/volumes");
+    const said = await typeAt(await freshBoard(suite), "scripts/test --project root src/agent/volumes");
     expect(said).toMatch(/^[1-9]\d* passed, 0 failed$/m);
   });
 });
