@@ -1,18 +1,18 @@
 /** Facts about a voter's address for the doctor: whether it may change, and whether other voters hear this board. */
+
 import { join } from "node:path";
 import { z } from "zod";
 import type { SeatFacts } from "../../doctor/facts.ts";
 import type { HostRoot } from "../../doctor/ports.ts";
 import { type BoardIdentity, parseIdentity } from "../../platform/host/board-identity.ts";
+import { knownItems, parseIpListing } from "../../platform/host/network/parse-ip-listing.ts";
 import type { AskLan } from "../board/lan-discovery.ts";
 import { parseVoterRecord, voterRecordFile } from "../voter/voter-record.ts";
 
 /** What `ip -json address` says of each interface; `dynamic` is what the kernel will take back. */
-const interfacesSchema = z.array(
-  z.object({
-    addr_info: z.array(z.object({ local: z.string().optional(), dynamic: z.boolean().optional() })).default([]),
-  }),
-);
+const interfaceSchema = z.object({
+  addr_info: knownItems(z.object({ local: z.string(), dynamic: z.boolean().optional() })),
+});
 
 /** Undefined where the board is no voter, or its fleet meets at a shared broker. */
 export async function readSeat(root: HostRoot, dataDir: string, ask: AskLan): Promise<SeatFacts | undefined> {
@@ -21,8 +21,10 @@ export async function readSeat(root: HostRoot, dataDir: string, ask: AskLan): Pr
   if (identity?.voterId === undefined || identity.sharedBroker !== undefined || caPem === undefined) return undefined;
   const { address, fleet } = identity;
   const record = parseVoterRecord((await root.text(join(dataDir, voterRecordFile))) ?? "");
-  const listed = await root.run(["ip", "-json", "-4", "address"]).catch(() => "[]");
-  const interfaces = interfacesSchema.safeParse(JSON.parse(listed)).data ?? [];
+  const interfaces = await root
+    .run(["ip", "-json", "-4", "address"])
+    .then((listed) => parseIpListing(listed, interfaceSchema))
+    .catch(() => []);
   return {
     address,
     isLeased: interfaces.some(({ addr_info }) => addr_info.some((each) => each.local === address && each.dynamic)),

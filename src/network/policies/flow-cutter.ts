@@ -65,7 +65,11 @@ export class FlowCutter {
     try {
       const flows = await this.#flows.list();
       const { pods, held } = policies();
-      for (const flow of forbiddenFlows(flows, pods, held)) await this.#flows.cut(flow);
+      const failures: unknown[] = [];
+      for (const flow of forbiddenFlows(flows, pods, held)) {
+        await this.#flows.cut(flow).catch((error: unknown) => failures.push(error));
+      }
+      if (failures.length > 0) throw failures[0];
     } catch (error) {
       this.#log.warn("cannot end connections that a NetworkPolicy forbids", { cause: messageOf(error) });
     }

@@ -2,7 +2,7 @@
 
 /** A connection that the kernel tracks. */
 export interface Flow {
-  /** `tcp`, `udp`, `sctp`, `icmp` */
+  /** `tcp`, `udp`, `sctp`, or the number of another protocol. */
   readonly protocol: string;
   readonly client: string;
   /** The address and port that the client uses. Both ports are undefined for protocols without ports. */

@@ -50,7 +50,7 @@ function filterOf(flow: StaleFlow): readonly string[] {
 /** Each line has two `src=`: the client's, and that of the endpoint that answers. */
 function endpointsIn(listed: string, prefix: string): ReadonlySet<string> {
   const range = parsePrefix(prefix);
-  const addresses = Array.from(listed.matchAll(/ src=.* src=([\d.]+) /g), ([, address = ""]) => address);
+  const addresses = Array.from(listed.matchAll(/\ssrc=.*?\ssrc=([\d.]+)/g), ([, address = ""]) => address);
   return new Set(addresses.filter((address) => range !== undefined && includesAddress(range, address)));
 }
 
@@ -60,6 +60,14 @@ export function conntrackCommand(
   onMissing: (cause: string) => void,
 ): (...args: readonly string[]) => Promise<string> {
   let isMissing = false;
+  let isWorking = false;
+  /** A deletion ends with 1 if it finds no flow, but also if it cannot ask the kernel. A listing fails only then. */
+  const foundNone = async (error: unknown, [action, ...filter]: readonly string[]) => {
+    if (!(error instanceof CommandError && error.status === 1 && action === "--delete")) return false;
+    if (!isWorking) await run(["conntrack", "--dump", ...filter]);
+    isWorking = true;
+    return true;
+  };
   return async (...args) => {
     if (isMissing) return "";
     try {
@@ -68,13 +76,8 @@ export function conntrackCommand(
       if (error instanceof UsageError) {
         isMissing = true;
         onMissing(error.message);
-      } else if (!(error instanceof CommandError && foundNone(error))) throw error;
+      } else if (!(await foundNone(error, args))) throw error;
       return "";
     }
   };
-}
-
-/** It ends with 1 where it had nothing to do. */
-function foundNone({ stderr }: CommandError): boolean {
-  return stderr.includes("0 flow entries have been");
 }

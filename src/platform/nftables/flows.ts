@@ -1,8 +1,12 @@
 /** Lists and ends single connections with `conntrack`. */
+
 import type { Logger } from "../../lib/logger.ts";
 import type { Flow, Flows } from "../../network/policies/ports.ts";
+import { createLinkCommands } from "../host/network/link-commands.ts";
 import type { RunCommand } from "../host/run-command.ts";
 import { conntrackCommand } from "./connections.ts";
+
+const protocolNames: Readonly<Record<string, string>> = { "6": "tcp", "17": "udp", "132": "sctp" };
 
 /** Without the program, connections that exist when a policy forbids them go on. */
 export function createFlows(run: RunCommand, log: Logger): Flows {
@@ -15,8 +19,7 @@ export function createFlows(run: RunCommand, log: Logger): Flows {
         .split("\n")
         .flatMap((line) => parseFlow(line) ?? []);
       if (flows.length === 0) return [];
-      const addresses = await run(["ip", "-4", "-oneline", "address", "show"]);
-      const own = new Set(Array.from(addresses.matchAll(/ inet ([\d.]+)/g), ([, address = ""]) => address));
+      const own = new Set((await createLinkCommands(run).addresses()).map(({ address }) => address));
       return flows.filter(({ client, server }) => !own.has(client) && !own.has(server));
     },
 
@@ -35,9 +38,13 @@ function parseFlow(line: string): Flow | undefined {
   const values = (name: string) => Array.from(line.matchAll(new RegExp(` ${name}=(\\S+)`, "g")), ([, value]) => value);
   const [client, server] = values("src");
   const [target] = values("dst");
-  if (client === undefined || server === undefined || target === undefined) return undefined;
+  // Not the name before it: that is `unknown` for protocols such as ESP, and conntrack does not accept this word.
+  const protocol = line
+    .split(/\s+/)
+    .find((word, at, words) => /^\d+$/.test(word) && !/^ipv[46]$/.test(words[at - 1] ?? ""));
+  if (protocol === undefined || client === undefined || server === undefined || target === undefined) return undefined;
   const number = (text: string | undefined) => (text === undefined ? undefined : Number(text));
   const [clientPort, serverPort] = values("sport").map(number);
   const [targetPort] = values("dport").map(number);
-  return { protocol: line.split(" ", 1)[0] ?? "", client, target, clientPort, targetPort, server, serverPort };
+  return { protocol: protocolNames[protocol] ?? protocol, client, target, clientPort, targetPort, server, serverPort };
 }

@@ -34,9 +34,11 @@ export function parseTraffic(text: string): TunnelTraffic[] {
   });
 }
 
+/** Lines without columns, such as warnings, are passed over. */
 function peerLines(text: string): string[] {
   return text
     .split("\n")
+    .filter((line) => line.includes("\t"))
     .slice(1)
-    .filter((line) => line !== "");
+    .filter((line) => line.split("\t").length >= 8);
 }

@@ -2,11 +2,13 @@
  * The board's WireGuard interface: the kernel's if available, otherwise that of `wireguard-go`, which outlives this
  * process.
  */
+
 import type { Clock } from "../../lib/clock.ts";
 import { delay } from "../../lib/clock.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import { mtuBytes, type Tunnel, tunnelName } from "../../network/ports.ts";
+import { hasLink } from "../host/network/link-commands.ts";
 import { CommandError, type RunCommand } from "../host/run-command.ts";
 import { parseDump, parseTraffic } from "./parse-dump.ts";
 import { ensurePrivateKey, readPrivateKey, replacePrivateKey } from "./private-key.ts";
@@ -23,6 +25,8 @@ export interface WireguardTunnelOptions {
 
 const appearsWithinMs = 5_000;
 const pollMs = 20;
+/** Of `setsid`, if the program does not exist. */
+const notFoundStatus = 127;
 
 export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: WireguardTunnelOptions): Tunnel {
   const dump = async (): Promise<string | undefined> => {
@@ -48,7 +52,7 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
       return;
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
-      if (error.stderr.includes("File exists")) {
+      if (await hasLink(run, tunnelName)) {
         // A link of that name that does not answer as WireGuard: left by a wireguard-go that died.
         await run(["ip", "link", "del", tunnelName]);
         return make();
@@ -58,7 +62,7 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
     }
     // It puts itself into the background; a session of its own keeps it from our terminal's and our service's signals.
     await run(["setsid", "wireguard-go", tunnelName]).catch((error: unknown) => {
-      const unknown = error instanceof CommandError && error.stderr.includes("No such file or directory");
+      const unknown = error instanceof CommandError && error.status === notFoundStatus;
       throw unknown
         ? new UsageError("This kernel has no WireGuard; install the userspace one with: apt-get install wireguard-go")
         : error;
@@ -118,7 +122,7 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
       try {
         await run(["ip", "link", "del", tunnelName]);
       } catch (error) {
-        if (!(error instanceof CommandError && error.stderr.includes("Cannot find device"))) throw error;
+        if (!(error instanceof CommandError) || (await hasLink(run, tunnelName))) throw error;
       }
       // wireguard-go ends when its interface is gone, and takes its control socket along.
       await waitUntil(async () => (await dump()) === undefined, `${tunnelName} did not go away`);

@@ -2,6 +2,7 @@ import { z } from "zod";
 import type { Listener, NetworkFacts } from "../../../doctor/facts.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
 import { formatAddress } from "../../../lib/ipv4.ts";
+import { knownItems } from "../network/parse-ip-listing.ts";
 import type { Process } from "./processes.ts";
 
 /** `/proc/net/tcp`: a socket that waits for connections. */
@@ -42,8 +43,8 @@ async function findWaitService(root: HostRoot): Promise<string | undefined> {
   return undefined;
 }
 
-const ruleListSchema = z.array(z.object({ table: z.string().optional() }));
-const routeListSchema = z.array(
+const ruleListSchema = knownItems(z.object({ table: z.string().optional() }));
+const routeListSchema = knownItems(
   z.object({
     dst: z.string(),
     dev: z.string().optional(),

@@ -1,9 +1,11 @@
 /** Answers for addresses on the LAN with the kernel's own ARP, and asks and tells the LAN with iputils' arping. */
+
 import { z } from "zod";
 import { UsageError } from "../../../lib/errors.ts";
 import { type Answerer, type LanAnswers, lanAddressLink } from "../../../network/lan-addresses/ports.ts";
 import { CommandError, type RunCommand, runCommand } from "../run-command.ts";
 import { createLinkCommands } from "./link-commands.ts";
+import { parseIpListing } from "./parse-ip-listing.ts";
 
 /** The kernel removes an address after this time if bramble does not renew it, because it has ended for good. */
 const lifetimeSeconds = 120;
@@ -19,8 +21,8 @@ timeout 0.5 arping -D -I "$1" "$2" || code=$?
 wait
 case $code in 0 | 1 | 124) ;; *) exit $code ;; esac`;
 
-const linksSchema = z.array(z.object({ address: z.string().optional() }));
-const neighboursSchema = z.array(z.object({ dst: z.string(), lladdr: z.string().optional() }));
+const linkSchema = z.object({ address: z.string() });
+const neighbourSchema = z.object({ dst: z.string(), lladdr: z.string() });
 
 /** Throws `UsageError` if the board has no `arping`, or the one of another maker, which takes other options. */
 export async function createLanAnswers(run: RunCommand = runCommand): Promise<LanAnswers> {
@@ -63,10 +65,10 @@ export async function createLanAnswers(run: RunCommand = runCommand): Promise<La
       const answers = Array.from(heard.matchAll(/\[([0-9A-F:]{17})\]/gi), ([, text = ""]) => text.toLowerCase());
       if (answers.length === 0) return undefined;
       // A board with two interfaces on the same LAN hears itself.
-      const own = linksSchema.parse(JSON.parse(await run(["ip", "-json", "link", "show"])));
+      const own = parseIpListing(await run(["ip", "-json", "link", "show"]), linkSchema);
       const hardwareAddress = answers.find((answer) => own.every(({ address: mine }) => mine !== answer));
       if (hardwareAddress === undefined) return undefined;
-      const known = neighboursSchema.parse(JSON.parse(await run(["ip", "-json", "neighbour", "show", "dev", link])));
+      const known = parseIpListing(await run(["ip", "-json", "neighbour", "show", "dev", link]), neighbourSchema);
       return {
         hardwareAddress,
         isBoard: known.some(({ dst, lladdr }) => lladdr === hardwareAddress && boards.includes(dst)),

@@ -1,27 +1,28 @@
 import { z } from "zod";
 import { bridgeName, type Links, tunnelName } from "../../../network/ports.ts";
 import { CommandError, type RunCommand } from "../run-command.ts";
+import { knownItems, parseIpListing } from "./parse-ip-listing.ts";
 
-const addressListSchema = z.array(
-  z.object({
-    ifname: z.string().default(""),
-    mtu: z.number().default(0),
-    addr_info: z.array(z.object({ local: z.string(), prefixlen: z.number() })).default([]),
-  }),
-);
-const routeListSchema = z.array(
-  z.object({
-    dst: z.string(),
-    prefsrc: z.string().optional(),
-    metrics: z.array(z.object({ mtu: z.number().optional() })).default([]),
-  }),
-);
+const linkSchema = z.object({
+  ifname: z.string().default(""),
+  mtu: z.number().catch(0),
+  addr_info: knownItems(z.object({ local: z.string(), prefixlen: z.number() })).catch([]),
+});
+const routeSchema = z.object({
+  dst: z.string(),
+  prefsrc: z.string().optional().catch(undefined),
+  metrics: knownItems(z.object({ mtu: z.number() })).catch([]),
+});
+
+export async function hasLink(run: RunCommand, link: string): Promise<boolean> {
+  return parseIpListing(await run(["ip", "-json", "link", "show"]), linkSchema).some(({ ifname }) => ifname === link);
+}
 
 /** `Links` by iproute2, with its JSON output. */
 export function createLinkCommands(run: RunCommand): Links {
   return {
     async addresses() {
-      const listed = addressListSchema.parse(JSON.parse(await run(["ip", "-json", "-4", "address", "show"])));
+      const listed = parseIpListing(await run(["ip", "-json", "-4", "address", "show"]), linkSchema);
       return listed.flatMap(({ ifname: link, mtu, addr_info }) =>
         addr_info.map(({ local: address, prefixlen: bits }) => ({ link, address, bits, mtu })),
       );
@@ -31,17 +32,17 @@ export function createLinkCommands(run: RunCommand): Links {
       try {
         const text = await run(["ip", "-json", "-4", "address", "show", "dev", link]);
         // A link without an address is an empty object in some versions and no element at all in others.
-        const listed = addressListSchema.parse(JSON.parse(text || "[]"));
+        const listed = parseIpListing(text, linkSchema);
         return listed.flatMap(({ addr_info }) => addr_info).map(({ local, prefixlen }) => `${local}/${prefixlen}`);
       } catch (error) {
-        if (error instanceof CommandError && error.stderr.includes("does not exist")) return undefined;
+        if (error instanceof CommandError && !(await hasLink(run, link))) return undefined;
         throw error;
       }
     },
 
     async routesVia(link) {
       const text = await run(["ip", "-json", "-4", "route", "show", "dev", link]);
-      const listed = routeListSchema.parse(JSON.parse(text || "[]"));
+      const listed = parseIpListing(text, routeSchema);
       return listed.map(({ dst, prefsrc, metrics }) => ({ prefix: dst, source: prefsrc, mtu: metrics[0]?.mtu }));
     },
 
