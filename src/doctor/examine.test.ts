@@ -24,6 +24,11 @@ const mebibyte = 1_024 ** 2;
 const seat = { address: "192.168.1.11", isLeased: true, otherVoters: 2, answering: 2 };
 const member = { fleet: "home", node: "b1", isVoter: true, address: "192.168.1.11" };
 
+const withoutNftables = {
+  ...{ effect: "pods get no network", isEssential: true, error: "" },
+  lacking: [{ name: "CONFIG_NF_TABLES", module: "nf_tables", state: "present" }],
+} as const;
+
 describe("examine", () => {
   it("finds nothing on a healthy board", () => {
     expect(examine(healthyBoard)).toEqual([]);
@@ -34,7 +39,7 @@ describe("examine", () => {
     ["no memory cgroup", { kernel: { cgroupMemory: false } }, "cgroup-memory", "error", /cmdline\.txt/],
     ["none, on a PC", { kernel: { cgroupMemory: false, bootLine: undefined } }, "cgroup-memory", "error", /GRUB/],
     ["no cgroups", { kernel: { cgroupMemory: false, cgroupVersion: undefined } }, "cgroup-memory", "error", /mount/],
-    ["no nftables in the kernel", { kernel: { nftables: "fails" } }, "nftables", "error", /modprobe/],
+    ["no nftables in the kernel", { kernel: { refusedRules: [withoutNftables] } }, "nftables", "error", /modprobe/],
     [
       "bridge module not loaded",
       { kernel: { bridgeNetfilter: "available", bridgeCallsIptables: undefined } },
@@ -182,7 +187,7 @@ describe("examine", () => {
   it("says the gravest first", () => {
     const findings = examined({
       system: { pageBytes: 16_384, hostName: "raspberrypi" },
-      kernel: { nftables: "fails" },
+      kernel: { refusedRules: [withoutNftables] },
     });
     expect(findings.map(({ severity }) => severity)).toEqual(["error", "warning", "note"]);
   });

@@ -79,8 +79,27 @@ export interface KernelFacts {
   /** Whether bridged packets meet the rules; undefined where the module is not loaded. */
   readonly bridgeCallsIptables: boolean | undefined;
   readonly forwardsPackets: boolean | undefined;
-  /** What `nft list tables` came to; undefined where it was not asked. */
-  readonly nftables: "works" | "fails" | undefined;
+  /** Empty if the kernel accepts all of Bramble's rules, or if they could not be tried. */
+  readonly refusedRules: readonly RefusedRules[];
+}
+
+export interface RefusedRules {
+  /** What does not work without them. */
+  readonly effect: string;
+  /** Whether all pods need them. */
+  readonly isEssential: boolean;
+  /** The error of nft, which explains the refusal if no option does. */
+  readonly error: string;
+  readonly lacking: readonly KernelLack[];
+}
+
+/** An option of the kernel's configuration. */
+export interface KernelLack {
+  /** `CONFIG_NFT_NAT` */
+  readonly name: string;
+  readonly module: string | undefined;
+  /** According to the kernel's files. `unlisted`: there is no list of this kernel's modules. */
+  readonly state: "present" | "notBuilt" | "notInstalled" | "unlisted";
 }
 
 export type ModuleState = "loaded" | "available" | "absent";

@@ -15,5 +15,5 @@ export interface HostRoot {
   /** Replaces a file, whole or not at all. */
   write(path: string, text: string): Promise<void>;
   /** What a program printed. Throws where it is missing or fails. */
-  run(command: readonly [string, ...string[]]): Promise<string>;
+  run(command: readonly [string, ...string[]], input?: string): Promise<string>;
 }

@@ -1,15 +1,17 @@
 /** Keeps the board's tunnel, bridge, routes and rules up to date with the fleet's Nodes. */
+
 import type { Clock } from "../lib/clock.ts";
 import { messageOf } from "../lib/errors.ts";
 import type { Logger } from "../lib/logger.ts";
 import { sameJson } from "../lib/same-json.ts";
+import { type ReportRefusal, RulesRefused } from "./kernel-support/ports.ts";
 import { KeyRotation } from "./key-rotation.ts";
 import type { ForwardFilter, Links, PeerRecord, RuleTable, Tunnel, TunnelPeer, TunnelTraffic } from "./ports.ts";
 import { PathWatch } from "./reachability/path-watch.ts";
 import { reconcileMesh } from "./reconcile-mesh.ts";
 import { type Mesh, type MeshNode, type MeshPeer, meshFacts, planMesh } from "./render/mesh.ts";
 import { renderGreetings } from "./render/peer-changes.ts";
-import { writePathReport } from "./render/relays.ts";
+import { readPathReport, writePathReport } from "./render/relays.ts";
 import { type Routes, readRoutes } from "./render/rule-table.ts";
 import { RetryingLoop } from "./retrying-loop.ts";
 
@@ -34,6 +36,8 @@ export interface BoardMeshOptions {
   readonly keepaliveSeconds?: number;
   /** Called with annotations for the board's Node when its key or its paths to other boards have changed. */
   readonly onAnnotations?: (annotations: Readonly<Record<string, string>>) => void;
+  /** Called for each object that does not work as declared, because the kernel refuses its rules. */
+  readonly onRefusal?: ReportRefusal;
 }
 
 export interface NodeTraffic extends Omit<TunnelTraffic, "publicKey"> {
@@ -70,6 +74,8 @@ export class BoardMesh {
   #podCidr: string | undefined;
   #peersByKey: ReadonlyMap<string, MeshPeer> = new Map();
   #loggedRejections = "";
+  #refusal: RulesRefused | undefined;
+  #filterRefusal: string | undefined;
   #cancelCheck = () => {};
 
   private constructor(
@@ -87,6 +93,10 @@ export class BoardMesh {
     this.#paths = new PathWatch(options.node, options.keepaliveSeconds);
     this.#loop = new RetryingLoop({
       attempt: () => this.#attempt(),
+      onFailure: (error) => {
+        this.#refusal = error instanceof RulesRefused ? error : undefined;
+        if (this.#refusal !== undefined) options.onRefusal?.({ kind: "Node" }, this.#refusal.message);
+      },
       logCause: (cause) => ports.log.warn("cannot update the board's network, will retry", { cause }),
       retryMs,
       clock: ports.clock,
@@ -151,9 +161,10 @@ export class BoardMesh {
     this.#loop.kick();
   }
 
-  /** The board's pod prefix, once there is a bridge for it. */
+  /** The board's pod prefix, once there is a bridge for it. Throws `RulesRefused` if the kernel cannot run pods' networks. */
   async podCidr(): Promise<string | undefined> {
     if (this.#podCidr === undefined) await this.#loop.whenIdle();
+    if (this.#podCidr === undefined && this.#refusal !== undefined) throw this.#refusal;
     return this.#podCidr;
   }
 
@@ -187,6 +198,7 @@ export class BoardMesh {
       declared: this.#declared,
       isLost,
     });
+    await this.#openFilter(nodes);
     this.#onChecked(podCidr);
     this.#podCidr = podCidr;
     this.#peersByKey = new Map(mesh.peers.map((peer) => [peer.publicKey, peer]));
@@ -194,6 +206,20 @@ export class BoardMesh {
     const areAllHeard = await this.#checkPaths(mesh, nodes, peersBefore);
     const isKeySettled = await this.#rotateKey(nodes);
     return areAllHeard && isKeySettled ? checkMs : newPeerCheckMs;
+  }
+
+  /** A failure holds up nothing else: on many boards Docker's filter drops no packets. */
+  async #openFilter(nodes: readonly MeshNode[]): Promise<void> {
+    const relays = nodes.some(({ metadata }) => readPathReport(metadata.annotations).relayed.length > 0);
+    try {
+      await this.#ports.forwardFilter.accept({ relays });
+      this.#filterRefusal = undefined;
+    } catch (error) {
+      const cause = `Docker's packet filter may drop the packets of pods: ${messageOf(error)}`;
+      if (cause !== this.#filterRefusal) this.#ports.log.warn("cannot open Docker's filter", { cause });
+      this.#filterRefusal = cause;
+      this.#options.onRefusal?.({ kind: "Node" }, cause);
+    }
   }
 
   /** Publishes changed paths. Returns whether every new peer has been heard. */

@@ -11,9 +11,8 @@ import type { ApiRoute, DnsRoute } from "./render/rule-table.ts";
 import { forwardingRules } from "./services/forwarding-rules.ts";
 import type { Connections, ServiceTable } from "./services/ports.ts";
 import { ServiceRules } from "./services/service-rules.ts";
-import { serviceTableShape } from "./services/table-shape.ts";
 
-export interface BoardNetworkPorts extends BoardMeshPorts, PolicyRulesOptions {
+export interface BoardNetworkPorts extends BoardMeshPorts, Omit<PolicyRulesOptions, "onRefusal"> {
   readonly serviceTable: ServiceTable;
   readonly connections: Connections;
   readonly podLinks: PodLinks;
@@ -58,17 +57,27 @@ export interface BoardNetwork {
 /** Creates the tunnel. The rest follows with the first `update` that contains the board's pod prefix. */
 export async function openBoardNetwork(ports: BoardNetworkPorts, options: BoardNetworkOptions): Promise<BoardNetwork> {
   const leading = forwardingRules(options.serviceCidr, options.keptPorts);
-  const services = new ServiceRules({ ...ports, ...leading, table: ports.serviceTable });
-  const policies = new PolicyRules(ports);
+  const { onRefusal = () => {} } = options;
+  const services = new ServiceRules({ ...ports, ...leading, table: ports.serviceTable, onRefusal });
+  /** The pod that was given each address last. Policies know pods by their address alone. */
+  const podAt = new Map<string, string>();
+  const policies = new PolicyRules({
+    ...ports,
+    onRefusal(address, message) {
+      const uid = podAt.get(address);
+      if (uid !== undefined) onRefusal({ kind: "Pod", uid }, message);
+    },
+  });
   const mesh = await BoardMesh.open(ports, options, (podCidr) => {
-    services.check(serviceTableShape({ ...options, podCidr }));
+    services.check({ ...options, podCidr });
     policies.check();
   });
   const podNetwork = createPodNetwork(
     ports.podLinks,
-    async () => {
+    async ({ uid, address }) => {
+      podAt.set(address, uid);
       // A pod is connected only once its NetworkPolicies apply.
-      await policies.whenApplied();
+      await policies.whenApplied(address);
       return mesh.podCidr();
     },
     (uid, address, hostPorts) => services.forwardHostPorts(uid, address, hostPorts),

@@ -29,12 +29,13 @@ export interface PodNetwork {
  */
 export function createPodNetwork(
   links: PodLinks,
-  ownCidr: () => Promise<string | undefined>,
+  ownCidr: (pod: AttachedPod) => Promise<string | undefined>,
   forwardHostPorts: (podUid: string, address: string, ports: readonly HostPort[]) => readonly number[],
 ): PodNetwork {
   return {
-    async attach({ uid, sandboxPid, address, hostPorts }) {
-      const podCidr = await ownCidr();
+    async attach(pod) {
+      const { uid, sandboxPid, address, hostPorts } = pod;
+      const podCidr = await ownCidr(pod);
       if (podCidr === undefined) throw new Error("the board has no range of pod addresses yet");
       const hostLink = podLinkName(uid);
       const state = await links.state(hostLink, sandboxPid);

@@ -97,17 +97,22 @@ export interface Links {
 
 /** Bramble's own nftables table. */
 export interface RuleTable {
-  /** Replaces the table with `ruleset` in one transaction, unless the kernel already has it. */
+  /** Replaces the table with `ruleset` in one transaction, unless the kernel already has it. May throw `RulesRefused`. */
   ensure(ruleset: string): Promise<void>;
-  /** The table as the kernel prints it; undefined if there is none. */
+  /** The table as the kernel prints it; undefined if there is none, or if it cannot be listed. */
   read(): Promise<string | undefined>;
   remove(): Promise<void>;
 }
 
 /** Docker's chain for the forwarding rules of others, on boards where Docker filters forwarded packets. */
 export interface ForwardFilter {
-  /** Does nothing if there is no such chain. */
-  accept(): Promise<void>;
+  /**
+   * Accepts the packets of pods, and with `relays` those between two other boards. Does nothing if there is no such
+   * chain. If a rule is refused, it adds the others and throws an error with cause and remedy.
+   */
+  accept(options: { readonly relays: boolean }): Promise<void>;
+  /** Likewise, adds or removes the rule for connections to Services and host ports from outside the fleet. */
+  acceptExposed(isWanted: boolean): Promise<void>;
   withdraw(): Promise<void>;
 }
 

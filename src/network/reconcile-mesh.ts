@@ -9,7 +9,7 @@ import { type RuleTableRequest, renderRuleTable } from "./render/rule-table.ts";
 
 /** Returns the tunnel's peers as they were before. */
 export async function reconcileMesh(
-  { tunnel, links, ruleTable, forwardFilter, log }: BoardMeshPorts,
+  { tunnel, links, ruleTable, log }: BoardMeshPorts,
   { podCidrFleet, serviceCidr, keepaliveSeconds }: BoardMeshOptions,
   { peers }: Mesh,
   { podCidr, api, dns }: Omit<RuleTableRequest, "flatCidrs">,
@@ -45,6 +45,5 @@ export async function reconcileMesh(
 
   await ruleTable.ensure(renderRuleTable({ podCidr, flatCidrs: [podCidrFleet, serviceCidr], api, dns }));
   await links.forwardPackets();
-  await forwardFilter.accept();
   return actualPeers;
 }

@@ -215,6 +215,7 @@ function boardService(service: Service, endpoints: readonly BoardServiceEndpoint
   return {
     namespace: metadata.namespace ?? "",
     name: metadata.name,
+    ...(metadata.uid !== undefined && { uid: metadata.uid }),
     type: spec.type,
     clusterIP: spec.clusterIP === "None" || spec.clusterIP === "" ? undefined : spec.clusterIP,
     externalIPs: spec.externalIPs ?? [],

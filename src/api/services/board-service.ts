@@ -40,6 +40,8 @@ export interface BoardEndpointPort {
 export interface BoardService {
   readonly namespace: string;
   readonly name: string;
+  /** For events. Boards do not get the uid of a Service that has only a cluster address. */
+  readonly uid?: string;
   readonly type: "ClusterIP" | "NodePort" | "LoadBalancer" | "ExternalName";
   /** Undefined of a headless Service and of an ExternalName. */
   readonly clusterIP: string | undefined;

@@ -36,11 +36,16 @@ export function serviceForBoards(service: Service): SliceObject {
   };
   const guards = guardsOfService(metadata.annotations);
   const kept = {
-    // Boards record events about the Service's address.
-    ...(hasLanAddress && { uid: metadata.uid }),
+    ...(mayGetEvents(service) && { uid: metadata.uid }),
     ...(guards.length > 0 && { annotations: annotationsOf(metadata, (key) => guards.includes(key)) }),
   };
   return reduced("v1", "Service", metadata, kept, content);
+}
+
+/** Boards record events about a Service's address on the LAN, and about features that their kernel refuses. */
+function mayGetEvents({ spec: { type, sessionAffinity, externalIPs = [], ports = [] } }: Service): boolean {
+  const isExposed = type === "NodePort" || type === "LoadBalancer" || externalIPs.length > 0;
+  return isExposed || sessionAffinity === "ClientIP" || ports.some(({ protocol }) => protocol === "SCTP");
 }
 
 /** Undefined if the slice belongs to no Service. */

@@ -1,10 +1,12 @@
 /** How this board's pods reach others: the pod network, Services by name, and the API at a voter that answers. */
+
 import type { NameResolution } from "../../agent/pod/pod-files.ts";
 import { kubernetesServicePort } from "../../api/services/kubernetes-service.ts";
 import { serviceRangeOf } from "../../api/services/service-range.ts";
 import { hostOf } from "../../lib/endpoint.ts";
 import { ApiServerSelector } from "../../network/api-server-selector.ts";
 import type { BoardNetwork } from "../../network/board-network.ts";
+import type { ReportRefusal } from "../../network/kernel-support/ports.ts";
 import { answersTcp } from "../../platform/host/network/answers-tcp.ts";
 import { startNetwork } from "../../platform/host/network/start-network.ts";
 import { homeOrder } from "../../platform/mqtt/home-order.ts";
@@ -31,11 +33,12 @@ export interface BoardPathsOptions {
   readonly onResolution: (resolution: NameResolution) => void;
   /** See `BoardNetworkOptions`. */
   readonly onAnnotations: (annotations: Readonly<Record<string, string>>) => void;
+  readonly onRefusal: ReportRefusal;
 }
 
 export async function startBoardPaths(
   { identity, directory, surroundings: { clock, log } }: Board,
-  { ownVoter, keepaliveSeconds, onResolution, onAnnotations }: BoardPathsOptions,
+  { ownVoter, keepaliveSeconds, onResolution, onAnnotations, onRefusal }: BoardPathsOptions,
 ): Promise<BoardPaths> {
   const { node, ports, podCidr } = identity;
   const { cidr: serviceCidr, apiAddress, dnsAddress } = serviceRangeOf(identity.serviceCidr);
@@ -48,6 +51,7 @@ export async function startBoardPaths(
     keptPorts: [sshPort, ...Object.values(ports)],
     keepaliveSeconds,
     onAnnotations,
+    onRefusal,
     clock,
     log: log.with({ room: "network" }),
   });

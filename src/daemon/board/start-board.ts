@@ -1,4 +1,5 @@
 /** Every board's share of the process: its network and its agent, with or without a voter to speak to. */
+
 import { join } from "node:path";
 import type { ManifestSource } from "../../agent/ports.ts";
 import { type Agent, type AgentOptions, startAgent } from "../../agent/start-agent.ts";
@@ -23,6 +24,7 @@ import { boardCipher } from "../../platform/level/board-cipher.ts";
 import { LevelSliceStore } from "../../platform/level/level-slice-store.ts";
 import { manifestFolder } from "../../platform/manifests/manifest-folder.ts";
 import { manifestUrl } from "../../platform/manifests/manifest-url.ts";
+import type { SliceObject } from "../../protocol/board-link.ts";
 import { bramble } from "../release.ts";
 import { isInvited } from "../voter/voter-invitations.ts";
 import { openAgentLink } from "./agent-link.ts";
@@ -32,6 +34,7 @@ import { startBoardPaths } from "./board-paths.ts";
 import { notifyConsumers } from "./board-services.ts";
 import { LanAddresses } from "./lan-addresses.ts";
 import { boardsOfSlice, meshGauge, nodesOfSlice, podsOfSlice, votersOfSlice } from "./read-slice.ts";
+import { refusalEvents } from "./refusal-events.ts";
 import { VoterAddresses } from "./voter-addresses.ts";
 import { watchNeighbours } from "./watch-neighbours.ts";
 
@@ -66,6 +69,7 @@ export async function startBoard(
   const { node, address, ports, labels } = identity;
   const { clock, random, log } = surroundings;
   let agent: Agent | undefined;
+  let slice: readonly SliceObject[] = [];
 
   const keepaliveSeconds = board.telemetry.metered ? meteredTunnelKeepaliveSeconds : tunnelKeepaliveSeconds;
   const ownVoter = identity.voterId === undefined ? undefined : `${address}:${ports.mqtt}`;
@@ -74,6 +78,11 @@ export async function startBoard(
     keepaliveSeconds,
     onResolution: (resolution) => agent?.setNameResolution(resolution),
     onAnnotations: (annotations) => agent?.setAnnotations(annotations),
+    onRefusal: refusalEvents(
+      node,
+      () => slice,
+      (...event) => agent?.recordEvent(...event),
+    ),
   });
   const { network, names } = paths;
   const ingress = await BoardIngress.start({
@@ -135,6 +144,7 @@ export async function startBoard(
       isMetered: board.telemetry.metered,
       ...(labels !== undefined && { firstLabels: labels }),
       onSlice(objects) {
+        slice = objects;
         const nodes = nodesOfSlice(objects);
         const fleetVoters = votersOfSlice(objects);
         const voterNodes = fleetVoters.map((voter) => voter.node);

@@ -11,7 +11,7 @@ const options: DoctorOptions = {
   fix: false,
 };
 const today = Date.UTC(2026, 10, 30);
-const answers = { "nft list tables": "", "vcgencmd get_throttled": "throttled=0x0\n" };
+const answers = { "nft --check -f -": "", "vcgencmd get_throttled": "throttled=0x0\n" };
 
 const identity = {
   formatVersion: 1,

@@ -55,8 +55,8 @@ function linkNeeds(facts: HostFacts): readonly Need[] {
   });
   const fromOutside = { ...toPod, in: lan, state: ["new", "dnat"] };
   return [
-    need("input", bridge, "pods' access to the name server", { ...pod, ...toPod, in: [bridge], protocol: ["udp"] }),
-    need("input", tunnel, "other boards' pods' access to this board", { ...pod, ...toPod, in: [tunnel] }),
+    need("input", bridge, "the name server and this board, for its pods", { ...pod, ...toPod, in: [bridge], protocol: ["udp"] }),
+    need("input", tunnel, "this board, for pods of other boards", { ...pod, ...toPod, in: [tunnel] }),
     need("from", bridge, "connections of pods", { ...pod, in: [bridge], out: lan }),
     need("from", tunnel, "connections of pods", { ...pod, ...toPod, in: [tunnel], out: [bridge] }),
     need("to", bridge, "NodePorts and load balancers", { ...fromOutside, out: [bridge] }),

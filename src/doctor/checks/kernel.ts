@@ -1,7 +1,9 @@
 /** What the kernel offers: memory limits, packet filters, forwarding, page size. */
+
 import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 import { withMemoryCgroup } from "../kernel-command-line.ts";
+import { checkRules } from "./rules.ts";
 
 const usualPageBytes = 4_096;
 const bridgeModule = "br_netfilter";
@@ -11,7 +13,7 @@ const settingsFile = "/etc/sysctl.d/60-bramble.conf";
 export function checkKernel(facts: HostFacts): readonly Finding[] {
   return [
     ...checkMemoryCgroup(facts),
-    ...checkNftables(facts),
+    ...checkRules(facts),
     ...checkBridgeNetfilter(facts),
     ...checkForwarding(facts),
     ...checkPageSize(facts),
@@ -47,20 +49,6 @@ function checkMemoryCgroup({ kernel: { cgroupVersion, cgroupMemory, bootLine } }
       why,
       fix: `append to the only line of ${path}, then reboot: cgroup_enable=memory cgroup_memory=1`,
       steps: [{ kind: "write", path, text: mended }],
-    },
-  ];
-}
-
-function checkNftables({ kernel: { nftables } }: HostFacts): readonly Finding[] {
-  if (nftables !== "fails") return [];
-  return [
-    {
-      check: "nftables",
-      severity: "error",
-      what: "nftables does not work with this kernel",
-      why: "pods reach other networks and the API through nftables rules",
-      fix: "modprobe nf_tables; if the module is missing, boot the distribution's own kernel",
-      steps: [{ kind: "run", command: ["modprobe", "nf_tables"] }],
     },
   ];
 }

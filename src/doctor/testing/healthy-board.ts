@@ -48,7 +48,7 @@ export const healthyBoard: HostFacts = {
     bridgeNetfilter: "loaded",
     bridgeCallsIptables: true,
     forwardsPackets: true,
-    nftables: "works",
+    refusedRules: [],
   },
   engine: {
     version: "20.10.24+dfsg1",

@@ -40,7 +40,7 @@ export interface TableChange {
 }
 
 export interface ElementTable {
-  /** All elements except those that the kernel adds itself; undefined if there is no such table. */
+  /** All elements except those that the kernel adds itself; undefined if there is no such table. Throws if it cannot be read. */
   read(): Promise<Elements | undefined>;
   /** Throws `TableMismatch` if the table is not in the expected state. */
   apply(change: TableChange): Promise<void>;

@@ -20,6 +20,8 @@ class Board {
     this.rules = new PolicyRules({
       policyTable: table,
       policyBridgeTable: this.bridge,
+      checkRules: async () => undefined,
+      onRefusal() {},
       flows: {
         list: async () => this.flows,
         cut: async (flow) => {

@@ -8,23 +8,18 @@ import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import { type Difference, ElementLedger } from "../element-table/element-ledger.ts";
-import {
-  type Elements,
-  type ElementTable,
-  type TableMap,
-  TableMismatch,
-  type TableShape,
-} from "../element-table/ports.ts";
+import { type Elements, type TableMap, TableMismatch, type TableShape } from "../element-table/ports.ts";
 import { RetryingLoop } from "../retrying-loop.ts";
 import { FlowCutter } from "./flow-cutter.ts";
 import { PolicyChains } from "./policy-chains.ts";
 import { peerElements, podElements, setsOf } from "./policy-elements.ts";
 import type { Flows } from "./ports.ts";
-import { policyBridgeTableShape, policyTableShape } from "./table-shape.ts";
+import { policyTableShape } from "./table-shape.ts";
+import { type PolicyTables, type WrittenPolicies, writePolicyTables } from "./write-policy-tables.ts";
 
-export interface PolicyRulesOptions {
-  readonly policyTable: ElementTable;
-  readonly policyBridgeTable: ElementTable;
+export interface PolicyRulesOptions extends PolicyTables {
+  /** Called for each isolated pod about once a minute, while the kernel refuses a part of the rules. */
+  readonly onRefusal: (podAddress: string, message: string) => void;
   readonly flows: Flows;
   readonly clock: Clock;
   readonly log: Logger;
@@ -61,6 +56,7 @@ export class PolicyRules {
   #isCurrent = false;
   /** `unknown` after a start, and after a failure. */
   #table: "unknown" | "absent" | "written" = "unknown";
+  #outcome: WrittenPolicies = { form: "whole", refusals: [] };
   /** Names of the chains and sets in the table. */
   #written: ReadonlySet<string> = new Set();
   /** The length of these chains' rules. */
@@ -85,7 +81,9 @@ export class PolicyRules {
         this.#refuseWaiters(error);
       },
       logCause: (cause) =>
-        options.log.warn("cannot apply NetworkPolicies, will retry; new pods wait for this", { cause }),
+        options.log.warn("cannot apply NetworkPolicies, will retry; new pods that they select wait for this", {
+          cause,
+        }),
       retryMs,
       clock: options.clock,
     });
@@ -112,8 +110,21 @@ export class PolicyRules {
     else this.#cancelApply ??= this.#options.clock.after(restMs, () => this.#apply());
   }
 
-  /** Applies all changes so far at once, and resolves when the kernel has them. Rejects if it refuses one. */
-  whenApplied(): Promise<void> {
+  /**
+   * Applies all changes so far at once, and resolves when the kernel has them. Rejects if that fails, unless no policy
+   * selects the pod with this address.
+   */
+  async whenApplied(podAddress?: string): Promise<void> {
+    const isolated = () => this.#pods.filter(({ address }) => podAddress === undefined || address === podAddress);
+    try {
+      await this.#whenCurrent();
+    } catch (error) {
+      if (podAddress === undefined || isolated().length > 0) throw error;
+    }
+    this.#report(isolated());
+  }
+
+  #whenCurrent(): Promise<void> {
     if (this.#applied === this.#changes) return Promise.resolve();
     return new Promise((resolve, reject) => {
       this.#waiters = [...this.#waiters, { change: this.#changes, resolve, reject }];
@@ -176,7 +187,9 @@ export class PolicyRules {
     const change = this.#changes;
     if (change === 0) return;
     if (this.#pods.length === 0) await this.#remove();
-    else if (this.#table !== "written") await this.#replace();
+    else if (this.#table !== "written" || this.#outcome.form === "closed") await this.#replace();
+    // A module may have been installed meanwhile.
+    else if (this.#isCheckDue && this.#outcome.refusals.length > 0) await this.#replace();
     else {
       try {
         if (this.#isCheckDue) await this.#probe();
@@ -202,27 +215,25 @@ export class PolicyRules {
 
   /** Writes the whole table in one transaction: at first, and after other programs have changed it. */
   async #replace(): Promise<void> {
-    const { policyTable, policyBridgeTable, log } = this.#options;
+    const { policyTable, log } = this.#options;
     if (this.#table === "unknown" && !this.#isCurrent) {
-      const held = (await policyTable.read()) ?? new Map<string, string>();
-      this.#setEarlierPeers(new Map(Array.from(held).filter(([id]) => isOfPeer(id))));
+      const held = await policyTable.read().catch((error: unknown) => {
+        log.warn("cannot read the rules of NetworkPolicies, writing them anew", { cause: messageOf(error) });
+      });
+      this.#setEarlierPeers(new Map(Array.from(held ?? []).filter(([id]) => isOfPeer(id))));
     }
     this.#table = "unknown";
     this.#ledger.hold(new Map());
     const { adds } = this.#ledger.takeDifference();
     this.#chains.keep(adds.values());
-    const shape = this.#shape();
-    await policyTable.apply({ isAnew: true, shape, removes: [], adds });
-    try {
-      await policyBridgeTable.apply({ isAnew: true, shape: policyBridgeTableShape, removes: [], adds: new Map() });
-    } catch (error) {
-      log.warn(
-        "this kernel cannot filter frames between pods: on this board pods can bypass NetworkPolicies with them",
-        {
-          cause: messageOf(error),
-        },
-      );
+    const shape = this.#shape({ resets: true });
+    const wanted = { pods: this.#pods, elements: adds, shape, silentShape: this.#shape({ resets: false }) };
+    const known = this.#outcome.refusals;
+    this.#outcome = await writePolicyTables(this.#options, wanted);
+    for (const cause of this.#outcome.refusals) {
+      if (!known.includes(cause)) log.warn("the kernel refuses rules of NetworkPolicies", { cause });
     }
+    this.#report(this.#pods);
     this.#written = namesIn(shape);
     this.#writtenCharacters = charactersIn(shape);
     this.#table = "written";
@@ -254,8 +265,13 @@ export class PolicyRules {
     await this.#options.policyTable.apply({ shape: this.#shape(), removes: Array.from(adds.keys()), adds });
   }
 
-  #shape(): TableShape {
-    const { maps, chains } = policyTableShape;
+  #report(pods: readonly IsolatedPod[]): void {
+    for (const message of this.#outcome.refusals)
+      for (const { address } of pods) this.#options.onRefusal(address, message);
+  }
+
+  #shape(options = { resets: this.#outcome.form === "whole" }): TableShape {
+    const { maps, chains } = policyTableShape(options);
     return { maps: [...maps, ...this.#sets.values()], chains: [...chains, ...this.#chains.all] };
   }
 

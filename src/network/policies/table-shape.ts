@@ -1,10 +1,18 @@
 /** The permanent parts of the tables of NetworkPolicies. */
+import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
 import type { TableMap, TableShape } from "../element-table/ports.ts";
 import { bridgeName } from "../ports.ts";
 import { podLinkPrefix } from "../render/pod-link.ts";
 
 export const policyTableName = "ip bramble-policies";
 export const policyBridgeTableName = "bridge bramble-policies";
+
+/** What happens to pods that policies select, on a board whose kernel refuses a part of the rules. */
+export const policyEffects = {
+  closed: "NetworkPolicies cannot be enforced, so pods that they isolate get no new connections",
+  bypassed: "pods on this board can bypass NetworkPolicies with frames on the bridge",
+  silent: "connections that a new NetworkPolicy forbids time out instead of being reset",
+} as const;
 
 const maps: readonly TableMap[] = [
   // Pods of this board that policies select, and the chains that decide on their new connections.
@@ -17,21 +25,23 @@ const maps: readonly TableMap[] = [
 /** One bit of the mark of packets between pods of this board: the rules below have seen them. */
 const seenMark = "0x01000000";
 
+const markAsSeen = `iifname "${bridgeName}" oifname "${bridgeName}" meta mark set meta mark | ${seenMark}`;
+const forwardHook = "type filter hook forward priority 0";
 const isMidstream = "ct state new tcp flags & (fin | syn | rst | ack) != syn";
 
 /**
  * All packets of pods pass the hook `forward`, also those between two pods of this board, because the board is their
  * gateway. Services have replaced their addresses by then. Packets of the board itself do not pass it.
  */
-export const policyTableShape: TableShape = {
+export const policyTableShape = ({ resets }: { readonly resets: boolean }): TableShape => ({
   maps,
   chains: [
-    { name: "refuse", rules: ["reject with tcp reset"] },
+    { name: "refuse", rules: [resets ? "reject with tcp reset" : "drop"] },
     {
       name: "forward",
-      hook: "type filter hook forward priority 0",
+      hook: forwardHook,
       rules: [
-        `iifname "${bridgeName}" oifname "${bridgeName}" meta mark set meta mark | ${seenMark}`,
+        markAsSeen,
         "ct state established,related accept",
         // A pod that reaches itself through a Service.
         "ip saddr . ip daddr @selves accept",
@@ -44,7 +54,17 @@ export const policyTableShape: TableShape = {
       ],
     },
   ],
-};
+});
+
+/** Takes the place of a table that the kernel refuses: it drops all new connections in the directions that are isolated. */
+export function closedTableShape(pods: readonly IsolatedPod[]): TableShape {
+  const drops = pods.flatMap(({ address, ingress, egress }) => [
+    ...(egress === undefined ? [] : [`ip saddr ${address} drop`]),
+    ...(ingress === undefined ? [] : [`ip daddr ${address} drop`]),
+  ]);
+  const rules = [markAsSeen, "ct state established,related accept", ...drops];
+  return { maps: [], chains: [{ name: "forward", hook: forwardHook, rules }] };
+}
 
 /**
  * Pods send IPv4 packets to each other through the board. This keeps them from using the bridge as a shortcut past the

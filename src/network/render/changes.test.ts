@@ -265,6 +265,10 @@ it("where a table leads is read back from it", () => {
     { api: undefined, dns },
   ]) {
     expect(readRoutes(table(routes))).toEqual(routes);
+    const inOtherWords = table(routes)
+      .replaceAll("dnat to", "counter dnat ip to")
+      .replaceAll("meta l4proto", "ip protocol");
+    expect(readRoutes(inOtherWords)).toEqual(routes);
   }
 });
 

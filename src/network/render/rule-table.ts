@@ -40,11 +40,11 @@ export interface Endpoint {
  * The table replaces an earlier version in the same transaction. Its first two lines make `delete` succeed even if
  * there is none.
  */
-export function renderRuleTable({ podCidr, flatCidrs, api, dns }: RuleTableRequest): string {
-  return `table ip ${tableName} {
+export function renderRuleTable({ podCidr, flatCidrs, api, dns }: RuleTableRequest, name = tableName): string {
+  return `table ip ${name} {
 }
-delete table ip ${tableName}
-table ip ${tableName} {
+delete table ip ${name}
+table ip ${name} {
 	chain postrouting {
 		type nat hook postrouting priority srcnat; policy accept;
 		ip saddr ${podCidr} ip daddr != { ${flatCidrs.join(", ")} } oifname != "${bridgeName}" masquerade
@@ -63,15 +63,20 @@ ${renderRoutes([...(api === undefined ? [] : [apiRule(api)]), ...(dns === undefi
 
 export type Routes = Pick<RuleTableRequest, "api" | "dns">;
 
-/** Reads the targets from a table that an earlier process left. */
+/** Reads the targets from a table that an earlier process left. Further words in a rule, and other rules, are passed over. */
 export function readRoutes(table: string): Routes {
-  const to = String.raw`dnat to ([\d.]+):(\d+)`;
-  const api = new RegExp(String.raw`ip daddr ([\d.]+) tcp dport (\d+) ${to}`).exec(table);
-  const dns = new RegExp(String.raw`ip daddr ([\d.]+) meta l4proto \{[^}]*\} th dport 53 ${to}`).exec(table);
-  const endpoint = (address = "", port = ""): Endpoint => ({ address, port: Number(port) });
+  const routes = table.split("\n").flatMap((line) => {
+    const [, address] = /\bip daddr ([\d.]+)/.exec(line) ?? [];
+    const [, port] = /\bdport (\d+)/.exec(line) ?? [];
+    const [, toAddress, toPort] = /\bdnat (?:\w+ )*to ([\d.]+):(\d+)/.exec(line) ?? [];
+    if (address === undefined || port === undefined || toAddress === undefined) return [];
+    return { from: { address, port: Number(port) }, to: { address: toAddress, port: Number(toPort) } };
+  });
+  const api = routes.find(({ from }) => from.port !== 53);
+  const dns = routes.find(({ from }) => from.port === 53);
   return {
-    api: api === null ? undefined : { service: endpoint(api[1], api[2]), voter: endpoint(api[3], api[4]) },
-    dns: dns === null ? undefined : { address: dns[1] ?? "", listener: endpoint(dns[2], dns[3]) },
+    api: api && { service: api.from, voter: api.to },
+    dns: dns && { address: dns.from.address, listener: dns.to },
   };
 }
 

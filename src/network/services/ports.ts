@@ -1,7 +1,9 @@
 /** The interfaces through which the rules of Services reach the kernel; implemented in `platform/nftables`. */
-import type { ElementTable } from "../element-table/ports.ts";
+import type { ElementTable, TableShape } from "../element-table/ports.ts";
 
 export interface ServiceTable extends ElementTable {
+  /** Deletes the chains and maps of features and pools that `shape` does not have any more. */
+  prune(shape: TableShape): Promise<void>;
   /** Removes the session affinity to these endpoints, so that clients can use others. */
   releaseClients(of: readonly GoneEndpoint[]): Promise<void>;
 }

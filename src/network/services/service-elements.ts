@@ -107,14 +107,18 @@ function admittedSources(ranges: readonly string[]): readonly string[] | undefin
 /** The elements for a pod's host ports, at most `hostPortsMax`, in the same maps as those of Services. */
 export function hostPortElements(podAddress: string, ports: readonly HostPort[]): Elements {
   const elements = new Map<string, string>();
-  ports.forEach(({ protocol, port, address, podPort }, index) => {
+  ports.forEach((hostPort, index) => {
+    const { protocol, port, address, podPort } = hostPort;
     const mark = hostPortMark(podAddress, protocol, index);
     const key = `${protocol.toLowerCase()} . ${port}`;
-    const isEverywhere = address === undefined || parseAddress(address) === undefined;
-    elements.set(isEverywhere ? `ports ${key}` : `addresses ${address} . ${key}`, mark);
+    elements.set(isOnAllAddresses(hostPort) ? `ports ${key}` : `addresses ${address} . ${key}`, mark);
     elements.set(`pools ${mark}`, "goto pick-1");
     elements.set(`endpoint-0 ${mark}`, `${podAddress} . ${podPort}`);
     elements.set(`selves ${podAddress} . ${podAddress}`, "");
   });
   return elements;
+}
+
+export function isOnAllAddresses({ address }: HostPort): boolean {
+  return address === undefined || !isAddress(address);
 }

@@ -6,15 +6,14 @@ import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { forwardingRules } from "./forwarding-rules.ts";
 import type { StaleFlow } from "./ports.ts";
 import { ServiceRules } from "./service-rules.ts";
-import { serviceTableShape } from "./table-shape.ts";
 import { FakeServiceTable } from "./testing/fake-service-table.ts";
 import { readEndpoint, readService } from "./testing/service-story.ts";
 
-const shape = serviceTableShape({
+const ranges = {
   podCidr: "10.42.1.0/24",
   podCidrFleet: "10.42.0.0/16",
   serviceCidr: "10.43.0.0/16",
-});
+};
 
 function boardWith(table: FakeServiceTable, mayCut: () => Promise<void> = async () => {}) {
   const clock = new VirtualClock();
@@ -27,7 +26,12 @@ function boardWith(table: FakeServiceTable, mayCut: () => Promise<void> = async 
     cutAllTo: async () => {},
   };
   const leading = forwardingRules("10.43.0.0/16", [22]);
-  const rules = new ServiceRules({ ...leading, table, connections, clock, log: silentLogger });
+  const kernel = {
+    checkRules: async () => undefined,
+    forwardFilter: { acceptExposed: async () => {} },
+    onRefusal() {},
+  };
+  const rules = new ServiceRules({ ...leading, ...kernel, table, connections, clock, log: silentLogger });
   return { clock, cut, rules };
 }
 
@@ -49,7 +53,7 @@ describe("the rules of Services", () => {
   it("are changed element by element, in one transaction for each change", async () => {
     const table = new FakeServiceTable();
     const { rules } = boardWith(table);
-    rules.check(shape);
+    rules.check(ranges);
     rules.update(upsert(web([7])));
     await eventually("the Service is led", () => holds(table, "pools 0xb7000014", "goto pick-1"));
     const before = table.changes.length;
@@ -65,14 +69,14 @@ describe("the rules of Services", () => {
   it("wait for the first change after a restart, and then only what differs is changed", async () => {
     const table = new FakeServiceTable();
     const first = boardWith(table);
-    first.rules.check(shape);
+    first.rules.check(ranges);
     first.rules.update(upsert(web([7, 8])));
     await eventually("the Service is led", () => holds(table, "pools 0xb7000014", "goto pick-2"));
     await first.rules.stop();
 
     const next = boardWith(table);
     const before = table.changes.length;
-    next.rules.check(shape);
+    next.rules.check(ranges);
     expect(table.changes.length).toBe(before);
     next.rules.update(upsert(web([7, 9])));
     await eventually("the change is made", () => holds(table, "endpoint-1 0xb7000014", "10.42.1.9 . 8080"));
@@ -89,14 +93,14 @@ describe("the rules of Services", () => {
   it("are made again with all their chains where somebody removed the table", async () => {
     const table = new FakeServiceTable();
     const { rules, clock } = boardWith(table);
-    rules.check(shape);
+    rules.check(ranges);
     // Chains for one and for two endpoints have been written when the table goes; only one of them is needed then.
     rules.update(upsert(web([7, 8])));
     await eventually("two are led to", () => holds(table, "pools 0xb7000014", "goto pick-2"));
     rules.update(upsert(web([7])));
     await eventually("one is led to", () => holds(table, "pools 0xb7000014", "goto pick-1"));
     await table.remove();
-    rules.check(shape);
+    rules.check(ranges);
     await eventually("the table is back", () => {
       clock.advance(1_000);
       return holds(table, "pools 0xb7000014", "goto pick-1");
@@ -112,7 +116,7 @@ describe("the rules of Services", () => {
     const table = new FakeServiceTable();
     const { promise: mayCut, resolve: letCut } = Promise.withResolvers<void>();
     const { rules, cut } = boardWith(table, () => mayCut);
-    rules.check(shape);
+    rules.check(ranges);
     rules.update(upsert(web([7, 8])));
     await eventually("two are led to", () => holds(table, "pools 0xb7000014", "goto pick-2"));
     rules.update(upsert(web([])));
@@ -133,7 +137,7 @@ describe("the rules of Services", () => {
       const kept = { ...port, port: 22, address: undefined };
       expect(rules.forwardHostPorts("b", "10.42.1.8", [{ ...port, address: "10.99.0.2" }, kept])).toEqual([22]);
       rules.update(upsert());
-      rules.check(shape);
+      rules.check(ranges);
     };
     lead(first);
     await eventually("both are led to", async () => ((await table.read())?.size ?? 0) > 0);
@@ -159,7 +163,7 @@ describe("the rules of Services", () => {
   it("release what the kernel remembers of an endpoint that is gone", async () => {
     const table = new FakeServiceTable();
     const { rules, cut } = boardWith(table);
-    rules.check(shape);
+    rules.check(ranges);
     rules.update(upsert(web([7, 8], ["affinity=60"])));
     await eventually("the Service is led", () => holds(table, "pools 0xb7000014", "goto keep-2"));
     expect(cut.splice(0)).toEqual([{ type: "withoutService" }]);

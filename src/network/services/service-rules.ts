@@ -6,37 +6,44 @@ import type { HostPort } from "../../api/kinds/host-ports.ts";
 import type { BoardServiceChange } from "../../api/services/board-service.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
 import { type Difference, ElementLedger } from "../element-table/element-ledger.ts";
-import { type TableChange, TableMismatch, type TableShape } from "../element-table/ports.ts";
+import { type Elements, TableMismatch } from "../element-table/ports.ts";
+import { RulesRefused } from "../kernel-support/ports.ts";
 import { RetryingLoop } from "../retrying-loop.ts";
 import { hostPortsMax } from "./connection-mark.ts";
+import { FeatureUse, type FeatureUseOptions } from "./feature-use.ts";
+import { hostPortUser, serviceUser } from "./feature-users.ts";
 import type { ForwardingRules } from "./forwarding-rules.ts";
 import type { Connections, ServiceTable, StaleFlow } from "./ports.ts";
-import { hostPortElements, serviceElements } from "./service-elements.ts";
+import type { ServiceFeatures } from "./service-features.ts";
 import { goneEndpoints, staleFlows } from "./stale-flows.ts";
-import { chainsFor, declareChains, joinShapes } from "./table-shape.ts";
+import { chainsFor, declareChains, type ShapeRequest, wholeShape } from "./table-shape.ts";
 
-export interface ServiceRulesOptions extends ForwardingRules {
+export interface ServiceRulesOptions extends ForwardingRules, FeatureUseOptions {
   readonly table: ServiceTable;
   readonly connections: Connections;
   readonly clock: Clock;
-  readonly log: Logger;
 }
 
 const retryMs = 2_000;
+const notUpdated = "changes of Services do not take effect: nft refuses them; see journalctl -u bramble on the board";
 /** They have elements as soon as there is a Service with an endpoint. */
 const mapsInUse = ["addresses", "pools", "endpoint-0"];
 
 export class ServiceRules {
   readonly #options: ServiceRulesOptions;
   readonly #ledger = new ElementLedger();
+  readonly #features: FeatureUse;
   /** Connections are closed one by one, and changes do not wait for this: new connections depend only on the rules. */
   readonly #stale = new Map<string, StaleFlow>();
   #cutting: Promise<void> | undefined;
   /** Chains that this process has written. */
   #written = new Set<string>();
-  #shape: TableShape | undefined;
+  /** The features that this process has written. */
+  #declared: ServiceFeatures = new Set();
+  #ranges: ShapeRequest | undefined;
+  /** Set while the kernel refuses even the table without features. That is tried again at the next check. */
+  #isRefused = false;
   #isKnown = false;
   /** Whether the table should be in the state that this process has written. */
   #isCompared = false;
@@ -45,10 +52,14 @@ export class ServiceRules {
 
   constructor(options: ServiceRulesOptions) {
     this.#options = options;
+    this.#features = new FeatureUse(options, (owner, elements) => this.#ledger.want(owner, elements));
     this.#loop = new RetryingLoop({
       attempt: () => this.#attempt(),
-      onFailure: () => {
+      onFailure: (error) => {
         this.#isCompared = false;
+        this.#isRefused = error instanceof RulesRefused;
+        if (error instanceof RulesRefused) options.onRefusal({ kind: "Node" }, error.message);
+        else if (error instanceof TableMismatch) options.onRefusal({ kind: "Node" }, notUpdated);
       },
       logCause: (cause) => options.log.warn("cannot update the rules of Services, will retry", { cause }),
       retryMs,
@@ -58,10 +69,10 @@ export class ServiceRules {
 
   /** The first change contains all Services; until then the rules of an earlier process stay. Never throws. */
   update({ upserts, removes }: BoardServiceChange): void {
-    for (const key of removes) this.#ledger.want(key, new Map());
+    for (const key of removes) this.#features.set(key, undefined);
     for (const service of upserts) {
       const key = `${service.namespace}/${service.name}`;
-      this.#ledger.want(key, serviceElements(service, this.#options));
+      this.#features.set(key, serviceUser(service, this.#options));
       for (const [element, holder] of this.#ledger.conflicts(key)) {
         this.#options.log.warn("two Services ask for the same address and port", { service: key, holder, element });
       }
@@ -77,7 +88,7 @@ export class ServiceRules {
   forwardHostPorts(podUid: string, podAddress: string, ports: readonly HostPort[]): readonly number[] {
     const owner = `pod ${podUid}`;
     const led = ports.filter(({ port }) => !this.#options.keptPorts.has(port)).slice(0, hostPortsMax);
-    this.#ledger.want(owner, hostPortElements(podAddress, led));
+    this.#features.set(owner, hostPortUser(podUid, podAddress, led));
     for (const [element, holder] of this.#ledger.conflicts(owner)) {
       this.#options.log.warn("two pods ask for the same host port", { pod: podUid, holder, element });
     }
@@ -85,9 +96,10 @@ export class ServiceRules {
     return ports.filter((port) => !led.includes(port)).map(({ port }) => port);
   }
 
-  /** Repairs changes by other programs. To be called once a minute, and when the table's shape changes. */
-  check(shape: TableShape): void {
-    this.#shape = shape;
+  /** Repairs changes by other programs. To be called once a minute, and when the board's ranges change. */
+  check(ranges: ShapeRequest): void {
+    this.#ranges = ranges;
+    this.#isRefused = false;
     this.#isCheckDue = true;
     this.#loop.kick();
   }
@@ -99,27 +111,31 @@ export class ServiceRules {
   }
 
   async #attempt(): Promise<void> {
-    if (this.#shape !== undefined && this.#isKnown) await this.#advance(this.#shape);
+    if (this.#ranges === undefined || !this.#isKnown || this.#isRefused) return;
+    const isCheck = this.#isCheckDue;
+    this.#isCheckDue = false;
+    if (isCheck) await this.#features.retryRefused();
+    await this.#features.updateFilter();
+    await this.#advance(this.#ranges, isCheck);
   }
 
-  async #advance(shape: TableShape): Promise<void> {
-    if (!this.#isCompared) return this.#compare(shape);
+  async #advance(ranges: ShapeRequest, isCheck: boolean): Promise<void> {
     try {
-      if (this.#isCheckDue) await this.#probe(shape);
-      await this.#change();
+      if (this.#isCompared && isCheck) await this.#probe(ranges);
+      const hasSameFeatures = this.#features.active.symmetricDifference(this.#declared).size === 0;
+      if (this.#isCompared && hasSameFeatures) return await this.#change();
     } catch (error) {
       if (!(error instanceof TableMismatch)) throw error;
       this.#options.log.info("another program changed the rules of Services, repairing them", { cause: error.message });
-      await this.#compare(shape);
     }
+    await this.#compare(ranges);
   }
 
   /** Replaces one element of each map with itself. This changes nothing, but fails if the map was emptied. */
-  async #probe(shape: TableShape): Promise<void> {
-    this.#isCheckDue = false;
+  async #probe(ranges: ShapeRequest): Promise<void> {
     const adds = this.#ledger.samples(mapsInUse);
-    const whole = joinShapes(shape, declareChains(this.#written));
-    await this.#options.table.apply({ shape: whole, removes: Array.from(adds.keys()), adds });
+    const shape = wholeShape(ranges, this.#declared, this.#written);
+    await this.#options.table.apply({ shape, removes: Array.from(adds.keys()), adds });
   }
 
   async #change(): Promise<void> {
@@ -127,35 +143,47 @@ export class ServiceRules {
     const { removes, adds } = difference;
     if (removes.length + adds.size === 0) return;
     const chains = chainsFor(adds.values()).difference(this.#written);
-    await this.#options.table.apply({ shape: declareChains(chains), removes, adds });
+    await this.#options.table.apply({ shape: declareChains(chains, this.#declared), removes, adds });
     for (const name of chains) this.#written.add(name);
     await this.#release(difference, staleFlows(difference, this.#options.isClusterAddress));
   }
 
-  async #compare(shape: TableShape): Promise<void> {
-    const { table } = this.#options;
+  /** Writes all chains and corrects all elements. Established connections do not notice this. */
+  async #compare(ranges: ShapeRequest): Promise<void> {
+    const { table, log } = this.#options;
     this.#isCompared = false;
-    const held = await table.read();
-    this.#ledger.hold(held ?? new Map());
-    const difference = this.#ledger.takeDifference();
-    const chains = chainsFor(this.#ledger.held.values());
-    const whole = joinShapes(shape, declareChains(chains));
-    const anew: TableChange = { isAnew: true, shape: whole, removes: [], adds: this.#ledger.held };
-    if (held === undefined) await table.apply(anew);
-    else {
-      try {
-        await table.apply({ shape: whole, ...difference });
-      } catch (error) {
-        if (!(error instanceof TableMismatch)) throw error;
-        this.#options.log.info("recreating the rules of Services", { cause: error.message });
-        await table.apply(anew);
-      }
-    }
-    this.#written = new Set(chains);
+    const held = await table.read().catch((error: unknown) => {
+      log.warn("cannot read the rules of Services, writing them anew", { cause: messageOf(error) });
+      return undefined;
+    });
+    const difference = await this.#write(ranges, held);
     this.#isCompared = true;
-    this.#isCheckDue = false;
     const flows = staleFlows(difference, this.#options.isClusterAddress);
     await this.#release(difference, held === undefined ? [{ type: "withoutService" }] : flows);
+    if (held === undefined) return;
+    await table.prune(wholeShape(ranges, this.#declared, this.#written)).catch((error: unknown) => {
+      log.warn("cannot delete unused rules of Services", { cause: messageOf(error) });
+    });
+  }
+
+  /** `held` are the kernel's elements; without them the table is replaced. */
+  async #write(ranges: ShapeRequest, held: Elements | undefined): Promise<Difference> {
+    const { table, log } = this.#options;
+    this.#ledger.hold(held ?? new Map());
+    const difference = this.#ledger.takeDifference();
+    this.#declared = this.#features.active;
+    this.#written = new Set(chainsFor(this.#ledger.held.values()));
+    const shape = wholeShape(ranges, this.#declared, this.#written);
+    try {
+      await table.apply({ ...(held === undefined && { isAnew: true }), shape, ...difference });
+    } catch (error) {
+      if (!(error instanceof TableMismatch)) throw error;
+      if (await this.#features.leaveOutRefused()) return this.#write(ranges, held);
+      if (held === undefined) throw error;
+      log.info("recreating the rules of Services", { cause: error.message });
+      await table.apply({ isAnew: true, shape, removes: [], adds: this.#ledger.held });
+    }
+    return difference;
   }
 
   /** The rules are up to date. Removes the kernel's state of connections by older rules. */

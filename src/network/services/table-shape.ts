@@ -1,8 +1,10 @@
-/** The permanent part of the Services' table: its maps, and the chains that use them. */
+/** The maps of the Services' table and the chains that use them, for the features that are in use. */
+
 import type { TableChain, TableMap, TableShape } from "../element-table/ports.ts";
 import { bridgeName, tunnelName } from "../ports.ts";
 import { gatewayOf } from "../render/links.ts";
 import { serviceMark } from "./connection-mark.ts";
+import type { ServiceFeature, ServiceFeatures } from "./service-features.ts";
 
 export const serviceTableName = "ip bramble-services";
 
@@ -18,82 +20,124 @@ export interface ShapeRequest {
 // Not `meta l4proto`: in the key of a set with intervals, nft 1.0 adds a conversion of one byte that Linux 7.3 refuses.
 const servicePort = "ip daddr . ip protocol . th dport";
 const nodePort = "fib daddr type local ct mark set meta l4proto . th dport";
-const withPorts = "meta l4proto { tcp, udp, sctp }";
 const isService = `ct mark & ${serviceMark.mask} == ${serviceMark.value}`;
 
-const maps: readonly TableMap[] = [
-  { name: "addresses", kind: "map", type: "type ipv4_addr . inet_proto . inet_service : mark" },
-  { name: "ports", kind: "map", type: "type inet_proto . inet_service : mark" },
-  { name: "outer-addresses", kind: "map", type: "type ipv4_addr . inet_proto . inet_service : mark" },
-  { name: "outer-ports", kind: "map", type: "type inet_proto . inet_service : mark" },
-  { name: "pools", kind: "map", type: "type mark : verdict" },
-  { name: "kept", kind: "map", type: "type mark : verdict" },
+const addressMap = "type ipv4_addr . inet_proto . inet_service : mark";
+const portMap = "type inet_proto . inet_service : mark";
+
+/** Each with the features that must all be in use. */
+const maps: readonly (TableMap & { readonly needs: readonly ServiceFeature[] })[] = [
+  { name: "addresses", kind: "map", type: addressMap, needs: [] },
+  { name: "pools", kind: "map", type: "type mark : verdict", needs: [] },
+  { name: "selves", kind: "set", type: "type ipv4_addr . ipv4_addr", needs: [] },
+  { name: "ports", kind: "map", type: portMap, needs: ["boardPorts"] },
+  { name: "outer-addresses", kind: "map", type: addressMap, needs: ["externalLocal"] },
+  { name: "outer-ports", kind: "map", type: portMap, needs: ["externalLocal", "boardPorts"] },
+  { name: "kept", kind: "map", type: "type mark : verdict", needs: ["affinity"] },
   {
     name: "clients",
     kind: "map",
     type: "type ipv4_addr . mark : ipv4_addr . inet_service; size 65536; flags dynamic,timeout",
+    needs: ["affinity"],
   },
-  { name: "selves", kind: "set", type: "type ipv4_addr . ipv4_addr" },
-  { name: "guarded", kind: "set", type: "type ipv4_addr . inet_proto . inet_service" },
-  { name: "admitted", kind: "set", type: "type ipv4_addr . ipv4_addr . inet_proto . inet_service; flags interval" },
+  { name: "guarded", kind: "set", type: "type ipv4_addr . inet_proto . inet_service", needs: ["sourceRanges"] },
+  {
+    name: "admitted",
+    kind: "set",
+    type: "type ipv4_addr . ipv4_addr . inet_proto . inet_service; flags interval",
+    needs: ["sourceRanges"],
+  },
 ];
 
-export function serviceTableShape({ podCidr, podCidrFleet, serviceCidr }: ShapeRequest): TableShape {
-  const gateway = gatewayOf(podCidr).address;
+/** The whole table. `chains` are those of `chainsFor`. */
+export function wholeShape(request: ShapeRequest, features: ServiceFeatures, chains: Iterable<string>): TableShape {
+  const chosen = declareChains(chains, features);
   return {
-    maps,
-    chains: [
-      { name: "refuse", rules: ["meta l4proto tcp reject with tcp reset", "reject"] },
-      {
-        name: "lead",
-        rules: [
-          `${servicePort} @guarded ip saddr . ${servicePort} != @admitted drop`,
-          `ct mark set ${servicePort} map @addresses ct mark vmap @pools`,
-          `${nodePort} map @ports ct mark vmap @pools`,
-        ],
-      },
-      {
-        // Packets from outside the board. Services with `externalTrafficPolicy: Local` lead them only to endpoints on
-        // this board.
-        name: "lead-outer",
-        rules: [
-          `${servicePort} @guarded ip saddr . ${servicePort} != @admitted drop`,
-          `ct mark set ${servicePort} map @outer-addresses ct mark vmap @pools`,
-          `${nodePort} map @outer-ports ct mark vmap @pools`,
-          "goto lead",
-        ],
-      },
-      // Before Docker's own port rules, which have the priority -100.
-      {
-        name: "prerouting",
-        hook: "type nat hook prerouting priority -105",
-        rules: [`iifname "${bridgeName}" goto lead`, "goto lead-outer"],
-      },
-      { name: "output", hook: "type nat hook output priority -105", rules: ["goto lead"] },
-      // After the rules for the API and the name server.
-      { name: "stray", rules: [`ip daddr ${serviceCidr} ${withPorts} goto refuse`, `ip daddr ${serviceCidr} drop`] },
-      { name: "stray-prerouting", hook: "type nat hook prerouting priority -95", rules: ["goto stray"] },
-      { name: "stray-output", hook: "type nat hook output priority -95", rules: ["goto stray"] },
-      {
-        name: "postrouting",
-        hook: "type nat hook postrouting priority 95",
-        rules: [
-          `ct mark & ${serviceMark.mask} != ${serviceMark.value} return`,
-          "ct mark vmap @kept",
-          // A pod that reaches itself would drop a packet with its own address as source.
-          `ip saddr . ip daddr @selves snat to ${gateway}`,
-          `ip saddr 127.0.0.0/8 oifname != "lo" snat to ${gateway}`,
-          // Replies from this board's pods return through the board anyway, so that these pods can see the client's own
-          // address.
-          `oifname "${bridgeName}" return`,
-          `ip saddr != ${podCidrFleet} oifname "${tunnelName}" snat to ${gateway}`,
-          `ip saddr != ${podCidrFleet} masquerade`,
-        ],
-      },
-      // Packets to endpoints on the board's own network are not forwarded, and so pass this hook.
-      { name: "input", hook: "type nat hook input priority 95", rules: [`${isService} ct mark vmap @kept`] },
-    ],
+    maps: [...maps.filter(({ needs }) => needs.every((feature) => features.has(feature))), ...chosen.maps],
+    chains: [...lookupChains(request, features), ...sourceChains(request, features), ...chosen.chains],
   };
+}
+
+/** Whether Bramble has made a map or set with this name. */
+export function isServiceMap(name: string): boolean {
+  return /^endpoint-\d+$/.test(name) || maps.some((map) => map.name === name);
+}
+
+/** Whether Bramble has made a chain with this name, among those that come and go. */
+export function isServiceChain(name: string): boolean {
+  return /^(lead-outer|input|(pick|slot|keep|remember)-\d+)$/.test(name);
+}
+
+function only<T>(isUsed: boolean, ...items: readonly T[]): readonly T[] {
+  return isUsed ? items : [];
+}
+
+function withPorts(features: ServiceFeatures): string {
+  return features.has("sctp") ? "meta l4proto { tcp, udp, sctp }" : "meta l4proto { tcp, udp }";
+}
+
+/** The chains that find the pool for a packet's destination. */
+function lookupChains({ serviceCidr }: ShapeRequest, features: ServiceFeatures): readonly TableChain[] {
+  const lookups = (prefix: string) => [
+    ...only(features.has("sourceRanges"), `${servicePort} @guarded ip saddr . ${servicePort} != @admitted drop`),
+    `ct mark set ${servicePort} map @${prefix}addresses ct mark vmap @pools`,
+    ...only(features.has("boardPorts"), `${nodePort} map @${prefix}ports ct mark vmap @pools`),
+  ];
+  const hasOuter = features.has("externalLocal");
+  return [
+    {
+      name: "refuse",
+      rules: features.has("rejection") ? ["meta l4proto tcp reject with tcp reset", "reject"] : ["drop"],
+    },
+    { name: "lead", rules: lookups("") },
+    // Packets from outside the board. Services with `externalTrafficPolicy: Local` route them only to endpoints on
+    // this board.
+    ...only(hasOuter, { name: "lead-outer", rules: [...lookups("outer-"), "goto lead"] }),
+    // Before Docker's own port rules, which have the priority -100.
+    {
+      name: "prerouting",
+      hook: "type nat hook prerouting priority -105",
+      rules: hasOuter ? [`iifname "${bridgeName}" goto lead`, "goto lead-outer"] : ["goto lead"],
+    },
+    { name: "output", hook: "type nat hook output priority -105", rules: ["goto lead"] },
+    // After the rules for the API and the name server.
+    {
+      name: "stray",
+      rules: [`ip daddr ${serviceCidr} ${withPorts(features)} goto refuse`, `ip daddr ${serviceCidr} drop`],
+    },
+    { name: "stray-prerouting", hook: "type nat hook prerouting priority -95", rules: ["goto stray"] },
+    { name: "stray-output", hook: "type nat hook output priority -95", rules: ["goto stray"] },
+  ];
+}
+
+/** The chains that follow the choice of an endpoint: they remember it for the client, and replace the client's address. */
+function sourceChains({ podCidr, podCidrFleet }: ShapeRequest, features: ServiceFeatures): readonly TableChain[] {
+  const gateway = gatewayOf(podCidr).address;
+  const remembers = features.has("affinity");
+  return [
+    {
+      name: "postrouting",
+      hook: "type nat hook postrouting priority 95",
+      rules: [
+        `ct mark & ${serviceMark.mask} != ${serviceMark.value} return`,
+        ...only(remembers, "ct mark vmap @kept"),
+        // A pod that reaches itself would drop a packet with its own address as source.
+        `ip saddr . ip daddr @selves snat to ${gateway}`,
+        `ip saddr 127.0.0.0/8 oifname != "lo" snat to ${gateway}`,
+        // Replies from this board's pods return through the board anyway, so that these pods can see the client's own
+        // address.
+        `oifname "${bridgeName}" return`,
+        `ip saddr != ${podCidrFleet} oifname "${tunnelName}" snat to ${gateway}`,
+        `ip saddr != ${podCidrFleet} masquerade`,
+      ],
+    },
+    // Packets to endpoints on the board's own network are not forwarded, and so pass this hook.
+    ...only(remembers, {
+      name: "input",
+      hook: "type nat hook input priority 95",
+      rules: [`${isService} ct mark vmap @kept`],
+    }),
+  ];
 }
 
 /**
@@ -114,8 +158,8 @@ export function chainsFor(verdicts: Iterable<string>): ReadonlySet<string> {
 }
 
 /** Declares chains by name, and the maps that they use. */
-export function declareChains(names: Iterable<string>): TableShape {
-  const chains = Array.from(names, chainOf);
+export function declareChains(names: Iterable<string>, features: ServiceFeatures): TableShape {
+  const chains = Array.from(names, (name) => chainOf(name, features));
   const slots = chains.flatMap(({ name }) => (name.startsWith("slot-") ? [name.slice("slot-".length)] : []));
   return {
     chains,
@@ -127,26 +171,25 @@ export function declareChains(names: Iterable<string>): TableShape {
   };
 }
 
-function chainOf(name: string): TableChain {
+function chainOf(name: string, features: ServiceFeatures): TableChain {
   const [kind = "", count = ""] = name.split("-");
-  const slots = Array.from({ length: Number(count) }, (_, slot) => `${slot} : goto slot-${slot}`);
+  const ported = withPorts(features);
   switch (kind) {
-    case "pick":
+    case "pick": {
+      if (!features.has("balancing")) return { name, rules: ["goto slot-0"] };
+      const slots = Array.from({ length: Number(count) }, (_, slot) => `${slot} : goto slot-${slot}`);
       return { name, rules: [`numgen random mod ${count} vmap { ${slots.join(", ")} }`] };
+    }
     case "slot":
-      return { name, rules: [`${withPorts} dnat ip to ct mark map @endpoint-${count}`] };
+      return { name, rules: [`${ported} dnat ip to ct mark map @endpoint-${count}`] };
     case "keep":
-      return { name, rules: [`${withPorts} dnat ip to ip saddr . ct mark map @clients`, `goto pick-${count}`] };
+      return { name, rules: [`${ported} dnat ip to ip saddr . ct mark map @clients`, `goto pick-${count}`] };
     case "remember":
       return {
         name,
-        rules: [`${withPorts} update @clients { ip saddr . ct mark timeout ${count}s : ip daddr . th dport }`],
+        rules: [`${ported} update @clients { ip saddr . ct mark timeout ${count}s : ip daddr . th dport }`],
       };
     default:
       throw new Error(`no chain of Services has the name ${name}`);
   }
-}
-
-export function joinShapes(one: TableShape, other: TableShape): TableShape {
-  return { maps: [...one.maps, ...other.maps], chains: [...one.chains, ...other.chains] };
 }

@@ -3,11 +3,18 @@ import { type ElementTable, TableMismatch } from "../../network/element-table/po
 import { renderChange } from "../../network/element-table/render-change.ts";
 import { CommandError, type RunCommand } from "../host/run-command.ts";
 import { parseElements } from "./parse-elements.ts";
+import { unlessAbsent } from "./unless-absent.ts";
 
-/** `name` is the table's family and name: `ip bramble-services`. */
-export function createElementTable(run: RunCommand, name: string): ElementTable {
+/**
+ * `name` is the table's family and name: `ip bramble-services`. `read` passes over what it does not understand, and calls
+ * `onUnreadable` with the name of the map or set.
+ */
+export function createElementTable(run: RunCommand, name: string, onUnreadable?: (map: string) => void): ElementTable {
   return {
-    read: () => unlessAbsent(async () => parseElements(await run(["nft", "-j", "list", "table", ...name.split(" ")]))),
+    async read() {
+      const text = await unlessAbsent(run, name, ["nft", "-j", "list", "table", ...name.split(" ")]);
+      return text === undefined ? undefined : parseElements(text, onUnreadable);
+    },
 
     async apply(change) {
       try {
@@ -19,17 +26,7 @@ export function createElementTable(run: RunCommand, name: string): ElementTable 
     },
 
     async remove() {
-      await unlessAbsent(() => run(["nft", "delete", "table", ...name.split(" ")]));
+      await unlessAbsent(run, name, ["nft", "delete", "table", ...name.split(" ")]);
     },
   };
-}
-
-/** Undefined if the command fails because what it names does not exist. */
-export async function unlessAbsent<T>(command: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await command();
-  } catch (error) {
-    if (error instanceof CommandError && error.stderr.includes("No such file or directory")) return undefined;
-    throw error;
-  }
 }

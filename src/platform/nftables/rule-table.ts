@@ -1,24 +1,32 @@
+import { RulesRefused } from "../../network/kernel-support/ports.ts";
+import { describeRefusal, type Refusal, tryRules } from "../../network/kernel-support/try-rules.ts";
 import { type RuleTable, tableName } from "../../network/ports.ts";
-import { CommandError, type RunCommand } from "../host/run-command.ts";
+import type { RunCommand } from "../host/run-command.ts";
+import { createCheckRules } from "./check-rules.ts";
+import { unlessAbsent } from "./unless-absent.ts";
+
+const table = `ip ${tableName}`;
 
 /** The table `ip bramble` through `nft -f`, which takes a whole rule set or none of it. */
 export function createRuleTable(run: RunCommand): RuleTable {
   let applied: { readonly ruleset: string; readonly listed: string | undefined } | undefined;
+  let refusal: Refusal | undefined;
 
-  const list = async (): Promise<string | undefined> => {
-    try {
-      return await run(["nft", "--stateless", "list", "table", "ip", tableName]);
-    } catch (error) {
-      if (isAbsent(error)) return undefined;
-      throw error;
-    }
-  };
+  // A table that cannot be listed is written again, as a missing one is.
+  const list = () => run(["nft", "--stateless", "list", "table", "ip", tableName]).catch(() => undefined);
 
   return {
     async ensure(ruleset) {
       // The kernel prints rules in words of its own, so its print of what was applied last is what is compared.
       if (applied?.ruleset === ruleset && applied.listed !== undefined && applied.listed === (await list())) return;
-      await run(["nft", "-f", "-"], ruleset);
+      try {
+        await run(["nft", "-f", "-"], ruleset);
+      } catch (error) {
+        refusal ??= await tryRules(createCheckRules(run), ruleset);
+        if (refusal === undefined) throw error;
+        throw new RulesRefused(`pods get no network: ${describeRefusal(refusal)}`, { cause: error });
+      }
+      refusal = undefined;
       applied = { ruleset, listed: await list() };
     },
 
@@ -26,15 +34,7 @@ export function createRuleTable(run: RunCommand): RuleTable {
 
     async remove() {
       applied = undefined;
-      try {
-        await run(["nft", "delete", "table", "ip", tableName]);
-      } catch (error) {
-        if (!isAbsent(error)) throw error;
-      }
+      await unlessAbsent(run, table, ["nft", "delete", "table", "ip", tableName]);
     },
   };
-}
-
-function isAbsent(error: unknown): boolean {
-  return error instanceof CommandError && error.stderr.includes("No such file or directory");
 }

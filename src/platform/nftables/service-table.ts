@@ -1,38 +1,74 @@
 /** The nftables table of Services. The kernel itself adds elements: the endpoint that each client is kept with. */
+import { z } from "zod";
+import { messageOf } from "../../lib/errors.ts";
 import type { GoneEndpoint, ServiceTable } from "../../network/services/ports.ts";
-import { serviceTableName } from "../../network/services/table-shape.ts";
+import { isServiceChain, isServiceMap, serviceTableName } from "../../network/services/table-shape.ts";
 import type { RunCommand } from "../host/run-command.ts";
-import { createElementTable, unlessAbsent } from "./element-table.ts";
+import { nftVersion } from "./check-rules.ts";
+import { createElementTable } from "./element-table.ts";
+import { listedObjects } from "./listed-objects.ts";
 import { parseElements } from "./parse-elements.ts";
+import { unlessAbsent } from "./unless-absent.ts";
 
 const clientsMap = "clients";
+const tableWords = serviceTableName.split(" ");
+const nameSchema = z.object({ name: z.string() });
+
+const isCompared = (map: string) => map !== clientsMap && isServiceMap(map);
+
+function failOn(map: string): never {
+  throw new Error(`nft lists the map ${map} in a form that bramble does not know`);
+}
 
 export function createServiceTable(run: RunCommand): ServiceTable {
-  const table = createElementTable(run, serviceTableName);
-  const readClients = () =>
-    unlessAbsent(async () =>
-      parseElements(await run(["nft", "-j", "list", "map", ...serviceTableName.split(" "), clientsMap])),
-    );
+  // An element that is passed over in one of these maps would never be removed.
+  const table = createElementTable(run, serviceTableName, (map) => isCompared(map) && failOn(map));
+  const runLines = async (lines: readonly string[]) => {
+    if (lines.length > 0) await run(["nft", "-f", "-"], `${lines.join("\n")}\n`);
+  };
+
+  const releaseListed = async (endpoints: readonly GoneEndpoint[]) => {
+    const gone = new Set(endpoints.map(describe));
+    const text = await unlessAbsent(run, serviceTableName, ["nft", "-j", "list", "map", ...tableWords, clientsMap]);
+    const lines = Array.from(text === undefined ? [] : parseElements(text, failOn)).flatMap(([id, data]) => {
+      const [, client = "", , mark = ""] = id.split(" ");
+      const [address = "", , port = ""] = data.split(" ");
+      if (!gone.has(describe({ mark, address, port }))) return [];
+      const element = `element ${serviceTableName} ${clientsMap} { ${client} . ${mark}`;
+      // The first line makes the second succeed for a client whose time has run out meanwhile.
+      return [`add ${element} : ${data} }`, `delete ${element} }`];
+    });
+    await runLines(lines);
+  };
 
   return {
     ...table,
 
     async read() {
-      const elements = await table.read();
-      return elements && new Map(Array.from(elements).filter(([id]) => !id.startsWith(`${clientsMap} `)));
+      const elements = await table.read().catch(async (cause: unknown) => {
+        const remedy = `upgrade bramble if it is older than ${await nftVersion(run)}`;
+        throw new Error(`${messageOf(cause)}; ${remedy}`, { cause });
+      });
+      return elements && new Map(Array.from(elements).filter(([id]) => isCompared(id.slice(0, id.indexOf(" ")))));
+    },
+
+    async prune({ maps, chains }) {
+      const text = await run(["nft", "-j", "--terse", "list", "table", ...tableWords]);
+      const unused = (kind: string, kept: readonly { readonly name: string }[], isOwn: (name: string) => boolean) =>
+        (listedObjects(text, kind) ?? [])
+          .flatMap((listed) => nameSchema.safeParse(listed).data?.name ?? [])
+          .filter((name) => isOwn(name) && !kept.some((each) => each.name === name))
+          .map((name) => `${kind} ${serviceTableName} ${name}`);
+      const unusedChains = unused("chain", chains, isServiceChain);
+      const unusedMaps = [...unused("map", maps, isServiceMap), ...unused("set", maps, isServiceMap)];
+      // Two transactions: older kernels count the references of a rule until its removal is committed.
+      await runLines(unusedChains.map((chain) => `flush ${chain}`));
+      await runLines([...unusedMaps, ...unusedChains].map((each) => `delete ${each}`));
     },
 
     async releaseClients(endpoints) {
-      const gone = new Set(endpoints.map(describe));
-      const clients = (await readClients()) ?? new Map<string, string>();
-      const keys = Array.from(clients).flatMap(([id, data]) => {
-        const [, client = "", , mark = ""] = id.split(" ");
-        const [address = "", , port = ""] = data.split(" ");
-        return gone.has(describe({ mark, address, port })) ? [`${client} . ${mark}`] : [];
-      });
-      // One by one: a client whose time was up in between is no longer there.
-      const lines = keys.map((key) => `delete element ${serviceTableName} ${clientsMap} { ${key} }`);
-      if (lines.length > 0) await run(["nft", "-f", "-"], `${lines.join("\n")}\n`);
+      // Otherwise all clients are released: that is better than keeping some with a deleted pod.
+      await releaseListed(endpoints).catch(() => runLines([`flush map ${serviceTableName} ${clientsMap}`]));
     },
   };
 }

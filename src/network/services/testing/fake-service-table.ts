@@ -5,6 +5,8 @@ import type { GoneEndpoint, ServiceTable } from "../ports.ts";
 export class FakeServiceTable extends FakeElementTable implements ServiceTable {
   readonly released: GoneEndpoint[] = [];
 
+  async prune(): Promise<void> {}
+
   async releaseClients(endpoints: readonly GoneEndpoint[]): Promise<void> {
     this.released.push(...endpoints);
   }

@@ -6,6 +6,7 @@
  *     endpoint web 10.42.1.7 here http=8080
  *     delete web
  */
+
 import type {
   BoardEndpointPort,
   BoardService,
@@ -16,6 +17,7 @@ import { ElementLedger } from "../../element-table/element-ledger.ts";
 import { renderChange } from "../../element-table/render-change.ts";
 import { forwardingRules } from "../forwarding-rules.ts";
 import { serviceElements } from "../service-elements.ts";
+import { serviceFeatures } from "../service-features.ts";
 import { chainsFor, declareChains, serviceTableName } from "../table-shape.ts";
 
 const leading = forwardingRules("10.43.0.0/16", [22, 6443]);
@@ -44,7 +46,7 @@ export class ServiceStory {
 
   takeTransaction(): string {
     const difference = this.#ledger.takeDifference();
-    const shape = declareChains(chainsFor(difference.adds.values()));
+    const shape = declareChains(chainsFor(difference.adds.values()), new Set(serviceFeatures));
     return renderChange(serviceTableName, { shape, ...difference })
       .replaceAll(` ${serviceTableName}`, "")
       .trimEnd();

@@ -32,6 +32,6 @@ export function directoryRoot(root: string, run: RunCommand = runCommand): HostR
       await mkdir(dirname(at(path)), { recursive: true });
       await writeDurably(at(path), text, 0o644);
     },
-    run: (command) => run(command),
+    run,
   };
 }

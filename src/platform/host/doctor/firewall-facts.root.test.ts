@@ -46,9 +46,10 @@ it.each([
   const board = await boardWith(script);
   const pid = await board.sandbox();
   await board.run([
-    ...["sh", "-ec"],
+    "sh",
+    "-ec",
     `ip link add bramble0 type veth peer name eth0 netns ${pid}; ip address add 10.42.0.1/24 dev bramble0; ip link set bramble0 up`,
-  ] as [string, ...string[]]);
+  ]);
   await inSandbox(pid)(["sh", "-ec", "ip address add 10.42.0.2/24 dev eth0; ip link set eth0 up"]);
   await answerIn(board.pid, "names", 10_053);
   const answers = () => ask(inSandbox(pid), { protocol: "udp", at: "10.42.0.1:10053" });

@@ -1,6 +1,6 @@
 import type { KernelFacts, ModuleState, RequirementFacts } from "../../../doctor/facts.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
-import { CommandError } from "../run-command.ts";
+import { readRefusedRules } from "./rule-facts.ts";
 
 /**
  * Ubuntu from 25.10 on keeps what the firmware reads in the first, and so does nobody else. Newer systems keep it in the
@@ -8,7 +8,7 @@ import { CommandError } from "../run-command.ts";
  */
 const bootLinePaths = ["/boot/firmware/current/cmdline.txt", "/boot/firmware/cmdline.txt", "/boot/cmdline.txt"];
 
-export async function readKernelFacts(root: HostRoot, { programs, uid }: RequirementFacts): Promise<KernelFacts> {
+export async function readKernelFacts(root: HostRoot, requirements: RequirementFacts): Promise<KernelFacts> {
   const forwards = await root.text("/proc/sys/net/ipv4/ip_forward");
   const calls = await root.text("/proc/sys/net/bridge/bridge-nf-call-iptables");
   return {
@@ -17,7 +17,7 @@ export async function readKernelFacts(root: HostRoot, { programs, uid }: Require
     bridgeNetfilter: calls === undefined ? await moduleState(root, "br_netfilter") : "loaded",
     bridgeCallsIptables: calls === undefined ? undefined : calls.trim() === "1",
     forwardsPackets: forwards === undefined ? undefined : forwards.trim() === "1",
-    nftables: programs.nft && uid === 0 ? await tryNftables(root) : undefined,
+    refusedRules: await readRefusedRules(root, requirements),
   };
 }
 
@@ -48,13 +48,4 @@ async function readBootLine(root: HostRoot): Promise<KernelFacts["bootLine"]> {
     if (text !== undefined) return { path, text };
   }
   return undefined;
-}
-
-async function tryNftables(root: HostRoot): Promise<KernelFacts["nftables"]> {
-  try {
-    await root.run(["nft", "list", "tables"]);
-    return "works";
-  } catch (error) {
-    return error instanceof CommandError ? "fails" : undefined;
-  }
 }

@@ -7,46 +7,73 @@ import { bridgeName, type ForwardFilter, tunnelName } from "../../../network/por
 import { serviceMark } from "../../../network/services/connection-mark.ts";
 import { CommandError, type RunCommand } from "../run-command.ts";
 
+type Rule = readonly string[];
+
 const chain = "DOCKER-USER";
-const rules: readonly (readonly string[])[] = [
+const podRules: readonly Rule[] = [
   ["-i", bridgeName, "-j", "ACCEPT"],
   ["-i", tunnelName, "-o", bridgeName, "-j", "ACCEPT"],
-  // Between two other boards that do not reach each other directly.
-  ["-i", tunnelName, "-o", tunnelName, "-j", "ACCEPT"],
   ["-o", bridgeName, "-m", "conntrack", "--ctstate", "RELATED,ESTABLISHED", "-j", "ACCEPT"],
-  // Connections to a board port of a Service, whose endpoint may be on any board.
-  ["-m", "connmark", "--mark", `${serviceMark.value}/${serviceMark.mask}`, "-j", "ACCEPT"],
+];
+/** Between two other boards that do not reach each other directly. */
+const relayRule: Rule = ["-i", tunnelName, "-o", tunnelName, "-j", "ACCEPT"];
+/** Connections to a board port of a Service, whose endpoint may be on any board. */
+export const exposedRule: Rule = [
+  "-m",
+  "connmark",
+  "--mark",
+  `${serviceMark.value}/${serviceMark.mask}`,
+  "-j",
+  "ACCEPT",
 ];
 
 export function createDockerForwardFilter(run: RunCommand): ForwardFilter {
-  /** The chain as `-A` lines, or undefined where there is none, or no iptables to ask. */
-  const listChain = async (): Promise<string | undefined> => {
-    try {
-      return await run(["iptables", "-w", "-S", chain]);
-    } catch (error) {
+  /** Undefined if the command fails, or if there is no iptables. */
+  const ask = (...args: Rule) =>
+    run(["iptables", "-w", ...args]).catch((error: unknown) => {
       if (error instanceof CommandError || error instanceof UsageError) return undefined;
       throw error;
+    });
+
+  /** Goes on after a rule that is refused, and throws at the end. */
+  const change = async (wanted: readonly Rule[], unwanted: readonly Rule[]) => {
+    const listed = (await ask("-S", chain))?.split("\n");
+    if (listed === undefined) return;
+    const isListed = (rule: Rule) => listed.includes(`-A ${chain} ${rule.join(" ")}`);
+    let refused: Error | undefined;
+    for (const rule of wanted) {
+      // The listing saves a process for each rule. But another version may print a rule in other words.
+      if (isListed(rule) || (await ask("-C", chain, ...rule)) !== undefined) continue;
+      await run(["iptables", "-w", "-I", chain, ...rule]).catch(async (error: unknown) => {
+        if (!(error instanceof CommandError)) throw error;
+        refused ??= refusalOf(rule, error, await ask("--version"));
+      });
     }
+    for (const rule of unwanted.filter(isListed)) await run(["iptables", "-w", "-D", chain, ...rule]);
+    if (refused !== undefined) throw refused;
   };
 
   return {
-    async accept() {
-      const listed = await listChain();
-      if (listed === undefined) return;
-      for (const rule of rules) {
-        if (!holds(listed, rule)) await run(["iptables", "-w", "-I", chain, ...rule]);
-      }
-    },
-
+    accept: ({ relays }) => (relays ? change([...podRules, relayRule], []) : change(podRules, [relayRule])),
+    acceptExposed: (isWanted) => (isWanted ? change([exposedRule], []) : change([], [exposedRule])),
     async withdraw() {
-      const listed = (await listChain()) ?? "";
-      for (const rule of rules) {
-        if (holds(listed, rule)) await run(["iptables", "-w", "-D", chain, ...rule]);
-      }
+      // This fails for a rule that is not there.
+      for (const rule of [...podRules, relayRule, exposedRule]) await ask("-D", chain, ...rule);
     },
   };
 }
 
-function holds(listed: string, rule: readonly string[]): boolean {
-  return listed.split("\n").includes(`-A ${chain} ${rule.join(" ")}`);
+function refusalOf(rule: Rule, cause: CommandError, version = "iptables"): Error {
+  const match = rule.includes("-m") ? rule[rule.indexOf("-m") + 1] : undefined;
+  const need =
+    match === undefined
+      ? ""
+      : `it needs CONFIG_NETFILTER_XT_MATCH_${match.toUpperCase()} (module xt_${match}) in the kernel, `;
+  const [error] = cause.stderr.trim().split("\n");
+  return new Error(
+    `${version.trim()} cannot add a rule to ${chain} (${error}); ${need}see bramble doctor on the board`,
+    {
+      cause,
+    },
+  );
 }

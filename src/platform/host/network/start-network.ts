@@ -1,4 +1,5 @@
 /** Starts and removes the board's network, with the tools of this board. */
+
 import { join } from "node:path";
 import type { Clock } from "../../../lib/clock.ts";
 import type { Logger } from "../../../lib/logger.ts";
@@ -10,6 +11,7 @@ import {
   tearDownBoardNetwork,
 } from "../../../network/board-network.ts";
 import { policyBridgeTableName, policyTableName } from "../../../network/policies/table-shape.ts";
+import { createCheckRules } from "../../nftables/check-rules.ts";
 import { createConnections } from "../../nftables/connections.ts";
 import { createElementTable } from "../../nftables/element-table.ts";
 import { createFlows } from "../../nftables/flows.ts";
@@ -38,6 +40,7 @@ export interface NetworkOptions {
   readonly keptPorts: readonly number[];
   readonly keepaliveSeconds?: number;
   readonly onAnnotations?: NonNullable<BoardNetworkOptions["onAnnotations"]>;
+  readonly onRefusal?: NonNullable<BoardNetworkOptions["onRefusal"]>;
   readonly clock: Clock;
   readonly log: Logger;
   /** As another board, in tests: commands behind a prefix, and that board's `/proc/<pid>/net`. */
@@ -69,6 +72,7 @@ function boardPorts(options: BoardTools): BoardNetworkPorts {
     serviceTable: createServiceTable(run),
     policyTable: createElementTable(run, policyTableName),
     policyBridgeTable: createElementTable(run, policyBridgeTableName),
+    checkRules: createCheckRules(run),
     connections: createConnections(run, log),
     flows: createFlows(run, log),
     forwardFilter: createDockerForwardFilter(run),

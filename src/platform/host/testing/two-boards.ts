@@ -4,7 +4,7 @@ import { silentLogger } from "../../../lib/logger.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
 import type { BoardNetwork } from "../../../network/board-network.ts";
 import { endpointAnnotation, type MeshNode, publicKeyAnnotation } from "../../../network/render/mesh.ts";
-import { startNetwork } from "../network/start-network.ts";
+import { type NetworkOptions, startNetwork } from "../network/start-network.ts";
 import type { RunCommand } from "../run-command.ts";
 import { systemClock } from "../system-clock.ts";
 import { type BareBoard, cable, inSandbox, startBareBoard } from "./bare-board.ts";
@@ -18,18 +18,22 @@ interface Pod {
   readonly run: RunCommand;
 }
 
+type Overrides = (board: BareBoard) => Partial<NetworkOptions>;
+
 export class TwoBoards {
   readonly #boards: readonly [BareBoard, BareBoard];
   readonly #networks: BoardNetwork[] = [];
+  readonly #overrides: Overrides;
   readonly pods = new Map<string, Pod>();
 
-  private constructor(boards: readonly [BareBoard, BareBoard]) {
+  private constructor(boards: readonly [BareBoard, BareBoard], overrides: Overrides) {
     this.#boards = boards;
+    this.#overrides = overrides;
   }
 
   /** `pods` are the addresses by name: `10.42.1.2` is on the first board, `10.42.2.2` on the second. */
-  static async start(pods: Readonly<Record<string, string>>): Promise<TwoBoards> {
-    const both = new TwoBoards([await startBareBoard(), await startBareBoard()]);
+  static async start(pods: Readonly<Record<string, string>>, overrides: Overrides = () => ({})): Promise<TwoBoards> {
+    const both = new TwoBoards([await startBareBoard(), await startBareBoard()], overrides);
     await cable(both.board(1), "10.99.0.1/24", both.board(2), "10.99.0.2/24");
     for (const n of [1, 2]) both.#networks.push(await both.#open(n));
     for (const network of both.#networks) network.update(both.#nodes());
@@ -94,6 +98,7 @@ export class TwoBoards {
       log: silentLogger,
       run: board.run,
       ownNet: board.ownNet,
+      ...this.#overrides(board),
     });
   }
 

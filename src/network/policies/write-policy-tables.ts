@@ -1,0 +1,65 @@
+/** Writes the tables of NetworkPolicies anew, as far as the kernel accepts them. What cannot be enforced is closed. */
+import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { type Elements, type ElementTable, TableMismatch, type TableShape } from "../element-table/ports.ts";
+import { renderChange } from "../element-table/render-change.ts";
+import { type CheckRules, trialTableName } from "../kernel-support/ports.ts";
+import { describeRefusal, tryRules } from "../kernel-support/try-rules.ts";
+import { closedTableShape, policyBridgeTableShape, policyEffects } from "./table-shape.ts";
+
+export interface PolicyTables {
+  readonly policyTable: ElementTable;
+  readonly policyBridgeTable: ElementTable;
+  readonly checkRules: CheckRules;
+}
+
+export interface WantedPolicies {
+  readonly pods: readonly IsolatedPod[];
+  readonly elements: Elements;
+  readonly shape: TableShape;
+  /** The same for a kernel that cannot reset connections. */
+  readonly silentShape: TableShape;
+}
+
+export interface WrittenPolicies {
+  readonly form: "whole" | "silent" | "closed";
+  /** Effect, cause and remedy of each part that the kernel has refused. */
+  readonly refusals: readonly string[];
+}
+
+/** Throws if the table cannot be written for another reason than a refusal, or not even closed. */
+export async function writePolicyTables(tables: PolicyTables, wanted: WantedPolicies): Promise<WrittenPolicies> {
+  const { form, refusals } = await writeRules(tables, wanted);
+  const change = anew(policyBridgeTableShape);
+  try {
+    await tables.policyBridgeTable.apply(change);
+    return { form, refusals };
+  } catch (error) {
+    const refusal = await tryRules(tables.checkRules, renderChange(`bridge ${trialTableName}`, change));
+    const cause = refusal === undefined ? messageOf(error) : describeRefusal(refusal);
+    return { form, refusals: [...refusals, `${policyEffects.bypassed}: ${cause}`] };
+  }
+}
+
+async function writeRules(
+  { policyTable, checkRules }: PolicyTables,
+  { pods, elements, shape, silentShape }: WantedPolicies,
+): Promise<WrittenPolicies> {
+  const refusalOf = (tried: TableShape) =>
+    tryRules(checkRules, renderChange(`ip ${trialTableName}`, anew(tried, elements)));
+  try {
+    await policyTable.apply(anew(shape, elements));
+    return { form: "whole", refusals: [] };
+  } catch (error) {
+    const ofWhole = error instanceof TableMismatch ? await refusalOf(shape) : undefined;
+    if (ofWhole === undefined) throw error;
+    const ofSilent = await refusalOf(silentShape);
+    const form = ofSilent === undefined ? "silent" : "closed";
+    await policyTable.apply(form === "silent" ? anew(silentShape, elements) : anew(closedTableShape(pods)));
+    return { form, refusals: [`${policyEffects[form]}: ${describeRefusal(ofSilent ?? ofWhole)}`] };
+  }
+}
+
+function anew(shape: TableShape, adds: Elements = new Map()) {
+  return { isAnew: true, shape, removes: [], adds };
+}

@@ -1,0 +1,122 @@
+/** Tracks which objects use optional features of the Services' table and which of these the kernel refuses. */
+import { messageOf } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/logger.ts";
+import type { Elements } from "../element-table/ports.ts";
+import { type CheckRules, type RefusalSubject, type ReportRefusal, RulesRefused } from "../kernel-support/ports.ts";
+import { describeRefusal, tryRules } from "../kernel-support/try-rules.ts";
+import type { ForwardFilter } from "../ports.ts";
+import {
+  commonFeatures,
+  type ServiceFeature,
+  type ServiceFeatures,
+  serviceFeatureEffects,
+} from "./service-features.ts";
+import { refusedFeatures, serviceTrial } from "./service-trial.ts";
+
+/** A Service, or a pod with host ports. */
+export interface FeatureUser {
+  readonly subject: RefusalSubject;
+  readonly features: ServiceFeatures;
+  /** Whether clients outside the fleet connect to it. */
+  readonly isExposed: boolean;
+  elementsWithout(refused: ServiceFeatures): Elements;
+}
+
+export interface FeatureUseOptions {
+  readonly checkRules: CheckRules;
+  readonly forwardFilter: Pick<ForwardFilter, "acceptExposed">;
+  readonly onRefusal: ReportRefusal;
+  readonly log: Logger;
+}
+
+export class FeatureUse {
+  readonly #options: FeatureUseOptions;
+  readonly #want: (owner: string, elements: Elements) => void;
+  /** By owner. Plain Services are not among them. */
+  readonly #users = new Map<string, FeatureUser>();
+  /** The message for each refused feature. */
+  readonly #refused = new Map<ServiceFeature, string>();
+  /** Whether Docker's filter has the rule for exposed objects; undefined if that is to be checked. */
+  #isFilterOpen: boolean | undefined;
+  #filterRefusal: string | undefined;
+
+  /** `want` is called with an owner's elements, and again when a refusal changes them. */
+  constructor(options: FeatureUseOptions, want: (owner: string, elements: Elements) => void) {
+    this.#options = options;
+    this.#want = want;
+  }
+
+  /** The features that belong into the kernel. */
+  get active(): ServiceFeatures {
+    const active = new Set(commonFeatures);
+    for (const { features } of this.#users.values()) for (const feature of features) active.add(feature);
+    return active.difference(this.#refused);
+  }
+
+  /** `user` is undefined if the owner is gone. */
+  set(owner: string, user: FeatureUser | undefined): void {
+    if (user !== undefined && (user.features.size > 0 || user.isExposed)) this.#users.set(owner, user);
+    else this.#users.delete(owner);
+    this.#want(owner, user?.elementsWithout(new Set(this.#refused.keys())) ?? new Map());
+    if (user !== undefined) this.#reportTo(user);
+  }
+
+  /**
+   * To be called when the kernel has refused a change. Leaves out the features that it refuses, and returns whether there
+   * are any. Throws `RulesRefused` if it also refuses the table without features.
+   */
+  async leaveOutRefused(): Promise<boolean> {
+    const { checkRules, log } = this.#options;
+    const { active } = this;
+    if ((await checkRules(serviceTrial(active))) === undefined) return false;
+    const essential = await tryRules(checkRules, serviceTrial(new Set()));
+    if (essential !== undefined) throw new RulesRefused(`Services do not work: ${describeRefusal(essential)}`);
+    const refused = await refusedFeatures(checkRules, active);
+    for (const [feature, refusal] of refused) {
+      const message = `${serviceFeatureEffects[feature]}: ${describeRefusal(refusal)}`;
+      log.warn("a feature of Services is left out on this board", { cause: message });
+      this.#refused.set(feature, message);
+    }
+    this.#renew();
+    return refused.size > 0;
+  }
+
+  /** Tries the refused features that are in use again, because a module may have been installed. */
+  async retryRefused(): Promise<void> {
+    if (this.#isFilterOpen === true) this.#isFilterOpen = undefined;
+    if (this.#refused.size === 0) return;
+    for (const feature of Array.from(this.#refused.keys())) {
+      const isUsed = commonFeatures.has(feature) || this.#users.values().some(({ features }) => features.has(feature));
+      const trial = serviceTrial(new Set([...this.active, feature]));
+      if (!isUsed || (await this.#options.checkRules(trial)) === undefined) this.#refused.delete(feature);
+    }
+    this.#renew();
+  }
+
+  /** Keeps the rule for exposed objects in Docker's filter while there are any. Never throws. */
+  async updateFilter(): Promise<void> {
+    const isWanted = this.#users.values().some(({ isExposed }) => isExposed);
+    if (isWanted === this.#isFilterOpen) return;
+    this.#isFilterOpen = isWanted;
+    try {
+      await this.#options.forwardFilter.acceptExposed(isWanted);
+      this.#filterRefusal = undefined;
+    } catch (error) {
+      const message = `Docker's packet filter may drop connections from outside the fleet: ${messageOf(error)}`;
+      if (message !== this.#filterRefusal) this.#options.log.warn("cannot open Docker's filter", { cause: message });
+      this.#filterRefusal = message;
+      for (const { subject, isExposed } of this.#users.values())
+        if (isExposed) this.#options.onRefusal(subject, message);
+    }
+  }
+
+  #renew(): void {
+    for (const [owner, user] of this.#users) this.set(owner, user);
+    this.#reportTo({ subject: { kind: "Node" }, features: commonFeatures });
+  }
+
+  #reportTo({ subject, features }: Pick<FeatureUser, "subject" | "features">): void {
+    for (const [feature, message] of this.#refused)
+      if (features.has(feature)) this.#options.onRefusal(subject, message);
+  }
+}

@@ -1,0 +1,35 @@
+/** Describes Services and pods with host ports as users of the table's features. */
+import type { HostPort } from "../../api/kinds/host-ports.ts";
+import type { BoardService } from "../../api/services/board-service.ts";
+import type { FeatureUser } from "./feature-use.ts";
+import type { ForwardingRules } from "./forwarding-rules.ts";
+import { hostPortElements, isOnAllAddresses, serviceElements } from "./service-elements.ts";
+import { featuresOf, type ServiceFeature, withoutFeatures } from "./service-features.ts";
+
+export function serviceUser(service: BoardService, rules: ForwardingRules): FeatureUser {
+  const { namespace, name, uid = "", clusterIP, externalIPs, loadBalancerIPs } = service;
+  const hasRules = clusterIP !== undefined;
+  const features = hasRules ? featuresOf(service) : new Set<ServiceFeature>();
+  return {
+    subject: { kind: "Service", namespace, name, uid },
+    features,
+    isExposed: hasRules && (features.has("boardPorts") || externalIPs.length + loadBalancerIPs.length > 0),
+    elementsWithout: (refused) => serviceElements(withoutFeatures(service, refused), rules),
+  };
+}
+
+export function hostPortUser(uid: string, podAddress: string, ports: readonly HostPort[]): FeatureUser {
+  const needs = (port: HostPort): readonly ServiceFeature[] => [
+    ...(isOnAllAddresses(port) ? (["boardPorts"] as const) : []),
+    ...(port.protocol === "SCTP" ? (["sctp"] as const) : []),
+  ];
+  return {
+    subject: { kind: "Pod", uid },
+    features: new Set(ports.flatMap(needs)),
+    isExposed: ports.length > 0,
+    elementsWithout(refused) {
+      const served = ports.filter((port) => !needs(port).some((feature) => refused.has(feature)));
+      return hostPortElements(podAddress, served);
+    },
+  };
+}

@@ -1,0 +1,62 @@
+/**
+ * The optional parts of the Services' table. A part is in the kernel only while an object uses it, and is left out if the
+ * kernel refuses it.
+ */
+import type { BoardService } from "../../api/services/board-service.ts";
+
+export const serviceFeatures = [
+  "rejection",
+  "balancing",
+  "boardPorts",
+  "externalLocal",
+  "affinity",
+  "sourceRanges",
+  "sctp",
+] as const;
+export type ServiceFeature = (typeof serviceFeatures)[number];
+export type ServiceFeatures = ReadonlySet<ServiceFeature>;
+
+/** Any Service may need these at any moment, as its endpoints come and go. */
+export const commonFeatures: ServiceFeatures = new Set(["rejection", "balancing"]);
+
+/** What happens on a board whose kernel refuses the feature. */
+export const serviceFeatureEffects: Readonly<Record<ServiceFeature, string>> = {
+  rejection: "connections to Services without endpoints time out instead of being refused",
+  balancing: "each Service sends all connections to one of its endpoints",
+  boardPorts: "NodePorts and host ports do not answer",
+  externalLocal: "externalTrafficPolicy Local works like Cluster",
+  affinity: "sessionAffinity has no effect",
+  sourceRanges: "load balancers with loadBalancerSourceRanges are closed to all clients",
+  sctp: "SCTP ports do not answer",
+};
+
+/** The features that the Service uses, besides the common ones. */
+export function featuresOf(service: BoardService): ServiceFeatures {
+  const { ports, externalLocal, affinitySeconds, sourceRanges, loadBalancerIPs } = service;
+  const uses: Partial<Record<ServiceFeature, boolean>> = {
+    boardPorts: ports.some(({ nodePort }) => nodePort !== undefined),
+    externalLocal,
+    affinity: affinitySeconds !== undefined,
+    sourceRanges: sourceRanges.length > 0 && loadBalancerIPs.length > 0,
+    sctp: ports.some(({ protocol }) => protocol === "SCTP"),
+  };
+  return new Set(serviceFeatures.filter((feature) => uses[feature]));
+}
+
+/** The Service as far as it can be served without these features. A restriction that cannot be enforced closes. */
+export function withoutFeatures(service: BoardService, refused: Pick<ServiceFeatures, "has">): BoardService {
+  const { ports, externalIPs, loadBalancerIPs } = service;
+  const isClosed = refused.has("sourceRanges") && service.sourceRanges.length > 0;
+  return {
+    ...service,
+    ports: ports
+      .filter(({ protocol }) => protocol !== "SCTP" || !refused.has("sctp"))
+      .map((port) => (refused.has("boardPorts") ? { ...port, nodePort: undefined } : port)),
+    ...(refused.has("externalLocal") && { externalLocal: false }),
+    ...(refused.has("affinity") && { affinitySeconds: undefined }),
+    ...(isClosed && {
+      loadBalancerIPs: [],
+      externalIPs: externalIPs.filter((address) => !loadBalancerIPs.includes(address)),
+    }),
+  };
+}
