@@ -16,6 +16,7 @@
 #   --registry-ca HOST=FILE  BRAMBLE_REGISTRY_CA  pull images from HOST, whose certificate is of the CA in FILE
 #   --no-packages     BRAMBLE_PACKAGES=0   do not install what is missing from the distribution
 #   --fix             BRAMBLE_FIX=1     let `bramble doctor` mend what it safely can
+#   --any-kernel      BRAMBLE_ANY_KERNEL=1  install even if the kernel cannot run pods' networks
 #   --wait SECONDS    BRAMBLE_WAIT      how long to wait until the board is Ready (180)
 set -euo pipefail
 
@@ -32,6 +33,7 @@ sums=${BRAMBLE_SUMS:-}
 registry_ca=${BRAMBLE_REGISTRY_CA:-}
 packages=${BRAMBLE_PACKAGES:-1}
 fix=${BRAMBLE_FIX:-0}
+any_kernel=${BRAMBLE_ANY_KERNEL:-0}
 wait_seconds=${BRAMBLE_WAIT:-180}
 data=/var/lib/bramble
 
@@ -70,6 +72,7 @@ while [ $# -gt 0 ]; do
     --voter) voter=1 ;;
     --no-packages) packages=0 ;;
     --fix) fix=1 ;;
+    --any-kernel) any_kernel=1 ;;
     --help | -h)
       sed -n '2,/^set /{/^#/s/^# \{0,1\}//p;}' "$0"
       exit 0
@@ -180,6 +183,15 @@ examine() {
   "$scratch/bramble" doctor "$@" || note "findings are left: see what to do about each above"
 }
 
+# The doctor tries the real rules. While nft is missing it judges by the kernel's configuration, so it is asked again then.
+require_kernel() {
+  [ "$any_kernel" != 1 ] || return 0
+  local finding
+  finding=$("$scratch/bramble" doctor 2>/dev/null | grep -A 2 '^error: .* \[nftables\]' || true)
+  [ -z "$finding" ] || stop "${finding#error: }"$'\n'"$1. Run this again with that mended, or with --any-kernel to install anyway."
+}
+require_kernel "Nothing was changed"
+
 # Its package starts a name server on port 53, where many boards have one of their own. Bramble needs the program alone.
 keep_unbound_off() {
   local unit
@@ -244,6 +256,7 @@ else
   have arping || install_if_possible iputils-arping "this board answers for no Service's own address on the LAN"
   if lacks_docker_client; then install_if_possible docker-cli "this board has no docker command, as for 'docker load'"; fi
 fi
+if [[ " ${missing[*]} " == *" nftables "* ]]; then require_kernel "Only the packages above were installed"; fi
 examine "what the doctor says of this board"
 
 # --- The program and its service.
