@@ -45,7 +45,7 @@ take precedence over the file, and unknown keys are refused.
 After a change, run \`bramble config check\`, which lists all errors with their lines. Then restart the service with
 \`systemctl restart bramble\`; pods keep running.
 
-A board's name, address, [ports](operations.md#ports) and fleet are not set here, but by \`bramble init\` and \`bramble join\`.
+A board's name, address, [ports](requirements.md#ports) and fleet are not set here, but by \`bramble init\` and \`bramble join\`.
 
 This page is generated from the program by \`npx tsx scripts/configuration-reference.ts\`.
 
