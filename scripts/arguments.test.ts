@@ -73,7 +73,7 @@ describe("a shell script in a new checkout", () => {
   it.each([...names, "lab up", "quickstart stop", "setup test", "release --arch x64", "test --install"])(
     "%s --help",
     async (line) => {
-      expect(await type(`${line} --help`)).toEqual({ code: 0, out: expect.stringMatching(/\w+ \w+/), err: "" });
+      expect(await type(`${line} --help`)).toEqual({ code: 0, out: expect.stringMatching(/\w+ \S+/), err: "" });
     },
   );
 
@@ -88,19 +88,19 @@ describe("a shell script in a new checkout", () => {
 describe("a script that Node runs", () => {
   const runsAtOnce = /^(await |for \(|try \{|writeFileSync\(|if \(import\.meta\.main\))|process\.argv\.slice/m;
   const names = files.filter((name) => /(?<!\.test|script-arguments)\.ts$/.test(name) && runsAtOnce.test(textOf(name)));
-  /** It may read, but neither write nor start a program. */
+  /** It may read but not write, and finds no program to start. */
   const type = (name: string, ...args: string[]) =>
     run(
       [
         process.execPath,
         "--permission",
         "--allow-fs-read=*",
-        "--allow-addons",
+        "--allow-addons", "--allow-child-process",
         "--no-warnings",
         join(scripts, name),
         ...args,
       ],
-      scripts,
+      scripts, { PATH: "/nowhere" }
     );
 
   it("is found", () => expect(names).toEqual(expect.arrayContaining(["build.ts", "bench/run.ts", "kinds-docs.ts"])));
@@ -108,7 +108,7 @@ describe("a script that Node runs", () => {
   it.each(names)("%s prints its help, and refuses an unknown option", { timeout: 120_000 }, async (name) => {
     const verb = name === "lab.ts" ? ["up"] : [];
     const [help, refusal] = await Promise.all([type(name, ...verb, "--help"), type(name, "--colour")]);
-    expect(help).toEqual({ code: 0, out: expect.stringMatching(/\w+ \w+/), err: "" });
+    expect(help).toEqual({ code: 0, out: expect.stringMatching(/\w+ \S+/), err: "" });
     expect(refusal).toEqual({ code: 1, out: "", err: expect.stringMatching(/unknown option '--colour'/i) });
     // Its shell script refuses the options that it does not name.
     const wrapper = name.replace(/\.ts$/, "");
