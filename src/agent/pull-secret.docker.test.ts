@@ -74,7 +74,9 @@ it("pulls with the Secret's user name and password, and again at once when they 
 
 it("tries every password for a registry, that for the image's path first, and takes digests", async () => {
   board.voter.put(secretOf({ [`${registry.host}/other`]: "former", [registry.host]: registryPassword }, "3"));
-  const digest = (await runtime.images()).flatMap(({ names }) => names).find((name) => name.includes("/farm/tool@"));
+  const { names = [] } = (await runtime.images()).find((one) => one.names.includes(`${registry.host}/farm/tool:1`)) ?? {};
+  // The containerd store lists the digest with only one of the image's names.
+  const digest = names.find((name) => name.includes("@"));
   expect(digest).toMatch(/@sha256:/);
   run("digest", `other/tool@${digest?.split("@")[1]}`);
   await runs("digest");
@@ -84,7 +86,7 @@ it("says that there is no such tag", async () => {
   run("tag", "farm/tool:2");
   await eventually(
     "the pod says so",
-    () => /manifest unknown.*the registry has no such image, tag or digest/.test(waiting("tag")),
+    () => /(manifest unknown|not found).*the registry has no such image, tag or digest/.test(waiting("tag")),
     waitMs,
   );
 });

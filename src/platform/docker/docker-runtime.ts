@@ -3,7 +3,13 @@ import { existsSync } from "node:fs";
 import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
 import { z } from "zod";
-import type { Runtime, RuntimeContainer, RuntimeLogOptions, UsageReading } from "../../agent/ports.ts";
+import type {
+  Runtime,
+  RuntimeContainer,
+  RuntimeContainerSpec,
+  RuntimeLogOptions,
+  UsageReading,
+} from "../../agent/ports.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { jsonLines } from "../../protocol/json-lines.ts";
 import { readDiskRoom } from "../host/measurements/disk-room.ts";
@@ -16,7 +22,14 @@ import { findImage, removeStoredImage, storedImages } from "./docker-images.ts";
 import { openLogs } from "./docker-logs.ts";
 import { attach, openExec } from "./docker-session.ts";
 import { containersDiskUse, imageDirectory } from "./engine-disk.ts";
-import { canMountImages, EngineTraits, versionProblem, weightScale } from "./engine-traits.ts";
+import {
+  canMountImages,
+  copyingRuncBytesMin,
+  EngineTraits,
+  hasCopyingRunc,
+  versionProblem,
+  weightScale,
+} from "./engine-traits.ts";
 import { loadDockerode } from "./load-dockerode.ts";
 import { mayProtectFromOom } from "./oom-protection.ts";
 import { limitPodGroup, removePodGroup } from "./pod-group.ts";
@@ -62,6 +75,13 @@ export function dockerRuntime(socketPath: string): Runtime {
     return container && groupUsage(container.pid, undefined, container.id);
   };
 
+  /** Raises a memory limit under which no container could start. */
+  const startable = async (resources: RuntimeContainerSpec["resources"]) => {
+    if ((resources.memoryBytes ?? Number.POSITIVE_INFINITY) >= copyingRuncBytesMin) return resources;
+    const isRaised = hasCopyingRunc(await asking(() => traits.version()));
+    return isRaised ? { ...resources, memoryBytes: copyingRuncBytesMin } : resources;
+  };
+
   return {
     version: () =>
       asking(async () => {
@@ -84,8 +104,9 @@ export function dockerRuntime(socketPath: string): Runtime {
 
     create: (spec) =>
       asking(async () => {
+        const options = toCreateOptions({ ...spec, resources: await startable(spec.resources) }, abilities);
         try {
-          return (await docker.createContainer(toCreateOptions(spec, abilities))).id;
+          return (await docker.createContainer(options)).id;
         } catch (thrown) {
           const existing = statusOf(thrown) === 409 ? await inspect(spec.name) : undefined;
           if (existing === undefined) throw thrown;
@@ -98,12 +119,12 @@ export function dockerRuntime(socketPath: string): Runtime {
     },
 
     limitTogether: async (podUid, sandboxPid, resources) =>
-      limitPodGroup(podUid, sandboxPid, resources, weightScale(await asking(() => traits.version()))),
+      limitPodGroup(podUid, sandboxPid, await startable(resources), weightScale(await asking(() => traits.version()))),
 
     removeGroup: removePodGroup,
 
     resize: async (id, resources) => {
-      const limits = toLimits(resources);
+      const limits = toLimits(await startable(resources));
       const { CgroupVersion: groups, MemoryLimit: isLimited } = await asking(() => traits.info());
       if (groups !== "1" && isLimited) requireWithinLimit(await usage(id), limits.Memory);
       await asking(() => docker.getContainer(id).update(limits));

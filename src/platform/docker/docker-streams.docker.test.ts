@@ -179,11 +179,23 @@ describe("a container's log on the Docker engine", () => {
   });
 
   it("is followed across rotation, without a line lost or doubled, until the container ends", async () => {
-    // Three times what one file holds, at a pace that a follower keeps up with on a busy machine.
-    const count = 180_000;
-    const line = `echo $i ${"x".repeat(80)}; i=$((i+1)); [ $((i%500)) = 0 ] && usleep 30000`;
-    const id = await begin(`sleep 1; i=0; while [ $i -lt ${count} ]; do ${line}; done; sleep 1`);
-    const numbers = (await logOf(id, { follow: true })).split("\n").map((line) => Number(line.split(" ")[0]));
+    // Three times what one file holds. An engine skips files that its follower has missed, so the container waits for it.
+    const [count, step] = [180_000, 20_000];
+    const wait = `[ $((i%${step})) = 0 ] && until [ -e /dev/shm/$i ]; do usleep 10000; done`;
+    const id = await begin(
+      `i=0; while [ $i -lt ${count} ]; do echo $i ${"x".repeat(80)}; i=$((i+1)); ${wait}; done; sleep 1`,
+    );
+    let text = "";
+    let allowed = 0;
+    const following = { follow: true, tailLines: undefined, sinceMs: undefined, timestamps: false };
+    for await (const chunk of runtime.logs(id, following, signal)) {
+      text += Buffer.from(chunk).toString();
+      // A line has 83 to 88 bytes.
+      if (allowed === count || text.length < (allowed + step / 2) * 88) continue;
+      allowed += step;
+      await runtime.exec(id, ["touch", `/dev/shm/${allowed}`], 60_000);
+    }
+    const numbers = text.split("\n").map((line) => Number(line.split(" ")[0]));
     numbers.pop();
     const jumps = numbers.filter((number, index) => number !== (numbers[index - 1] ?? -1) + 1);
     expect([jumps, numbers.length]).toEqual([[], count]);

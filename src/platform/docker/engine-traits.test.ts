@@ -3,8 +3,10 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { InvalidImageNameError, type Runtime } from "../../agent/ports.ts";
+import { plainContainer } from "../../agent/testing/plain-container.ts";
 import { dockerRuntime } from "./docker-runtime.ts";
 import { imageDirectory } from "./engine-disk.ts";
 import { weightScale } from "./engine-traits.ts";
@@ -15,13 +17,15 @@ let runtime: Runtime;
 /** By path, without the version. A number is the status of a refusal; a string is sent as it is. */
 let answers: Record<string, unknown>;
 let asked: string[];
+let lastBody: string;
 
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), "bramble-engine-"));
   asked = [];
   answers = { "/info": { DockerRootDir: directory } };
-  engine = createServer(({ url = "" }, response) => {
-    const [path = ""] = url.split("?");
+  engine = createServer(async (request, response) => {
+    lastBody = await text(request);
+    const [path = ""] = (request.url ?? "").split("?");
     asked.push(path);
     const answer = answers[path.replace(/^\/v[\d.]+\//, "/")] ?? 404;
     response.writeHead(typeof answer === "number" ? answer : 200, { "Content-Type": "application/json" });
@@ -116,6 +120,7 @@ it("with cgroup v2, a memory limit below what is in use does not reach the engin
   const state = { Status: "running", Running: true, Pid: process.pid };
   answers = {
     "/info": { DockerRootDir: directory, CgroupVersion: "2" },
+    "/version": { Version: "26.1.5" },
     "/containers/web/json": { Id: "f".repeat(64), Image: "a", State: state, Config: {} },
     "/containers/web/update": {},
   };
@@ -123,6 +128,17 @@ it("with cgroup v2, a memory limit below what is in use does not reach the engin
   expect(asked).not.toContain("/containers/web/update");
   await runtime.resize("web", { memoryBytes: 1024 ** 4 });
   expect(asked).toContain("/containers/web/update");
+});
+
+it.each([
+  ["1.1.5+ds1", 8],
+  ["1.1.15+ds1", 16],
+  ["1.3.6", 8],
+])("with runc %s, a limit of 8 MiB becomes %d MiB", async (runc, mebibytes) => {
+  answers["/version"] = { Version: "26.1.5", Components: [{ Name: "runc", Version: runc }] };
+  answers["/containers/create"] = { Id: "a" };
+  await runtime.create({ ...plainContainer, name: "web", image: "a", resources: { memoryBytes: 8 * 1024 ** 2 } });
+  expect(JSON.parse(lastBody).HostConfig.Memory).toBe(mebibytes * 1024 ** 2);
 });
 
 const [ofSystem, ofEngine] = ["/run/containerd/containerd.sock", "/var/run/docker/containerd/containerd.sock"];

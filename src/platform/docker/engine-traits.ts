@@ -88,6 +88,18 @@ export function canMountImages({ Version: version }: EngineVersion): boolean {
   return isAtLeast(version, "29.1.4");
 }
 
+/**
+ * runc 1.1.15, which Debian 13 has, starts with a copy of its program in the container's memory, and so fails below this
+ * limit (https://github.com/opencontainers/runc/issues/4427).
+ */
+export const copyingRuncBytesMin = 16 * 1024 * 1024;
+
+export function hasCopyingRunc({ Components: components }: EngineVersion): boolean {
+  return components.some(
+    ({ Name, Version }) => Name === "runc" && isAtLeast(Version, "1.1.15") && !isAtLeast(Version, "1.2"),
+  );
+}
+
 /** How an OCI runtime converts CPU shares to the weights of cgroup v2. */
 export type WeightScale = "linear" | "logarithmic";
 
