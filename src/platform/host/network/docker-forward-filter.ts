@@ -57,6 +57,7 @@ export function createDockerForwardFilter(run: RunCommand): ForwardFilter {
     accept: ({ relays }) => (relays ? change([...podRules, relayRule], []) : change(podRules, [relayRule])),
     acceptExposed: (isWanted) => (isWanted ? change([exposedRule], []) : change([], [exposedRule])),
     async withdraw() {
+      if ((await ask("-S", chain)) === undefined) return;
       // This fails for a rule that is not there.
       for (const rule of [...podRules, relayRule, exposedRule]) await ask("-D", chain, ...rule);
     },
