@@ -110,7 +110,7 @@ async function orderWith(
       caBundle === undefined ? {} : { LEGO_CA_CERTIFICATES: trusted },
       signal,
     );
-    if (status !== 0) throw orderFailure(output, directory);
+    if (status !== 0) throw orderFailure(output, directory, hosts);
     const issued = join(place, "certificates");
     const names = await readdir(issued);
     const read = (ending: RegExp) => readFile(join(issued, names.find((name) => ending.test(name)) ?? ""), "utf8");

@@ -11,23 +11,26 @@ interface Problem {
 const customersAlone = "it issues certificates to its customers alone: set eab-key-id and eab-hmac-key of the issuer";
 const detailLengthMax = 300;
 
-/** `output`: everything that the program printed. `directory`: the authority's URL. */
-export function orderFailure(output: string, directory: string): OrderError {
+/** `output`: everything that the program printed. `directory`: the authority's URL. `hosts`: of the order. */
+export function orderFailure(output: string, directory: string, hosts: readonly string[]): OrderError {
   // An old nonce is no reason: the program asks again.
-  const problems = problemsIn(output).filter(({ type }) => type !== "badNonce");
+  const problems = problemsIn(output, hosts).filter(({ type }) => type !== "badNonce");
   if (problems.length === 0) return new OrderError(withoutAnswer(output, directory));
   return new OrderError(Array.from(new Set(problems.map(explain))).join("; "), retryTime(output));
 }
 
-/** `[a.example.org] acme: error: 400 :: urn:ietf:params:acme:error:dns :: no such name, url: ` */
-function problemsIn(output: string): readonly Problem[] {
-  const pattern =
-    /(?:\[([^\]\s]+)\] )?(?:acme: )?error: \d+ :: (?:[A-Z]+ :: \S+ :: )?urn:ietf:params:acme:error:(\w+) :: (.*)/g;
-  return Array.from(output.matchAll(pattern), ([, host = "", type = "", detail = ""]) => ({
-    host: host || "the host",
-    type,
-    detail: detail.replace(/, url: \S*$/, "").slice(0, detailLengthMax),
-  }));
+/**
+ * Finds the authority's own words, which lego passes on: `… urn:ietf:params:acme:error:dns :: no such name`. A problem is about
+ * the host that its line names first, or else about any of them.
+ */
+function problemsIn(output: string, hosts: readonly string[]): readonly Problem[] {
+  return output.split("\n").flatMap((line) => {
+    const [, type, detail = ""] = /urn:ietf:params:acme:error:(\w+)[\s:"]*(.*)/.exec(line) ?? [];
+    if (type === undefined) return [];
+    const named = line.split(/[^\w.-]+/).find((word) => hosts.includes(word));
+    const text = detail.replace(/, url: \S*$/, "").slice(0, detailLengthMax);
+    return [{ host: named ?? (hosts.length === 1 ? hosts.join() : `{${hosts.join(",")}}`), type, detail: text }];
+  });
 }
 
 function explain({ host, type, detail }: Problem): string {
