@@ -8,7 +8,7 @@ import { secretSchema } from "../api/kinds/secret.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import type { Resource } from "../api/resource.ts";
 import { servedIngresses } from "../api/rules/ingress/ingress-class.ts";
-import { secretsOfIngress } from "../api/rules/ingress/ingress-routes.ts";
+import { nameOf, secretsOfIngress } from "../api/rules/ingress/ingress-routes.ts";
 import type { BoardService, BoardServiceChange } from "../api/services/board-service.ts";
 import { type SliceObject, sliceKey } from "../protocol/board-link.ts";
 import type { FleetChange } from "../protocol/fleet-part.ts";
@@ -18,7 +18,10 @@ import { type ProxyPlan, planProxy } from "./proxy-plan.ts";
 export type SecretData = Readonly<Record<string, string>>;
 
 export interface WantedProxy {
-  readonly plan: ProxyPlan;
+  /** `<namespace>/<name>`, the oldest first. */
+  readonly ingresses: readonly string[];
+  /** The plan in which these Ingresses are left out. */
+  readonly planWithout: (leftOut: ReadonlySet<string>) => ProxyPlan;
   /** By `<namespace>/<name>` of their Secrets. */
   readonly certificates: ReadonlyMap<string, SecretData>;
   /** Ports that the board forwards to pods, with what they belong to: nothing would reach the proxy there. */
@@ -82,8 +85,11 @@ export class IngressView {
       if (object.kind !== "Secret" || !secrets.has(key)) return [];
       return [[key, secretSchema.safeParse(object).data?.data ?? {}]];
     });
+    const services = new Map(this.#services);
+    const classes = Array.from(this.#classes.values());
     return {
-      plan: planProxy(served, this.#services, Array.from(this.#classes.values())),
+      ingresses: served.map(nameOf),
+      planWithout: (leftOut) => planProxy(served, services, classes, leftOut),
       certificates: new Map(certificates),
       forwarded: new Map([...this.#portsOfPods(), ...this.#portsOfServices()]),
     };

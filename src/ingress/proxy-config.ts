@@ -6,6 +6,7 @@ import { anyHost } from "../api/rules/ingress/ingress-routes.ts";
 import type { BackendProtocol, IngressSettings } from "../api/rules/ingress/ingress-settings.ts";
 import type { ExternalServer } from "../api/rules/ingress/service-port.ts";
 import { forbiddenTargets } from "../api/services/usable-endpoints.ts";
+import { hashName } from "../lib/hash-name.ts";
 import type { PoolCookie, ProxyCertificate, ProxyPlan, ProxyPool, Rewrite } from "./proxy-plan.ts";
 import { addressOf, type ServerSlots, slotName } from "./server-slots.ts";
 
@@ -25,8 +26,13 @@ export interface ProxySurroundings {
 
 /** A name for the file of a certificate; that of the board's own for undefined. */
 export function certificateFile(secret: string | undefined): string {
-  return secret === undefined ? "own.pem" : `${secret.replace("/", "_")}.pem`;
+  if (secret === undefined) return "own.pem";
+  // A namespace and a name together may be longer than a file's name.
+  const name = secret.length > fileNameLengthMax ? `${secret.slice(0, fileNameLengthMax)}_${hashName(secret)}` : secret;
+  return `${name.replace("/", "_")}.pem`;
 }
+
+const fileNameLengthMax = 200;
 
 /**
  * Contents by file name. `certified`: the Secrets that hold a usable certificate; the others' hosts get the board's own,
@@ -69,8 +75,13 @@ function renderCertificates(
   const named = usable.map(({ secret, hosts }) => [secret, hosts.filter((host) => host !== anyHost)] as const);
   return [
     line(forAll, []),
-    ...named.flatMap(([secret, hosts]) => (hosts.length === 0 ? [] : [line(secret, hosts)])).sort(),
+    ...named.flatMap(([secret, hosts]) => inLines(hosts).map((some) => line(secret, some))).sort(),
   ].join("");
+}
+
+/** HAProxy refuses a line of this list beyond 64 kB or 2,048 words. */
+function inLines(hosts: readonly string[]): readonly (readonly string[])[] {
+  return Array.from(Map.groupBy(hosts, (_, index) => Math.floor(index / 100)).values());
 }
 
 function renderConfig(plan: ProxyPlan, slots: ServerSlots, surroundings: ProxySurroundings): string {
@@ -142,7 +153,9 @@ function renderRouting(directory: string, plan: ProxyPlan): string {
   const hasPath = (map: ReadonlyMap<string, string>, kind: HostKind) => map.keys().some((key) => kindOf(key) === kind);
   return [
     "  http-request deny deny_status 400 unless { req.hdr(host) -m reg ^[A-Za-z0-9._:[\\]-]*$ }\n",
-    set("host", "req.hdr(host),host_only,lower"),
+    set("host", "req.hdr(host),lower"),
+    // HAProxy 2.4 has no converter `host_only`.
+    set("host", "var(txn.host),regsub(:[0-9]*$,)", "{ var(txn.host) -m sub : }"),
     set("host", "var(txn.host),regsub(\\.$,)", "{ var(txn.host) -m end . }"),
     ...(plan.challenges.size > 0 ? answerChallenges(directory) : []),
     set("path", "path,url_dec,url_enc"),

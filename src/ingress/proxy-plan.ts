@@ -3,7 +3,7 @@ import type { Ingress } from "../api/kinds/networking/ingress.ts";
 import type { IngressClass } from "../api/kinds/networking/ingress-class.ts";
 import { classOf } from "../api/rules/ingress/ingress-class.ts";
 import { certifiedHosts, type IngressRoute, ingressRoutes, nameOf } from "../api/rules/ingress/ingress-routes.ts";
-import type { IngressSettings } from "../api/rules/ingress/ingress-settings.ts";
+import { type IngressSettings, usualSettings } from "../api/rules/ingress/ingress-settings.ts";
 import { orderedCertificates, thumbprintOf } from "../api/rules/ingress/ordered-certificates.ts";
 import { encodePath, type RoutePath } from "../api/rules/ingress/route-path.ts";
 import { type ExternalServer, externalServer, findServicePort } from "../api/rules/ingress/service-port.ts";
@@ -66,12 +66,29 @@ export interface ProxyCertificate {
   readonly hosts: readonly string[];
 }
 
-/** `ingresses`: those that this board serves, the oldest first. `services`: by `<namespace>/<name>`. */
+/** Gets the requests of Ingresses that are left out, so that these reach no other Ingress's pods in their place. */
+const leftOutPool: ProxyPool = {
+  name: "left-out",
+  settings: usualSettings,
+  isClosed: true,
+  redirects: false,
+  rewrite: undefined,
+  cookie: undefined,
+  isByClient: false,
+  servers: [],
+};
+
+/**
+ * `ingresses`: those that this board serves, the oldest first. `services`: by `<namespace>/<name>`. `leftOut`: names of
+ * Ingresses of which only hosts and paths count. Their requests get the status 503.
+ */
 export function planProxy(
   ingresses: readonly Ingress[],
   services: ReadonlyMap<string, BoardService>,
   classes: readonly IngressClass[] = [],
+  leftOut: ReadonlySet<string> = new Set(),
 ): ProxyPlan {
+  const kept = ingresses.filter((ingress) => !leftOut.has(nameOf(ingress)));
   const exact = new Map<string, string>();
   const prefixes = new Map<string, string>();
   const defaults = new Map<string, string>();
@@ -80,7 +97,7 @@ export function planProxy(
     services.get(`${metadata.namespace ?? ""}/${name}`)?.guards ?? [];
   for (const route of ingressRoutes(ingresses, guardsOf).routes) {
     const { host, path } = route;
-    const pool = poolOf(route, services);
+    const pool = leftOut.has(nameOf(route.ingress)) ? leftOutPool : poolOf(route, services);
     pools.set(pool.name, pool);
     if (path === undefined) defaults.set(host, pool.name);
     else if (path.kind === "exact") exact.set(`${host}${path.key}`, pool.name);
@@ -91,8 +108,8 @@ export function planProxy(
     prefixes,
     defaults,
     pools: Array.from(pools.values()),
-    certificates: certificatesOf(ingresses),
-    challenges: challengesOf(ingresses, classes),
+    certificates: certificatesOf(kept),
+    challenges: challengesOf(kept, classes),
   };
 }
 

@@ -3,11 +3,15 @@ import { existsSync } from "node:fs";
 import { request } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
 import { createServer } from "node:net";
+import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { loopbackNetwork } from "../../../test/support/loopback-network.ts";
+import type { ProxyPlan } from "../../ingress/proxy-plan.ts";
 import { runCommand } from "../host/run-command.ts";
+import { isPortFree } from "./free-ports.ts";
 import { removeIngressProxy } from "./ingress-proxy.ts";
+import { changeServers } from "./proxy-socket.ts";
 import { aCertificate } from "./testing/a-certificate.ts";
 import { type Answer, anIngress, ProxyUnderTest, toService } from "./testing/proxy-under-test.ts";
 
@@ -117,6 +121,14 @@ describe("a certificate", () => {
     expect(headers[":status"]).toBe(200);
     client.destroy();
   });
+
+  it("may have the longest name, and thousands of hosts", async () => {
+    const secretName = "s".repeat(253);
+    const hosts = Array.from({ length: 2_100 }, (_, index) => `h${index}.example.org`);
+    const many = anIngress("many", { tls: [{ hosts, secretName }], rules: [] });
+    await proxy.serve([many], pods, new Map([[`default/${secretName}`, aCertificate("many")]]));
+    expect(await certifiedName("h2099.example.org")).toBe("many");
+  });
 });
 
 describe("annotations", () => {
@@ -177,9 +189,11 @@ describe("annotations", () => {
     { "backend-protocol": "GRPCS", "proxy-connect-timeout": "5", "proxy-read-timeout": "3600s" },
     { affinity: "cookie", "session-cookie-path": "/a", "session-cookie-samesite": "Lax" },
     { "denylist-source-range": "192.0.2.0/24,192.0.2.1", "upstream-vhost": "web.internal" },
+    { "proxy-read-timeout": "31536000", "proxy-connect-timeout": "9".repeat(30), "proxy-body-size": "999999999g" },
+    { affinity: "cookie", "session-cookie-max-age": "9".repeat(30), "rewrite-target": `/${"€".repeat(1023)}` },
   ])("HAProxy takes %j", async (settings) => {
     await serve(settings);
-    expect(proxy.states.at(-1)?.problem).toBeUndefined();
+    expect(proxy.states.at(-1)).toMatchObject({ problem: undefined, refusedIngresses: new Map() });
   });
 
   it("a list of addresses keeps others away, and so does a protection that is not supported", async () => {
@@ -189,6 +203,50 @@ describe("annotations", () => {
     expect((await proxy.ask("a")).status).toBe(200);
     await serve({ "auth-type": "basic" });
     expect((await proxy.ask("a")).status).toBe(503);
+  });
+});
+
+describe("what HAProxy refuses", () => {
+  const site = (name: string, service: string, path = "/") => anIngress(name, { rules: [rule("a", service, path)] });
+  const sites = [
+    site("first", "web"),
+    site("odd", "api", "/odd"),
+    site("later", "web", "/later"),
+    site("odder", "api", "/odder"),
+  ];
+  /** Gives the pools whose name begins so a timeout that is too long. */
+  const spoiling = (start: string) => ({
+    alter: (plan: ProxyPlan) => ({
+      ...plan,
+      pools: plan.pools.map((pool) =>
+        pool.name.startsWith(start) ? { ...pool, settings: { ...pool.settings, readSeconds: 31_536_000 } } : pool,
+      ),
+    }),
+  });
+  const statuses = () =>
+    Promise.all(["/", "/odd", "/later"].map(async (path) => (await proxy.ask("a", { path })).status));
+
+  it("is left out at a cold start and while pods change, and served once it is corrected", async () => {
+    await proxy.serve([], pods);
+    await proxy.serve(sites, pods, new Map(), spoiling("default.api"));
+    const reason = expect.stringMatching(/^haproxy \d+\.\d+.*31536000s/);
+    expect(proxy.states.at(-1)?.problem).toBeUndefined();
+    expect(Object.fromEntries(proxy.states.at(-1)?.refusedIngresses ?? [])).toEqual({
+      "default/odd": reason,
+      "default/odder": reason,
+    });
+    expect(await statuses()).toEqual([200, 503, 200]);
+    const files = proxy.proxy.record?.files;
+    await proxy.serve(sites, { ...pods, web: ["10.42.9.9"] }, new Map(), spoiling("default.api"));
+    expect([read(await proxy.ask("a")).address, proxy.proxy.record?.files]).toEqual(["10.42.9.9", files]);
+    await proxy.serve(sites, pods);
+    expect([await statuses(), proxy.states.at(-1)?.refusedIngresses.size]).toEqual([[200, 200, 200], 0]);
+  });
+
+  it("without any Ingress is blamed on none, and the configuration before stays", async () => {
+    await proxy.serve(sites, pods, new Map(), spoiling(""));
+    expect(proxy.states.at(-1)?.problem?.message).toMatch(/^haproxy \d+\.\d+\S* refuses .* apt-get install/);
+    expect([await statuses(), proxy.states.at(-1)?.refusedIngresses.size]).toEqual([[200, 200, 200], 0]);
   });
 });
 
@@ -225,19 +283,45 @@ describe("while things change", () => {
     await proxy.serve([ingress], { web: [] });
     expect((await proxy.ask("a")).status).toBe(503);
     expect(record()?.files).toBe(before);
+    // The pod returns to its place with its address.
+    await proxy.serve([ingress], { web: ["10.42.9.9"] });
+    expect([(await proxy.ask("a")).status, record()?.files, proxy.states.at(-1)?.problem]).toEqual([
+      200,
+      before,
+      undefined,
+    ]);
     expect((await proxy.ask("b")).status).toBe(503);
+  });
+
+  it("servers that are not as they should be after a change of pods are put right by a reload", async () => {
+    await proxy.serve([ingress], { web: ["10.42.1.2"] });
+    const { files, slots = {} } = proxy.proxy.record ?? {};
+    const pool = Object.keys(slots).find((name) => name.startsWith("default.web"));
+    await changeServers(join(proxy.directory, "proxy.sock"), [`set server ${pool}/s1 state maint`], new Map());
+    await proxy.serve([ingress], { web: ["10.42.1.2", "10.42.9.9"] });
+    expect(proxy.states.at(-1)?.problem).toBeUndefined();
+    expect(proxy.proxy.record?.files).not.toBe(files);
+  });
+
+  it("ends when the last Ingress went while bramble was away", async () => {
+    await proxy.serve([ingress], pods);
+    await proxy.restart();
+    proxy.proxy.want(undefined);
+    await expect.poll(() => proxy.proxy.record, { timeout: 15_000 }).toBeUndefined();
+    await expect.poll(() => isPortFree(80, proxy.address), { timeout: 15_000 }).toBe(true);
+    await proxy.serve([ingress], pods);
   });
 
   it("a port that another program has is named, and the other one served", async () => {
     await proxy.serve([], pods);
-    expect(proxy.states.at(-1)).toEqual({ ports: [], problem: undefined });
+    expect(proxy.states.at(-1)).toMatchObject({ ports: [], problem: undefined });
     const other = createServer().listen(80, proxy.address);
     await once(other, "listening");
     await proxy.serve([ingress], pods);
     expect(proxy.states.at(-1)).toMatchObject({ ports: [443], problem: { reason: "PortTaken" } });
     other.close();
     await proxy.serve([ingress], pods);
-    await expect.poll(() => proxy.states.at(-1)).toEqual({ ports: [80, 443], problem: undefined });
+    await expect.poll(() => proxy.states.at(-1)).toMatchObject({ ports: [80, 443], problem: undefined });
   });
 
   it("leaves neither a process nor a file when the board leaves its fleet", async () => {

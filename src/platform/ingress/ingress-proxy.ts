@@ -1,6 +1,6 @@
 /**
  * Keeps one HAProxy running for the Ingresses of this board, and none where there are none. A configuration that HAProxy
- * refuses never replaces a working one.
+ * refuses never replaces a working one, and an Ingress that it refuses is left out.
  */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -14,8 +14,10 @@ import { readCertificate } from "./certificates.ts";
 import { isPortFree } from "./free-ports.ts";
 import { installProxy, isInstalled } from "./install-program.ts";
 import { contentDigest, type ProxyContent, useFiles, writeFiles, writeServers } from "./proxy-files.ts";
-import { proxyPaths, reloadProxy, startProxy, tellProxy } from "./proxy-process.ts";
+import { proxyFailure, proxyPaths, proxyVersion, reloadProxy, startProxy } from "./proxy-process.ts";
 import { type ProxyRecord, readProxyRecord, writeProxyRecord } from "./proxy-record.ts";
+import { changeServers } from "./proxy-socket.ts";
+import { refusedIngresses } from "./refused-ingresses.ts";
 
 const checkMs = 1_000;
 /** Several Ingresses often change together, and every reload costs a process. */
@@ -28,7 +30,13 @@ export interface ProxyState {
   readonly ports: readonly number[];
   /** Why it does not serve all of them, or not all of their ports. */
   readonly problem: ProxyProblem | undefined;
+  /** HAProxy's version and its reason, by `<namespace>/<name>` of the Ingresses that are left out. */
+  readonly refusedIngresses: ReadonlyMap<string, string>;
+  /** HAProxy's reason by `<namespace>/<name>` of the Secrets whose hosts get the board's own certificate. */
+  readonly refusedCertificates: ReadonlyMap<string, string>;
 }
+
+type ContentWithout = (leftOut: Iterable<string>) => ProxyContent;
 
 export interface ProxyProblem {
   readonly reason: string;
@@ -56,6 +64,9 @@ export class IngressProxy {
   #wanted: { readonly proxy: WantedProxy | undefined } | undefined;
   /** What the running proxy does completely. */
   #served: WantedProxy | undefined;
+  /** `digest`: of the content with all Ingresses. While that stays, they need not be searched again. */
+  #refused: { readonly digest: string; readonly ingresses: ReadonlyMap<string, string> } | undefined;
+  #refusedCertificates: ReadonlyMap<string, string> = new Map();
   #failures = 0;
   #running: Promise<void> | undefined;
   #isStopped = false;
@@ -112,31 +123,41 @@ export class IngressProxy {
 
   /** Returns when to look again; undefined if only a change can make that necessary. */
   async #keep(wanted: WantedProxy | undefined): Promise<number | undefined> {
-    const { onState } = this.#options;
     if (this.#record !== undefined && !(await isRunning(this.#record))) this.#record = undefined;
-    if (this.#record !== undefined && wanted === this.#served) return checkMs;
+    if (this.#record !== undefined && wanted !== undefined && wanted === this.#served) return checkMs;
     this.#served = undefined;
     try {
       const problem = wanted === undefined ? await this.#end() : await this.#serve(wanted);
       this.#failures = 0;
-      onState({ ports: this.ports, problem });
+      this.#report(problem);
       if (wanted === undefined) return undefined;
       if (problem !== undefined) return problemCheckMs;
       this.#served = wanted;
       return checkMs;
     } catch (error) {
       this.#failures += 1;
-      onState({ ports: this.ports, problem: { reason: "ProxyFailed", message: messageOf(error) } });
+      this.#report({ reason: "ProxyFailed", message: messageOf(error) });
       return Math.min(checkMs * 2 ** this.#failures, longestRetryMs);
     }
   }
 
+  #report(problem: ProxyProblem | undefined): void {
+    this.#options.onState({
+      ports: this.ports,
+      problem,
+      refusedIngresses: this.#refused?.ingresses ?? new Map(),
+      refusedCertificates: this.#refusedCertificates,
+    });
+  }
+
   async #end(): Promise<undefined> {
+    this.#refused = undefined;
+    this.#refusedCertificates = new Map();
     await removeIngressProxy(this.#options.directory);
     this.#record = undefined;
   }
 
-  async #serve({ plan, certificates, forwarded }: WantedProxy): Promise<ProxyProblem | undefined> {
+  async #serve({ ingresses, planWithout, certificates, forwarded }: WantedProxy): Promise<ProxyProblem | undefined> {
     const { directory, address, nameServer, httpPort, httpsPort, log } = this.#options;
     if (!(await isInstalled("haproxy"))) {
       log.info("installing haproxy, which the first Ingress needs");
@@ -144,51 +165,101 @@ export class IngressProxy {
     }
     const taken = await this.#takenPorts(forwarded);
     const free = (port: number | undefined) => (port === undefined || taken.has(port) ? undefined : port);
-    const content: ProxyContent = {
-      plan,
-      slots: assignSlots(slotsOf(this.#record), plan.pools),
-      certificates: usableCertificates(certificates),
-      surroundings: {
-        socket: join(directory, proxyPaths.socket),
-        ...(address !== undefined && { address }),
-        nameServer,
-        httpPort: free(httpPort),
-        httpsPort: free(httpsPort),
-      },
+    const surroundings = {
+      socket: join(directory, proxyPaths.socket),
+      ...(address !== undefined && { address }),
+      nameServer,
+      httpPort: free(httpPort),
+      httpsPort: free(httpsPort),
     };
-    const ports = [content.surroundings.httpPort, content.surroundings.httpsPort].flatMap((port) => port ?? []);
-    if (ports.length > 0) await this.#apply(content, ports);
+    const usable = usableCertificates(certificates);
+    const contentWithout: ContentWithout = (leftOut) => {
+      const plan = planWithout(new Set(leftOut));
+      return { plan, slots: assignSlots(slotsOf(this.#record), plan.pools), certificates: usable, surroundings };
+    };
+    const ports = [surroundings.httpPort, surroundings.httpsPort].flatMap((port) => port ?? []);
+    if (ports.length > 0) await this.#applyAccepted(ingresses, contentWithout, ports);
     else await this.#end();
     return taken.size === 0 ? undefined : portsTaken(taken);
   }
 
-  async #apply(content: ProxyContent, ports: readonly number[]): Promise<void> {
+  /** Applies all Ingresses, or those that HAProxy takes. */
+  async #applyAccepted(
+    names: readonly string[],
+    contentWithout: ContentWithout,
+    ports: readonly number[],
+  ): Promise<void> {
+    const whole = contentWithout([]);
+    if (this.#refused !== undefined && this.#refused.digest !== contentDigest(whole)) this.#refused = undefined;
+    if (this.#refused === undefined) {
+      if ((await this.#apply(whole, ports)) === undefined) return;
+      this.#refused = { digest: contentDigest(whole), ingresses: await this.#findRefused(names, contentWithout) };
+    }
+    const fault = await this.#apply(contentWithout(this.#refused.ingresses.keys()), ports);
+    if (fault === undefined) return;
+    this.#refused = undefined;
+    throw await proxyFailure(`refuses the configuration (${fault})`);
+  }
+
+  /** Rejects if HAProxy refuses a configuration without any Ingress, too. */
+  async #findRefused(names: readonly string[], contentWithout: ContentWithout): Promise<ReadonlyMap<string, string>> {
+    const faultWithout = async (leftOut: Iterable<string>) =>
+      (await writeFiles(this.#options.directory, this.#spareFiles, contentWithout(leftOut))).fault;
+    const fault = await faultWithout(names);
+    if (fault !== undefined) throw await proxyFailure(`refuses the configuration (${fault})`);
+    const version = await proxyVersion();
+    const refused = await refusedIngresses(names, faultWithout);
+    return new Map(Array.from(refused, ([name, reason]) => [name, `${version}: ${reason}`]));
+  }
+
+  /** The directory that the running proxy does not read. */
+  get #spareFiles(): string {
+    return this.#record?.files === "a" ? "b" : "a";
+  }
+
+  /** Returns HAProxy's reason if it refuses the content. Nothing has changed then. */
+  async #apply(content: ProxyContent, ports: readonly number[]): Promise<string | undefined> {
+    const digest = contentDigest(content);
+    if (this.#record?.digest === digest && (await this.#changeServers(this.#record, content))) return undefined;
+    const files = this.#spareFiles;
+    const { fault, refusedCertificates } = await writeFiles(this.#options.directory, files, content);
+    if (fault !== undefined) return fault;
+    await this.#load({ ports: [...ports], digest, files, slots: recordedSlots(content.slots) });
+    this.#refusedCertificates = refusedCertificates;
+    return undefined;
+  }
+
+  /** Returns whether the running proxy has the content's servers now. */
+  async #changeServers(running: ProxyRecord, content: ProxyContent): Promise<boolean> {
+    const { directory, log } = this.#options;
+    const commands = slotCommands(slotsOf(running), content.slots);
+    if (commands.length === 0) return true;
+    const slots = recordedSlots(content.slots);
+    await writeServers(directory, running.files, content);
+    // Whatever of it arrives: the next attempt reloads.
+    await this.#remember({ ...running, digest: "", slots });
+    try {
+      await changeServers(content.surroundings.socket, commands, content.slots);
+    } catch (error) {
+      log.warn("haproxy did not take a change of pods, and is reloaded", { cause: messageOf(error) });
+      return false;
+    }
+    await this.#remember({ ...running, slots });
+    return true;
+  }
+
+  async #load(next: Omit<ProxyRecord, "pid" | "startedAt">): Promise<void> {
     const { directory, clock, log } = this.#options;
     const running = this.#record;
-    const digest = contentDigest(content);
-    const slots = recordedSlots(content.slots);
-    if (running?.digest === digest) {
-      const commands = slotCommands(slotsOf(running), content.slots);
-      if (commands.length === 0) return;
-      await writeServers(directory, running.files, content);
-      // Whatever of it arrives: the next attempt reloads.
-      await this.#remember({ ...running, digest: "", slots });
-      await tellProxy(directory, commands);
-      await this.#remember({ ...running, slots });
-      return;
-    }
-    const files = running?.files === "a" ? "b" : "a";
-    for (const [secret, reason] of await writeFiles(directory, files, content))
-      log.warn("haproxy refuses a certificate: its hosts are served with the board's own", { secret, reason });
-    await useFiles(directory, files);
+    await useFiles(directory, next.files);
     try {
       if (running === undefined) {
         const started = await startProxy(directory, clock);
-        await this.#remember({ ...started, ports: [...ports], digest, files, slots });
-        log.info("this board serves Ingresses", { ports });
+        await this.#remember({ ...started, ...next });
+        log.info("this board serves Ingresses", { ports: next.ports });
       } else {
         await reloadProxy(running, directory, clock);
-        await this.#remember({ ...running, ports: [...ports], digest, files, slots });
+        await this.#remember({ ...running, ...next });
       }
     } catch (error) {
       if (running !== undefined) await useFiles(directory, running.files);

@@ -63,7 +63,7 @@ beforeAll(async () => {
   const ingress = anIngress("table", { rules });
   const pods = Object.fromEntries(Array.from(services.values(), (name, index) => [name, [`10.42.1.${index + 2}`]]));
   await proxy.serve([ingress], pods);
-  expect(proxy.states.at(-1)).toEqual({ ports: [80, 443], problem: undefined });
+  expect(proxy.states.at(-1)).toMatchObject({ ports: [80, 443], problem: undefined });
   names = new Map(Array.from(services, ([path, name]) => [name, path]));
 });
 afterAll(() => proxy[Symbol.asyncDispose]());

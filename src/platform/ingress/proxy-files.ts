@@ -33,15 +33,18 @@ export async function writeServers(directory: string, files: string, content: Pr
   await replaceFile(join(place, basename(proxyPaths.config)), rendered);
 }
 
+export interface CheckedFiles {
+  /** Why HAProxy refuses the files; undefined if it takes them. */
+  readonly fault: string | undefined;
+  /** HAProxy's reasons by Secret. */
+  readonly refusedCertificates: ReadonlyMap<string, string>;
+}
+
 /**
  * Writes everything into a new directory `files`. Certificates that HAProxy refuses are left out, so that one of them does
- * not keep all changes away; returns their Secrets with the reasons. Rejects if it refuses anything else.
+ * not keep all changes away.
  */
-export async function writeFiles(
-  directory: string,
-  files: string,
-  content: ProxyContent,
-): Promise<ReadonlyMap<string, string>> {
+export async function writeFiles(directory: string, files: string, content: ProxyContent): Promise<CheckedFiles> {
   const place = join(directory, files);
   const certificates = new Map(content.certificates);
   const refused = new Map<string, string>();
@@ -53,9 +56,9 @@ export async function writeFiles(
     texts.set(certificateFile(undefined), await ownCertificate(directory));
     for (const [name, text] of texts) await writeFile(join(place, name), text, { mode: 0o600 });
     const fault = await configurationFault(join(place, basename(proxyPaths.config)));
-    if (fault === undefined) return refused;
+    if (fault === undefined) return { fault, refusedCertificates: refused };
     const culprit = Array.from(certificates.keys()).find((secret) => fault.includes(`/${certificateFile(secret)}`));
-    if (culprit === undefined) throw new Error(`haproxy refuses the configuration, and keeps the one before: ${fault}`);
+    if (culprit === undefined) return { fault, refusedCertificates: refused };
     certificates.delete(culprit);
     refused.set(culprit, fault);
   }

@@ -1,17 +1,21 @@
-/** Starts and reloads HAProxy, which may outlive this process, and talks to it. */
+/** Starts and reloads HAProxy, which may outlive this process. */
 import { spawn } from "node:child_process";
 import { open, readFile, stat, truncate } from "node:fs/promises";
-import { createConnection } from "node:net";
 import { join } from "node:path";
 import { type Clock, delay } from "../../lib/clock.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { identifyProcess, isRunning, type LastingProcess } from "../host/lasting-process.ts";
+import { programVersion } from "../host/program-version.ts";
 import { CommandError, runCommand } from "../host/run-command.ts";
+import { workerOf } from "./proxy-socket.ts";
 
 const program = "haproxy";
+/** The first with `option idle-close-on-response`. */
+const oldestVersion = "2.4.11";
 const loadsWithinMs = 20_000;
 const pauseMs = 20;
-const answersWithinMs = 5_000;
+const signalAgainMs = 5_000;
+const reasonLengthMax = 600;
 const logBytesMax = 256 << 10;
 
 /** Where things are below the proxy's directory. */
@@ -23,16 +27,28 @@ export async function configurationFault(path: string): Promise<string | undefin
     await runCommand([program, "-c", "-f", path]);
     return undefined;
   } catch (error) {
-    if (error instanceof CommandError) return alertsIn(error.stderr);
+    if (error instanceof CommandError && !error.isKilled) return reasonIn(error.stderr);
     throw error;
   }
 }
 
-/** Starts it in a session of its own, so that it stays when this process ends. Rejects with its reason if it ends. */
+/** `haproxy 2.6.12` */
+export function proxyVersion(): Promise<string> {
+  return programVersion([program, "-v"]);
+}
+
+/** For a failure that no Ingress causes. `what` continues the program's name. */
+export async function proxyFailure(what: string): Promise<Error> {
+  return new Error(
+    `${await proxyVersion()} ${what}. Bramble needs ${program} ${oldestVersion} or newer: if it is older or damaged, run apt-get install --reinstall ${program}`,
+  );
+}
+
+/** Starts it in a session of its own, so that it stays when this process ends. Rejects if it does not load in time, and ends it then. */
 export async function startProxy(directory: string, clock: Clock): Promise<LastingProcess> {
   const log = await open(join(directory, proxyPaths.log), "a", 0o600);
   try {
-    const from = (await log.stat()).size;
+    const before = await stateBefore(directory);
     const child = spawn(program, ["-W", "-f", join(directory, proxyPaths.config)], {
       detached: true,
       cwd: "/",
@@ -45,67 +61,78 @@ export async function startProxy(directory: string, clock: Clock): Promise<Lasti
     failed.catch(() => {});
     child.unref();
     const started = child.pid === undefined ? await failed : await identifyProcess(child.pid);
-    if (started === undefined) throw new Error(alertsIn(await readLog(directory, from)));
-    await untilLoaded(started, directory, from, clock);
+    if (started === undefined) throw await proxyFailure(`ended (${reasonIn(await readLog(directory, before))})`);
+    try {
+      await untilLoaded(started, directory, before, clock);
+    } catch (error) {
+      killProxy(started);
+      throw error;
+    }
     return started;
   } finally {
     await log.close();
   }
 }
 
-/** The process takes the configuration anew. If it cannot, it goes on with the one before, and this rejects. */
+/**
+ * The process takes the configuration anew. If it cannot, this rejects, and it goes on with the one before. If it does not
+ * answer at all, it is ended, so that the next attempt starts another.
+ */
 export async function reloadProxy(proxy: LastingProcess, directory: string, clock: Clock): Promise<void> {
   const path = join(directory, proxyPaths.log);
   if ((await stat(path)).size > logBytesMax) await truncate(path);
-  const { size } = await stat(path);
-  process.kill(proxy.pid, "SIGUSR2");
-  await untilLoaded(proxy, directory, size, clock);
-}
-
-/** Sends commands to the running process. Rejects if it does not take one of them. */
-export async function tellProxy(directory: string, commands: readonly string[]): Promise<void> {
-  for (const command of commands) {
-    const answer = await ask(join(directory, proxyPaths.socket), command);
-    // It answers a change of address with what it has changed, and other changes with nothing.
-    if (answer.trim() !== "" && !/changed from|no need to change/.test(answer))
-      throw new Error(`${program} refused \`${command}\`: ${answer.trim()}`);
+  const before = await stateBefore(directory);
+  const signal = () => isRunning(proxy) && process.kill(proxy.pid, "SIGUSR2");
+  signal();
+  // It ignores the signal while it finishes the load before, and logs every reload that it begins.
+  const cancel = clock.after(signalAgainMs, () => {
+    void readLog(directory, before).then((log) => log === "" && signal());
+  });
+  try {
+    await untilLoaded(proxy, directory, before, clock);
+  } catch (error) {
+    if ((await workerOf(join(directory, proxyPaths.socket))) === undefined) killProxy(proxy);
+    throw error;
+  } finally {
+    cancel();
   }
 }
 
-function ask(path: string, command: string): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const socket = createConnection(path);
-    let answer = "";
-    socket
-      .setEncoding("utf8")
-      .setTimeout(answersWithinMs, () => socket.destroy(new Error(`${program} does not answer`)));
-    socket.on("data", (text: string) => {
-      answer += text;
-    });
-    socket.on("error", reject).on("end", () => resolve(answer));
-    socket.end(`${command}\n`);
-  });
+/** With its workers, which would keep the ports. */
+function killProxy(proxy: LastingProcess): void {
+  if (isRunning(proxy)) process.kill(-proxy.pid, "SIGKILL");
 }
 
-/** `from`: the length of the log before. */
-async function untilLoaded(proxy: LastingProcess, directory: string, from: number, clock: Clock): Promise<void> {
+interface StateBefore {
+  readonly logBytes: number;
+  readonly worker: string | undefined;
+}
+
+async function stateBefore(directory: string): Promise<StateBefore> {
+  const { size } = await stat(join(directory, proxyPaths.log));
+  return { logBytes: size, worker: await workerOf(join(directory, proxyPaths.socket)) };
+}
+
+/** The configuration is loaded when a new worker answers. */
+async function untilLoaded(proxy: LastingProcess, directory: string, before: StateBefore, clock: Clock): Promise<void> {
   const deadlineMs = clock.monotonicMs() + loadsWithinMs;
-  for (;;) {
-    const isThere = await isRunning(proxy);
-    const log = await readLog(directory, from);
-    if (log.includes("Loading success")) return;
-    if (!isThere || log.includes("Loading failure")) throw new Error(alertsIn(log));
-    if (clock.monotonicMs() > deadlineMs) throw new Error(`${program} did not load its configuration in time`);
+  while (isRunning(proxy) && clock.monotonicMs() <= deadlineMs) {
+    const worker = await workerOf(join(directory, proxyPaths.socket));
+    if (worker !== undefined && worker !== before.worker) return;
     await delay(clock, pauseMs);
   }
+  const what = isRunning(proxy) ? `did not load its configuration within ${loadsWithinMs / 1000} s` : "ended";
+  throw await proxyFailure(`${what} (${reasonIn(await readLog(directory, before))})`);
 }
 
-async function readLog(directory: string, from: number): Promise<string> {
-  return (await readFile(join(directory, proxyPaths.log))).subarray(from).toString();
+async function readLog(directory: string, { logBytes }: StateBefore): Promise<string> {
+  const log = await readFile(join(directory, proxyPaths.log)).catch(() => Buffer.alloc(0));
+  return log.subarray(logBytes).toString();
 }
 
-/** `[ALERT]    (4711) : reason` */
-function alertsIn(text: string): string {
-  const alerts = Array.from(text.matchAll(/^\[ALERT\]\s+\(\d+\) : (.*)$/gm), ([, alert = ""]) => alert);
-  return alerts.slice(0, 3).join("; ") || `${program} ended`;
+/** The first lines of the form `[ALERT]    (4711) : reason`, or else the last lines. */
+function reasonIn(output: string): string {
+  const alerts = Array.from(output.matchAll(/^\[ALERT\].*?\(\d+\) : (.*)$/gm), ([, alert = ""]) => alert);
+  const lines = alerts.length > 0 ? alerts.slice(0, 3) : output.trim().split("\n").slice(-3);
+  return lines.map((line) => line.slice(0, reasonLengthMax)).join("; ") || "it gives no reason";
 }

@@ -57,7 +57,7 @@ export interface ReadSettings {
   readonly unprotected: readonly string[];
 }
 
-const usual: IngressSettings = {
+export const usualSettings: IngressSettings = {
   redirect: "certified",
   bodyBytesMax: undefined,
   connectSeconds: undefined,
@@ -131,7 +131,7 @@ const needless =
   /^(proxy-(request-)?buffering|proxy-buffers?-(size|number)|proxy-busy-buffers-size|proxy-max-temp-file-size|proxy-http-version|proxy-send-timeout|proxy-next-upstream.*|client-body-buffer-size|websocket-services|affinity-mode|affinity-canary-behavior|session-cookie-(hash|change-on-failure|conditional-samesite-none|secure)|service-upstream|ssl-prefer-server-ciphers)$/;
 
 export function readIngressSettings(annotations: Readonly<Record<string, string>> = {}): ReadSettings {
-  let settings = usual;
+  let settings = usualSettings;
   const ignored: string[] = [];
   const unprotected: string[] = [];
   // Other proxies' come first and Bramble's own last, so that these count.

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { type Ingress, ingressResource } from "../../../api/kinds/networking/ingress.ts";
 import type { IngressClass } from "../../../api/kinds/networking/ingress-class.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
+import { nameOf } from "../../../api/rules/ingress/ingress-routes.ts";
 import type { BoardService } from "../../../api/services/board-service.ts";
 import type { SecretData } from "../../../ingress/ingress-view.ts";
 import { type ProxyPlan, planProxy } from "../../../ingress/proxy-plan.ts";
@@ -45,6 +46,8 @@ export interface ServeOptions {
   /** Of Services of the type ExternalName. */
   readonly externalNames?: Readonly<Record<string, string>>;
   readonly classes?: readonly IngressClass[];
+  /** Changes the plan to one that no Ingress can ask for. */
+  readonly alter?: (plan: ProxyPlan) => ProxyPlan;
 }
 
 export class ProxyUnderTest implements AsyncDisposable {
@@ -95,7 +98,7 @@ export class ProxyUnderTest implements AsyncDisposable {
     ingresses: readonly Ingress[],
     pods: Readonly<Record<string, readonly string[]>>,
     certificates: ReadonlyMap<string, SecretData> = new Map(),
-    { externalNames = {}, classes = [] }: ServeOptions = {},
+    { externalNames = {}, classes = [], alter = (plan) => plan }: ServeOptions = {},
   ): Promise<void> {
     const services = new Map<string, BoardService>();
     for (const [name, externalName] of Object.entries(externalNames))
@@ -106,8 +109,10 @@ export class ProxyUnderTest implements AsyncDisposable {
       for (const address of addresses) await this.#startPod(address, name);
     }
     const before = this.states.length;
-    const plan = this.#onLoopback(planProxy(ingresses, services, classes));
-    this.proxy.want(ingresses.length === 0 ? undefined : { plan, certificates, forwarded: new Map() });
+    const planWithout = (leftOut: ReadonlySet<string>) =>
+      alter(this.#onLoopback(planProxy(ingresses, services, classes, leftOut)));
+    const wanted = { ingresses: ingresses.map(nameOf), planWithout, certificates, forwarded: new Map() };
+    this.proxy.want(ingresses.length === 0 ? undefined : wanted);
     while (this.states.length === before) await new Promise((resolve) => setTimeout(resolve, 10));
   }
 
