@@ -308,7 +308,7 @@ describe("while things change", () => {
     await proxy.restart();
     proxy.proxy.want(undefined);
     await expect.poll(() => proxy.proxy.record, { timeout: 15_000 }).toBeUndefined();
-    await expect.poll(() => isPortFree(80, proxy.address), { timeout: 15_000 }).toBe(true);
+    expect(await isPortFree(80, proxy.address)).toBe(true);
     await proxy.serve([ingress], pods);
   });
 

@@ -14,7 +14,7 @@ import { readCertificate } from "./certificates.ts";
 import { isPortFree } from "./free-ports.ts";
 import { installProxy, isInstalled } from "./install-program.ts";
 import { contentDigest, type ProxyContent, useFiles, writeFiles, writeServers } from "./proxy-files.ts";
-import { proxyFailure, proxyPaths, proxyVersion, reloadProxy, startProxy } from "./proxy-process.ts";
+import { proxyFailure, proxyPaths, proxyVersion, reloadProxy, startProxy, untilEnded } from "./proxy-process.ts";
 import { type ProxyRecord, readProxyRecord, writeProxyRecord } from "./proxy-record.ts";
 import { changeServers } from "./proxy-socket.ts";
 import { refusedIngresses } from "./refused-ingresses.ts";
@@ -153,7 +153,9 @@ export class IngressProxy {
   async #end(): Promise<undefined> {
     this.#refused = undefined;
     this.#refusedCertificates = new Map();
-    await removeIngressProxy(this.#options.directory);
+    const { directory, clock } = this.#options;
+    await removeIngressProxy(directory);
+    if (this.#record !== undefined) await untilEnded(this.#record, clock);
     this.#record = undefined;
   }
 

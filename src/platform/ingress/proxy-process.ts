@@ -14,6 +14,7 @@ const program = "haproxy";
 const oldestVersion = "2.4.11";
 const loadsWithinMs = 20_000;
 const pauseMs = 20;
+const endsWithinMs = 5_000;
 const signalAgainMs = 5_000;
 const reasonLengthMax = 600;
 const logBytesMax = 256 << 10;
@@ -96,6 +97,12 @@ export async function reloadProxy(proxy: LastingProcess, directory: string, cloc
   } finally {
     cancel();
   }
+}
+
+/** Waits a while for a proxy that was told to end: until then, its ports would seem to be another program's. */
+export async function untilEnded(proxy: LastingProcess, clock: Clock): Promise<void> {
+  const deadlineMs = clock.monotonicMs() + endsWithinMs;
+  while (isRunning(proxy) && clock.monotonicMs() < deadlineMs) await delay(clock, pauseMs);
 }
 
 /** With its workers, which would keep the ports. */
