@@ -95,12 +95,14 @@ describe("a script that Node runs", () => {
         process.execPath,
         "--permission",
         "--allow-fs-read=*",
-        "--allow-addons", "--allow-child-process",
+        "--allow-addons",
+        "--allow-child-process",
         "--no-warnings",
         join(scripts, name),
         ...args,
       ],
-      scripts, { PATH: "/nowhere" }
+      scripts,
+      { PATH: "/nowhere" },
     );
 
   it("is found", () => expect(names).toEqual(expect.arrayContaining(["build.ts", "bench/run.ts", "kinds-docs.ts"])));

@@ -22,11 +22,17 @@ it("lists every port that an adapter binds", () => {
   const platform = join(root, "src/platform");
   const constants = readdirSync(platform, { recursive: true, encoding: "utf8" })
     .filter((file) => /^(lan|names|ingress|wireguard)\/[\w-]+\.ts$/.test(file))
-    .flatMap((file) => readFileSync(join(platform, file), "utf8").match(/(?<=^(?:export )?const \w*[pP]orts? = )[[\d].*/gm) ?? []);
+    .flatMap(
+      (file) =>
+        readFileSync(join(platform, file), "utf8").match(/(?<=^(?:export )?const \w*[pP]orts? = )[[\d].*/gm) ?? [],
+    );
   const fixed = constants.flatMap((text) => text.replaceAll("_", "").match(/\d+/g) ?? []).map(Number);
   expect(fixed).toEqual(expect.arrayContaining([5353, 10_056]));
   const cells = section("Ports").match(/^\| \d[^|]*/gm) ?? [];
-  const ranges = Array.from(cells.join().matchAll(/(\d+)(?:–(\d+))?/g), ([, first, last = first]) => ({ first: Number(first), last: Number(last) }));
+  const ranges = Array.from(cells.join().matchAll(/(\d+)(?:–(\d+))?/g), ([, first, last = first]) => ({
+    first: Number(first),
+    last: Number(last),
+  }));
   const used = [...fixed, ...Object.values(defaultPorts), nodePorts.first, nodePorts.last];
   expect(used.filter((port) => !ranges.some(({ first, last }) => first <= port && port <= last))).toEqual([]);
 });
