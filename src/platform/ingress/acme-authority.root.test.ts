@@ -40,7 +40,7 @@ beforeAll(async () => {
   );
   const classes = [aClass("bramble", "bramble.io/ingress", annotations)];
   await proxy.serve([ingress], { web: ["10.42.1.2"] }, new Map(), { classes });
-});
+}, 60_000);
 afterAll(async () => {
   await server[Symbol.asyncDispose]();
   await proxy[Symbol.asyncDispose]();

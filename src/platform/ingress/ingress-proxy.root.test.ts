@@ -60,7 +60,8 @@ describe("hosts", () => {
     expect((await proxy.ask("a.example.org%2Fx")).status).toBe(400);
     expect((await proxy.ask("a.example.org", { path: "/x/%2e%2E/y" })).status).toBe(400);
     const both = "POST / HTTP/1.1\r\nHost: a.example.org\r\nContent-Length: 4\r\nContent-Length: 40\r\n\r\nabcd";
-    expect(await proxy.send(both)).toMatch(/^HTTP\/1.1 400/);
+    // HAProxy 3.2 closes the connection without an answer.
+    expect(await proxy.send(both)).toMatch(/^HTTP\/1.1 400|^$/);
     const coded = "POST / HTTP/1.1\r\nHost: a.example.org\r\nTransfer-Encoding: xchunked, identity\r\n\r\n0\r\n\r\n";
     expect(await proxy.send(coded)).toMatch(/^HTTP\/1.1 (400|422|501)/);
     expect((await proxy.ask("a.example.org")).status).toBe(200);

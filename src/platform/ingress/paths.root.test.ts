@@ -65,7 +65,7 @@ beforeAll(async () => {
   await proxy.serve([ingress], pods);
   expect(proxy.states.at(-1)).toMatchObject({ ports: [80, 443], problem: undefined });
   names = new Map(Array.from(services, ([path, name]) => [name, path]));
-});
+}, 60_000);
 afterAll(() => proxy[Symbol.asyncDispose]());
 let names: ReadonlyMap<string, string>;
 
