@@ -10,6 +10,7 @@ import { readNetworkFacts } from "./network-facts.ts";
 import { readProcesses } from "./processes.ts";
 import { readInstalledPrograms } from "./program-facts.ts";
 import { gatherRequirementFacts, type Surroundings, thisProcess } from "./requirement-facts.ts";
+import { readRefusedRules } from "./rule-facts.ts";
 import { readStorageFacts, readSwaps } from "./storage-facts.ts";
 
 export interface HostQuestion {
@@ -35,7 +36,7 @@ export async function gatherHostFacts(
   const images = engine && { path: engine.dataRoot, purpose: "images" as const };
   const [system, kernel, clock, network, power, swaps, storage] = await Promise.all([
     readSystemFacts(root),
-    readKernelFacts(root, requirements),
+    readKernelFacts(root),
     readClockFacts(root, processes, { nowMs, floorMs }),
     readNetworkFacts(root, processes),
     readPowerFacts(root),
@@ -55,7 +56,7 @@ export async function gatherHostFacts(
             serviceCidr: identity.serviceCidr ?? defaultServiceCidr,
           },
     system,
-    kernel,
+    kernel: { ...kernel, refusedRules: await readRefusedRules(root, requirements) },
     engine,
     clock,
     storage,

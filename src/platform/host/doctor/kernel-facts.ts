@@ -1,6 +1,5 @@
-import type { KernelFacts, ModuleState, RequirementFacts } from "../../../doctor/facts.ts";
+import type { KernelFacts, ModuleState } from "../../../doctor/facts.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
-import { readRefusedRules } from "./rule-facts.ts";
 
 /**
  * Ubuntu from 25.10 on keeps what the firmware reads in the first, and so does nobody else. Newer systems keep it in the
@@ -8,7 +7,7 @@ import { readRefusedRules } from "./rule-facts.ts";
  */
 const bootLinePaths = ["/boot/firmware/current/cmdline.txt", "/boot/firmware/cmdline.txt", "/boot/cmdline.txt"];
 
-export async function readKernelFacts(root: HostRoot, requirements: RequirementFacts): Promise<KernelFacts> {
+export async function readKernelFacts(root: HostRoot): Promise<Omit<KernelFacts, "refusedRules">> {
   const forwards = await root.text("/proc/sys/net/ipv4/ip_forward");
   const calls = await root.text("/proc/sys/net/bridge/bridge-nf-call-iptables");
   return {
@@ -17,7 +16,6 @@ export async function readKernelFacts(root: HostRoot, requirements: RequirementF
     bridgeNetfilter: calls === undefined ? await moduleState(root, "br_netfilter") : "loaded",
     bridgeCallsIptables: calls === undefined ? undefined : calls.trim() === "1",
     forwardsPackets: forwards === undefined ? undefined : forwards.trim() === "1",
-    refusedRules: await readRefusedRules(root, requirements),
   };
 }
 

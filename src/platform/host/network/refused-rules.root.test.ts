@@ -34,7 +34,7 @@ afterEach(() => {
   listing = (text) => text;
   events.clear();
 });
-afterAll(() => boards.stop());
+afterAll(() => boards.stop(), 60_000);
 
 let served = 0;
 
