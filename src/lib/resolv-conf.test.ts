@@ -20,6 +20,7 @@ it.each([
   ["\uFEFFnameserver 192.0.2.1\r\nnameserver 192.0.2.2\r\n", ["192.0.2.1", "192.0.2.2"]],
   ["nameserver 192.0.2.1 # router\n; nameserver 192.0.2.2\nnameserver 192.0.2.1", ["192.0.2.1"]],
   ["nameserver fe80::1%eth0.7\nnameserver 2001:db8::1", ["fe80::1%eth0.7", "2001:db8::1"]],
+  ["nameserver ::1\nnameserver ::ffff:192.0.2.1\nnameserver 1::2::3\nnameserver 1:2", ["::1", "::ffff:192.0.2.1"]],
   ["nameserver 192.0.2.256\nnameserver cafe\nnameserver 192.0.2.1%eth0\nnameserver", []],
 ])("%j has the servers %j", (text, expected) => {
   expect(parseResolvConf(text).nameservers).toEqual(expected);

@@ -1,5 +1,5 @@
 /** Reads a board's `resolv.conf`, which many programs and people write. */
-import { z } from "zod";
+import { parseAddress } from "./ipv4.ts";
 
 export interface ResolvConf {
   /** Addresses, each once. A link-local one has its interface: `fe80::1%eth0`. */
@@ -8,9 +8,6 @@ export interface ResolvConf {
   readonly searches: readonly string[];
   readonly options: readonly string[];
 }
-
-const ipv4 = z.ipv4();
-const ipv6 = z.ipv6();
 
 /** Passes over comments, unknown lines, and values that are no address or no domain. */
 export function parseResolvConf(text: string): ResolvConf {
@@ -35,7 +32,16 @@ export function parseResolvConf(text: string): ResolvConf {
 }
 
 function isAddress(text: string): boolean {
-  return ipv4.safeParse(text).success || ipv6.safeParse(text.replace(/%[\w.-]+$/, "")).success;
+  return parseAddress(text) !== undefined || isIpv6(text.replace(/%[\w.-]+$/, ""));
+}
+
+/** Eight groups, or fewer and one `::`. An IPv4 address at the end stands for two. */
+function isIpv6(text: string): boolean {
+  const end = text.slice(text.lastIndexOf(":") + 1);
+  const halves = (parseAddress(end) === undefined ? text : `${text.slice(0, -end.length)}0:0`).split("::");
+  const groups = halves.flatMap((half) => (half === "" ? [] : half.split(":")));
+  const isComplete = halves.length === 1 ? groups.length === 8 : halves.length === 2 && groups.length < 8;
+  return isComplete && groups.every((group) => /^[0-9a-f]{1,4}$/i.test(group));
 }
 
 function isDomain(text: string): boolean {

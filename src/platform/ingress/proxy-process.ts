@@ -10,8 +10,8 @@ import { CommandError, runCommand } from "../host/run-command.ts";
 import { workerOf } from "./proxy-socket.ts";
 
 const program = "haproxy";
-/** The first with `option idle-close-on-response`. */
-const oldestVersion = "2.4.11";
+/** With its updates, which brought `option idle-close-on-response`. */
+const oldestVersion = "2.4";
 const loadsWithinMs = 20_000;
 const pauseMs = 20;
 const endsWithinMs = 5_000;
