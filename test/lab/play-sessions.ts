@@ -10,6 +10,7 @@ import { brambleProgram, dockerOf } from "./lab-board.ts";
 import { loadImage } from "./lab-images.ts";
 import { kubeconfigOfNobody } from "./lab-kubeconfig.ts";
 import { startLabRegistry } from "./lab-registry.ts";
+import { mixedSystems } from "./lab-systems.ts";
 import { leaderOf } from "./leader.ts";
 import { writeRedisImage } from "./redis-image.ts";
 import { removeLab } from "./remove-lab.ts";
@@ -75,7 +76,8 @@ async function openShell(name: string, home: string): Promise<Record<string, str
   const settings = join(home, "board.yaml");
   writeFileSync(settings, "");
   const runOptions = Object.fromEntries(["b1", "b2", "b3"].map((board) => [board, ["--config", settings]]));
-  const lab = await upLab({ name, boards: 3, voters: 3, bramble: true, runOptions, say: () => {} });
+  const systems = mixedSystems(3, "b3=debian-testing");
+  const lab = await upLab({ name, boards: 3, voters: 3, bramble: true, runOptions, systems, say: () => {} });
   const { record } = lab;
   // A second image to change to.
   await Promise.all(record.boards.map((board) => dockerOf(record, board)("tag", "bramble/hello:1", "bramble/hello:2")));
