@@ -27,7 +27,7 @@ def on_message(client, userdata, message):
     told["heard"].append([message.topic, message.payload.decode(), message.retain])
 
 
-client = mqtt.Client("home-assistant", protocol=mqtt.MQTTv5 if is_five else mqtt.MQTTv311)
+client = mqtt.Client(client_id="home-assistant", protocol=mqtt.MQTTv5 if is_five else mqtt.MQTTv311)
 client.username_pw_set("home-assistant", password)
 client.tls_set(ca)
 client.on_connect, client.on_subscribe, client.on_message = on_connect, on_subscribe, on_message
