@@ -40,7 +40,8 @@ it("shell scripts have none of the faults that shellcheck knows", () => {
   const tracked = execFileSync("git", ["ls-files", "scripts", "packaging", ".ci"], { cwd: root, encoding: "utf8" });
   const scripts = tracked.split("\n").filter((path) => path !== "" && isShell(join(root, path)));
   expect(scripts.length).toBeGreaterThan(8);
-  const { stdout } = spawnSync("shellcheck", ["--severity=warning", ...scripts], { cwd: root, encoding: "utf8" });
+  const options = ["--external-sources", "--severity=warning"];
+  const { stdout } = spawnSync("shellcheck", [...options, ...scripts], { cwd: root, encoding: "utf8" });
   expect(stdout).toBe("");
 });
 

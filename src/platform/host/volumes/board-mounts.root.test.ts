@@ -140,15 +140,20 @@ describe("mounting a disk", () => {
     const device = execFileSync("losetup", ["--find", "--show", at("disk")])
       .toString()
       .trim();
+    const unmount = async () => {
+      await boardMounts.unmountBelow(at("data"));
+      // A mount namespace that another test made meanwhile has a copy of the mount, which ends with the directory.
+      await rm(at("data/disk"), { recursive: true, force: true });
+    };
     try {
       await boardMounts.mountDevice(device, at("data/disk"), { type: undefined, options: [] });
       await writeFile(at("data/disk/kept"), "yes");
       expect(await boardMounts.mountBelow(at("data"))).toBe(at("data/disk"));
       expect(await boardMounts.mountBelow(at("data/disk"))).toBeUndefined();
-      await boardMounts.unmountBelow(at("data"));
+      await unmount();
       await boardMounts.mountDevice(device, at("data/disk"), { type: "ext4", options: ["ro"] });
       expect(await readFile(at("data/disk/kept"), "utf8")).toBe("yes");
-      await boardMounts.unmountBelow(at("data"));
+      await unmount();
       // Without its last part, as if it could not be read, blkid finds nothing on it.
       await truncate(at("disk"), 8 << 20);
       const mounting = () => boardMounts.mountDevice(device, at("data/disk"), { type: undefined, options: [] });
