@@ -24,7 +24,7 @@ def on_subscribe(client, userdata, mid, granted, properties=None):
 
 
 def on_message(client, userdata, message):
-    told["heard"].append([message.topic, message.payload.decode(), message.retain])
+    told["heard"].append([message.topic, message.payload.decode(), int(message.retain)])
 
 
 client = mqtt.Client(client_id="home-assistant", protocol=mqtt.MQTTv5 if is_five else mqtt.MQTTv311)
