@@ -74,7 +74,8 @@ it("pulls with the Secret's user name and password, and again at once when they 
 
 it("tries every password for a registry, that for the image's path first, and takes digests", async () => {
   board.voter.put(secretOf({ [`${registry.host}/other`]: "former", [registry.host]: registryPassword }, "3"));
-  const { names = [] } = (await runtime.images()).find((one) => one.names.includes(`${registry.host}/farm/tool:1`)) ?? {};
+  const { names = [] } =
+    (await runtime.images()).find((one) => one.names.includes(`${registry.host}/farm/tool:1`)) ?? {};
   // The containerd store lists the digest with only one of the image's names.
   const digest = names.find((name) => name.includes("@"));
   expect(digest).toMatch(/@sha256:/);

@@ -2,7 +2,7 @@ import { basename } from "node:path";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 /** The files that take minutes, longest first. A long file that starts late keeps the run waiting for it alone. */
-export const longestFiles = [
+const longestFiles = [
   "faults.lab.test.ts",
   "tutorials.lab.test.ts",
   "kubectl-applications.lab.test.ts",

@@ -55,7 +55,12 @@ function linkNeeds(facts: HostFacts): readonly Need[] {
   });
   const fromOutside = { ...toPod, in: lan, state: ["new", "dnat"] };
   return [
-    need("input", bridge, "the name server and this board, for its pods", { ...pod, ...toPod, in: [bridge], protocol: ["udp"] }),
+    need("input", bridge, "the name server and this board, for its pods", {
+      ...pod,
+      ...toPod,
+      in: [bridge],
+      protocol: ["udp"],
+    }),
     need("input", tunnel, "this board, for pods of other boards", { ...pod, ...toPod, in: [tunnel] }),
     need("from", bridge, "connections of pods", { ...pod, in: [bridge], out: lan }),
     need("from", tunnel, "connections of pods", { ...pod, ...toPod, in: [tunnel], out: [bridge] }),
