@@ -50,5 +50,6 @@ export function writeInitrd(
 
 /** Some releases compress modules, which the kernel takes in the clear alone. */
 function moduleContent(path: string): Buffer {
-  return path.endsWith(".xz") ? execFileSync("xz", ["--decompress", "--stdout", path]) : readFileSync(path);
+  if (!path.endsWith(".xz")) return readFileSync(path);
+  return execFileSync("xz", ["--decompress", "--stdout", path], { maxBuffer: Number.POSITIVE_INFINITY });
 }

@@ -1,0 +1,95 @@
+/** The objects of the story. Each board has its own, so that every step is seen to work on every system. */
+import { sampleImageName } from "../../scripts/sample-image.ts";
+import type { System } from "./systems.ts";
+
+const image = `image: "${sampleImageName}", imagePullPolicy: Never`;
+const on = ({ name }: System) => `nodeSelector: {kubernetes.io/hostname: ${name}}`;
+
+export function nodePortOf({ host }: System): number {
+  return 30_000 + host;
+}
+
+export const web = (system: System) => `apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web-${system.name}}
+spec:
+  selector: {matchLabels: {app: web, board: ${system.name}}}
+  template:
+    metadata: {labels: {app: web, board: ${system.name}}}
+    spec:
+      ${on(system)}
+      containers:
+        - {name: web, ${image}, env: [{name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web-${system.name}}
+spec:
+  type: NodePort
+  selector: {app: web, board: ${system.name}}
+  ports: [{port: 80, targetPort: 8080, nodePort: ${nodePortOf(system)}}]
+`;
+
+/** A client of the web pods, with a claim. */
+export const guest = (system: System) => `apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: notes-${system.name}}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Mi}}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: guest-${system.name}}
+spec:
+  ${on(system)}
+  securityContext: {runAsUser: 1000, fsGroup: 1000}
+  containers:
+    - {name: guest, ${image}, volumeMounts: [{name: notes, mountPath: /notes}]}
+  volumes: [{name: notes, persistentVolumeClaim: {claimName: notes-${system.name}}}]
+`;
+
+export const webOnlyPolicy = `apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: web-only}
+spec:
+  podSelector: {matchLabels: {app: web}}
+  ingress: [{from: [{podSelector: {matchLabels: {app: web}}}]}]
+`;
+
+export const site = ({ name }: System) => `apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: ${name}}
+spec:
+  rules:
+    - host: ${name}.example.org
+      http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: web-${name}, port: {number: 80}}}}]}
+`;
+
+export const lateService = ({ name }: System) => `apiVersion: v1
+kind: Service
+metadata: {name: late}
+spec:
+  selector: {app: web, board: ${name}}
+  ports: [{port: 80, targetPort: 8080}]
+`;
+
+/** Fills 64 MiB, with a limit of 32 MiB, and ends. */
+export const limited = (system: System) => `apiVersion: v1
+kind: Pod
+metadata: {name: limited-${system.name}}
+spec:
+  ${on(system)}
+  restartPolicy: Never
+  containers:
+    - {name: limited, ${image}, resources: {limits: {memory: 32Mi, cpu: 500m}},
+       command: [sh, -c, "cat /sys/fs/cgroup/cpu.max; sleep 2; exec busybox dd if=/dev/zero of=/dev/null bs=64M count=1"]}
+`;
+
+/** Fills its memory and keeps it: dd waits for ever to write its one block into the pipe. */
+export const greedy = (system: System, mebibytes: number) => `apiVersion: v1
+kind: Pod
+metadata: {name: greedy-${system.name}}
+spec:
+  ${on(system)}
+  containers:
+    - {name: greedy, ${image}, command: [sh, -c, "busybox dd if=/dev/zero bs=${mebibytes}M count=1 | sleep 86400"]}
+`;

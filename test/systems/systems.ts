@@ -1,0 +1,74 @@
+/** The systems that the story is played on. Two of them form a fleet, so that each is the other's second board. */
+export interface System {
+  /** Also its host name, and the name of its Node. */
+  readonly name: string;
+  readonly suite: "bookworm" | "trixie" | "testing";
+  readonly architecture: "amd64" | "arm64";
+  /** The last part of its address on the LAN. */
+  readonly host: number;
+  /** Installed before the first boot, beside the base system. */
+  readonly packages: readonly string[];
+  /** False boots it with `cgroup_disable=memory`, as Raspberry Pi OS does. */
+  readonly hasMemoryCgroup: boolean;
+  readonly hasUfw: boolean;
+  readonly imageStore: "classic" | "containerd";
+}
+
+const plain = {
+  architecture: "amd64",
+  packages: [],
+  hasMemoryCgroup: true,
+  hasUfw: false,
+  imageStore: "classic",
+} as const;
+
+type FleetSystems = readonly [System, ...System[]];
+
+/** The first of each pair founds the fleet, and the second joins it. */
+export const fleets: readonly FleetSystems[] = [
+  [
+    { ...plain, name: "debian-12", suite: "bookworm", host: 12 },
+    { ...plain, name: "debian-13", suite: "trixie", host: 13, hasMemoryCgroup: false },
+  ],
+  [
+    {
+      ...plain,
+      name: "debian-testing",
+      suite: "testing",
+      host: 14,
+      packages: ["ufw"],
+      hasUfw: true,
+      imageStore: "containerd",
+    },
+    // The engine is installed beforehand, because that takes many minutes on an emulated arm64 board.
+    {
+      ...plain,
+      name: "debian-13-arm64",
+      suite: "trixie",
+      host: 64,
+      architecture: "arm64",
+      packages: ["docker.io", "docker-cli"],
+    },
+  ],
+];
+
+/** All fleets, or one of the systems in `names`, which are separated by commas. Throws for an unknown name. */
+export function chosenFleets(names: string | undefined): readonly FleetSystems[] {
+  if (names === undefined || names === "") return fleets;
+  const [first = "", ...others] = new Set(names.split(","));
+  return [[systemNamed(first), ...others.map(systemNamed)]];
+}
+
+function systemNamed(name: string): System {
+  const systems = fleets.flat();
+  const system = systems.find((each) => each.name === name);
+  if (system !== undefined) return system;
+  throw new Error(`There is no system '${name}': choose from ${systems.map((each) => each.name).join(", ")}`);
+}
+
+/** The tests' own address on the LAN. It is also the boards' router and resolver, and serves as neither. */
+export const laptopAddress = "10.98.78.1";
+
+export function addressOf({ host }: System): string {
+  return `10.98.78.${host}`;
+}
