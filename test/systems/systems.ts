@@ -36,7 +36,8 @@ export const fleets: readonly FleetSystems[] = [
       name: "debian-testing",
       suite: "testing",
       host: 14,
-      packages: ["ufw"],
+      // Every installed system has mount, but here no other package depends on it.
+      packages: ["ufw", "mount"],
       hasUfw: true,
       imageStore: "containerd",
     },

@@ -13,6 +13,9 @@ const machines = {
   amd64: { program: "qemu-system-x86_64", type: "pc", emulatedCpu: "Nehalem", console: "ttyS0" },
   arm64: { program: "qemu-system-aarch64", type: "virt", emulatedCpu: "cortex-a72", console: "ttyAMA0" },
 } as const;
+/** Hardening costs an emulator much, and protects nothing here. A busy emulator fails the checks of its timers. */
+const kernelOptions =
+  "quiet mitigations=off norandmaps init_on_alloc=0 randomize_kstack_offset=off no_timer_check tsc=reliable nowatchdog cryptomgr.notests";
 const kvmTrialSeconds = 20;
 const sshOptions =
   "BatchMode=yes StrictHostKeyChecking=no UserKnownHostsFile=/dev/null LogLevel=ERROR ConnectTimeout=120 " +
@@ -66,8 +69,7 @@ export interface MachineFiles extends PreparedSystem {
 export async function startMachine(lan: string, system: System, files: MachineFiles): Promise<() => Promise<void>> {
   const { program, type, emulatedCpu, console } = machines[system.architecture];
   const processor = (await hasKvm(system, files)) ? "-accel kvm -cpu host" : `-accel tcg -cpu ${emulatedCpu}`;
-  // Guards against side channels cost an emulator much, and protect nothing here.
-  const kernelLine = `console=${console} quiet mitigations=off${system.hasMemoryCgroup ? "" : " cgroup_disable=memory"}`;
+  const kernelLine = `console=${console} ${kernelOptions}${system.hasMemoryCgroup ? "" : " cgroup_disable=memory"}`;
   const log = openSync(files.consoleLog, "w");
   const child = spawn(
     "setpriv",
