@@ -3,6 +3,8 @@ import { sampleImageName } from "../../scripts/sample-image.ts";
 import type { System } from "./systems.ts";
 
 const image = `image: "${sampleImageName}", imagePullPolicy: Never`;
+/** A pod stays on its board, however long an emulated reboot takes. */
+const stays = "tolerations: [{operator: Exists, effect: NoExecute}]";
 const on = ({ name }: System) => `nodeSelector: {kubernetes.io/hostname: ${name}}`;
 
 export function nodePortOf({ host }: System): number {
@@ -18,6 +20,7 @@ spec:
     metadata: {labels: {app: web, board: ${system.name}}}
     spec:
       ${on(system)}
+      ${stays}
       containers:
         - {name: web, ${image}, env: [{name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]}
 ---
@@ -30,7 +33,7 @@ spec:
   ports: [{port: 80, targetPort: 8080, nodePort: ${nodePortOf(system)}}]
 `;
 
-/** A client of the web pods, with a claim. */
+/** A client of the web pods, with a claim. It holds 8 MiB and works a little, so that `kubectl top` has figures. */
 export const guest = (system: System) => `apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: notes-${system.name}}
@@ -41,9 +44,11 @@ kind: Pod
 metadata: {name: guest-${system.name}}
 spec:
   ${on(system)}
+  ${stays}
   securityContext: {runAsUser: 1000, fsGroup: 1000}
   containers:
-    - {name: guest, ${image}, volumeMounts: [{name: notes, mountPath: /notes}]}
+    - {name: guest, ${image}, volumeMounts: [{name: notes, mountPath: /notes}],
+       command: [sh, -c, "trap exit TERM; busybox dd if=/dev/zero bs=8M | while sleep 5; do true; done & wait"]}
   volumes: [{name: notes, persistentVolumeClaim: {claimName: notes-${system.name}}}]
 `;
 
@@ -78,6 +83,7 @@ kind: Pod
 metadata: {name: limited-${system.name}}
 spec:
   ${on(system)}
+  ${stays}
   restartPolicy: Never
   containers:
     - {name: limited, ${image}, resources: {limits: {memory: 32Mi, cpu: 500m}},
@@ -90,6 +96,7 @@ kind: Pod
 metadata: {name: greedy-${system.name}}
 spec:
   ${on(system)}
+  ${stays}
   containers:
     - {name: greedy, ${image}, command: [sh, -c, "busybox dd if=/dev/zero bs=${mebibytes}M count=1 | sleep 86400"]}
 `;

@@ -54,13 +54,13 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
   async "enforces a NetworkPolicy"(fleet) {
     await apply(fleet, webOnlyPolicy);
     await betweenAll(fleet, async (from, to) => {
-      const address = await fleet.kubectl(`get service web-${to.name} -o jsonpath={.spec.clusterIP}`);
+      const address = await ask(fleet, `get service web-${to.name} -o jsonpath={.spec.clusterIP}`);
       // 143: ended by `timeout`, because nothing answered.
       const attempt = `busybox timeout 10 wget -qO- http://${address}/; echo status $?`;
       await eventually(() => fleet.inPod(`guest-${from.name}`, attempt), "status 143");
       await eventually(() => fleet.inPod(`deployment/web-${from.name}`, attempt), helloFrom(to));
     });
-    await fleet.kubectl("delete networkpolicy web-only");
+    await ask(fleet, "delete --ignore-not-found networkpolicy web-only");
   },
 
   async "installs HAProxy for the first Ingress, and serves it"(fleet) {
@@ -76,18 +76,14 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
       expect(await eventually(() => fleet.kubectl(reason), /./)).toBe(
         board.hasMemoryCgroup ? "OOMKilled" : "Completed",
       );
-      expect(await fleet.kubectl(`logs ${pod}`)).toContain("50000 100000");
+      expect(await ask(fleet, `logs ${pod}`)).toContain("50000 100000");
       if (!board.hasMemoryCgroup) expect(await board.run("bramble doctor || true")).toContain("cgroup_enable=memory");
     }),
 
   "shows boards and pods in kubectl top": (fleet) =>
     onEach(fleet, async ({ name }) => {
       await eventually(() => fleet.kubectl(`top node ${name}`), / [1-9]\d*m .* [1-9]\d*Mi /);
-      // An idle busybox would show as 0m and 0Mi.
-      const work = "busybox dd if=/dev/zero bs=8M | while :; do sleep 1; busybox seq 2000 >/dev/null; done";
-      const worker = await fleet.inPod(`guest-${name}`, `busybox setsid sh -c '${work}' >/dev/null 2>&1 & echo $!`);
-      await eventually(() => fleet.kubectl(`top pod guest-${name}`), / [1-9]\d*m +([89]|[1-3]\d)Mi/);
-      await fleet.inPod(`guest-${name}`, `kill -- -${worker}`);
+      await eventually(() => fleet.kubectl(`top pod guest-${name}`), / [1-9]\d*m +([89]|1\d)Mi/);
     }),
 
   async "keeps its pods through a restart of bramble, and follows Services afterwards"(fleet) {
@@ -124,7 +120,7 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
       await apply(fleet, greedy(board, available - evictionThresholdMebibytes / 2));
       const status = `get pod greedy-${board.name} -o jsonpath={.status.reason}:{.status.message}`;
       await eventually(() => fleet.kubectl(status), "Evicted:The node was low on resource: memory");
-      expect(await fleet.kubectl(`get pod guest-${board.name}`)).toContain("Running");
+      expect(await ask(fleet, `get pod guest-${board.name}`)).toContain("Running");
     }),
 };
 
@@ -141,7 +137,12 @@ function betweenAll(fleet: Fleet, check: (from: Board, to: Board) => Promise<unk
 
 /** Without validation, for which kubectl would fetch all schemas from an emulated board. */
 async function apply(fleet: Fleet, manifest: string): Promise<void> {
-  await eventually(() => fleet.kubectl("apply --validate=false --openapi-patch=false -f -", manifest), /./);
+  await ask(fleet, "apply --validate=false --openapi-patch=false -f -", manifest);
+}
+
+/** Runs kubectl until it succeeds: a busy emulator can miss its time limit for a connection. */
+function ask(fleet: Fleet, line: string, input?: string): Promise<string> {
+  return eventually(() => fleet.kubectl(line, input), "");
 }
 
 function helloFrom({ name }: Board): string {
