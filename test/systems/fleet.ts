@@ -6,7 +6,7 @@ import { type Board, onLan } from "./virtual-machine.ts";
 
 /** Emulation on a busy machine turns seconds into minutes. */
 export const patienceSeconds = 900;
-const pauseMs = 3_000;
+const pauseMs = 6_000;
 
 export interface Fleet {
   /** The first one founds the fleet. */
@@ -15,7 +15,7 @@ export interface Fleet {
   readonly kubeconfig: string;
   /** `line` is split at its spaces. */
   kubectl(line: string, input?: string): Promise<string>;
-  /** Runs a line of shell in a pod, or in one of `deployment/NAME`. */
+  /** Runs a line of shell in a pod. */
   inPod(pod: string, line: string): Promise<string>;
   curl(...args: string[]): Promise<string>;
 }

@@ -57,8 +57,8 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
       const address = await ask(fleet, `get service web-${to.name} -o jsonpath={.spec.clusterIP}`);
       // 143: ended by `timeout`, because nothing answered.
       const attempt = `busybox timeout 10 wget -qO- http://${address}/; echo status $?`;
-      await eventually(() => fleet.inPod(`guest-${from.name}`, attempt), "status 143");
-      await eventually(() => fleet.inPod(`deployment/web-${from.name}`, attempt), helloFrom(to));
+      await eventually(() => inNetworkOf(from, "guest", attempt), "status 143");
+      await eventually(() => inNetworkOf(from, "web", attempt), helloFrom(to));
     });
     await ask(fleet, "delete --ignore-not-found networkpolicy web-only");
   },
@@ -95,7 +95,7 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
     });
     for (const to of fleet.boards) {
       await apply(fleet, lateService(to));
-      await onEach(fleet, (from) => eventually(() => fetchIn(fleet, from, "late"), helloFrom(to)));
+      await onEach(fleet, (from) => eventually(() => fetchIn(from, "late"), helloFrom(to)));
     }
   },
 
@@ -149,13 +149,22 @@ function helloFrom({ name }: Board): string {
   return ` on ${name}, to `;
 }
 
-function fetchIn(fleet: Fleet, { name }: Board, service: string): Promise<string> {
-  return fleet.inPod(`guest-${name}`, `busybox timeout 30 wget -qO- http://${service}/`);
+/**
+ * Runs a line of shell with a pod's network and files, its resolver among them. `kubectl exec` would take an emulated fleet ten
+ * times as long.
+ */
+function inNetworkOf({ run }: Board, pod: "guest" | "web", line: string): Promise<string> {
+  const program = pod === "web" ? "^httpd -f" : "^busybox dd if";
+  return run(`nsenter --target "$(pgrep --oldest --full '${program}')" --net --mount /bin/sh -c '${line}'`);
+}
+
+function fetchIn(board: Board, service: string): Promise<string> {
+  return inNetworkOf(board, "guest", `busybox timeout 30 wget -qO- http://${service}/`);
 }
 
 function expectServices(fleet: Fleet): Promise<void> {
   return betweenAll(fleet, async (from, to) => {
-    await eventually(() => fetchIn(fleet, from, `web-${to.name}`), helloFrom(to));
+    await eventually(() => fetchIn(from, `web-${to.name}`), helloFrom(to));
     await eventually(() => fleet.curl(`http://${from.address}:${nodePortOf(to)}/`), helloFrom(to));
   });
 }
