@@ -25,7 +25,7 @@ const plain = {
 type FleetSystems = readonly [System, ...System[]];
 
 /** The first of each pair founds the fleet, and the second joins it. */
-export const fleets: readonly FleetSystems[] = [
+const fleets: readonly FleetSystems[] = [
   [
     { ...plain, name: "debian-12", suite: "bookworm", host: 12 },
     { ...plain, name: "debian-13", suite: "trixie", host: 13, hasMemoryCgroup: false },
