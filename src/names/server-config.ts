@@ -32,7 +32,8 @@ const cacheSecondsMax = 30;
  * limit has a floor. Each timeout doubles the limit, and a resolver whose limit reaches the maximum counts as down: it is
  * not asked for `infra-host-ttl`, and after that only if no other one works.
  *
- * - A single resolver must not count as down because one name got no answer. So the maximum is beyond the two tries.
+ * - A single resolver must not count as down because one name got no answer. So the maximum is beyond the two tries. After
+ *   them the limit must also be below 12 s, from which on unbound sends one query at a time and fails all others.
  * - One of several counts as down after one timeout. Before version 1.19.3 unbound sends each try twice, and both must end
  *   within the 5 s for which musl waits.
  * - Without a maximum, only `infra-host-ttl` keeps queries from a dead resolver. It also delays the end of an outage.
@@ -45,7 +46,7 @@ function resolverTiming(resolvers: number, known: readonly NewerSetting[]): stri
     "discard-timeout": 0,
   };
   return [
-    `  infra-cache-min-rtt: ${isAlone ? 3_000 : 2_200}\n`,
+    `  infra-cache-min-rtt: ${isAlone ? 2_900 : 2_200}\n`,
     `  infra-host-ttl: ${isAlone || known.includes("infra-cache-max-rtt") ? 0 : 20}\n`,
     ...known.map((setting) => `  ${setting}: ${newer[setting]}\n`),
   ].join("");

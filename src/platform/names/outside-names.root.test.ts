@@ -1,9 +1,11 @@
 /** A real unbound before resolvers that are slow, silent or on IPv6. The tests mostly wait, so they run side by side. */
+
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { decode, encode, type Packet } from "dns-packet";
 import { describe, it, type TestContext, vi } from "vitest";
 import { loopbackNetwork } from "../../../test/support/loopback-network.ts";
+import { messageOf } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { renderServerConfig } from "../../names/server-config.ts";
 import { endProcess, isRunning } from "../host/lasting-process.ts";
@@ -16,11 +18,11 @@ const timeout = 60_000;
 const known = await knownSettings();
 let nextPort = 10_053;
 
-/** Answers `slow…` after 2 s, `lost…` never, `missing…` with NXDOMAIN and other names at once, all for an hour. */
+/** Answers `slow…` after `slowMs`, `lost…` never, `missing…` with NXDOMAIN and other names at once, all for an hour. */
 async function aResolver({ onTestFinished }: TestContext, address = "127.0.0.1") {
   const socket = createSocket(address.includes(":") ? "udp6" : "udp4").bind(0, address);
   await once(socket, "listening");
-  const resolver = { forwarder: `${address}@${socket.address().port}`, isSilent: false };
+  const resolver = { forwarder: `${address}@${socket.address().port}`, isSilent: false, slowMs: 1_500 };
   onTestFinished(() => {
     resolver.isSilent = true;
     socket.close();
@@ -35,7 +37,7 @@ async function aResolver({ onTestFinished }: TestContext, address = "127.0.0.1")
       : { flags: 0x180, answers: [{ name, type: "A", ttl: 3_600, data: "192.0.2.80" }] };
     const reply = encode({ type: "response", id, questions, ...content });
     const send = () => resolver.isSilent || socket.send(reply, client.port, client.address);
-    setTimeout(send, name.startsWith("slow") ? 2_000 : 0);
+    setTimeout(send, name.startsWith("slow") ? resolver.slowMs : 0);
   });
   return resolver;
 }
@@ -58,8 +60,13 @@ async function aServer({ onTestFinished }: TestContext, ...resolvers: readonly {
 const answered = new Set(["NOERROR"]);
 
 describe.concurrent("names outside the fleet", { timeout }, () => {
-  it.for([1, 2])("are answered by %d resolvers that need 2 s, also after quick answers", async (count, context) => {
-    const resolvers = await Promise.all(Array.from({ length: count }, () => aResolver(context)));
+  // The limit is 2.9 s for one resolver and 2.2 s for several. This process may be late on a busy machine.
+  it.for([
+    { count: 1, slowMs: 2_000 },
+    { count: 2, slowMs: 1_500 },
+  ])("are answered by $count resolvers that need $slowMs ms, also after quick answers", async (row, context) => {
+    const resolvers = await Promise.all(Array.from({ length: row.count }, () => aResolver(context)));
+    for (const resolver of resolvers) resolver.slowMs = row.slowMs;
     const { ask, askMany } = await aServer(context, ...resolvers);
     for (let index = 0; index < 30; index += 1) context.expect(await ask(`near${index}`)).toBe("NOERROR");
     for (const label of ["slow-a", "slow-b", "slow-c"]) context.expect(await askMany(label, 3)).toEqual(answered);
@@ -103,7 +110,10 @@ describe.concurrent("names outside the fleet", { timeout }, () => {
 });
 
 it("a server that refuses a setting is named with its version, its reason and the remedy", async ({ expect }) => {
-  const started = await startServer("server:\n  no-such-setting: 1\n", silentLogger);
-  await vi.waitUntil(() => !isRunning(started), { timeout: 20_000 });
-  expect(await started.explain("ended")).toMatch(/^unbound 1\.\d+\.\d+ ended \(.*no-such-setting.*apt-get install/);
+  // It may have ended even before its start has returned.
+  const message = await startServer("server:\n  no-such-setting: 1\n", silentLogger).then(async (started) => {
+    await vi.waitUntil(() => !isRunning(started), { timeout: 20_000 });
+    return started.explain("ended");
+  }, messageOf);
+  expect(message).toMatch(/^unbound 1\.\d+\.\d+ ended (at once )?\(.*no-such-setting.*apt-get install/);
 });
