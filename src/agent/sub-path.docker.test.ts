@@ -2,9 +2,11 @@
  * A container that swaps its volume's directories for symbolic links while other pods mount them.
  * @module-tag first-try
  */
+
 import { mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { repetitions } from "../../test/support/repetitions.ts";
 import { eventually } from "../lib/testing/eventually.ts";
 import { dockerRuntime, dockerSocketPath } from "../platform/docker/docker-runtime.ts";
 import { systemClock } from "../platform/host/system-clock.ts";
@@ -12,7 +14,7 @@ import { boardMounts } from "../platform/host/volumes/board-mounts.ts";
 import { label } from "./pod/observed-pod.ts";
 import { nodeObject, podObject, TestBoard } from "./testing/test-board.ts";
 
-const victims = 10;
+const victims = repetitions({ usual: 4, long: 10 });
 const image = "busybox:test";
 const runtime = dockerRuntime(dockerSocketPath(process.env));
 let board: TestBoard;

@@ -1,23 +1,20 @@
 /** Real boards on a LAN, without an engine, whose addresses change while they run and while they are off. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { createWriteStream, mkdtempSync, rmSync } from "node:fs";
+import { createWriteStream } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, describe, expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { readKubeconfig } from "../platform/host/clients/read-kubeconfig.ts";
 import { type BareBoard, startBareBoard } from "../platform/host/testing/bare-board.ts";
 import { endMsMax, homeGateway, startHome, TestLan } from "../platform/host/testing/test-lan.ts";
 import type { FleetVoters } from "../protocol/operations-exchange.ts";
 
-const program = join(import.meta.dirname, "main.ts");
-/** Halves the work of each command. */
-const compiled = mkdtempSync(join(tmpdir(), "bramble-compiled-"));
-afterAll(() => rmSync(compiled, { recursive: true, maxRetries: 5 }), 60_000);
+/** The built program, as in the labs: from its sources it takes several times as long to start. */
+const program = join(import.meta.dirname, "../../scripts/bramble");
 
-const eventually = (check: () => Promise<unknown>) => vi.waitFor(check, { timeout: 90_000, interval: 200 });
+const eventually = (check: () => Promise<unknown>) => vi.waitFor(check, { timeout: 90_000, interval: 500 });
 
 /** A container engine that has nothing to run. */
 function idleEngine(): Server {
@@ -39,7 +36,6 @@ class RunningBoard {
     this.#env = {
       ...process.env,
       BRAMBLE_DATA_DIR: join(board.directory, "data"),
-      NODE_COMPILE_CACHE: compiled,
       DOCKER_HOST: `unix://${join(board.directory, "engine")}`,
     };
   }
@@ -138,7 +134,7 @@ class RunningBoard {
   #spawn(...args: string[]): ChildProcess {
     const { pid } = this.#board;
     const enter = [`--net=/proc/${pid}/ns/net`, `--mount=/proc/${pid}/ns/mnt`];
-    return spawn("nsenter", [...enter, process.execPath, program, ...args], { env: this.#env });
+    return spawn("nsenter", [...enter, program, ...args], { env: this.#env });
   }
 }
 

@@ -1,14 +1,16 @@
 import { basename } from "node:path";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
-/** The files that take minutes, longest first. A long file that starts late keeps the run waiting for it alone. */
+/** The files that take a minute or more, longest first. A long file that starts late keeps the run waiting for it alone. */
 const longestFiles = [
-  "faults.lab.test.ts",
   "tutorials.lab.test.ts",
   "kubectl-applications.lab.test.ts",
   "kubectl.lab.test.ts",
   "guides.lab.test.ts",
+  "faults.lab.test.ts",
   "moving.root.test.ts",
+  "rules.test.ts",
+  "relayed-paths.root.test.ts",
 ];
 
 /** Starts long files first, also in a new clone, where vitest has no earlier times and goes by the size of the files. */
