@@ -24,7 +24,7 @@ import { VolumeCopies } from "../../src/agent/volumes/volume-copies.ts";
 import { administrator } from "../../src/apiserver/testing/test-api.ts";
 import { TestHttps } from "../../src/apiserver/testing/test-https.ts";
 import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-command.ts";
-import { copyVolume } from "../../src/daemon/commands/copy-volume.ts";
+import { checkVolumeFile, copyVolume } from "../../src/daemon/commands/copy-volume.ts";
 import { MetricRegistry } from "../../src/lib/metrics.ts";
 import { VirtualClock } from "../../src/lib/testing/virtual-clock.ts";
 import { tarArchiver } from "../../src/platform/host/volumes/tar-archiver.ts";
@@ -174,6 +174,7 @@ function bramble(words: readonly string[], meanwhile = async () => {}) {
     meanwhile,
     actions: {
       connect,
+      checkVolumeFile,
       copyVolume: (_, request, progress, signal) =>
         copyVolume({ dataDir: home, kubeconfig: at("kubeconfig") }, request, progress, signal),
     },

@@ -124,7 +124,7 @@ async function removeContainers(socketPath: string): Promise<void> {
 /** Imports `/bin/busybox` (package `busybox-static`) as the image `reference`. */
 export async function importBusybox(socketPath: string, reference: string): Promise<void> {
   const script =
-    'set -e; root=$(mktemp -d); trap "rm -rf $root" EXIT; mkdir -p $root/bin $root/tmp $root/etc; ' +
+    'set -e; umask 022; root=$(mktemp -d); trap "rm -rf $root" EXIT; mkdir -p $root/bin $root/tmp $root/etc; ' +
     "cp /bin/busybox $root/bin/; for applet in sh sleep cat echo ls nc true false env id stat df mount kill touch " +
     "hostname test httpd; do ln -s busybox $root/bin/$applet; done; " +
     `tar -C $root -c . | docker --host unix://${socketPath} import --change 'ENV PATH=/bin' - ${reference}`;

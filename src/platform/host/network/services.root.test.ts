@@ -21,7 +21,9 @@ beforeAll(async () => {
 afterAll(() => boards.stop());
 
 async function heard(run: RunCommand, question: Question, answers: readonly string[]): Promise<boolean> {
-  expect(Array.from(new Set(await ask(run, question))).sort()).toEqual([...answers].sort());
+  // An answer may be late on a busy machine, but a silence that is expected costs all of the wait.
+  const waitMs = answers.includes("silence") ? 1_000 : 3_000;
+  expect(Array.from(new Set(await ask(run, { waitMs, ...question }))).sort()).toEqual([...answers].sort());
   return true;
 }
 

@@ -42,11 +42,11 @@ setTimeout(() => { console.log(Date.now() - heardMs < 1000 ? "went on" : "ended"
 
 /** Asks so many times, each from a port of its own unless one is given, and prints what it heard. */
 const client = `
-const [protocol, host, port, times, from] = process.argv.slice(1);
+const [protocol, host, port, waitMs, times, from] = process.argv.slice(1);
 const { once } = require("node:events");
 const overTcp = async () => {
   const socket = require("node:net").connect({ host, port: Number(port), ...(from && { localPort: Number(from) }) });
-  socket.setTimeout(1000, () => socket.destroy(new Error("silence")));
+  socket.setTimeout(Number(waitMs), () => socket.destroy(new Error("silence")));
   let heard = "";
   for await (const part of socket) heard += part;
   return heard;
@@ -55,7 +55,7 @@ const overUdp = async () => {
   const socket = require("node:dgram").createSocket("udp4");
   if (from) await new Promise((bound) => socket.bind(Number(from), bound));
   await new Promise((connected) => socket.connect(Number(port), host, connected));
-  const timer = setTimeout(() => socket.emit("error", new Error("silence")), 1000);
+  const timer = setTimeout(() => socket.emit("error", new Error("silence")), Number(waitMs));
   try {
     socket.send("?", (error) => error && socket.emit("error", error));
     const [heard] = await once(socket, "message");
@@ -106,13 +106,15 @@ export interface Question {
   readonly times?: number;
   /** The client's own port. */
   readonly from?: number;
+  /** How long it waits for each answer; 1 s by default. */
+  readonly waitMs?: number;
 }
 
 /** Every answer: `<server> <client's address>`, the code of an error, or `silence`. */
 export async function ask(run: RunCommand, question: Question): Promise<readonly string[]> {
-  const { protocol = "tcp", at, times = 1, from } = question;
+  const { protocol = "tcp", at, times = 1, from, waitMs = 1_000 } = question;
   const [host = "", port = ""] = at.split(":");
-  const args = [protocol, host, port, String(times), ...(from === undefined ? [] : [String(from)])];
+  const args = [protocol, host, port, String(waitMs), String(times), ...(from === undefined ? [] : [String(from)])];
   const heard: unknown = JSON.parse(await run([process.execPath, "-e", client, ...args]));
   if (!Array.isArray(heard)) throw new Error("the client printed no list");
   return heard.map(String);
