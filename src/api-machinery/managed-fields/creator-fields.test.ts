@@ -8,7 +8,7 @@ import { compareFields } from "./compare.ts";
 import { creatorFields } from "./creator-fields.ts";
 import { fieldSetText } from "./field-set-text.ts";
 import { type FieldType, fieldTypeOf } from "./field-type.ts";
-import { ownableFields } from "./track-apply.ts";
+import { ownableFields, serverMetadata } from "./track-apply.ts";
 
 const bare = { apiVersion: "v1", kind: "X", metadata: {}, spec: {}, status: {} };
 
@@ -72,8 +72,10 @@ describe("the fields of a new object, as text", () => {
   });
 
   it("are all that any object has", () => {
+    // The server's own metadata has passed its schema: a name is never an object.
+    const otherKey = fc.string().filter((key) => !serverMetadata.has(key));
     const parts = fc.record({
-      metadata: fc.dictionary(fc.string(), fc.jsonValue()),
+      metadata: fc.dictionary(otherKey, fc.jsonValue()),
       spec: fc.jsonValue(),
       data: fc.jsonValue(),
     });
