@@ -57,6 +57,7 @@ export default defineConfig({
           ...everyCore,
           // Files share a process: loading the schemas for each of them would take longer than all their tests.
           isolate: false,
+          setupFiles: ["./test/support/property-seeds.ts"],
         },
       ),
       project("unit-alone", alone, { testTimeout: 20_000, hookTimeout: 60_000, ...everyCore }),
