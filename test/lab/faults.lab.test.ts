@@ -279,7 +279,7 @@ describe("a fleet of three voters", () => {
     await podsOn(lab, "hello", boards);
   });
 
-  it("writes nothing while nothing happens", { retry: 0, timeout: 3 * (idleSeconds + 130) * 1_000 }, async () => {
+  it("writes nothing while nothing happens", { retry: 0, timeout: 3 * (idleSeconds + 200) * 1_000 }, async () => {
     let idle = await observeIdleFleet();
     // On a busy machine the voters may elect a new leader. An election writes, and is the only excuse for a write.
     for (let again = 0; again < 2 && idle.after.term !== idle.before.term; again += 1) idle = await observeIdleFleet();
@@ -321,14 +321,15 @@ async function startsOn(board: string): Promise<string> {
 /** The term and all writes, before and after the fleet was left alone for `idleSeconds`. */
 async function observeIdleFleet() {
   const observe = async () => ({ term: (await leadershipOf(lab)).term, written: writtenSoFar() });
-  let before = await observe();
   // Work that earlier tests have caused ends first.
   await waitUntil("the fleet rests", 120_000, async () => {
-    const { written } = before;
+    const written = writtenSoFar();
     await pause(10_000);
-    before = await observe();
-    return before.written === written;
+    return writtenSoFar() === written;
   });
+  // Its last part is the checkpoint that a busy voter makes after a minute without changes (docs/design/store.md).
+  await pause(65_000);
+  const before = await observe();
   await pause(idleSeconds * 1_000);
   return { before, after: await observe() };
 }

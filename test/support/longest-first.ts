@@ -5,9 +5,9 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 const longestFiles = [
   "tutorials.lab.test.ts",
   "kubectl-applications.lab.test.ts",
+  "faults.lab.test.ts",
   "kubectl.lab.test.ts",
   "guides.lab.test.ts",
-  "faults.lab.test.ts",
   "moving.root.test.ts",
   "rules.test.ts",
   "relayed-paths.root.test.ts",
