@@ -112,9 +112,11 @@ export const boardMounts: Mounts = {
         failure ??= thrown;
       });
     }
-    const [left] = mountsBelow(root, await mountTable());
-    if (left === undefined) return;
-    throw new OperationalError(`${left.path} is still mounted: unmount it`, { cause: failure });
+    const left = mountsBelow(root, await mountTable());
+    if (left[0] === undefined) return;
+    // A mount may have covered others, which can be reached only now.
+    if (left.length < below.length) return boardMounts.unmountBelow(root);
+    throw new OperationalError(`${left[0].path} is still mounted: unmount it`, { cause: failure });
   },
 };
 
