@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { boardMounts } from "../../src/platform/host/volumes/board-mounts.ts";
+import { signal } from "../lab/namespace-processes.ts";
 import { testTimeZone } from "./service-settings.ts";
 
 const run = promisify(execFile);
@@ -88,7 +89,8 @@ async function containerdPid(directory: string): Promise<number> {
 
 /** A killed engine leaves its containerd and both pid files, which the next engine would believe. */
 async function endAndForget(containerd: number, directory: string): Promise<void> {
-  process.kill(containerd, "SIGKILL");
+  // It may have ended with the engine.
+  signal(containerd, "SIGKILL");
   await rm(join(directory, "exec/containerd/containerd.pid"), { force: true });
   await rm(join(directory, "docker.pid"), { force: true });
 }
