@@ -50,7 +50,7 @@ describe("a board's streams on Docker", () => {
     await begin("echo second; sleep 600");
     expect(await following.text).toBe("first\n");
     expect(await following.ended).toEqual({ type: "closed" });
-    expect(await openStream(bench, logRequest()).text).toBe("second\n");
+    await expect.poll(() => openStream(bench, logRequest()).text).toBe("second\n");
     expect(await openStream(bench, logRequest({ previous: true, limitBytes: 3 })).text).toBe("fir");
   });
 

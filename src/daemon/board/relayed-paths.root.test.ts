@@ -128,8 +128,10 @@ it("boards behind different routers reach each other through a voter, and all ot
     boards.push(board);
     networks.push(await fleet.add(board, address));
   }
+  // `nc` itself would wait for ever if the path ends after it has connected.
+  const connect = ["timeout", "8", "busybox", "nc", "-w", "3"] as const;
   const seenFrom = async (from: number, to: number) =>
-    (await inSandbox(fleet.pods[from] ?? 0)(["busybox", "nc", "-w", "3", fleet.podOf(to), "80"])).trim();
+    (await inSandbox(fleet.pods[from] ?? 0)([...connect, fleet.podOf(to), "80"])).trim();
   const isWhole = async () => {
     for (const from of boards.keys()) {
       for (const to of boards.keys()) {

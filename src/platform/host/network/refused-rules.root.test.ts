@@ -103,6 +103,8 @@ it.each([
   [/reject/, /^Node : connections to Services without endpoints time out.*CONFIG_NFT_REJECT/],
 ])("without %s, the Service is served otherwise and an event tells what is left out", async (expression, event) => {
   await serve();
+  // A rule that the case before has left would not be added again, and so not be refused.
+  await eventually("Docker's filter has no rule for it", async () => !(await rules()).includes("connmark"), patienceMs);
   lacks = expression;
   await serve(...everything);
   await hears(boards.board(2).run, "10.99.0.1:80", "a 10.99.0.2");
