@@ -27,7 +27,7 @@ export interface PodsReached {
   readonly readyMs: number;
 }
 
-const lookEveryMs = 100;
+const checkEveryMs = 100;
 const deadlineMs = 180_000;
 
 export class DeployedPods {
@@ -91,7 +91,7 @@ export class DeployedPods {
       if (areAll(({ spec }) => spec.nodeName !== undefined)) reached.boundMs ??= nowMs;
       if (areAll(({ status }) => status.phase === "Running")) reached.runningMs ??= nowMs;
       if (areAll(isReady)) return { boundMs: nowMs, runningMs: nowMs, ...reached, readyMs: nowMs };
-      await pause(lookEveryMs);
+      await pause(checkEveryMs);
     }
     throw new Error(`${replicas} pods were not Ready within ${deadlineMs / 1_000} s`);
   }

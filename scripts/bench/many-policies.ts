@@ -7,7 +7,7 @@ import type { PathFigures } from "./measured-path.ts";
 const count = 500;
 /** Every request has a connection of its own. */
 const requestsAtOnce = 10;
-const lookEveryMs = 250;
+const checkEveryMs = 250;
 /** The two states take turns twice: a change of all policies takes longer than a measurement. */
 const turns = 2;
 const path = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies";
@@ -37,10 +37,10 @@ export async function inPolicyStates(lab: Lab, rounds: number, measure: () => Pr
       const addresses = new Set((await rules()).match(/198\.18\.[\d.]+/g));
       return addresses.size === count;
     };
-    await waitUntil("all policies are in force", 60_000, areInForce, lookEveryMs);
+    await waitUntil("all policies are in force", 60_000, areInForce, checkEveryMs);
     await measureInto(withAll);
     await api.send("DELETE", path);
-    await waitUntil("no policy is in force", 60_000, async () => (await rules()) === "", lookEveryMs);
+    await waitUntil("no policy is in force", 60_000, async () => (await rules()) === "", checkEveryMs);
     await measureInto(without);
   }
   return { "no policies": without, "500 policies": withAll };

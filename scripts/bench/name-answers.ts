@@ -37,7 +37,7 @@ export async function nameAnswers({ quick, directory }: BenchRun) {
   };
   const stopped = leaves(stop);
   try {
-    names.setSurroundings({ address, clients: "127.0.0.0/8", forwarders: [] });
+    names.setSettings({ address, clients: "127.0.0.0/8", forwarders: [] });
     names.update({ upserts: manyServices(serviceCount, "10.42.1.3"), removes: [] });
     await waitUntil("the name server knows the last Service", 30_000, async () => {
       const answer = server && (await askNameServer(server, nameOf(serviceCount - 1), "A", 500));

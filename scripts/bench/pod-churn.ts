@@ -4,7 +4,7 @@
  */
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { SimulatedRuntime } from "../../src/agent/runtime-simulated.ts";
+import { SimulatedRuntime } from "../../src/agent/testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "../../src/agent/testing/test-board.ts";
 import { eventually } from "../../src/lib/testing/eventually.ts";
 import { systemClock } from "../../src/platform/host/system-clock.ts";
@@ -12,7 +12,7 @@ import type { BenchRun } from "./bench-run.ts";
 
 const podsAtOnce = 50;
 const goal = 1.05;
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 
 export async function podChurn(bench: BenchRun): Promise<void> {
   const [warmUp, pods] = bench.quick ? [200, 1_000] : [1_000, 10_000];
@@ -46,9 +46,9 @@ async function startAndEnd(board: TestBoard, first: number): Promise<void> {
   const names = Array.from({ length: podsAtOnce }, (_, index) => `p-${first + index}`);
   board.voter.put(...names.map((name) => podObject(name)));
   const isRunning = (name: string) => board.voter.status(name)?.["phase"] === "Running";
-  await eventually("all pods run", () => names.every(isRunning), patienceMs);
+  await eventually("all pods run", () => names.every(isRunning), timeoutMs);
   board.voter.remove(...names.map((name) => `Pod default/${name}`));
-  await eventually("all pods are gone", () => board.network.attached.size === 0, patienceMs);
+  await eventually("all pods are gone", () => board.network.attached.size === 0, timeoutMs);
   // What the simulated voter has noted is not the agent's.
   for (const notes of [board.voter.items, board.voter.sent, board.voter.sequences, board.services]) notes.length = 0;
 }

@@ -46,7 +46,7 @@ export async function startRest(bench: BenchRun): Promise<Resting> {
     sample(`after ${writes} writes`);
     const finish = async () => {
       try {
-        const left = await lookUntilRested(bench.quick, restingSince, sample);
+        const left = await checkUntilRested(bench.quick, restingSince, sample);
         bench.reached({ row: "rest", value: left / fresh, goal: { atMost: goal.times } });
         console.log(
           `\n× ${(left / fresh).toFixed(2)} of a new voter's memory, ${(left - fresh).toFixed(0)} MB more (goal ≤ × ${goal.times} after ${goal.seconds} s)`,
@@ -77,7 +77,7 @@ async function write(client: HttpsClient, objects: number, writes: number): Prom
 }
 
 /** Looks every minute, but for the minutes that are over. Returns the memory at the end, in MB. */
-async function lookUntilRested(quick: boolean, sinceMs: number, sample: (when: string) => number): Promise<number> {
+async function checkUntilRested(quick: boolean, sinceMs: number, sample: (when: string) => number): Promise<number> {
   const [step, last] = quick ? [10, 30] : [60, goal.seconds];
   const rested = () => (performance.now() - sinceMs) / 1_000;
   for (let seconds = step; seconds < last; seconds += step) {

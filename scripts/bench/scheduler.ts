@@ -67,9 +67,9 @@ export async function scheduler(bench: BenchRun): Promise<void> {
 
 async function schedule(load: Load, boards: number) {
   const store = await SingleVoterStore.open();
-  const surroundings = { clock: systemClock, random: systemRandom, log: silentLogger };
+  const environment = { clock: systemClock, random: systemRandom, log: silentLogger };
   const events = new EventStore(systemClock, systemRandom);
-  const api = createApiServer({ ...surroundings, store, events, newUid: randomUUID });
+  const api = createApiServer({ ...environment, store, events, newUid: randomUUID });
   const transport = api.asTransport({ user: "system:bench", groups: ["system:masters"] });
   await ensureServiceAccountKey(store);
   await ensureBootstrapObjects(transport);
@@ -78,7 +78,7 @@ async function schedule(load: Load, boards: number) {
   await atOnce(podCount, (index) => client.create(podResource, podOf(load, index)));
 
   const ending = new AbortController();
-  const context = { ...surroundings, client, informers: new SharedInformers(client, surroundings) };
+  const context = { ...environment, client, informers: new SharedInformers(client, environment) };
   const pods = context.informers.for(podResource);
   const bound = new Set<string>();
   const allBound = new Promise<void>((resolve) => {

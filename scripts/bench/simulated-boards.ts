@@ -1,8 +1,8 @@
 /** Boards without containers, for a real fleet: real certificates, real links and real agents over a simulated engine. */
 import { join } from "node:path";
-import { SimulatedRuntime } from "../../src/agent/runtime-simulated.ts";
 import { startAgent } from "../../src/agent/start-agent.ts";
 import { MeasurementSender } from "../../src/agent/telemetry/send-measurements.ts";
+import { SimulatedRuntime } from "../../src/agent/testing/simulated-runtime.ts";
 import { TestMounts, TestSliceStore } from "../../src/agent/testing/test-board.ts";
 import { defaultPorts } from "../../src/cli/shared-options.ts";
 import { joinFleet } from "../../src/daemon/commands/join.ts";
@@ -18,7 +18,7 @@ import { MqttAgentLink } from "../../src/platform/mqtt/mqtt-agent-link.ts";
 const joinsAtOnce = 8;
 /** They share one process: while it is busy, the voter must not take a thousand boards for lost. */
 const keepAliveSeconds = 60;
-const surroundings = { clock: systemClock, random: systemRandom, log: silentLogger };
+const environment = { clock: systemClock, random: systemRandom, log: silentLogger };
 
 export interface SimulatedBoards {
   /** `pi-1` and so on. */
@@ -53,7 +53,7 @@ export async function runSimulatedBoards(boards: SimulatedBoards, signal: AbortS
     });
     await startAgent(
       {
-        ...surroundings,
+        ...environment,
         node: name,
         dataDir,
         version: "v1.32.0+bramble.simulated",
@@ -70,7 +70,7 @@ export async function runSimulatedBoards(boards: SimulatedBoards, signal: AbortS
     );
     const measuring = new MeasurementSender(
       {
-        ...surroundings,
+        ...environment,
         carrier: link,
         gauge: boardGauge(dataDir),
         mesh: { peers: async () => [] },

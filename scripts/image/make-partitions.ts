@@ -77,7 +77,7 @@ async function makeBoot(
       writeFileSync(join(tree, path), text);
     }
     place(join(recipesDirectory, "boot/bramble.example.yaml"), "bramble.example.yaml");
-    requireRoom(tree, target);
+    requireSpace(tree, target);
     await runProgram(["mkfs.vfat", "-F", "32", "-n", "BRAMBLE", target], { log });
     await runProgram(["sh", "-c", 'mcopy -s -m -i "$0" "$1"/* ::', target, tree], { log });
   } catch (cause) {
@@ -92,7 +92,7 @@ async function makeBoot(
   }
 }
 
-function requireRoom(tree: string, target: string): void {
+function requireSpace(tree: string, target: string): void {
   const bytes = treeBytes(tree);
   const room = statSync(target).size * 0.95;
   if (bytes <= room) return;

@@ -41,7 +41,7 @@ export interface AgentContext {
   /** Limits how many containers the engine starts at the same time. */
   readonly starts: Semaphore;
   /** Removes unused images because there is no room for a new one. */
-  readonly makeRoom: () => Promise<void>;
+  readonly makeSpace: () => Promise<void>;
   readonly tokens: PodTokens;
   readonly report: (item: ReportItem) => void;
   readonly slice: () => SliceView;

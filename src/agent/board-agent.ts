@@ -30,7 +30,7 @@ import { VolumeReclaimer } from "./volumes/reclaim.ts";
 /** Catches changes that the engine's events missed. */
 const resyncMs = 300_000;
 /** How long the rules of an earlier process stay while no voter sends the current Services. */
-const fleetPatienceMs = 15_000;
+const fleetTimeoutMs = 15_000;
 /** An engine that was to stop and still answers after this time runs on, and so do its pods. */
 const engineStopMsMax = 30_000;
 /** What an engine may need in addition to a pod's grace period. */
@@ -98,7 +98,7 @@ export class BoardAgent {
   #uidsWithFiles: readonly string[];
   #ended = false;
   #cancelResync = () => {};
-  #cancelPatience = () => {};
+  #cancelFleetTimeout = () => {};
   /** A voter has confirmed the slice since the agent started, or none was heard for a while. */
   #isSliceConfirmed = false;
   /** The board is connected to a voter that has confirmed the slice. */
@@ -197,7 +197,7 @@ export class BoardAgent {
   engineReady(engine: string, containers: readonly RuntimeContainer[]): void {
     if (this.#ended) return;
     if (!this.#adopted)
-      this.#cancelConfirmation = this.#context.clock.after(fleetPatienceMs, () => this.#startWaitingPods());
+      this.#cancelConfirmation = this.#context.clock.after(fleetTimeoutMs, () => this.#startWaitingPods());
     this.#adopted = true;
     this.#engine = engine;
     this.#engineAnswers = true;
@@ -220,8 +220,9 @@ export class BoardAgent {
   #beginServices(isTakenOver: boolean): void {
     const { services } = this.#options;
     services.engineWasRead({ isFleetDue: isTakenOver });
-    this.#cancelPatience();
-    if (isTakenOver) this.#cancelPatience = this.#context.clock.after(fleetPatienceMs, () => services.fleetIsCurrent());
+    this.#cancelFleetTimeout();
+    if (isTakenOver)
+      this.#cancelFleetTimeout = this.#context.clock.after(fleetTimeoutMs, () => services.fleetIsCurrent());
   }
 
   engineDown(): void {
@@ -354,7 +355,7 @@ export class BoardAgent {
   async end(): Promise<void> {
     this.#ended = true;
     this.#cancelResync();
-    this.#cancelPatience();
+    this.#cancelFleetTimeout();
     this.#cancelConfirmation();
     this.#cancelReturn();
     this.#admission.end();
@@ -424,7 +425,8 @@ export class BoardAgent {
     this.#options.policies.podGone(uid);
     if (!this.#view.pods.has(uid)) this.#workers.delete(uid);
     this.#reclaimer.podGone(uid);
-    for (const worker of this.#workers.values()) if (worker.isWaitingForName || worker.isWaitingForRoom) worker.wake();
+    for (const worker of this.#workers.values())
+      if (worker.isWaitingForName || worker.isWaitingForResources) worker.wake();
     this.#compareMirrors();
     this.#reclaimVolumes();
   }

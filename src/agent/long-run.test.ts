@@ -6,7 +6,7 @@ import { VirtualClock } from "../lib/testing/virtual-clock.ts";
 import { pauseImage } from "./pause-image/pause-name.ts";
 import { label } from "./pod/observed-pod.ts";
 import type { RuntimeContainer } from "./ports.ts";
-import { SimulatedRuntime } from "./runtime-simulated.ts";
+import { SimulatedRuntime } from "./testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "./testing/test-board.ts";
 
 const mebibyte = 1024 ** 2;
@@ -60,8 +60,8 @@ beforeEach(async () => {
   board = await TestBoard.make(engine, clock);
   const processes = { total: 4_000, free: 3_800 };
   board.room = {
-    boardRoom: async () => ({ memory: { total: memoryBytes, free: freeMemory() }, processes }),
-    dataRoom: () => engine.imageRoom(),
+    boardCapacity: async () => ({ memory: { total: memoryBytes, free: freeMemory() }, processes }),
+    dataSpace: () => engine.imageSpace(),
   };
   board.voter.put(nodeObject);
   await board.startAgent();
@@ -109,7 +109,7 @@ it(
         clock.advance(stepMs);
         await new Promise(setImmediate);
         expect(freeMemory()).toBeGreaterThan(20 * mebibyte);
-        expect((await engine.imageRoom()).freeBytes).toBeGreaterThan(50 * mebibyte);
+        expect((await engine.imageSpace()).freeBytes).toBeGreaterThan(50 * mebibyte);
         const status = board.voter.status(`leak-${leaks}`);
         if (status?.["phase"] !== "Failed") continue;
         expect(status).toMatchObject({

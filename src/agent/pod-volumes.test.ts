@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { eventually } from "../lib/testing/eventually.ts";
 import type { VirtualClock } from "../lib/testing/virtual-clock.ts";
-import type { SimulatedRuntime } from "./runtime-simulated.ts";
 import { type AgentBench, agentBench } from "./testing/agent-bench.ts";
+import type { SimulatedRuntime } from "./testing/simulated-runtime.ts";
 import { nodeObject, podObject, type TestBoard } from "./testing/test-board.ts";
 
 describe("a board's agent", () => {

@@ -227,7 +227,7 @@ export interface Runtime {
   /** Does nothing if the image is gone, or if a container uses it meanwhile. */
   removeImage(image: StoredImage): Promise<void>;
   /** Free space of the file system with the images. */
-  imageRoom(): Promise<DiskRoom>;
+  imageSpace(): Promise<DiskSpace>;
   /** What containers have written to their own layers and their logs, by id: all of them, unless `ids` names some. Slow. */
   diskUse(ids?: readonly string[]): Promise<ReadonlyMap<string, DiskUse>>;
   /** Loads an image archive in the format of `docker save`. */
@@ -260,7 +260,7 @@ export interface StoredImage {
   readonly usedAtMs?: number;
 }
 
-export interface DiskRoom {
+export interface DiskSpace {
   /** The kernel's number of the file system. */
   readonly device?: number;
   readonly sizeBytes: number;
@@ -276,7 +276,7 @@ export interface DiskUse {
 }
 
 /** What the whole board has left for further programs. */
-export interface BoardRoom {
+export interface BoardCapacity {
   readonly memory: { readonly total: number; readonly free: number };
   readonly processes: { readonly total: number; readonly free: number };
 }

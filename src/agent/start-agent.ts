@@ -15,7 +15,7 @@ import type { FleetChange } from "../protocol/fleet-part.ts";
 import { BoardAgent } from "./board-agent.ts";
 import { ImageHistory } from "./disk/image-history.ts";
 import { keepDiskLimits } from "./disk/keep-disk-limits.ts";
-import { type DiskSpaceOptions, makeRoom, watchDiskSpace } from "./disk/watch-disk-space.ts";
+import { type DiskSpaceOptions, makeSpace, watchDiskSpace } from "./disk/watch-disk-space.ts";
 import { watchEngine } from "./engine-watch.ts";
 import { EventRecorder, type EventSubject, type EventType } from "./events/event-recorder.ts";
 import { AgentSession } from "./link/agent-session.ts";
@@ -31,11 +31,11 @@ import { podsWithFiles } from "./pod/pods-with-files.ts";
 import { PolicyPublisher } from "./policies/policy-publisher.ts";
 import type {
   Archiver,
+  BoardCapacity,
   BoardFacts,
   BoardMeter,
-  BoardRoom,
   CloneRepository,
-  DiskRoom,
+  DiskSpace,
   DiskUse,
   ManifestSource,
   Mounts,
@@ -91,9 +91,9 @@ export interface AgentOptions {
   /** Manifests of static pods; none by default. */
   readonly manifests?: readonly ManifestSource[];
   /** Free space of the file system with `dataDir`. Without it, only that of the images is checked. */
-  readonly dataRoom?: () => Promise<DiskRoom>;
+  readonly dataSpace?: () => Promise<DiskSpace>;
   /** Memory and processes that are left. Without it, no pods are evicted for their sake. */
-  readonly boardRoom?: () => Promise<BoardRoom>;
+  readonly boardCapacity?: () => Promise<BoardCapacity>;
   /** What the files below a directory take, without other file systems. */
   readonly directoryUse?: (directory: string) => Promise<DiskUse>;
   /** `defaultUpkeep` unless given. */
@@ -252,7 +252,7 @@ export async function startAgent(options: AgentOptions, signal: AbortSignal): Pr
       addresses,
       imageHistory,
       starts: new Semaphore(startsAtOnce),
-      makeRoom: async () => void (await makeRoom(disk, signal, { isUrgent: true })),
+      makeSpace: async () => void (await makeSpace(disk, signal, { isUrgent: true })),
       tokens: new PodTokens({ questions: new TokenRequester(options.link, clock, random), clock, log }),
       report,
     },
@@ -297,13 +297,13 @@ export async function startAgent(options: AgentOptions, signal: AbortSignal): Pr
     history: imageHistory,
     clock,
     log,
-    dataRoom: options.dataRoom,
+    dataSpace: options.dataSpace,
     neededImages: () => agent.neededImages,
     hasEnded: (uid) => agent.hasEnded(uid),
     marks: { percentMin: 100 - highPercent, percentEnough: 100 - lowPercent },
     isPressed: () => agent.isPressed("DiskPressure"),
     onRemoved: () => images.changed(),
-    onLook: (pressure) => agent.setDiskPressure(pressure),
+    onCheck: (pressure) => agent.setDiskPressure(pressure),
   };
   const evict = (uid: string, eviction: Eviction) => {
     if (!signal.aborted) agent.evict(uid, eviction);
@@ -328,10 +328,10 @@ export async function startAgent(options: AgentOptions, signal: AbortSignal): Pr
         clock,
         log,
         thresholds: upkeep.evictionHard,
-        boardRoom: options.boardRoom,
-        dataRoom: options.dataRoom,
+        boardCapacity: options.boardCapacity,
+        dataSpace: options.dataSpace,
         volumesOf: (uid) => directoryUse(join(podsDirectory, uid)),
-        freeDisk: async () => void (await makeRoom(disk, signal)),
+        freeDisk: async () => void (await makeSpace(disk, signal)),
         pods: () => agent.slice.pods,
         evict,
         isPressed: (pressure) => agent.isPressed(pressure),

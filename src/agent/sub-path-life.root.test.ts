@@ -6,7 +6,7 @@ import { eventually } from "../lib/testing/eventually.ts";
 import { VirtualClock } from "../lib/testing/virtual-clock.ts";
 import { boardMounts } from "../platform/host/volumes/board-mounts.ts";
 import type { Mounts, RuntimeMount } from "./ports.ts";
-import { SimulatedRuntime } from "./runtime-simulated.ts";
+import { SimulatedRuntime } from "./testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "./testing/test-board.ts";
 
 let clock: VirtualClock;

@@ -5,7 +5,7 @@ import { UsageError } from "../lib/errors.ts";
 import { parseJoinToken } from "../lib/join-token.ts";
 import {
   type CliActions,
-  type CliSurroundings,
+  type CliContext,
   defaultPodCidr,
   type FirstBootOptions,
   type InitOptions,
@@ -43,7 +43,7 @@ interface JoinFlags extends BoardFlags {
 }
 
 /** In the order in which `bramble help` lists them. */
-export function addBoardCommands(program: Command, actions: CliActions, io: CliSurroundings): void {
+export function addBoardCommands(program: Command, actions: CliActions, io: CliContext): void {
   addInitCommand(program, actions, io);
   addJoinCommand(program, actions, io);
 
@@ -95,7 +95,7 @@ export function addBoardCommands(program: Command, actions: CliActions, io: CliS
   addUninstallCommand(program, actions, io);
 }
 
-function addInitCommand(program: Command, actions: CliActions, io: CliSurroundings): void {
+function addInitCommand(program: Command, actions: CliActions, io: CliContext): void {
   boardOptions(program.command("init").description("create a fleet, with this board as its first voter"))
     .option("--fleet <name>", "the fleet's name", nameValue("--fleet"), "bramble")
     .option(
@@ -125,7 +125,7 @@ function sharedBrokerOf({ mqttUrl, mqttCa }: InitFlags): Pick<InitOptions, "mqtt
   throw new UsageError("--mqtt-ca needs --mqtt-url: it is the CA of that broker");
 }
 
-function addJoinCommand(program: Command, actions: CliActions, io: CliSurroundings): void {
+function addJoinCommand(program: Command, actions: CliActions, io: CliContext): void {
   boardOptions(program.command("join").description("add this board to a fleet"))
     .argument("<server>", "address of any voter, with its API port when it is not 6443", serverValue)
     .requiredOption("--token <token>", "a token from `bramble token create`", parseJoinToken)
@@ -148,7 +148,7 @@ function joinedText({ fleet, node, address, voter }: NewBoard): string {
   return `${node} at ${address} has joined the fleet ${fleet}${voter ? " as a voter" : ""}.`;
 }
 
-function addUninstallCommand(program: Command, actions: CliActions, io: CliSurroundings): void {
+function addUninstallCommand(program: Command, actions: CliActions, io: CliContext): void {
   program
     .command("uninstall")
     .description("remove bramble from this board, with its pods and networks")

@@ -293,7 +293,7 @@ export interface CliActions {
 }
 
 /** The terminal, clock and random numbers of the process. */
-export interface CliSurroundings {
+export interface CliContext {
   readonly version: string;
   /** Whether to print stack traces of errors. */
   readonly debug: boolean;

@@ -4,13 +4,13 @@ import type { Command } from "commander";
 import { textOfBytes } from "../api-machinery/yaml/text-of-bytes.ts";
 import { messageOf, UsageError } from "../lib/errors.ts";
 import { bootFileSchema, readBootFile } from "./boot-file.ts";
-import type { CliSurroundings } from "./cli-actions.ts";
+import type { CliContext } from "./cli-actions.ts";
 import { configurationSchema } from "./configuration.ts";
 import { defaultConfigurationPath } from "./configuration-file.ts";
 import { ExitCode } from "./objects/exit-code.ts";
 import { readSettings } from "./settings-file.ts";
 
-export function addConfigCommand(program: Command, io: CliSurroundings): void {
+export function addConfigCommand(program: Command, io: CliContext): void {
   program
     .command("config")
     .description("configuration files of boards")
@@ -20,7 +20,7 @@ export function addConfigCommand(program: Command, io: CliSurroundings): void {
     .action((path: string) => checkFile(path, io));
 }
 
-function checkFile(path: string, io: CliSurroundings): void {
+function checkFile(path: string, io: CliContext): void {
   const file = fileAt(path);
   const isBootFile = saysWhereItsFleetIs(file);
   const read = isBootFile ? readBootFile(file) : readSettings(file, configurationSchema);

@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { ApiTransport } from "../api/exchange.ts";
 import { successBody } from "../client/reply.ts";
 import { collectionPath, objectPath } from "../client/resource-path.ts";
-import type { CliSurroundings, FleetConnection } from "./cli-actions.ts";
+import type { CliContext, FleetConnection } from "./cli-actions.ts";
 
 const namespace = "kube-system";
 const name = "dashboard-administrator";
@@ -22,7 +22,7 @@ const tokenSchema = z.object({ status: z.object({ token: z.string(), expirationT
 export async function showDashboard(
   { api, server }: FleetConnection,
   { ttlMs }: { readonly ttlMs: number },
-  io: CliSurroundings,
+  io: CliContext,
 ): Promise<void> {
   const voters = await voterAddresses(api);
   await ensureAdministrator(api);

@@ -3,7 +3,7 @@ import { type Command, Option } from "commander";
 import { stringify } from "yaml";
 import { defaultServiceCidr } from "../api/services/service-range.ts";
 import { counted, type DoctorReport, type Finding, type Severity } from "../doctor/finding.ts";
-import { type CliActions, type CliSurroundings, defaultPodCidr } from "./cli-actions.ts";
+import { type CliActions, type CliContext, defaultPodCidr } from "./cli-actions.ts";
 import { ExitCode } from "./objects/exit-code.ts";
 import { podCidrValue, serviceCidrValue } from "./option-values.ts";
 import { type BoardFlags, boardOf, boardOptions } from "./shared-options.ts";
@@ -20,7 +20,7 @@ interface DoctorFlags extends BoardFlags {
   readonly output: (typeof forms)[number];
 }
 
-export function addDoctorCommand(program: Command, actions: CliActions, io: CliSurroundings): void {
+export function addDoctorCommand(program: Command, actions: CliActions, io: CliContext): void {
   boardOptions(program.command("doctor").description("check this board for problems"))
     .option("--pod-cidr <range>", "address range of pods, if the board has no fleet yet", podCidrValue, defaultPodCidr)
     .option("--service-cidr <range>", "the same of Services", serviceCidrValue, defaultServiceCidr)

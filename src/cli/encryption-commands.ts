@@ -6,14 +6,10 @@ import {
   rotateKeyPath,
   rotationSchema,
 } from "../protocol/operations-exchange.ts";
-import type { CliSurroundings, FleetConnection } from "./cli-actions.ts";
+import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { type OutputFormat, textTable } from "./output.ts";
 
-export async function showEncryption(
-  { api }: FleetConnection,
-  output: OutputFormat,
-  io: CliSurroundings,
-): Promise<void> {
+export async function showEncryption({ api }: FleetConnection, output: OutputFormat, io: CliContext): Promise<void> {
   const reply = await api.request({ method: "GET", path: encryptionPath });
   const { keyId, isRotating, values, outdated, voters } = encryptionStatusSchema.parse(successBody(reply));
   if (output === "json") {
@@ -35,11 +31,7 @@ export async function showEncryption(
 }
 
 /** Resolves once all secrets are re-encrypted. */
-export async function rotateEncryption(
-  { api }: FleetConnection,
-  output: OutputFormat,
-  io: CliSurroundings,
-): Promise<void> {
+export async function rotateEncryption({ api }: FleetConnection, output: OutputFormat, io: CliContext): Promise<void> {
   io.err("giving every voter the new key, then re-encrypting all secrets\n");
   const reply = await api.request({ method: "POST", path: rotateKeyPath, body: {} });
   const rotation = rotationSchema.parse(successBody(reply));

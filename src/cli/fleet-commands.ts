@@ -1,6 +1,6 @@
 /** Registers the commands for the fleet: its tokens, voters, boards, keys, snapshots and ways in. */
 import { type Command, Option } from "commander";
-import type { AdministratorFiles, CliActions, CliSurroundings } from "./cli-actions.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
 import { showDashboard } from "./dashboard-command.ts";
 import { rotateEncryption, showEncryption } from "./encryption-commands.ts";
 import { durationValue, nameValue, voterValue } from "./option-values.ts";
@@ -25,7 +25,7 @@ const ttlValue = durationValue("--ttl");
 const ttlOption = (usual: string) =>
   new Option("--ttl <duration>", "how long the token is valid").argParser(ttlValue).default(ttlValue(usual), usual);
 
-export function addTokenCommands(program: Command, actions: CliActions, io: CliSurroundings): void {
+export function addTokenCommands(program: Command, actions: CliActions, io: CliContext): void {
   const token = program.command("token").description("create and revoke the tokens with which boards join");
   administratorOptions(token.command("create").description("create a token, and print the command that uses it"))
     .addOption(ttlOption("24h"))
@@ -42,7 +42,7 @@ export function addTokenCommands(program: Command, actions: CliActions, io: CliS
     .action(async (id: string, flags: AdministratorFiles) => deleteToken(await actions.connect(flags), id, io));
 }
 
-export function addVoterCommands(program: Command, actions: CliActions, io: CliSurroundings): void {
+export function addVoterCommands(program: Command, actions: CliActions, io: CliContext): void {
   const voters = program
     .command("voters")
     .description("show and change the voters: the boards that hold the fleet's state");
@@ -64,7 +64,7 @@ export function addVoterCommands(program: Command, actions: CliActions, io: CliS
   }
 }
 
-export function addBoardsCommands(program: Command, actions: CliActions, io: CliSurroundings): void {
+export function addBoardsCommands(program: Command, actions: CliActions, io: CliContext): void {
   const boards = program.command("boards").description("remove boards from the fleet");
   administratorOptions(
     boards.command("remove").description("remove a board for good: it is cut off, and its certificate is refused"),
@@ -76,7 +76,7 @@ export function addBoardsCommands(program: Command, actions: CliActions, io: Cli
     );
 }
 
-export function addEncryptionCommands(program: Command, actions: CliActions, io: CliSurroundings): void {
+export function addEncryptionCommands(program: Command, actions: CliActions, io: CliContext): void {
   const encryption = program
     .command("encryption")
     .description("show and change the encryption key of the fleet's secrets");
@@ -90,7 +90,7 @@ export function addEncryptionCommands(program: Command, actions: CliActions, io:
     .action(async (flags: OutputFlags) => rotateEncryption(await actions.connect(flags), flags.output, io));
 }
 
-export function addSignInCommand(program: Command, actions: CliActions, io: CliSurroundings): void {
+export function addSignInCommand(program: Command, actions: CliActions, io: CliContext): void {
   administratorOptions(
     program.command("sign-in").description("check the fleet's OpenID Connect providers, and a token of theirs"),
   )
@@ -101,7 +101,7 @@ export function addSignInCommand(program: Command, actions: CliActions, io: CliS
     );
 }
 
-export function addSnapshotCommands(program: Command, actions: CliActions, io: CliSurroundings): void {
+export function addSnapshotCommands(program: Command, actions: CliActions, io: CliContext): void {
   const snapshot = program.command("snapshot").description("save and restore the fleet's state as one file");
   administratorOptions(snapshot.command("save").description("write the state, including Secrets, to a file"))
     .argument("<file>", "a new file, which only its owner can read")
@@ -129,7 +129,7 @@ export function addSnapshotCommands(program: Command, actions: CliActions, io: C
 }
 
 /** Ways in for people. */
-export function addAccessCommands(program: Command, actions: CliActions, io: CliSurroundings): void {
+export function addAccessCommands(program: Command, actions: CliActions, io: CliContext): void {
   administratorOptions(program.command("kubeconfig").description("print the administrator's kubeconfig"))
     .option("--path", "print the path of the file instead")
     .action(async (flags: AdministratorFiles & { path?: boolean }) => {

@@ -1,6 +1,6 @@
 /** `bramble leave` */
 import { UsageError } from "../lib/errors.ts";
-import type { CliActions, CliSurroundings } from "./cli-actions.ts";
+import type { CliActions, CliContext } from "./cli-actions.ts";
 import { leaveVoters } from "./voter-commands.ts";
 
 export interface LeaveFlags {
@@ -12,7 +12,7 @@ export interface LeaveFlags {
 export async function leaveFleet(
   actions: CliActions,
   { dataDir, keepPods: keepsPods, yes }: LeaveFlags,
-  io: CliSurroundings,
+  io: CliContext,
 ): Promise<void> {
   if (!yes) {
     const loss = keepsPods ? "this board's networks and keys" : `everything in ${dataDir}, including volumes`;

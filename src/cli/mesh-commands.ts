@@ -5,11 +5,11 @@ import type { ApiTransport } from "../api/exchange.ts";
 import { age } from "../api/printing.ts";
 import { successBody } from "../client/reply.ts";
 import { UsageError } from "../lib/errors.ts";
-import type { AdministratorFiles, CliActions, CliSurroundings, MeshPeerStatus } from "./cli-actions.ts";
+import type { AdministratorFiles, CliActions, CliContext, MeshPeerStatus } from "./cli-actions.ts";
 import { type OutputFormat, outputValue, textTable } from "./output.ts";
 import { administratorOptions } from "./shared-options.ts";
 
-export function addMeshCommands(program: Command, actions: CliActions, io: CliSurroundings): void {
+export function addMeshCommands(program: Command, actions: CliActions, io: CliContext): void {
   const mesh = program.command("mesh").description("show and secure the WireGuard connections between boards");
   mesh
     .command("status")
@@ -45,7 +45,7 @@ const askEveryMs = 1_000;
 const rotationMsMax = 60_000;
 
 /** Resolves once the board uses its new key. */
-async function rotateKey(api: ApiTransport, board: string, io: CliSurroundings): Promise<void> {
+async function rotateKey(api: ApiTransport, board: string, io: CliContext): Promise<void> {
   const path = `/api/v1/nodes/${encodeURIComponent(board)}`;
   const currentKey = async () => {
     const node = nodeSchema.parse(successBody(await api.request({ method: "GET", path })));

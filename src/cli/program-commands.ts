@@ -1,10 +1,10 @@
 /** Registers the commands about the program itself: completion, version and help. */
 import { Argument, type Command } from "commander";
-import type { CliSurroundings } from "./cli-actions.ts";
+import type { CliContext } from "./cli-actions.ts";
 import { refuseCommand } from "./mistyped-commands.ts";
 import { completionScript, type Shell, shells, shellValue } from "./objects/completion.ts";
 
-export function addProgramCommands(program: Command, io: CliSurroundings): void {
+export function addProgramCommands(program: Command, io: CliContext): void {
   program
     .command("completion")
     .description("print a script that lets a shell complete commands with Tab")

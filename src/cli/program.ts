@@ -1,7 +1,7 @@
 /** The `bramble` command: registers all commands with their options. */
 import type { Command } from "commander";
 import { addBoardCommands } from "./board-commands.ts";
-import type { CliActions, CliSurroundings } from "./cli-actions.ts";
+import type { CliActions, CliContext } from "./cli-actions.ts";
 import { addConfigCommand } from "./config-command.ts";
 import { addDoctorCommand } from "./doctor-command.ts";
 import {
@@ -21,7 +21,7 @@ import { bareProgram } from "./run-command.ts";
 import { addTelemetryCommands } from "./telemetry-commands.ts";
 
 /** `run-cli.ts` runs it: parsing throws for every mistake, and nothing here ends the process. */
-export function buildProgram(actions: CliActions, io: CliSurroundings): Command {
+export function buildProgram(actions: CliActions, io: CliContext): Command {
   const program = bareProgram(io);
   program.on("command:*", ([word = ""]: string[]) => refuseCommand(program, word));
   program.commandsGroup("This board:");

@@ -1,6 +1,6 @@
 import { CommanderError } from "commander";
 import { messageOf } from "../lib/errors.ts";
-import type { CliActions, CliSurroundings } from "./cli-actions.ts";
+import type { CliActions, CliContext } from "./cli-actions.ts";
 import { ExitCode } from "./objects/exit-code.ts";
 import { buildRunProgram } from "./run-command.ts";
 
@@ -8,7 +8,7 @@ import { buildRunProgram } from "./run-command.ts";
  * Does what `args` (without the program's name) say and returns the exit code: 0, or 1 after one line on standard
  * error, or that of a program that it ran. Where in the code it failed is shown only on request, because a mistake of the user's is not in the code.
  */
-export async function runCli(args: readonly string[], actions: CliActions, io: CliSurroundings): Promise<number> {
+export async function runCli(args: readonly string[], actions: CliActions, io: CliContext): Promise<number> {
   try {
     const program =
       args[0] === "run" ? buildRunProgram(actions, io) : (await import("./program.ts")).buildProgram(actions, io);

@@ -4,7 +4,7 @@ import {
   type AuditLevel,
   auditLevels,
   type CliActions,
-  type CliSurroundings,
+  type CliContext,
   defaultStaticPodPath,
   type LogLevel,
 } from "./cli-actions.ts";
@@ -45,7 +45,7 @@ const meteredIntervalMs = 15 * 60_000;
 const historyAgeValue = durationValue("--history-age");
 
 /** The `bramble` command without commands. */
-export function bareProgram(io: CliSurroundings): Command {
+export function bareProgram(io: CliContext): Command {
   return (
     new Command("bramble")
       .description("Runs containers on a fleet of small boards, with the Kubernetes API.")
@@ -57,7 +57,7 @@ export function bareProgram(io: CliSurroundings): Command {
 }
 
 /** The `bramble` command with `run` alone. */
-export function buildRunProgram(actions: CliActions, io: CliSurroundings): Command {
+export function buildRunProgram(actions: CliActions, io: CliContext): Command {
   const program = bareProgram(io);
   addRunCommand(program, actions);
   explainMistakes(program);

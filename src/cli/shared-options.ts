@@ -1,7 +1,7 @@
 /** Options that several commands have, and the values made from them. */
 import { type Command, Option } from "commander";
 import { defaultTelemetryPort } from "../protocol/join-exchange.ts";
-import type { BoardPorts, CliSurroundings } from "./cli-actions.ts";
+import type { BoardPorts, CliContext } from "./cli-actions.ts";
 import { addressValue, nameValue, portValue } from "./option-values.ts";
 
 export interface BoardFlags {
@@ -69,7 +69,7 @@ export function boardOf({ dataDir, name, address, ...flags }: BoardFlags) {
  * The command that starts the board in `dataDir`: the service, which supports only the default directory, or the
  * program.
  */
-export function startLine(dataDir: string, io: Pick<CliSurroundings, "hasService">): string {
+export function startLine(dataDir: string, io: Pick<CliContext, "hasService">): string {
   if (dataDir !== defaultDataDir) return `bramble run --data-dir ${dataDir}`;
   return io.hasService() ? "systemctl start bramble" : "bramble run";
 }

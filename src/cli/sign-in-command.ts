@@ -2,7 +2,7 @@
 import { successBody } from "../client/reply.ts";
 import { UsageError } from "../lib/errors.ts";
 import { signInPath, signInReportSchema } from "../protocol/operations-exchange.ts";
-import type { CliSurroundings, FleetConnection } from "./cli-actions.ts";
+import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { type OutputFormat, textTable } from "./output.ts";
 
 /** Throws `UsageError` for a token that is refused. */
@@ -10,7 +10,7 @@ export async function checkSignIn(
   { api }: FleetConnection,
   token: string | undefined,
   output: OutputFormat,
-  io: CliSurroundings,
+  io: CliContext,
 ): Promise<void> {
   const reply = await api.request({ method: "POST", path: signInPath, body: { token } });
   const report = signInReportSchema.parse(successBody(reply));

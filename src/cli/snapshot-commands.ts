@@ -1,11 +1,5 @@
 /** `bramble snapshot`: saves the fleet's state to a file, inspects such a file, and restores a fleet from it. */
-import type {
-  AdministratorFiles,
-  CliActions,
-  CliSurroundings,
-  RestoreOptions,
-  SnapshotSummary,
-} from "./cli-actions.ts";
+import type { AdministratorFiles, CliActions, CliContext, RestoreOptions, SnapshotSummary } from "./cli-actions.ts";
 import { type OutputFormat, textTable } from "./output.ts";
 
 type SnapshotActions = Pick<CliActions, "saveSnapshot" | "inspectSnapshot" | "restoreSnapshot">;
@@ -15,7 +9,7 @@ export async function saveSnapshot(
   files: AdministratorFiles,
   path: string,
   output: OutputFormat,
-  io: CliSurroundings,
+  io: CliContext,
 ): Promise<void> {
   const summary = await actions.saveSnapshot(files, path, (bytes, of) => {
     io.err(`${path}: ${megabytes(bytes)} of ${megabytes(of)} MB\n`);
@@ -32,7 +26,7 @@ export async function inspectSnapshot(
   actions: SnapshotActions,
   path: string,
   output: OutputFormat,
-  io: CliSurroundings,
+  io: CliContext,
 ): Promise<void> {
   const summary = await actions.inspectSnapshot(path);
   io.out(output === "json" ? `${JSON.stringify(summary, undefined, 2)}\n` : summaryText(summary));
@@ -43,7 +37,7 @@ export async function restoreSnapshot(
   actions: SnapshotActions,
   options: RestoreOptions,
   { output, startLine }: { readonly output: OutputFormat; readonly startLine: string },
-  io: CliSurroundings,
+  io: CliContext,
 ): Promise<void> {
   const restored = await actions.restoreSnapshot(options, (line) => io.err(`${line}\n`));
   if (output === "json") {

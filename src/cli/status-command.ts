@@ -2,7 +2,7 @@
  * `bramble status`: whether this board has joined its fleet and is Ready, for people and for scripts that wait for it.
  */
 import { messageOf, UsageError } from "../lib/errors.ts";
-import type { CliActions, CliSurroundings, OwnNode } from "./cli-actions.ts";
+import type { CliActions, CliContext, OwnNode } from "./cli-actions.ts";
 
 export interface StatusFlags {
   readonly dataDir: string;
@@ -13,11 +13,7 @@ export interface StatusFlags {
 const askAgainMs = 1_000;
 
 /** Throws `UsageError` where the board is not Ready, or not within the time that was given. */
-export async function showStatus(
-  actions: CliActions,
-  { dataDir, wait }: StatusFlags,
-  io: CliSurroundings,
-): Promise<void> {
+export async function showStatus(actions: CliActions, { dataDir, wait }: StatusFlags, io: CliContext): Promise<void> {
   for (const problem of await actions.staticPodProblems(dataDir)) io.err(`static pods: ${problem}\n`);
   const deadlineMs = io.nowMs() + (wait ?? 0);
   let said = "";

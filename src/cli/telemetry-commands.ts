@@ -2,12 +2,12 @@
 import { join } from "node:path";
 import type { Command } from "commander";
 import { defaultTelemetryPort } from "../protocol/join-exchange.ts";
-import type { AdministratorFiles, CliActions, CliSurroundings } from "./cli-actions.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
 import { nameValue, portValue } from "./option-values.ts";
 import { administratorOptions } from "./shared-options.ts";
 import { grantTelemetry, listTelemetryGrants, revokeTelemetry } from "./telemetry-grants.ts";
 
-export function addTelemetryCommands(program: Command, actions: CliActions, io: CliSurroundings): void {
+export function addTelemetryCommands(program: Command, actions: CliActions, io: CliContext): void {
   const telemetry = program.command("telemetry").description("grant and revoke read access to the public MQTT topics");
   administratorOptions(
     telemetry.command("grant").description("create a read-only token, and print a command that uses it"),

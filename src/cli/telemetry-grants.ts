@@ -10,7 +10,7 @@ import { collectionPath, objectPath } from "../client/resource-path.ts";
 import { hostOf } from "../lib/endpoint.ts";
 import { UsageError } from "../lib/errors.ts";
 import { telemetryRoot } from "../protocol/telemetry/topics.ts";
-import type { CliSurroundings, FleetConnection } from "./cli-actions.ts";
+import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
 
 const namespace = "bramble-telemetry";
@@ -42,7 +42,7 @@ export async function grantTelemetry(
   { api, fleet, server }: FleetConnection,
   name: string,
   { port, caFile }: GrantPlace,
-  io: CliSurroundings,
+  io: CliContext,
 ): Promise<void> {
   const labels = { [grantLabel]: name };
   const create = (collection: string, body: object) => api.request({ method: "POST", path: collection, body });
@@ -93,7 +93,7 @@ The fleet's CA is in ${caFile} on every board. Revoke the grant with: bramble te
 `);
 }
 
-export async function listTelemetryGrants({ api }: FleetConnection, io: CliSurroundings): Promise<void> {
+export async function listTelemetryGrants({ api }: FleetConnection, io: CliContext): Promise<void> {
   const reply = await api.request({
     method: "GET",
     path: collectionPath(accounts, namespace),
@@ -108,7 +108,7 @@ export async function listTelemetryGrants({ api }: FleetConnection, io: CliSurro
 }
 
 /** The token ends at once; connections that stand are closed within half a minute. */
-export async function revokeTelemetry({ api }: FleetConnection, name: string, io: CliSurroundings): Promise<void> {
+export async function revokeTelemetry({ api }: FleetConnection, name: string, io: CliContext): Promise<void> {
   const paths = [
     objectPath(secrets, { namespace, name: secretName(name) }),
     objectPath(bindings, { name: bindingName(name) }),
@@ -126,7 +126,7 @@ export async function revokeTelemetry({ api }: FleetConnection, name: string, io
   io.out(`the grant of ${name} is revoked\n`);
 }
 
-async function tokenOf({ api }: Pick<FleetConnection, "api">, name: string, io: CliSurroundings): Promise<string> {
+async function tokenOf({ api }: Pick<FleetConnection, "api">, name: string, io: CliContext): Promise<string> {
   const path = objectPath(secrets, { namespace, name: secretName(name) });
   const deadlineMs = io.nowMs() + tokenMsMax;
   for (;;) {

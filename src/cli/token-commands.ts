@@ -7,7 +7,7 @@ import { successBody } from "../client/reply.ts";
 import { collectionPath, objectPath } from "../client/resource-path.ts";
 import { UsageError } from "../lib/errors.ts";
 import { formatJoinToken, newTokenCredential } from "../lib/join-token.ts";
-import type { CliSurroundings, FleetConnection } from "./cli-actions.ts";
+import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
 
 export interface CreateTokenOptions {
@@ -22,7 +22,7 @@ const secrets = { group: "", version: "v1", plural: "secrets" };
 export async function createToken(
   { api, caSha256, server }: FleetConnection,
   { ttlMs, voter, description }: CreateTokenOptions,
-  io: CliSurroundings,
+  io: CliContext,
 ): Promise<void> {
   const credential = newTokenCredential(io.random);
   const expiresMs = io.nowMs() + ttlMs;
@@ -39,7 +39,7 @@ Anyone with this token can join${voter ? ", also as a voter," : ""} until ${read
 `);
 }
 
-export async function listTokens({ api }: FleetConnection, io: CliSurroundings): Promise<void> {
+export async function listTokens({ api }: FleetConnection, io: CliContext): Promise<void> {
   const tokens = await keptTokens(api);
   if (tokens.length === 0) {
     io.err("There are no tokens. Create one with: bramble token create\n");
@@ -55,7 +55,7 @@ export async function listTokens({ api }: FleetConnection, io: CliSurroundings):
 }
 
 /** `reference` is a token's id, or the token itself. */
-export async function deleteToken({ api }: FleetConnection, reference: string, io: CliSurroundings): Promise<void> {
+export async function deleteToken({ api }: FleetConnection, reference: string, io: CliContext): Promise<void> {
   const id = /^(?:BR1[0-9a-f]{64}::)?([a-z0-9]{6})(?:\.[a-z0-9]{16})?$/.exec(reference)?.[1];
   if (id === undefined) throw new UsageError("give the 6 letters of a token's ID, as `bramble token list` shows them");
   const path = objectPath(secrets, { namespace: tokenNamespace, name: tokenSecretName(id) });

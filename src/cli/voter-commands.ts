@@ -13,14 +13,14 @@ import {
   type VoterStatus,
   votersPath,
 } from "../protocol/operations-exchange.ts";
-import type { CliSurroundings, FleetConnection } from "./cli-actions.ts";
+import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { type OutputFormat, textTable } from "./output.ts";
 
 const askEveryMs = 250;
 /** A board that is on hears of its invitation at once, and a learner has caught up within a minute or so. */
 const joinMsMax = 120_000;
 
-export async function showVoters(fleet: FleetConnection, output: OutputFormat, io: CliSurroundings): Promise<void> {
+export async function showVoters(fleet: FleetConnection, output: OutputFormat, io: CliContext): Promise<void> {
   const { voters, invited, ...rest } = await askLeader(fleet);
   if (output === "json") {
     io.out(`${JSON.stringify({ ...rest, voters, invited }, undefined, 2)}\n`);
@@ -37,7 +37,7 @@ export async function showVoters(fleet: FleetConnection, output: OutputFormat, i
   const waiting = invited
     .filter((board) => !voters.some(({ node }) => node === board))
     .map((node) => [node, "", "", "invited", "", ""]);
-  io.out(textTable([["NODE", "ID", "ADDRESS", "ROLE", "HOLDS", "LAG"], ...rows, ...waiting]));
+  io.out(textTable([["NODE", "ID", "ADDRESS", "ROLE", "LOG INDEX", "LAG"], ...rows, ...waiting]));
 }
 
 /** Resolves once the board votes. */
@@ -45,7 +45,7 @@ export async function addVoter(
   fleet: FleetConnection,
   node: string,
   output: OutputFormat,
-  io: CliSurroundings,
+  io: CliContext,
 ): Promise<void> {
   await post(fleet.api, inviteVoterPath, { node });
   io.err(`${node} is invited to become a voter\n`);
@@ -70,7 +70,7 @@ export async function removeVoter(
   fleet: FleetConnection,
   reference: string,
   output: OutputFormat,
-  io: CliSurroundings,
+  io: CliContext,
 ): Promise<void> {
   const before = await askLeader(fleet);
   const leaving = before.voters.find((voter) => isCalled(voter, reference) && voter.leader);
@@ -89,7 +89,7 @@ export async function removeVoter(
 }
 
 /** Does nothing if the board is no voter. */
-export async function leaveVoters(fleet: FleetConnection, node: string, io: CliSurroundings): Promise<void> {
+export async function leaveVoters(fleet: FleetConnection, node: string, io: CliContext): Promise<void> {
   const { voters } = await askLeader(fleet);
   if (voters.some((voter) => voter.node === node)) await removeVoter(fleet, node, "text", io);
 }
@@ -99,7 +99,7 @@ export async function removeBoard(
   fleet: FleetConnection,
   node: string,
   output: OutputFormat,
-  io: CliSurroundings,
+  io: CliContext,
 ): Promise<void> {
   await leaveVoters(fleet, node, { ...io, out: io.err });
   const removed = await post(leaderApi(fleet, await askLeader(fleet)), removeBoardPath, { node });
@@ -110,7 +110,7 @@ export async function transferLeadership(
   fleet: FleetConnection,
   reference: string,
   output: OutputFormat,
-  io: CliSurroundings,
+  io: CliContext,
 ): Promise<void> {
   const before = await askLeader(fleet);
   const reply = await post(leaderApi(fleet, before), transferPath, { voter: reference });
@@ -148,7 +148,7 @@ async function post(api: ApiTransport, path: string, body: unknown): Promise<unk
   return successBody(await api.request({ method: "POST", path, body }));
 }
 
-async function until<T>(io: CliSurroundings, look: () => Promise<T | undefined>): Promise<T | undefined> {
+async function until<T>(io: CliContext, look: () => Promise<T | undefined>): Promise<T | undefined> {
   const deadlineMs = io.nowMs() + joinMsMax;
   for (;;) {
     const found = await toleratingNoLeader(look);
@@ -173,6 +173,6 @@ function isCalled({ id, node }: VoterStatus, reference: string): boolean {
   return id === reference || node === reference;
 }
 
-function done(output: OutputFormat, io: CliSurroundings, reply: unknown, line: string): void {
+function done(output: OutputFormat, io: CliContext, reply: unknown, line: string): void {
   io.out(output === "json" ? `${JSON.stringify(reply)}\n` : `${line}\n`);
 }

@@ -71,8 +71,8 @@ const server = await TestApi.open(1, undefined, undefined, {
   signFrontProxy: async () => frontProxy,
 });
 const client = new ApiClient(server.api.asTransport(administrator));
-const surroundings = { clock: server.clock, random: seededRandom(1), log: silentLogger };
-const context = { ...surroundings, client, informers: new SharedInformers(client, surroundings) };
+const environment = { clock: server.clock, random: seededRandom(1), log: silentLogger };
+const context = { ...environment, client, informers: new SharedInformers(client, environment) };
 const end = new AbortController();
 const running = runControllers(
   context,

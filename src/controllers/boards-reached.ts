@@ -4,16 +4,16 @@ import { formatTime } from "../api/meta/time.ts";
 import { allBoardsReached, waitsForBoards } from "../api/rules/daemon-set/boards-reached.ts";
 
 /** A board that only restarts is back within this time. */
-const patienceMsMin = 60_000;
-const patienceMsMax = 3_600_000;
+const timeoutMsMin = 60_000;
+const timeoutMsMax = 3_600_000;
 const namesMax = 20;
 
 /**
  * How long a rollout waits for each of the boards that vanished during their own update. The update may have caused
  * that, so each further board doubles the time for all: a bad update must not take down the fleet board by board.
  */
-export function rolloutPatienceMs(vanished: number): number {
-  return Math.min(patienceMsMax, patienceMsMin * 2 ** Math.max(0, vanished - 1));
+export function rolloutTimeoutMs(vanished: number): number {
+  return Math.min(timeoutMsMax, timeoutMsMin * 2 ** Math.max(0, vanished - 1));
 }
 
 export interface UnreachedBoards {
@@ -21,7 +21,7 @@ export interface UnreachedBoards {
   readonly awaited: readonly string[];
   /** Other boards that are away and get the update when they return. */
   readonly pending: readonly string[];
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
 }
 
 interface Condition {
@@ -43,12 +43,12 @@ export function withBoardsReached(
   return withCondition(known, { type: allBoardsReached, ...reached(unreached) }, formatTime(nowMs));
 }
 
-function reached({ awaited, pending, patienceMs }: UnreachedBoards) {
+function reached({ awaited, pending, timeoutMs }: UnreachedBoards) {
   if (awaited.length + pending.length === 0)
     return { status: "True" as const, reason: "AllBoardsReached", message: "every board has the current pod" };
   const pendingMessage = `away, and updated when they return: ${namesOf(pending)}`;
   if (awaited.length === 0) return { status: "False" as const, reason: "BoardsAway", message: pendingMessage };
-  const wait = `the rollout waits up to ${patienceMs / 60_000} min for boards that went away during their update: ${namesOf(awaited)}`;
+  const wait = `the rollout waits up to ${timeoutMs / 60_000} min for boards that went away during their update: ${namesOf(awaited)}`;
   const message = pending.length === 0 ? wait : `${wait}; ${pendingMessage}`;
   return { status: "False" as const, reason: waitsForBoards, message };
 }

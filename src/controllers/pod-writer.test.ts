@@ -42,11 +42,11 @@ describe("creating pods", () => {
       },
       watch: (request, signal) => direct.watch(request, signal),
     };
-    const surroundings = { clock: systemClock, random: seededRandom(1), log: silentLogger };
+    const environment = { clock: systemClock, random: seededRandom(1), log: silentLogger };
     client = new ApiClient(transport);
-    const informers = new SharedInformers(client, surroundings);
+    const informers = new SharedInformers(client, environment);
     informers.for(podResource);
-    const context = { ...surroundings, client, informers };
+    const context = { ...environment, client, informers };
     ending = new AbortController();
     following = informers.run(ending.signal);
     await informers.whenSynced(ending.signal);

@@ -1,7 +1,7 @@
 /** The `bramble` program: connects the command line to its actions. */
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { CliActions, CliSurroundings } from "../cli/cli-actions.ts";
+import type { CliActions, CliContext } from "../cli/cli-actions.ts";
 import { runCli } from "../cli/run-cli.ts";
 import { UsageError } from "../lib/errors.ts";
 import { useOptimizingCompilers } from "../platform/host/optimizing-compilers.ts";
@@ -53,7 +53,7 @@ const actions: CliActions = {
 
 const stopping = new AbortController();
 
-const surroundings: CliSurroundings = {
+const context: CliContext = {
   signal: stopping.signal,
   async interruptible(action) {
     const interrupted = new AbortController();
@@ -76,7 +76,7 @@ const surroundings: CliSurroundings = {
   err: (text) => process.stderr.write(text),
 };
 
-void runCli(process.argv.slice(2), actions, surroundings).then((exitCode) => {
+void runCli(process.argv.slice(2), actions, context).then((exitCode) => {
   // Connections that are kept alive for the next request must not keep a finished command alive.
   process.exit(exitCode);
 });

@@ -25,7 +25,7 @@ import { type RunningBoard, startBoard } from "./board/start-board.ts";
 import { nextAddress, ownAddresses } from "./board/watch-address.ts";
 import { missingRequirements, overlappingNetworks } from "./preflight.ts";
 import { bramble } from "./release.ts";
-import { VoterSeat } from "./voter/voter-seat.ts";
+import { VoterMembership } from "./voter/voter-membership.ts";
 
 /** A stop that takes longer than this hangs, and the process exits so that the supervisor can restart it. */
 const stopMsMax = 20_000;
@@ -81,7 +81,7 @@ async function runMember({ dataDir, logLevel, audit, ...options }: RunOptions, s
       identity: await directory.readIdentity(),
       credentials,
       directory,
-      surroundings: { clock: time, random: systemRandom, log },
+      environment: { clock: time, random: systemRandom, log },
       time,
       history: options,
       telemetry: options,
@@ -130,21 +130,21 @@ async function endPods(
 
 /** The board and, where it is one, the voter, as `board.identity` has them. */
 async function startAll(board: Board, fail: (error: unknown) => never) {
-  const { identity, directory, time, surroundings } = board;
-  const { log } = surroundings;
+  const { identity, directory, time, environment } = board;
+  const { log } = environment;
   log.info("starting", { version: bramble.version, fleet: identity.fleet, voter: identity.voterId });
-  const seat = await VoterSeat.open(board, fail);
+  const membership = await VoterMembership.open(board, fail);
   const stopping = new AbortController();
-  const running = await startBoard(board, (brokers) => seat.invite(brokers), stopping.signal);
+  const running = await startBoard(board, (brokers) => membership.invite(brokers), stopping.signal);
   const keeping = Promise.all([
-    keepCertificates({ board, seat, voters: running.voters }, stopping.signal),
+    keepCertificates({ board, membership, voters: running.voters }, stopping.signal),
     seekOnLan(
       board,
       {
-        isLost: () => !running.isConnected() || seat.lacksLeader,
+        isLost: () => !running.isConnected() || membership.lacksLeader,
         onFound(brokers) {
           running.setFound(brokers);
-          seat.setFound(brokers);
+          membership.setFound(brokers);
         },
       },
       stopping.signal,
@@ -152,7 +152,10 @@ async function startAll(board: Board, fail: (error: unknown) => never) {
     serveLocalCommands({ "end-pods": running.endPodsBeforeEngine }, stopping.signal).catch((error: unknown) =>
       log.warn("`bramble end-pods` cannot reach this process", { error: messageOf(error) }),
     ),
-    keepTime({ clock: time, root: directoryRoot("/"), directory, log, ask: () => seat.askTime() }, stopping.signal),
+    keepTime(
+      { clock: time, root: directoryRoot("/"), directory, log, ask: () => membership.askTime() },
+      stopping.signal,
+    ),
   ]);
   return {
     /** Resolves with the board's next address, or undefined once the signal aborts. */
@@ -161,7 +164,7 @@ async function startAll(board: Board, fail: (error: unknown) => never) {
         ownAddresses,
         systemClock,
         // Pods reach other boards again long before this board has restarted its services.
-        { identity, isWaiting: seat.lacksAddress, changes, onSeen: () => void running.greetPeers() },
+        { identity, isWaiting: membership.lacksAddress, changes, onSeen: () => void running.greetPeers() },
         signal,
       ),
     shutDownPods: running.shutDownPods,
@@ -170,8 +173,8 @@ async function startAll(board: Board, fail: (error: unknown) => never) {
       stopping.abort(new Error("the board is stopping"));
       await running.stopped;
       await keeping;
-      await seat.stop();
-      return seat.identity;
+      await membership.stop();
+      return membership.identity;
     },
   };
 }

@@ -21,7 +21,7 @@ const disk = (part: Partial<StorageFacts>): Ailment => ({
   storage: healthyBoard.storage.map((each) => ({ ...each, ...part })),
 });
 const mebibyte = 1_024 ** 2;
-const seat = { address: "192.168.1.11", isLeased: true, otherVoters: 2, answering: 2 };
+const membership = { address: "192.168.1.11", isLeased: true, otherVoters: 2, answering: 2 };
 const member = { fleet: "home", node: "b1", isVoter: true, address: "192.168.1.11" };
 
 const withoutNftables = {
@@ -162,9 +162,15 @@ describe("examine", () => {
     ["a torn identity", { fleet: { damage: "identity.json cannot be read" } }, "former-fleet", "error", /join/],
     ["another fleet's data", { fleet: { files: ["raft", "slice"] } }, "former-fleet", "warning", /rm -r/],
     ["another fleet's network", { fleet: { links: ["bramble0"] } }, "former-fleet", "warning", /ip link delete/],
-    ["a voter whose address may change", { seat }, "address", "note", /nothing to do/],
-    ["a voter that nobody hears", { seat: { ...seat, answering: 0 } }, "address", "warning", /5353/],
-    ["a voter that cannot be asked", { seat: { ...seat, answering: undefined } }, "address", "warning", /avahi/],
+    ["a voter whose address may change", { membership }, "address", "note", /nothing to do/],
+    ["a voter that nobody hears", { membership: { ...membership, answering: 0 } }, "address", "warning", /5353/],
+    [
+      "a voter that cannot be asked",
+      { membership: { ...membership, answering: undefined } },
+      "address",
+      "warning",
+      /avahi/,
+    ],
     [
       "k3s",
       { fleet: { others: [{ name: "k3s", path: "/var/lib/rancher/k3s" }] } },
@@ -179,8 +185,8 @@ describe("examine", () => {
   });
 
   it("says nothing of a voter's address that stays, nor where there are no other voters to hear", () => {
-    expect(examined({ seat: { ...seat, isLeased: false, answering: 0 } })).toEqual([]);
-    const alone = examined({ seat: { ...seat, otherVoters: 0, answering: 0 } });
+    expect(examined({ membership: { ...membership, isLeased: false, answering: 0 } })).toEqual([]);
+    const alone = examined({ membership: { ...membership, otherVoters: 0, answering: 0 } });
     expect(alone.map(({ severity }) => severity)).toEqual(["note"]);
   });
 

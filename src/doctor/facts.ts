@@ -36,7 +36,7 @@ export interface HostFacts {
   readonly power: PowerFacts;
   readonly fleet: FleetFacts;
   /** Absent where the board is no voter, or its fleet meets at a shared broker. */
-  readonly seat?: SeatFacts;
+  readonly membership?: MembershipFacts;
 }
 
 /** What the board is to do, from its identity where it has one, otherwise from the options. */
@@ -183,7 +183,7 @@ export interface PowerFacts {
 }
 
 /** How other boards find this voter. */
-export interface SeatFacts {
+export interface MembershipFacts {
   readonly address: string;
   /** Whether the address is the board's for a time only. */
   readonly isLeased: boolean;

@@ -9,7 +9,7 @@ import { planProxy } from "./proxy-plan.ts";
 import { assignSlots } from "./server-slots.ts";
 
 const port = { name: "http", protocol: "TCP", port: 80 } as const;
-const surroundings = {
+const settings = {
   directory: "/d",
   socket: "/d/proxy.sock",
   nameServer: "10.43.0.10:53",
@@ -31,7 +31,7 @@ function anIngress(name: string, spec: object, annotations: object = {}): Ingres
 /** The files one after another. */
 function rendered(...ingresses: readonly Ingress[]): string {
   const plan = planProxy(ingresses, services);
-  const files = renderProxy(plan, assignSlots(new Map(), plan.pools), new Set(["default/shop"]), surroundings);
+  const files = renderProxy(plan, assignSlots(new Map(), plan.pools), new Set(["default/shop"]), settings);
   return Array.from(files, ([name, text]) => `==> ${name} <==\n${text}`).join("\n");
 }
 
@@ -59,7 +59,7 @@ describe("the proxy's configuration", () => {
     const annotations = { "ingress.bramble.io/certificate-issuer": "letsencrypt" };
     const ingress = anIngress("shop", { ingressClassName: "bramble", tls, rules: [] }, annotations);
     const plan = planProxy([ingress], services, [ownClass]);
-    const files = renderProxy(plan, new Map(), new Set(), surroundings);
+    const files = renderProxy(plan, new Map(), new Set(), settings);
     expect(files.get("challenges.map")).toBe(`shop.example.org ${thumbprint}\n`);
     expect(files.get("haproxy.cfg")).toContain('"%[path,word(3,/)].%[var(txn.thumbprint)]"');
   });

@@ -10,7 +10,7 @@ import { hashName } from "../lib/hash-name.ts";
 import type { PoolCookie, ProxyCertificate, ProxyPlan, ProxyPool, Rewrite } from "./proxy-plan.ts";
 import { addressOf, type ServerSlots, slotName } from "./server-slots.ts";
 
-export interface ProxySurroundings {
+export interface ProxySettings {
   /** Where the files are. */
   readonly directory: string;
   /** At which the running proxy takes commands. */
@@ -42,14 +42,14 @@ export function renderProxy(
   plan: ProxyPlan,
   slots: ServerSlots,
   certified: ReadonlySet<string>,
-  surroundings: ProxySurroundings,
+  settings: ProxySettings,
 ): ReadonlyMap<string, string> {
   return new Map([
-    ["haproxy.cfg", renderConfig(plan, slots, surroundings)],
+    ["haproxy.cfg", renderConfig(plan, slots, settings)],
     ["exact.map", renderMap(plan.exact)],
     ["prefixes.map", renderMap(plan.prefixes)],
     ["defaults.map", renderMap(plan.defaults)],
-    ["certificates.list", renderCertificates(plan.certificates, certified, surroundings)],
+    ["certificates.list", renderCertificates(plan.certificates, certified, settings)],
     ...(plan.challenges.size === 0 ? [] : [["challenges.map", renderMap(plan.challenges)] as const]),
   ]);
 }
@@ -63,7 +63,7 @@ function renderMap(entries: ReadonlyMap<string, string>): string {
 function renderCertificates(
   certificates: readonly ProxyCertificate[],
   certified: ReadonlySet<string>,
-  { directory }: ProxySurroundings,
+  { directory }: ProxySettings,
 ): string {
   const usable = certificates.flatMap(({ secret, hosts }) =>
     secret === undefined || !certified.has(secret) ? [] : [{ secret, hosts }],
@@ -84,8 +84,8 @@ function inLines(hosts: readonly string[]): readonly (readonly string[])[] {
   return Array.from(Map.groupBy(hosts, (_, index) => Math.floor(index / 100)).values());
 }
 
-function renderConfig(plan: ProxyPlan, slots: ServerSlots, surroundings: ProxySurroundings): string {
-  const { directory, socket, address = "*", nameServer, httpPort, httpsPort } = surroundings;
+function renderConfig(plan: ProxyPlan, slots: ServerSlots, settings: ProxySettings): string {
+  const { directory, socket, address = "*", nameServer, httpPort, httpsPort } = settings;
   return `# Written by bramble, again with every change of an Ingress.
 global
   user haproxy
@@ -206,7 +206,7 @@ resolvers names
  * The addresses are checked with every request, because a name may lead to another one at any time: nobody may reach what
  * this board serves to itself alone, or a metadata server.
  */
-function leadToExternal({ host }: ExternalServer): readonly string[] {
+function routeToExternal({ host }: ExternalServer): readonly string[] {
   const answer = (reason: string) =>
     `http-request return status 503 content-type text/plain string "The name of this Service ${reason}.\\n"`;
   return [
@@ -255,7 +255,7 @@ function renderPool(pool: ProxyPool, slots: ServerSlots, httpsPort: number | und
     ...(readSeconds === undefined ? [] : [`timeout server ${readSeconds}s`, `timeout tunnel ${readSeconds}s`]),
     ...(isByClient && cookie === undefined ? ["balance source", "hash-type consistent"] : ["balance random"]),
     ...(cookie === undefined ? [] : renderCookie(cookie, settings)),
-    ...(external === undefined ? servers : [...leadToExternal(external), renderExternal(external, settings.protocol)]),
+    ...(external === undefined ? servers : [...routeToExternal(external), renderExternal(external, settings.protocol)]),
   ];
   return `\n${lines.join("\n  ")}\n`;
 }

@@ -1,7 +1,7 @@
 import type { Clock } from "./clock.ts";
 
 /** A time server that can be reached has answered by then, and that was noticed. */
-const patienceMs = 10 * 60_000;
+const timeoutMs = 10 * 60_000;
 
 /**
  * The board's time. Until the machine's clock is trusted, this clock shows at least the latest time that the board was
@@ -52,7 +52,7 @@ export class FleetClock implements Clock {
    * a site without a time server. Undefined until then.
    */
   get scheduleMs(): number | undefined {
-    const isSettled = !this.isBehind && this.#machine.monotonicMs() - this.#startedMs >= patienceMs;
+    const isSettled = !this.isBehind && this.#machine.monotonicMs() - this.#startedMs >= timeoutMs;
     return this.#isSure || isSettled ? this.nowMs() : undefined;
   }
 

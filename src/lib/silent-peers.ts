@@ -19,7 +19,7 @@ export interface SilentPeersOptions {
 
 /** Tolerance for messages that are still on their way. */
 const lateMs = 100;
-const lookEveryMs = 100;
+const checkEveryMs = 100;
 /** On a LAN the third retransmission comes after 1.6 s; on slower links later. */
 const repeatsMin = 3;
 /** Fewer for the other peers, because they were probed a little later. */
@@ -33,7 +33,7 @@ export class SilentPeers {
   readonly #expected = new Map<string, () => void>();
   /** When each suspected peer was first probed. */
   readonly #doubtedMs = new Map<string, number>();
-  #cancelLook: (() => void) | undefined;
+  #cancelCheck: (() => void) | undefined;
 
   constructor(options: SilentPeersOptions) {
     this.#options = options;
@@ -53,7 +53,7 @@ export class SilentPeers {
     if (this.#doubtedMs.has(peer)) return;
     this.#doubtedMs.set(peer, this.#options.clock.monotonicMs());
     this.#options.probe(peer);
-    this.#lookLater();
+    this.#checkLater();
   }
 
   /** Stops watching the peer until it is heard again. */
@@ -66,15 +66,15 @@ export class SilentPeers {
   close(): void {
     for (const peer of Array.from(this.#expected.keys())) this.forget(peer);
     this.#doubtedMs.clear();
-    this.#cancelLook?.();
+    this.#cancelCheck?.();
   }
 
-  #lookLater(): void {
-    if (this.#cancelLook !== undefined || this.#doubtedMs.size === 0) return;
-    this.#cancelLook = this.#options.clock.after(lookEveryMs, () => {
+  #checkLater(): void {
+    if (this.#cancelCheck !== undefined || this.#doubtedMs.size === 0) return;
+    this.#cancelCheck = this.#options.clock.after(checkEveryMs, () => {
       void this.#look().then(() => {
-        this.#cancelLook = undefined;
-        this.#lookLater();
+        this.#cancelCheck = undefined;
+        this.#checkLater();
       });
     });
   }

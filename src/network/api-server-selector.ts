@@ -6,7 +6,7 @@ import type { Logger } from "../lib/logger.ts";
 import type { Endpoint } from "./render/rule-table.ts";
 
 /** The link reports problems with its own voter earlier. On most boards it is the same voter. */
-const lookEveryMs = 60_000;
+const checkEveryMs = 60_000;
 /** Interval while no voter answers. */
 const retryMs = 2_000;
 
@@ -67,14 +67,14 @@ export class ApiServerSelector {
         log.info("pods reach the API through this voter", { voter: `${voter.address}:${voter.port}` });
         onVoter(voter);
       }
-      this.#lookAfter(lookEveryMs);
+      this.#checkAfter(checkEveryMs);
       return;
     }
     // If no voter answers, the choice stays: the last voter may be the first to return.
-    this.#lookAfter(retryMs);
+    this.#checkAfter(retryMs);
   }
 
-  #lookAfter(delayMs: number): void {
+  #checkAfter(delayMs: number): void {
     if (!this.#isStopped) this.#cancelTimer = this.#options.clock.after(delayMs, () => this.look());
   }
 }

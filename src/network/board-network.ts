@@ -36,9 +36,9 @@ export interface BoardNetwork {
   /** Takes the boards that do not answer packets. */
   setUnreachable(nodes: ReadonlySet<string>): void;
   /** Sets the voter that the API's address leads to. Never throws: failures are retried. */
-  leadApiTo(route: ApiRoute): void;
+  routeApiTo(route: ApiRoute): void;
   /** Leads port 53 of the fleet's name server to the one on this board. Never throws: failures are retried. */
-  leadDnsTo(route: DnsRoute): void;
+  routeDnsTo(route: DnsRoute): void;
   /** Takes changes of the Services on this board. The first change contains all of them. Never throws. */
   updateServices(change: BoardServiceChange): void;
   /** Takes changes of the NetworkPolicies for this board's pods. Never throws: failures are retried. */
@@ -92,8 +92,8 @@ export async function openBoardNetwork(ports: BoardNetworkPorts, options: BoardN
     update: (nodes, voters = []) => mesh.update(nodes, voters),
     greetPeers: () => mesh.greetPeers(),
     setUnreachable: (nodes) => mesh.setUnreachable(nodes),
-    leadApiTo: (api) => mesh.lead({ api }),
-    leadDnsTo: (dns) => mesh.lead({ dns }),
+    routeApiTo: (api) => mesh.lead({ api }),
+    routeDnsTo: (dns) => mesh.lead({ dns }),
     updateServices: (change) => services.update(change),
     updatePolicies: (change) => policies.update(change),
     podNetwork,

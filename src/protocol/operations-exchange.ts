@@ -15,7 +15,7 @@ export const transferPath = "/bramble/v1/voters/transfer";
 export const removeBoardPath = "/bramble/v1/boards/remove";
 /** POST: a board leaves the fleet for good. Its certificate is refused afterwards. */
 export const leavePath = "/bramble/v1/leave";
-/** POST: a board asks for a seat among the voters, by the certificate that it has. Answered as joining is. */
+/** POST: a board asks to become a voter, by the certificate that it has. Answered as joining is. */
 export const rejoinPath = "/bramble/v1/rejoin";
 /** POST: a board asks whether a voter of its own still counts. */
 export const standingPath = "/bramble/v1/standing";
@@ -84,8 +84,8 @@ export const standingRequestSchema = z.object({ voterId });
 export const standingSchema = z.object({
   /** The voter asked about is a member. */
   isMember: z.boolean(),
-  /** The board may have a seat: it has one already, or it is invited. */
-  hasSeat: z.boolean(),
+  /** The board may be a voter: it is one already, or it is invited. */
+  hasMembership: z.boolean(),
   /** The current time in milliseconds since 1970, if the voter's clock is synchronized. */
   timeMs: z.number().nonnegative().optional(),
 });

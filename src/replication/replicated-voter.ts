@@ -36,7 +36,7 @@ import { TickTimer } from "./tick-timer.ts";
 import type { ReplicationTuning } from "./tuning.ts";
 import type { VoterMeters } from "./voter-meters.ts";
 
-export interface VoterParts {
+export interface VoterOptions {
   readonly raft: Raft;
   readonly log: SegmentLog;
   readonly diskSpace: DiskSpace;
@@ -66,7 +66,7 @@ export interface VoterMetrics extends DriverCounts {
 }
 
 export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
-  readonly #parts: VoterParts;
+  readonly #options: VoterOptions;
   readonly #driver: RaftDriver;
   readonly #send: SendCall;
   readonly #requests: Requests;
@@ -81,21 +81,21 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
   #isOpen = true;
   #closing: Promise<void> | undefined;
 
-  constructor(parts: VoterParts) {
-    const { raft, tuning, incarnation, transport, clock, logger, diskSpace } = parts;
-    this.#parts = parts;
+  constructor(options: VoterOptions) {
+    const { raft, tuning, incarnation, transport, clock, logger, diskSpace } = options;
+    this.#options = options;
     const leaderCalls = new LeaderCalls(raft, tuning.uncommittedEntriesMax, diskSpace);
     this.#send = (to, call) => transport.send(to, "call", encodeCall(call));
     this.#requests = new Requests(raft, leaderCalls, this.#send, incarnation, tuning);
     this.#duties = new LeaderDuties(raft, incarnation, tuning);
     this.#leadership = new LeadershipFeed(raft.term);
-    this.#membership = new MembershipFeed({ ...parts, onDeparted: (ids) => leaderCalls.noteDeparted(ids) });
+    this.#membership = new MembershipFeed({ ...options, onDeparted: (ids) => leaderCalls.noteDeparted(ids) });
     this.#diskPressure = new DiskPressure(diskSpace, raft, tuning.diskCheckTicks, logger);
     this.#handovers = new Handovers(2 * tuning.raft.electionTicksMax);
     const events = {
       beforePump: () => this.#beforePump(),
       applied: (applied: Applied) => this.#noteApplied(applied),
-      snapshotInstalled: (position: EntryPosition) => this.#requests.noteSnapshot(position, parts.applier.peers),
+      snapshotInstalled: (position: EntryPosition) => this.#requests.noteSnapshot(position, options.applier.peers),
       readable: (id: string, index: number) => router.answerRead(id, index),
       afterPump: () => {
         this.#announce();
@@ -103,7 +103,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
       },
       failed: (error: unknown) => this.#fail(error),
     };
-    this.#driver = new RaftDriver(raft, parts, parts.diskEnd, tuning, events, logger);
+    this.#driver = new RaftDriver(raft, options, options.diskEnd, tuning, events, logger);
     this.#agreement = new StateAgreement({
       self: this.self,
       voters: () => votersOf(raft),
@@ -143,7 +143,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
   }
 
   get reader(): StoreReader {
-    return this.#parts.applier.machine.reader;
+    return this.#options.applier.machine.reader;
   }
 
   get leadership(): Leadership {
@@ -155,15 +155,15 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
   }
 
   get self(): VoterId {
-    return this.#parts.raft.id as VoterId;
+    return this.#options.raft.id as VoterId;
   }
 
   get progress(): MemberProgress | undefined {
-    return memberProgress(this.#parts.raft);
+    return memberProgress(this.#options.raft);
   }
 
   async snapshot(): Promise<StateSnapshot> {
-    const { machine, position } = this.#parts.applier;
+    const { machine, position } = this.#options.applier;
     const { revision } = machine;
     const { appliedIndex, bytes } = await machine.dump();
     return { appliedIndex, term: position.term, revision, bytes };
@@ -171,18 +171,18 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
 
   /** The digest of the state at the last applied entry; equal on all voters that have applied it. */
   get stateReport(): StateReport {
-    const { appliedIndex, digest } = this.#parts.applier.machine;
+    const { appliedIndex, digest } = this.#options.applier.machine;
     return { index: appliedIndex, digest };
   }
 
   /** For checkers and metrics, which must not change it. */
   get raft(): Readonly<Raft> {
-    return this.#parts.raft;
+    return this.#options.raft;
   }
 
   get metrics(): VoterMetrics {
-    const { role, term, commitIndex, appliedIndex } = this.#parts.raft;
-    const logBytesWritten = this.#parts.log.bytesWritten;
+    const { role, term, commitIndex, appliedIndex } = this.#options.raft;
+    const logBytesWritten = this.#options.log.bytesWritten;
     return { role, term, commitIndex, appliedIndex, logBytesWritten, ...this.#driver.counts };
   }
 
@@ -209,7 +209,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     const refusal = this.#diskPressure.refusal(this.#driver.isStalled);
     if (refusal !== undefined) throw refusal;
     this.#ticks.catchUp();
-    const outcome = this.#parts.meters.commit(this.#requests.propose(encodeCommand(command), signal));
+    const outcome = this.#options.meters.commit(this.#requests.propose(encodeCommand(command), signal));
     this.#driver.schedule();
     try {
       return await outcome;
@@ -232,7 +232,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
    * `to` does not lead within two election timeouts; another voter may lead then, or still this one.
    */
   async transferLeadership(to: VoterId, signal?: AbortSignal): Promise<void> {
-    const { raft } = this.#parts;
+    const { raft } = this.#options;
     if (!this.#isOpen) throw stopping();
     if (raft.role === "leader" && to === raft.id) return;
     this.#ticks.catchUp();
@@ -251,9 +251,9 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     if (this.#isOpen) this.#stopServing();
     try {
       await this.#driver.stop();
-      await this.#parts.log.close();
+      await this.#options.log.close();
     } finally {
-      await this.#parts.applier.machine.close();
+      await this.#options.applier.machine.close();
     }
   }
 
@@ -261,7 +261,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     // The applied configuration may be old, and the log may hold a newer one that is not committed yet: a member that
     // is still being added must not count as removed.
     await this.readBarrier(signal);
-    const { applier, raft } = this.#parts;
+    const { applier, raft } = this.#options;
     if (isInEffect(applier.peers, change) && isInEffect(peersOf(raft), change)) return;
     this.#ticks.catchUp();
     const done = this.#requests.changeMembers(change, signal);
@@ -272,14 +272,14 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
   #tick(): void {
     this.#requests.tick(this.#membership.moves());
     this.#handovers.tick();
-    this.#diskPressure.tick(this.#parts.log.bytesWritten);
+    this.#diskPressure.tick(this.#options.log.bytesWritten);
     this.#driver.tick();
   }
 
   #ticksToEffect(): number {
     const isAtRest = this.#requests.isIdle && this.#handovers.isIdle && this.#membership.moves().length === 0;
     if (!isAtRest) return 1;
-    return Math.min(this.#driver.ticksToEffect, this.#diskPressure.ticksToCheck(this.#parts.log.bytesWritten));
+    return Math.min(this.#driver.ticksToEffect, this.#diskPressure.ticksToCheck(this.#options.log.bytesWritten));
   }
 
   #beforePump(): void {
@@ -288,19 +288,19 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
   }
 
   #noteApplied(applied: Applied): void {
-    this.#agreement.noteApplied(applied.entry.index, this.#parts.applier.machine);
+    this.#agreement.noteApplied(applied.entry.index, this.#options.applier.machine);
     this.#requests.noteApplied(applied);
     const { command } = applied;
     if (command?.type === "compact") this.#duties.noteCompacted(command.revision);
     if (command?.type !== "txn") return;
-    const nowMs = this.#parts.clock.monotonicMs();
+    const nowMs = this.#options.clock.monotonicMs();
     this.#duties.noteChange(this.reader.revision, nowMs);
     // Not while an old log is replayed: until the leader has caught up it cannot tell what is due.
     if (this.leadership.role === "leader") this.#duties.compactIfDue(this.reader.revision, nowMs);
   }
 
   #announce(): void {
-    const { raft, applier } = this.#parts;
+    const { raft, applier } = this.#options;
     this.#membership.update();
     this.#leadership.update(leadershipOf(raft, applier.position.term, this.members));
     this.#handovers.update(raft);
@@ -316,13 +316,13 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     this.#ticks.stop();
     this.#requests.close();
     this.#handovers.close();
-    this.#leadership.update({ role: "follower", term: this.#parts.raft.term, leader: undefined });
+    this.#leadership.update({ role: "follower", term: this.#options.raft.term, leader: undefined });
   }
 
   #fail(error: unknown): void {
     if (!this.#isOpen) return;
     this.#stopServing();
-    this.#parts.onFailure(error);
+    this.#options.onFailure(error);
   }
 }
 

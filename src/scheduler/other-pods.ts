@@ -20,7 +20,7 @@ export function hasRequiredAntiAffinity({ spec }: Pod): boolean {
 }
 
 /** Whether the change frees resources on a board, or removes a pod that others must avoid. */
-export function freesRoom(change: Change<Pod>): boolean {
+export function freesSpace(change: Change<Pod>): boolean {
   if (change.type !== "updated") return change.type === "deleted";
   return hasNewLabels(change) || (isPodFinished(change.object) && !isPodFinished(change.old));
 }

@@ -10,7 +10,7 @@ import { schedulable } from "./filters/schedulable.ts";
 import { taintsTolerated } from "./filters/taints-tolerated.ts";
 import { volumesAvailable } from "./filters/volumes-available.ts";
 import { volumesReachable } from "./filters/volumes-reachable.ts";
-import { diskRoom } from "./scores/disk-room.ts";
+import { diskSpace } from "./scores/disk-space.ts";
 import { imageLocality } from "./scores/image-locality.ts";
 import { leastAllocated } from "./scores/least-allocated.ts";
 import { preferredAffinity } from "./scores/preferred-affinity.ts";
@@ -31,7 +31,7 @@ const filters: readonly Filter[] = [
   resourcesFit,
 ];
 const fleetFilters: readonly FleetRule<Filter>[] = [evenlySpread, nearPods, awayFromPods, keptAwayByPods];
-const scores: readonly Score[] = [leastAllocated, preferredAffinity, spreadByOwner, imageLocality, diskRoom];
+const scores: readonly Score[] = [leastAllocated, preferredAffinity, spreadByOwner, imageLocality, diskSpace];
 const fleetScores: readonly FleetRule<Score>[] = [preferredPods, preferredSpread];
 
 export type SchedulingDecision =

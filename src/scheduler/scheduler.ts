@@ -30,7 +30,7 @@ import type { Candidate, NewVolume, Placement } from "./candidate.ts";
 import { type ClaimLookup, claimsOf } from "./claims.ts";
 import { Nominations } from "./nominations.ts";
 import {
-  freesRoom,
+  freesSpace,
   hasNewLabels,
   hasRequiredAntiAffinity,
   hasRulesAboutPods,
@@ -212,7 +212,7 @@ export function schedulerController(context: ControllerContext): Controller {
       if (type === "added" && promised !== undefined) nominations.set(object, promised);
     } else if (nominations.forget(object) && !isBound) keys.push(...waitingPods("for anything"));
     if (isBound) {
-      if (freesRoom(change)) keys.push(...waitingPods("for anything"));
+      if (freesSpace(change)) keys.push(...waitingPods("for anything"));
       else if (type === "updated" && isNewNeighbour(change.old, object)) keys.push(...waitingPods("for pods"));
     }
     if (isPending(object) && isNews(change)) keys.push(key);

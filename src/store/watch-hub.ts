@@ -130,8 +130,8 @@ export class WatchHub {
     if (known !== undefined) return known;
     const { changes, reached, size } = nextChanges(index, prefix, after);
     const batch = { changes, reached, events: changes.length === 0 ? noEvents : this.#events(changes) };
-    const hasRoom = this.#shared.size < sharedBatchesMax && this.#sharedSize < sharedSizeMax;
-    if (hasRoom && changes.length > 0 && changes.length <= sharedChangesMax) {
+    const hasSpace = this.#shared.size < sharedBatchesMax && this.#sharedSize < sharedSizeMax;
+    if (hasSpace && changes.length > 0 && changes.length <= sharedChangesMax) {
       this.#shared.set(key, batch);
       this.#sharedSize += size;
       // The next watch reads again, because the disk may answer then.

@@ -143,7 +143,7 @@ class Telemetry {
 
   /** There are readers: publishes every topic before it returns. */
   #begin(): void {
-    const { client, outlet, homeAssistant: _, ...surroundings } = this.#options;
+    const { client, outlet, homeAssistant: _, ...environment } = this.#options;
     for (const topic of this.#topics.all()) this.#due.set(this.#topics.name(topic), topic);
     this.#flush();
     this.#attention.look();
@@ -153,7 +153,7 @@ class Telemetry {
     this.#endEvents = () => ending.abort(new Error("the last reader has left"));
     void followEvents(
       client,
-      surroundings,
+      environment,
       (event) => {
         const topic = this.#topics.name({ about: "event", namespace: event.metadata.namespace ?? "" });
         outlet.publish(topic, JSON.stringify(eventNews(event)));

@@ -27,8 +27,8 @@ async function shownNames(): Promise<ReadonlySet<string>> {
   const registry = new MetricRegistry();
   new RequestMeters(registry, clock).begin({ method: "GET", url: "/api" } as IncomingMessage)(200);
   registerTelemetryMetrics(registry, { readerCount: 0, messagesSent: 0 }, { connected: new Set() });
-  const surroundings = { clock, random: seededRandom(1), log: silentLogger, metrics: registry };
-  new Controller({ ...surroundings, name: "test", reconcile: async () => ({ kind: "done" }) });
+  const environment = { clock, random: seededRandom(1), log: silentLogger, metrics: registry };
+  new Controller({ ...environment, name: "test", reconcile: async () => ({ kind: "done" }) });
   const board = await boardMetrics(boardGauge("/tmp"), { pods: () => 0, isConnected: () => true })();
   const voter = await openMeteredVoter(registry);
   const text = `${renderMetrics(registry.families)}${board}`;

@@ -7,7 +7,7 @@ import { type SampleFleet, sampleFleet } from "./sample-fleet.ts";
 
 /** The goal is 100 ms on an idle machine; a loaded one must not make this test fail. */
 const goalMs = 100;
-const patience = 10;
+const margin = 10;
 
 let fixture: FixtureFleet;
 let sample: SampleFleet;
@@ -38,7 +38,7 @@ describe("200 boards and 2,000 pods", () => {
     };
     const { count, p50Ms, p95Ms, maxMs } = await wander(page, 2, beat);
     console.log(`dashboard: ${count} interactions, p50 ${p50Ms} ms, p95 ${p95Ms} ms, longest ${maxMs} ms`);
-    expect(p95Ms).toBeLessThan(goalMs * patience);
+    expect(p95Ms).toBeLessThan(goalMs * margin);
     await page.getByRole("link", { name: "Pods" }).click();
     await page.getByText("All 2000").waitFor();
     // Only what is in sight is in the page.

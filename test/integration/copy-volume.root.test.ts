@@ -17,7 +17,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { SimulatedRuntime } from "../../src/agent/runtime-simulated.ts";
+import { SimulatedRuntime } from "../../src/agent/testing/simulated-runtime.ts";
 import { openStream, type StreamBench } from "../../src/agent/testing/stream-bench.ts";
 import { podObject, TestMounts } from "../../src/agent/testing/test-board.ts";
 import { VolumeCopies } from "../../src/agent/volumes/volume-copies.ts";

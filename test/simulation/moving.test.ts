@@ -3,10 +3,10 @@ import { Fleet } from "./fleet.ts";
 import type { SimulatedVoter } from "./simulated-voter.ts";
 
 /** Long enough for some elections. */
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 
 async function until(fleet: Fleet, condition: () => boolean): Promise<void> {
-  expect(await fleet.runUntil(condition, patienceMs)).toBe(true);
+  expect(await fleet.runUntil(condition, timeoutMs)).toBe(true);
 }
 
 /** Every voter runs, and has every voter where it is. */

@@ -7,7 +7,7 @@ import { Fleet } from "./fleet.ts";
 import type { SimulatedVoter } from "./simulated-voter.ts";
 
 const key = "/registry/simulation/register";
-const patienceMs = 10_000;
+const timeoutMs = 10_000;
 
 async function finished<T>(fleet: Fleet, action: Promise<T> | undefined): Promise<T> {
   let result: { readonly value: T } | undefined;
@@ -17,7 +17,7 @@ async function finished<T>(fleet: Fleet, action: Promise<T> | undefined): Promis
       result = { value };
     }),
   );
-  await fleet.runUntil(() => result !== undefined, patienceMs);
+  await fleet.runUntil(() => result !== undefined, timeoutMs);
   if (result === undefined) throw new Error("it did not end");
   return result.value;
 }
@@ -28,13 +28,13 @@ const write = (fleet: Fleet, voter: SimulatedVoter, value: string) =>
 async function handOver(fleet: Fleet, from: SimulatedVoter, to: SimulatedVoter): Promise<void> {
   await finished(fleet, from.store?.transferLeadership(to.id));
   const isLeader = () => fleet.leader() === to && to.store?.leadership.role === "leader";
-  expect(await fleet.runUntil(isLeader, patienceMs)).toBe(true);
+  expect(await fleet.runUntil(isLeader, timeoutMs)).toBe(true);
 }
 
 /** A fleet of three with a leader, and two that follow it. */
 async function startFleet(seed: number) {
   const fleet = new Fleet(seed, 3);
-  expect(await fleet.runUntil(() => fleet.leader() !== undefined, patienceMs)).toBe(true);
+  expect(await fleet.runUntil(() => fleet.leader() !== undefined, timeoutMs)).toBe(true);
   const leader = fleet.leader();
   const [successor, asker] = fleet.voters.filter((voter) => voter !== leader);
   if (leader === undefined || successor === undefined || asker === undefined) throw new Error("three founders");
@@ -44,7 +44,7 @@ async function startFleet(seed: number) {
 async function expectNothingComesBack(fleet: Fleet, leader: SimulatedVoter): Promise<void> {
   const last = await write(fleet, leader, "new");
   // All copies have come by then.
-  await fleet.runFor(patienceMs);
+  await fleet.runFor(timeoutMs);
   expect(last).toEqual({ kind: "committed", revision: 21 });
   expect((await leader.store?.reader.get(key))?.value).toBe("new");
   expect(leader.store?.reader.revision).toBe(21);

@@ -31,7 +31,7 @@ export const smallTuning: Partial<ReplicationTuning> & Pick<ReplicationTuning, "
 /** The founders of its fleet, itself included, or the voters that it joins. */
 export type Acquaintances = { readonly bootstrap: readonly Member[] } | { readonly contacts: readonly Member[] };
 
-export interface VoterSurroundings {
+export interface VoterContext {
   readonly time: VirtualTime;
   readonly network: FaultNetwork;
   readonly random: Random;
@@ -57,15 +57,15 @@ export class SimulatedVoter {
   /** Goes up with every start. */
   startCount = 0;
   readonly #acquaintances: Acquaintances;
-  readonly #surroundings: VoterSurroundings;
+  readonly #environment: VoterContext;
   readonly #platter: Platter = new Map();
   readonly #stateDisk = new MemoryDisk();
   #running: Running | undefined;
 
-  constructor(member: Member, acquaintances: Acquaintances, surroundings: VoterSurroundings) {
+  constructor(member: Member, acquaintances: Acquaintances, environment: VoterContext) {
     this.member = member;
     this.#acquaintances = acquaintances;
-    this.#surroundings = surroundings;
+    this.#environment = environment;
   }
 
   get id(): VoterId {
@@ -94,7 +94,7 @@ export class SimulatedVoter {
 
   start(): void {
     if (this.#running !== undefined) return;
-    const { time, network, random, tuning, onFailure } = this.#surroundings;
+    const { time, network, random, tuning, onFailure } = this.#environment;
     const clock = new ProcessClock(time, random);
     const whenRunning = (action: () => void) => clock.whenRunning(action);
     const disk = new FaultDisk(this.#platter, time, seededRandom(random.below(2 ** 31)), whenRunning);
@@ -137,7 +137,7 @@ export class SimulatedVoter {
     running.clock.die();
     running.transport.disconnect();
     running.disk.losePower();
-    running.backend.losePower(this.#surroundings.random.below(2));
+    running.backend.losePower(this.#environment.random.below(2));
   }
 
   /** Its next start finds it at another address. */
@@ -161,14 +161,14 @@ export class SimulatedVoter {
 
   /** Calls `action` at some moment of its next write to the log. */
   duringNextWrite(action: () => void): void {
-    const { time, random } = this.#surroundings;
+    const { time, random } = this.#environment;
     const disk = this.#running?.disk;
     if (disk === undefined) return;
     disk.onNextWrite = (durationMs) => time.after(durationMs * random.next(), action);
   }
 
   stallDisk(forMs: number): void {
-    if (this.#running !== undefined) this.#running.disk.stalledUntilMs = this.#surroundings.time.nowMs + forMs;
+    if (this.#running !== undefined) this.#running.disk.stalledUntilMs = this.#environment.time.nowMs + forMs;
   }
 
   /** From now on every write takes so many times as long, until it starts again. */

@@ -5,7 +5,7 @@ import { crash, crashLeader } from "./process-faults.ts";
 import type { SimulatedVoter } from "./simulated-voter.ts";
 
 /** Ambushes are given up after this time. */
-const patienceMs = 4_000;
+const timeoutMs = 4_000;
 
 /** Whoever has voted for somebody else is back within the same election, and must not vote again. */
 export function crashAfterVote(fleet: Fleet): void {
@@ -48,5 +48,5 @@ export function loseLeaderAfterCommit(fleet: Fleet): void {
 }
 
 function lay(fleet: Fleet, isTime: (voter: SimulatedVoter) => boolean, strike: (voter: SimulatedVoter) => void): void {
-  fleet.ambushes.lay({ isTime, strike, untilMs: fleet.time.nowMs + patienceMs });
+  fleet.ambushes.lay({ isTime, strike, untilMs: fleet.time.nowMs + timeoutMs });
 }

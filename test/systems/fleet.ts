@@ -5,7 +5,7 @@ import { waitUntil } from "../lab/wait-until.ts";
 import { type Board, onLan } from "./virtual-machine.ts";
 
 /** Emulation on a busy machine turns seconds into minutes. */
-export const patienceSeconds = 900;
+export const timeoutSeconds = 900;
 const pauseMs = 6_000;
 
 export interface Fleet {
@@ -43,7 +43,7 @@ export async function eventually(ask: () => Promise<string>, wanted: RegExp | st
       return false;
     }
   };
-  await waitUntil(`an answer with ${wanted}`, patienceSeconds * 1_000, matches, pauseMs).catch((cause: unknown) => {
+  await waitUntil(`an answer with ${wanted}`, timeoutSeconds * 1_000, matches, pauseMs).catch((cause: unknown) => {
     throw new Error(`${messageOf(cause)}; the last one was: ${answer}`);
   });
   return answer;

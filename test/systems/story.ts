@@ -1,11 +1,11 @@
 /** What a user does with new boards, step by step. Each step builds on those before it, and is checked on every board. */
 import { writeFileSync } from "node:fs";
 import { expect } from "vitest";
-import { eventually, type Fleet, patienceSeconds } from "./fleet.ts";
+import { eventually, type Fleet, timeoutSeconds } from "./fleet.ts";
 import { greedy, guest, lateService, limited, nodePortOf, site, web, webOnlyPolicy } from "./manifests.ts";
 import type { Board } from "./virtual-machine.ts";
 
-const install = `/release/install.sh --wait ${patienceSeconds}`;
+const install = `/release/install.sh --wait ${timeoutSeconds}`;
 const evictionThresholdMebibytes = 300;
 
 export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
@@ -90,7 +90,7 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
     await onEach(fleet, async ({ run }) => {
       const containers = await run("docker ps --quiet");
       await run(`echo 'evictionHard: memory.available<${evictionThresholdMebibytes}Mi' >>/etc/bramble/config.yaml`);
-      await run(`systemctl restart bramble && bramble status --wait ${patienceSeconds}s`);
+      await run(`systemctl restart bramble && bramble status --wait ${timeoutSeconds}s`);
       expect(await run("docker ps --quiet")).toBe(containers);
     });
     for (const to of fleet.boards) {

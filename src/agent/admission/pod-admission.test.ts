@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
-import { SimulatedRuntime } from "../runtime-simulated.ts";
+import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard, testFacts } from "../testing/test-board.ts";
 
 const container = (more: object) => ({ containers: [{ name: "main", image: "busybox:test", ...more }] });

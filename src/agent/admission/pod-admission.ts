@@ -20,22 +20,22 @@ const secondLookMs = 1000;
 export class PodAdmission {
   readonly #context: Pick<AgentContext, "clock" | "events" | "report">;
   readonly #board: BoardAbilities;
-  readonly #onSecondLook: () => void;
+  readonly #onSecondCheck: () => void;
   readonly #taken = new Set<string>();
   readonly #refused = new Set<string>();
   /** Monotonic times at which pods were first found not to fit. */
   readonly #doubtedMs = new Map<string, number>();
-  #cancelSecondLook = () => {};
+  #cancelSecondCheck = () => {};
 
-  /** `onSecondLook` must call `consider`. */
+  /** `onSecondCheck` must call `consider`. */
   constructor(
     context: Pick<AgentContext, "clock" | "events" | "report">,
     board: BoardAbilities,
-    onSecondLook: () => void,
+    onSecondCheck: () => void,
   ) {
     this.#context = context;
     this.#board = board;
-    this.#onSecondLook = onSecondLook;
+    this.#onSecondCheck = onSecondCheck;
   }
 
   /** Whether the board runs the pod, or ends it. */
@@ -60,11 +60,11 @@ export class PodAdmission {
     const taken = Array.from(pods.values()).filter((pod) => this.#taken.has(uidOf(pod)) && !isPodFinished(pod));
     const refusals = planAdmission(node, taken, arrived, this.#board);
     for (const pod of arrived) this.#settle(pod, refusals.get(uidOf(pod)));
-    this.#lookAgain();
+    this.#checkAgain();
   }
 
   end(): void {
-    this.#cancelSecondLook();
+    this.#cancelSecondCheck();
   }
 
   #settle(pod: Pod, refusal: Refusal | undefined): void {
@@ -97,12 +97,12 @@ export class PodAdmission {
     report({ type: "podStatus", namespace, name, uid, status });
   }
 
-  #lookAgain(): void {
-    this.#cancelSecondLook();
+  #checkAgain(): void {
+    this.#cancelSecondCheck();
     if (this.#doubtedMs.size === 0) return;
     const { clock } = this.#context;
     const dueMs = Math.min(...this.#doubtedMs.values()) + secondLookMs;
-    this.#cancelSecondLook = clock.after(Math.max(0, dueMs - clock.monotonicMs()), this.#onSecondLook);
+    this.#cancelSecondCheck = clock.after(Math.max(0, dueMs - clock.monotonicMs()), this.#onSecondCheck);
   }
 }
 

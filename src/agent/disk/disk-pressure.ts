@@ -1,7 +1,7 @@
 /**
  * Decides when a disk of the board is too full, and when it has enough space again. Uses a kubelet's thresholds. Pure.
  */
-import type { DiskRoom } from "../ports.ts";
+import type { DiskSpace } from "../ports.ts";
 
 export interface Marks {
   /** The disk is too full if less than this is free. */
@@ -16,11 +16,11 @@ export interface Marks {
 const imageMarksDefault: Marks = { percentMin: 15, percentEnough: 20 };
 const dataMarks: Marks = { percentMin: 10, percentEnough: 15 };
 
-export interface DiskRooms {
+export interface DiskSpaces {
   /** The file system with the engine's images. */
-  readonly images: DiskRoom;
+  readonly images: DiskSpace;
   /** The file system with the data directory and the pods' volumes. */
-  readonly data: DiskRoom | undefined;
+  readonly data: DiskSpace | undefined;
 }
 
 /**
@@ -28,7 +28,7 @@ export interface DiskRooms {
  * change every minute.
  */
 export function diskPressure(
-  { images, data }: DiskRooms,
+  { images, data }: DiskSpaces,
   wasPressed: boolean,
   imageMarks = imageMarksDefault,
 ): string | undefined {
@@ -49,13 +49,17 @@ export function diskPressure(
  * Whether to remove unused images: it starts when less than `percentMin` is free, and continues (`isUnderWay`) until
  * `percentEnough` is.
  */
-export function needsRoom(images: DiskRoom, isUnderWay: boolean, marks = imageMarksDefault): boolean {
+export function needsSpace(images: DiskSpace, isUnderWay: boolean, marks = imageMarksDefault): boolean {
   const { inodes } = images;
   const isOutOfInodes =
     inodes !== undefined && isShort({ sizeBytes: inodes.total, freeBytes: inodes.free }, marks, isUnderWay);
   return isOutOfInodes || isShort(images, marks, isUnderWay);
 }
 
-function isShort({ freeBytes, sizeBytes }: DiskRoom, { percentMin, percentEnough }: Marks, wasShort: boolean): boolean {
+function isShort(
+  { freeBytes, sizeBytes }: DiskSpace,
+  { percentMin, percentEnough }: Marks,
+  wasShort: boolean,
+): boolean {
   return freeBytes * 100 < sizeBytes * (wasShort ? percentEnough : percentMin);
 }

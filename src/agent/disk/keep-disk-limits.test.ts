@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
-import { SimulatedRuntime } from "../runtime-simulated.ts";
+import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "../testing/test-board.ts";
 
 let board: TestBoard;

@@ -9,7 +9,7 @@ import { label, observePods } from "../pod/observed-pod.ts";
 import { type DiskUse, type Runtime, RuntimeUnavailableError } from "../ports.ts";
 import { diskExcess, emptyDirsOnDisk, limitedParts } from "./disk-limits.ts";
 
-const lookMs = 30_000;
+const checkMs = 30_000;
 
 export interface DiskLimitsOptions {
   readonly runtime: Pick<Runtime, "list" | "diskUse">;
@@ -26,7 +26,7 @@ export interface DiskLimitsOptions {
 export async function keepDiskLimits(options: DiskLimitsOptions, signal: AbortSignal): Promise<void> {
   const { clock, log } = options;
   while (!signal.aborted) {
-    await delay(clock, lookMs, signal).catch(() => {});
+    await delay(clock, checkMs, signal).catch(() => {});
     try {
       if (!signal.aborted) await look(options);
     } catch (thrown) {

@@ -5,7 +5,7 @@ import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { StoredImage } from "../ports.ts";
-import { SimulatedRuntime } from "../runtime-simulated.ts";
+import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "../testing/test-board.ts";
 import { removable, watchDiskSpace } from "./watch-disk-space.ts";
 
@@ -27,10 +27,10 @@ describe("a disk that images fill", () => {
         runtime,
         clock,
         log: silentLogger,
-        dataRoom: undefined,
+        dataSpace: undefined,
         neededImages: () => needed,
         isPressed: () => pressures.at(-1) !== undefined,
-        onLook: (pressure) => pressures.push(pressure),
+        onCheck: (pressure) => pressures.push(pressure),
       },
       abort.signal,
     );

@@ -5,10 +5,10 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import { label } from "../pod/observed-pod.ts";
-import { type DiskRoom, type Runtime, RuntimeUnavailableError, type StoredImage } from "../ports.ts";
-import { diskPressure, type Marks, needsRoom } from "./disk-pressure.ts";
+import { type DiskSpace, type Runtime, RuntimeUnavailableError, type StoredImage } from "../ports.ts";
+import { diskPressure, type Marks, needsSpace } from "./disk-pressure.ts";
 
-const lookMs = 60_000;
+const checkMs = 60_000;
 /** Images younger than this are kept, because a person who pulls one by hand is about to use it. */
 const ageMsMin = 120_000;
 /**
@@ -25,7 +25,7 @@ export interface DiskSpaceOptions {
   readonly history?: Pick<Runtime, "images">;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly dataRoom: (() => Promise<DiskRoom>) | undefined;
+  readonly dataSpace: (() => Promise<DiskSpace>) | undefined;
   /** Images of all pods that the board is to run and that have not ended; undefined while these are unknown. */
   readonly neededImages: () => readonly string[] | undefined;
   /** Whether the pod has ended for good, so that its containers only serve to read their logs. */
@@ -37,30 +37,30 @@ export interface DiskSpaceOptions {
   /** Called after images were removed. */
   readonly onRemoved?: () => void;
   /** Called after every check, with the reason if a disk is too full. */
-  readonly onLook: (pressure: string | undefined) => void;
+  readonly onCheck: (pressure: string | undefined) => void;
 }
 
 /** Resolves when `signal` aborts. */
 export async function watchDiskSpace(options: DiskSpaceOptions, signal: AbortSignal): Promise<void> {
-  const { clock, log, dataRoom, isPressed, onLook, marks, history } = options;
+  const { clock, log, dataSpace, isPressed, onCheck, marks, history } = options;
   // The most that was free since the images were last listed.
   let freeBytesMax = 0;
   while (!signal.aborted) {
     try {
-      const images = await makeRoom(options, signal, { keepsLogs: true });
+      const images = await makeSpace(options, signal, { keepsLogs: true });
       if (freeBytesMax - images.freeBytes > images.sizeBytes * arrivalShare) {
         await history?.images();
         freeBytesMax = 0;
       }
       freeBytesMax = Math.max(freeBytesMax, images.freeBytes);
-      const rooms = { images, data: await dataRoom?.() };
-      if (!signal.aborted) onLook(diskPressure(rooms, isPressed(), marks));
+      const rooms = { images, data: await dataSpace?.() };
+      if (!signal.aborted) onCheck(diskPressure(rooms, isPressed(), marks));
     } catch (thrown) {
       // `engine-watch` reports that the engine is down.
       const isKnown = thrown instanceof RuntimeUnavailableError || signal.aborted;
       if (!isKnown) log.warn("cannot check the board's disks, will retry", { error: messageOf(thrown) });
     }
-    await delay(clock, lookMs, signal).catch(() => {});
+    await delay(clock, checkMs, signal).catch(() => {});
   }
 }
 
@@ -69,20 +69,20 @@ export async function watchDiskSpace(options: DiskSpaceOptions, signal: AbortSig
  * free space afterwards. `isUrgent`: begins as soon as less is free than it would leave. `keepsLogs`: not those of pods that
  * have ended a short time ago.
  */
-export async function makeRoom(
+export async function makeSpace(
   options: DiskSpaceOptions,
   signal: AbortSignal,
   { isUrgent = false, keepsLogs = false } = {},
-): Promise<DiskRoom> {
+): Promise<DiskSpace> {
   const { runtime, marks } = options;
-  const room = await runtime.imageRoom();
-  if (!needsRoom(room, isUrgent, marks)) return room;
+  const room = await runtime.imageSpace();
+  if (!needsSpace(room, isUrgent, marks)) return room;
   const after = await removeUnused(options, room, signal);
-  if (!needsRoom(after, true, marks) || !(await removeEnded(options, signal, keepsLogs ? logMsMin : 0))) return after;
-  return removeUnused(options, await runtime.imageRoom(), signal);
+  if (!needsSpace(after, true, marks) || !(await removeEnded(options, signal, keepsLogs ? logMsMin : 0))) return after;
+  return removeUnused(options, await runtime.imageSpace(), signal);
 }
 
-async function removeUnused(options: DiskSpaceOptions, before: DiskRoom, signal: AbortSignal): Promise<DiskRoom> {
+async function removeUnused(options: DiskSpaceOptions, before: DiskSpace, signal: AbortSignal): Promise<DiskSpace> {
   const { runtime, clock, log, neededImages, onRemoved, marks, history = runtime } = options;
   let room = before;
   // Listed first, so that images pulled from now on are not in the list.
@@ -95,10 +95,10 @@ async function removeUnused(options: DiskSpaceOptions, before: DiskRoom, signal:
     if (image !== undefined) needed.add(image.id);
   }
   for (const image of removable(stored, needed, clock.nowMs())) {
-    if (signal.aborted || !needsRoom(room, true, marks)) break;
+    if (signal.aborted || !needsSpace(room, true, marks)) break;
     await runtime.removeImage(image);
     onRemoved?.();
-    room = await runtime.imageRoom();
+    room = await runtime.imageSpace();
     log.info("removed an unused image because the disk is filling up", { image: image.names[0] ?? image.id });
   }
   return room;

@@ -9,7 +9,7 @@ import { type FleetChange, type FleetQuestion, fleetMessageSchema } from "../../
 import type { FleetHolder } from "./fleet-holder.ts";
 
 /** Interval between repeated requests: messages may be lost, and the voter may be waiting for its own state. */
-const patience: BackoffLimits = { delayMsMin: 15_000, delayMsMax: 300_000 };
+const askAgain: BackoffLimits = { delayMsMin: 15_000, delayMsMax: 300_000 };
 
 export interface FleetSessionOptions {
   readonly link: Pick<AgentLink, "send" | "onMessage" | "onConnection">;
@@ -78,6 +78,6 @@ export class FleetSession {
     link.send("fleet", new TextEncoder().encode(JSON.stringify(question))).catch((error: unknown) => {
       log.debug("cannot request the fleet part from the voter", { error: messageOf(error) });
     });
-    this.#cancelTimer = clock.after(backoffMs(patience, attempt, random), () => this.#ask(attempt + 1));
+    this.#cancelTimer = clock.after(backoffMs(askAgain, attempt, random), () => this.#ask(attempt + 1));
   }
 }

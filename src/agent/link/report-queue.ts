@@ -18,11 +18,11 @@ export class ReportQueue {
     // Deleted first, so that a newer item about the same object moves to the end.
     this.#waiting.delete(key);
     if (item.type === "podGone") this.#waiting.delete(`status ${item.uid}`);
-    if (item.type === "event") this.#makeRoom();
+    if (item.type === "event") this.#makeSpace();
     this.#waiting.set(key, item);
   }
 
-  #makeRoom(): void {
+  #makeSpace(): void {
     const events = [...this.#waiting.keys()].filter((key) => key.startsWith("event "));
     for (const key of events.slice(0, Math.max(0, events.length - eventsMax + 1))) this.#waiting.delete(key);
   }

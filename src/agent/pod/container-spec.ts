@@ -88,7 +88,7 @@ export interface ContainerStart {
 }
 
 /** Settings of a container that depend on the board. */
-export interface ContainerSurroundings {
+export interface ContainerContext {
   readonly variables: ReadonlyMap<string, string>;
   readonly mounts: readonly RuntimeMount[];
   readonly devices: readonly RuntimeDevice[];
@@ -117,7 +117,7 @@ export function containerSpec(
     group,
     bootId,
     logFileBytesMax,
-  }: ContainerSurroundings,
+  }: ContainerContext,
 ): RuntimeContainerSpec {
   const { container, role, sandbox, attempt, backoffLevel, boardRestarts, targetId } = start;
   const { hostNetwork, hostIPC, hostPID, shareProcessNamespace } = pod.spec;

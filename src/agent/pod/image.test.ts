@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { containerSchema } from "../../api/kinds/container.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { InvalidImageNameError } from "../ports.ts";
-import { SimulatedRuntime } from "../runtime-simulated.ts";
+import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { ensureImage } from "./image.ts";
 
 const container = containerSchema.parse({ name: "main", image: "shop:2" });
@@ -17,7 +17,7 @@ it("a name that no image can have is not taken for a missing image", async () =>
   const runtime = fullEngine();
   const refusal = "no such image: Shop:2: invalid reference format: repository name must be lowercase";
   runtime.image = () => Promise.reject(new InvalidImageNameError(refusal));
-  const pulling = ensureImage({ image: "Shop:2" }, runtime, { ...fromAnywhere, makeRoom: async () => {} });
+  const pulling = ensureImage({ image: "Shop:2" }, runtime, { ...fromAnywhere, makeSpace: async () => {} });
   await expect(pulling).rejects.toMatchObject({
     reason: "InvalidImageName",
     message: expect.stringMatching(/"Shop:2": invalid reference format: repository name must be lowercase$/),
@@ -26,12 +26,12 @@ it("a name that no image can have is not taken for a missing image", async () =>
 
 it("an image that does not fit is pulled again once there is room", async () => {
   const runtime = fullEngine();
-  const makeRoom = async () => runtime.loseImage("shop:1");
-  const image = await ensureImage(container, runtime, { ...fromAnywhere, makeRoom });
+  const makeSpace = async () => runtime.loseImage("shop:1");
+  const image = await ensureImage(container, runtime, { ...fromAnywhere, makeSpace });
   expect(image.message).toBe('Successfully pulled image "shop:2"');
 });
 
 it("an image for which no room can be made says so", async () => {
-  const pulling = ensureImage(container, fullEngine(), { ...fromAnywhere, makeRoom: async () => {} });
+  const pulling = ensureImage(container, fullEngine(), { ...fromAnywhere, makeSpace: async () => {} });
   await expect(pulling).rejects.toThrow(/no space left on device \(the board's disk has no room for it\)$/);
 });

@@ -24,7 +24,7 @@ export interface PullOptions {
   /** The board's architecture, `arm64`. */
   readonly arch: string;
   /** Removes unused images because there is no room for a new one. */
-  readonly makeRoom: () => Promise<void>;
+  readonly makeSpace: () => Promise<void>;
 }
 
 /**
@@ -81,7 +81,7 @@ async function pull(reference: string, runtime: Runtime, options: PullOptions): 
     await pullOnce(reference, runtime, options);
   } catch (thrown) {
     if (options.signal.aborted || !isOutOfSpace(messageOf(thrown))) throw thrown;
-    await options.makeRoom();
+    await options.makeSpace();
     await pullOnce(reference, runtime, options);
   }
 }

@@ -1,8 +1,8 @@
 import { beforeEach, expect, it } from "vitest";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import type { ContainerChange } from "../ports.ts";
-import { SimulatedRuntime } from "../runtime-simulated.ts";
 import { plainContainer } from "../testing/plain-container.ts";
+import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { label } from "./observed-pod.ts";
 import { PodContainers } from "./pod-containers.ts";
 

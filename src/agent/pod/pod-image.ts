@@ -15,9 +15,9 @@ export async function ensurePodImage(
   context: AgentContext,
   signal: AbortSignal,
 ): Promise<LocalImage> {
-  const { runtime, arch, makeRoom } = context;
+  const { runtime, arch, makeSpace } = context;
   const credentials = (reference: string) => pullCredentials(reference, pullSecretsOf(pod, context));
-  const local = await ensureImage(image, runtime, { signal, credentials, arch, makeRoom });
+  const local = await ensureImage(image, runtime, { signal, credentials, arch, makeSpace });
   await context.imageHistory.noteUse(local.id, local.isPulled === true);
   return local;
 }

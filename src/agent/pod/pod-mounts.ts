@@ -9,7 +9,7 @@ import type { RuntimeDevice, RuntimeMount } from "../ports.ts";
 import type { CopyOrigins } from "../volumes/copied-volume.ts";
 import { imageMount } from "../volumes/image-volume.ts";
 import { boundVolume, findDevice, isDevice, ownDirectory } from "../volumes/persistent-volume.ts";
-import { prepareVolume, type VolumeRoom } from "../volumes/prepare-volume.ts";
+import { prepareVolume, type VolumeContext } from "../volumes/prepare-volume.ts";
 import { clearContainerPlaces, containerPlaces, mountSubPath } from "../volumes/sub-path.ts";
 import { failedMount } from "../volumes/volume-files.ts";
 import type { PodPlace } from "./downward-api.ts";
@@ -54,7 +54,13 @@ export async function mountsOf(
     const persistent = claim && boundVolume(pod, claim, context.slice());
     if (persistent !== undefined && isDevice(persistent, context.volumesDirectory))
       throw wrongMode(name, persistent, "volumeMounts");
-    const source = await prepareVolume(pod, volume, context.slice(), podPlace(pod, context), volumeRoom(pod, context));
+    const source = await prepareVolume(
+      pod,
+      volume,
+      context.slice(),
+      podPlace(pod, context),
+      volumeContext(pod, context),
+    );
     const missing = missingVariable(subPathExpr ?? "", variables);
     if (missing !== undefined) throw configError(`missing value for "${missing}" in subPathExpr of ${mountPath}`);
     const below = subPathExpr === undefined ? subPath : expand(subPathExpr, variables);
@@ -123,7 +129,7 @@ function copyOrigins({ metadata }: Pod, context: AgentContext): CopyOrigins {
 }
 
 /** The directory of the pod's volumes. */
-export function volumeRoom(pod: Pod, context: AgentContext, signal?: AbortSignal): VolumeRoom {
+export function volumeContext(pod: Pod, context: AgentContext, signal?: AbortSignal): VolumeContext {
   const { mounts, tokens, cloneRepository, volumesDirectory, podsDirectory } = context;
   return {
     origins: copyOrigins(pod, context),

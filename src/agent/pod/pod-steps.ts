@@ -20,7 +20,7 @@ import { label, type PodContainer } from "./observed-pod.ts";
 import type { PodStep } from "./plan.ts";
 import { hasOwnHostname, hasOwnHosts, hostsFile, podHostname, resolvConf } from "./pod-files.ts";
 import { ensurePodImage } from "./pod-image.ts";
-import { devicesOf, mountsOf, podDirectory, podPlace, volumeRoom } from "./pod-mounts.ts";
+import { devicesOf, mountsOf, podDirectory, podPlace, volumeContext } from "./pod-mounts.ts";
 import { runHook } from "./run-hook.ts";
 import { configError, StepError } from "./step-error.ts";
 
@@ -34,16 +34,20 @@ export async function prepareFiles(pod: Pod, context: AgentContext, signal?: Abo
   await mkdir(join(directory, "volumes"), { recursive: true });
   await writeIfChanged(join(directory, "resolv.conf"), resolvConf(pod, context.board()));
   for (const volume of pod.spec.volumes ?? [])
-    await prepareVolume(pod, volume, context.slice(), podPlace(pod, context), volumeRoom(pod, context, signal)).catch(
-      (thrown: unknown) => {
-        const isOther = thrown instanceof StepError && thrown.reason !== "FailedMount";
-        if (isOther || thrown instanceof RuntimeUnavailableError || signal?.aborted === true) throw thrown;
-        // A kubelet's words.
-        const message = `MountVolume.SetUp failed for volume "${volume.name}" : ${messageOf(thrown)}`;
-        const isPassing = thrown instanceof StepError && thrown.isPassing;
-        throw new StepError("FailedMount", message, { cause: thrown, isPassing });
-      },
-    );
+    await prepareVolume(
+      pod,
+      volume,
+      context.slice(),
+      podPlace(pod, context),
+      volumeContext(pod, context, signal),
+    ).catch((thrown: unknown) => {
+      const isOther = thrown instanceof StepError && thrown.reason !== "FailedMount";
+      if (isOther || thrown instanceof RuntimeUnavailableError || signal?.aborted === true) throw thrown;
+      // A kubelet's words.
+      const message = `MountVolume.SetUp failed for volume "${volume.name}" : ${messageOf(thrown)}`;
+      const isPassing = thrown instanceof StepError && thrown.isPassing;
+      throw new StepError("FailedMount", message, { cause: thrown, isPassing });
+    });
 }
 
 /** Assigns the pod's address and starts the sandbox container, which holds the pod's namespaces. Returns its id. */
@@ -55,7 +59,7 @@ export async function createSandbox(pod: Pod, attempt: number, context: AgentCon
     const boardHosts = pod.spec.hostNetwork === true ? await readFile("/etc/hosts", "utf8").catch(() => "") : "";
     await writeIfChanged(join(directory, "hosts"), hostsFile(pod, address, boardHosts));
   }
-  await giveVolumesToGroup(pod, context.slice(), volumeRoom(pod, context), (volume, reason) =>
+  await giveVolumesToGroup(pod, context.slice(), volumeContext(pod, context), (volume, reason) =>
     context.log.warn("cannot set the pod's fsGroup on a volume", { pod: uid, volume, reason }),
   );
   const { runtime, arch, starts } = context;

@@ -130,7 +130,7 @@ export class PodWorker {
   }
 
   /** Other pods must leave room before this one can get more CPU or memory. */
-  get isWaitingForRoom(): boolean {
+  get isWaitingForResources(): boolean {
     return this.#resizeRefusal !== undefined;
   }
 
@@ -329,7 +329,7 @@ export class PodWorker {
         attachedSandbox: this.#attachedSandbox,
         unhealthy: this.#probes.unhealthy,
         starting: this.#probes.starting,
-        resizes: new Map(this.isWaitingForRoom ? [] : resizes.map(({ target, way }) => [target.id, way])),
+        resizes: new Map(this.isWaitingForResources ? [] : resizes.map(({ target, way }) => [target.id, way])),
         retryAtMs: this.#retries.retryAtMs,
         nameTaken: this.#isWaitingForName,
         mayBeReplaced: this.#isWaitingForFleet,

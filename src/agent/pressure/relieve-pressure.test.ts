@@ -5,14 +5,14 @@ import { silentLogger } from "../../lib/logger.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
-import { SimulatedRuntime } from "../runtime-simulated.ts";
 import { plainContainer } from "../testing/plain-container.ts";
+import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "../testing/test-board.ts";
 import { relievePressure } from "./relieve-pressure.ts";
 
 const mebibyte = 1024 ** 2;
 const uses = () => ({ memoryBytes: 20 * mebibyte, diskBytes: 0 });
-const lookMs = 10_000;
+const checkMs = 10_000;
 const calmMs = 300_000;
 
 describe("a board that is short of memory", () => {
@@ -26,7 +26,7 @@ describe("a board that is short of memory", () => {
     engine = new SimulatedRuntime({ clock, images: ["busybox:test"], uses });
     board = await TestBoard.make(engine, clock);
     const processes = { total: 1_000, free: 900 };
-    board.room = { boardRoom: async () => ({ memory: { total: 512 * mebibyte, free }, processes }) };
+    board.room = { boardCapacity: async () => ({ memory: { total: 512 * mebibyte, free }, processes }) };
     board.voter.put(nodeObject, podObject("web"));
     await board.startAgent();
     board.voter.connect();
@@ -36,24 +36,24 @@ describe("a board that is short of memory", () => {
 
   const isRunning = () => engine.containers.some(({ state }) => state === "running");
   const run = async (durationMs: number) => {
-    for (let passedMs = 0; passedMs < durationMs; passedMs += lookMs) {
-      clock.advance(lookMs);
+    for (let passedMs = 0; passedMs < durationMs; passedMs += checkMs) {
+      clock.advance(checkMs);
       await new Promise((resolve) => setTimeout(resolve, 1));
     }
   };
 
   it("evicts a pod, and says so until five minutes after", async () => {
     free = 40 * mebibyte;
-    clock.advance(lookMs);
+    clock.advance(checkMs);
     await eventually("the pod has failed", () => board.voter.status("web")?.["phase"] === "Failed");
     expect(board.voter.status("web")).toMatchObject({ reason: "Evicted" });
     const pressure = () => /"MemoryPressure","status":"(\w+)"/.exec(JSON.stringify(board.voter.nodes.at(-1)))?.[1];
     expect(pressure()).toBe("True");
     free = 200 * mebibyte;
-    await run(calmMs - 2 * lookMs);
+    await run(calmMs - 2 * checkMs);
     expect(pressure()).toBe("True");
     await eventually("the pressure is over", () => {
-      clock.advance(lookMs);
+      clock.advance(checkMs);
       return pressure() === "False";
     });
     expect(isRunning()).toBe(false);
@@ -62,11 +62,11 @@ describe("a board that is short of memory", () => {
   it("starts the pod again afterwards if no voter can replace it", async () => {
     board.voter.disconnect();
     free = 40 * mebibyte;
-    clock.advance(lookMs);
+    clock.advance(checkMs);
     await eventually("the pod has ended", () => !isRunning());
     free = 200 * mebibyte;
     await eventually("the pod runs again", () => {
-      clock.advance(lookMs);
+      clock.advance(checkMs);
       return isRunning();
     });
   });
@@ -83,11 +83,11 @@ it("a board whose disk a pod fills evicts that pod, and keeps nothing of it but 
   });
   const board = await TestBoard.make(engine, clock);
   let reads = 0;
-  const dataRoom = () => {
+  const dataSpace = () => {
     reads += 1;
-    return engine.imageRoom();
+    return engine.imageSpace();
   };
-  board.room = { dataRoom };
+  board.room = { dataSpace };
   const containers = [{ name: "greedy", image: "busybox:test" }];
   board.voter.put(nodeObject, podObject("modest"), podObject("greedy", { containers }));
   await board.startAgent();
@@ -96,7 +96,7 @@ it("a board whose disk a pod fills evicts that pod, and keeps nothing of it but 
     "both have begun",
     () => board.voter.eventReasons.includes("Started") && engine.containers.length === 4,
   );
-  clock.advance(lookMs);
+  clock.advance(checkMs);
   await eventually("the greedy one has failed", () => board.voter.status("greedy")?.["phase"] === "Failed");
   await eventually("its containers are gone", () => engine.containers.length === 2);
   expect(board.voter.status("greedy")).toMatchObject({
@@ -109,7 +109,7 @@ it("a board whose disk a pod fills evicts that pod, and keeps nothing of it but 
   // A look reads once or twice, and begins when the one before has ended.
   const readsMin = reads + 3;
   await eventually("the board has looked again", () => {
-    clock.advance(lookMs);
+    clock.advance(checkMs);
     return reads >= readsMin;
   });
   expect(board.voter.status("modest")).toMatchObject({ phase: "Running" });
@@ -137,8 +137,8 @@ it("a board whose card is full of other data keeps its pods, and does not count 
       clock,
       log: silentLogger,
       thresholds: defaultUpkeep.evictionHard,
-      boardRoom: undefined,
-      dataRoom: () => engine.imageRoom(),
+      boardCapacity: undefined,
+      dataSpace: () => engine.imageSpace(),
       volumesOf: async () => {
         counts += 1;
         return { bytes: 0, inodes: 0 };
@@ -154,7 +154,7 @@ it("a board whose card is full of other data keeps its pods, and does not count 
   // A look has ended when the timer of the next one is set.
   const lookEnds = () => eventually("the look ends", () => clock.pending === 1);
   const look = () => {
-    clock.advance(lookMs);
+    clock.advance(checkMs);
     return lookEnds();
   };
   await lookEnds();
@@ -184,13 +184,13 @@ it("a board that counts the files of its pods can stop at once", async () => {
     isCounting = true;
     return new Promise<never>(() => {});
   };
-  board.room = { dataRoom: () => engine.imageRoom(), directoryUse };
+  board.room = { dataSpace: () => engine.imageSpace(), directoryUse };
   board.voter.put(nodeObject, podObject("web"));
   await board.startAgent();
   board.voter.connect();
   await eventually("the pod runs", () => board.voter.status("web")?.["phase"] === "Running");
   await eventually("it counts", () => {
-    clock.advance(lookMs);
+    clock.advance(checkMs);
     return isCounting;
   });
   await board.remove();

@@ -9,12 +9,12 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Eviction } from "../pod/eviction.ts";
 import { label, observePods } from "../pod/observed-pod.ts";
-import { type BoardRoom, type DiskRoom, type Runtime, RuntimeUnavailableError } from "../ports.ts";
+import { type BoardCapacity, type DiskSpace, type Runtime, RuntimeUnavailableError } from "../ports.ts";
 import { measurePods, type PodMeter } from "./measure-pods.ts";
 import { evictionMessage, evictionOrder, worthShareMin } from "./rank-pods.ts";
-import { isOfDisk, type PressureResource, type Rooms, type Shortage, shortagesOf } from "./shortages.ts";
+import { type Capacities, isOfDisk, type PressureResource, type Shortage, shortagesOf } from "./shortages.ts";
 
-const lookMs = 10_000;
+const checkMs = 10_000;
 /** As in Kubernetes: pressure is over only after this time without any, so that pods do not come and go. */
 const calmMs = 300_000;
 
@@ -30,12 +30,12 @@ const pressureOf: Readonly<Record<PressureResource, Pressure>> = {
 };
 
 export interface PressureOptions {
-  readonly runtime: Pick<Runtime, "list" | "imageRoom"> & PodMeter["runtime"];
+  readonly runtime: Pick<Runtime, "list" | "imageSpace"> & PodMeter["runtime"];
   readonly clock: Clock;
   readonly log: Logger;
   readonly thresholds: EvictionThresholds;
-  readonly boardRoom: (() => Promise<BoardRoom>) | undefined;
-  readonly dataRoom: (() => Promise<DiskRoom>) | undefined;
+  readonly boardCapacity: (() => Promise<BoardCapacity>) | undefined;
+  readonly dataSpace: (() => Promise<DiskSpace>) | undefined;
   readonly volumesOf: PodMeter["volumesOf"];
   /** Removes what nobody needs from the disk with the images. */
   readonly freeDisk: () => Promise<void>;
@@ -66,19 +66,19 @@ export async function relievePressure(options: PressureOptions, signal: AbortSig
       if (!isKnown)
         log.warn("cannot read the board's free memory and disk space, will retry", { error: messageOf(thrown) });
     }
-    await delay(clock, untilNext(clock, lookMs), signal).catch(() => {});
+    await delay(clock, untilNext(clock, checkMs), signal).catch(() => {});
   }
 }
 
 async function findShortages(options: PressureOptions): Promise<readonly Shortage[]> {
-  const short = shortagesOf(await readRooms(options), options.thresholds);
+  const short = shortagesOf(await readCapacities(options), options.thresholds);
   if (!short.some(({ resource }) => isOfDisk(resource))) return short;
   await options.freeDisk();
-  return shortagesOf(await readRooms(options), options.thresholds);
+  return shortagesOf(await readCapacities(options), options.thresholds);
 }
 
-async function readRooms({ runtime, boardRoom, dataRoom }: PressureOptions): Promise<Rooms> {
-  return { ...(await boardRoom?.()), data: await dataRoom?.(), images: await runtime.imageRoom() };
+async function readCapacities({ runtime, boardCapacity, dataSpace }: PressureOptions): Promise<Capacities> {
+  return { ...(await boardCapacity?.()), data: await dataSpace?.(), images: await runtime.imageSpace() };
 }
 
 /** When no pod was worth evicting for a disk, and how much the disk had left then. */

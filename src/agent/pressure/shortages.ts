@@ -6,14 +6,14 @@ import {
   evictionSignals,
   thresholdOf,
 } from "../../api/rules/node-pressure/upkeep-settings.ts";
-import type { BoardRoom, DiskRoom } from "../ports.ts";
+import type { BoardCapacity, DiskSpace } from "../ports.ts";
 
 /** What the board has left; parts that it does not report are undefined. */
-export interface Rooms extends Partial<BoardRoom> {
+export interface Capacities extends Partial<BoardCapacity> {
   /** The file system with the data directory and the pods' volumes. */
-  readonly data: DiskRoom | undefined;
+  readonly data: DiskSpace | undefined;
   /** The file system with the engine's images and containers. */
-  readonly images: DiskRoom | undefined;
+  readonly images: DiskSpace | undefined;
 }
 
 export type PressureResource = "memory" | "ephemeral-storage" | "inodes" | "pids";
@@ -36,9 +36,9 @@ export interface Shortage {
 type PodFiles = "all" | "ofContainers" | "ofVolumes";
 
 /** The most urgent first. */
-export function shortagesOf(rooms: Rooms, thresholds: EvictionThresholds): readonly Shortage[] {
+export function shortagesOf(rooms: Capacities, thresholds: EvictionThresholds): readonly Shortage[] {
   return evictionSignals.flatMap((signal) => {
-    const room = roomOf(signal, rooms);
+    const room = capacityOf(signal, rooms);
     // The kernel shows nothing while the process has too many open files.
     if (room === undefined || room.total <= 0) return [];
     const threshold = thresholdOf(thresholds[signal], room.total);
@@ -56,7 +56,7 @@ export function shortagesOf(rooms: Rooms, thresholds: EvictionThresholds): reado
   });
 }
 
-function filesOn(signal: EvictionSignal, { data, images }: Rooms): PodFiles {
+function filesOn(signal: EvictionSignal, { data, images }: Capacities): PodFiles {
   if (data?.device === images?.device) return "all";
   return signal.startsWith("imagefs") ? "ofContainers" : "ofVolumes";
 }
@@ -70,12 +70,12 @@ const resources: Readonly<Record<EvictionSignal, PressureResource>> = {
   "pid.available": "pids",
 };
 
-interface Room {
+interface Capacity {
   readonly total: number;
   readonly free: number;
 }
 
-function roomOf(signal: EvictionSignal, { memory, processes, data, images }: Rooms): Room | undefined {
+function capacityOf(signal: EvictionSignal, { memory, processes, data, images }: Capacities): Capacity | undefined {
   switch (signal) {
     case "memory.available":
       return memory;

@@ -13,8 +13,8 @@ import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { manifestFolder } from "../../platform/manifests/manifest-folder.ts";
-import { SimulatedRuntime } from "../runtime-simulated.ts";
 import { startAgent } from "../start-agent.ts";
+import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { TestMounts, TestSliceStore, testFacts } from "../testing/test-board.ts";
 import { readKeptManifests } from "./kept-manifests.ts";
 
@@ -22,9 +22,9 @@ const web =
   "apiVersion: v1\nkind: Pod\nmetadata:\n  name: web\nspec:\n  containers:\n  - name: main\n    image: busybox:test\n";
 
 /** A fleet and an agent start in one process, which takes its time on a busy machine. */
-const patienceMs = 20_000;
+const timeoutMs = 20_000;
 
-describe("static pods", { timeout: 4 * patienceMs }, () => {
+describe("static pods", { timeout: 4 * timeoutMs }, () => {
   let fleet: SmallFleet;
   let engine: SimulatedRuntime;
   let cable: BoardCable;
@@ -85,7 +85,7 @@ describe("static pods", { timeout: 4 * patienceMs }, () => {
         await fleet.pass(200);
         return holds();
       },
-      patienceMs,
+      timeoutMs,
     );
   const place = { namespace: "default", name: "web-b2" };
   const mirror = () => fleet.client.find(podResource, place);

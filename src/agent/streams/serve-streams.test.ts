@@ -4,7 +4,7 @@ import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import type { StreamRequest } from "../../protocol/board-stream.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { PodDialler } from "../ports.ts";
-import { SimulatedRuntime } from "../runtime-simulated.ts";
+import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import {
   execRequest as exec,
   logRequest as log,

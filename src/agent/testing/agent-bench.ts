@@ -3,7 +3,7 @@ import type { PodStatus } from "../../api/kinds/pod-status.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
-import { SimulatedRuntime, type SimulatedRuntimeOptions } from "../runtime-simulated.ts";
+import { SimulatedRuntime, type SimulatedRuntimeOptions } from "./simulated-runtime.ts";
 import { TestBoard } from "./test-board.ts";
 
 export type AgentBench = Awaited<ReturnType<typeof agentBench>>;

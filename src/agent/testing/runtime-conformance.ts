@@ -120,7 +120,7 @@ export function runtimeConformance(name: string, open: () => Runtime): void {
       expect(unused).toMatchObject({ isUsed: false, id: (await runtime.image(pauseImage))?.id });
       if (unused !== undefined) await runtime.removeImage(unused);
       expect(await runtime.image(pauseImage)).toBeUndefined();
-      const { sizeBytes, freeBytes } = await runtime.imageRoom();
+      const { sizeBytes, freeBytes } = await runtime.imageSpace();
       expect(sizeBytes).toBeGreaterThan(freeBytes);
       expect(freeBytes).toBeGreaterThan(0);
     });

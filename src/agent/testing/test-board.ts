@@ -1,5 +1,5 @@
 /**
- * A board for tests: a real agent with simulated surroundings. The engine survives restarts of the agent, as on a real
+ * A board for tests: a real agent with simulated environment. The engine survives restarts of the agent, as on a real
  * board.
  */
 import { mkdtemp, rm } from "node:fs/promises";
@@ -154,7 +154,7 @@ export class TestBoard {
   readonly dataDir: string;
   facts = testFacts;
   /** What is left of the board, for agents that start from now on. */
-  room: Pick<AgentOptions, "boardRoom" | "dataRoom" | "directoryUse" | "cloneRepository" | "archiver"> = {};
+  room: Pick<AgentOptions, "boardCapacity" | "dataSpace" | "directoryUse" | "cloneRepository" | "archiver"> = {};
   readonly #runtime: Runtime;
   readonly #clock: Clock;
   #running: { readonly agent: Agent; readonly abort: AbortController } | undefined;

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import type { TokenRequest } from "../../protocol/board-link.ts";
-import { SimulatedRuntime } from "../runtime-simulated.ts";
+import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "../testing/test-board.ts";
 
 const volume = {

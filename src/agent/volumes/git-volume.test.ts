@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import type { CloneRepository } from "../ports.ts";
-import { SimulatedRuntime } from "../runtime-simulated.ts";
+import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "../testing/test-board.ts";
 
 it("neither a pod nor its board waits for a silent Git server to end", async () => {

@@ -47,7 +47,7 @@ export function boundVolume(pod: Pod, podClaim: PodClaim, slice: SliceView): Per
   return volume;
 }
 
-export interface PersistentVolumeRoom {
+export interface PersistentVolumeContext {
   readonly mounts: Mounts;
   /** `<data directory>/volumes` */
   readonly volumesDirectory: string;
@@ -64,7 +64,7 @@ export interface PersistentVolumeRoom {
 export async function preparePersistentVolume(
   volume: PersistentVolume,
   place: string,
-  { mounts, volumesDirectory, origins, signal }: PersistentVolumeRoom,
+  { mounts, volumesDirectory, origins, signal }: PersistentVolumeContext,
 ): Promise<string> {
   const { local, hostPath, nfs, mountOptions = [] } = volume.spec;
   if (isDevice(volume, volumesDirectory)) return findDevice(volume);

@@ -16,13 +16,13 @@ import { makeDirectory } from "./make-path.ts";
 import {
   boundVolume,
   mountNfsVolume,
-  type PersistentVolumeRoom,
+  type PersistentVolumeContext,
   preparePersistentVolume,
 } from "./persistent-volume.ts";
 import { publishFiles, readPublished } from "./publish-files.ts";
 import { failedMount, volumeFiles } from "./volume-files.ts";
 
-export interface VolumeRoom extends PersistentVolumeRoom {
+export interface VolumeContext extends PersistentVolumeContext {
   readonly tokens: Pick<PodTokens, "current">;
   /** Without it, `gitRepo` volumes are refused. */
   readonly cloneRepository?: CloneRepository | undefined;
@@ -42,7 +42,7 @@ export async function prepareVolume(
   volume: Volume,
   slice: SliceView,
   place: PodPlace,
-  room: VolumeRoom,
+  room: VolumeContext,
 ): Promise<string> {
   const directory = join(room.podVolumes, volume.name);
   const group = pod.spec.securityContext.fsGroup;
@@ -86,7 +86,7 @@ async function currentTokens(
   pod: Pod,
   volume: Volume,
   directory: string,
-  { tokens }: VolumeRoom,
+  { tokens }: VolumeContext,
 ): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();
   for (const { serviceAccountToken: source } of volume.projected?.sources ?? []) {
@@ -101,7 +101,7 @@ async function currentTokens(
 async function prepareEmptyDir(
   directory: string,
   { medium, sizeLimit }: NonNullable<Volume["emptyDir"]>,
-  room: VolumeRoom,
+  room: VolumeContext,
 ): Promise<string> {
   await makeDirectory(directory, 0o777);
   if (medium === "Memory") {

@@ -7,14 +7,14 @@ import type { Mounts } from "../ports.ts";
 import { isThere } from "./own-directory.ts";
 import { preparePersistentVolume } from "./persistent-volume.ts";
 
-export interface ReclaimRoom {
+export interface ReclaimContext {
   readonly mounts: Mounts;
   /** `<data directory>/volumes` */
   readonly volumesDirectory: string;
 }
 
 /** Rejects with the reason for a person. */
-export async function reclaimData(volume: PersistentVolume, room: ReclaimRoom): Promise<void> {
+export async function reclaimData(volume: PersistentVolume, room: ReclaimContext): Promise<void> {
   const { mounts, volumesDirectory } = room;
   const { hostPath } = volume.spec;
   const isRemoved = reclaimOf(volume) === "remove";

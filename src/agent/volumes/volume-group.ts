@@ -12,7 +12,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import { openName, pathOnly, placeOf } from "./held-path.ts";
 import { boundVolume, isDevice, preparePersistentVolume } from "./persistent-volume.ts";
-import type { VolumeRoom } from "./prepare-volume.ts";
+import type { VolumeContext } from "./prepare-volume.ts";
 
 /** In a directory with the setgid bit, new files belong to the directory's group. */
 const bitsToWrite = { file: 0o660, directory: 0o2770 };
@@ -28,7 +28,7 @@ const levelsMax = 256;
 export async function giveVolumesToGroup(
   pod: Pod,
   slice: SliceView,
-  room: VolumeRoom,
+  room: VolumeContext,
   onFailure: (volume: string, reason: string) => void,
 ): Promise<void> {
   const { fsGroup: group, fsGroupChangePolicy } = pod.spec.securityContext;
@@ -42,7 +42,12 @@ export async function giveVolumesToGroup(
   }
 }
 
-async function pathForGroup(pod: Pod, volume: Volume, slice: SliceView, room: VolumeRoom): Promise<string | undefined> {
+async function pathForGroup(
+  pod: Pod,
+  volume: Volume,
+  slice: SliceView,
+  room: VolumeContext,
+): Promise<string | undefined> {
   const own = join(room.podVolumes, volume.name);
   if ((volume.emptyDir ?? volume.gitRepo) !== undefined) return own;
   const claim = claimOfVolume(pod, volume);

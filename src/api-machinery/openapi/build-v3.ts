@@ -7,7 +7,7 @@ import type { OpenApiSchema } from "./definitions.ts";
 import type { OpenApiOperation } from "./operation.ts";
 import type { OpenApiParameter } from "./parameters.ts";
 import type { OpenApiPath } from "./paths.ts";
-import { SharedParts } from "./shared-parts.ts";
+import { SharedOptions } from "./shared-parts.ts";
 
 const prefix = { v2: "#/definitions/", v3: "#/components/schemas/" };
 
@@ -25,7 +25,7 @@ export function buildOpenApiV3(document: OpenApiDocument): ReadonlyMap<string, u
   const places = Map.groupBy(Object.entries(document.paths), ([path]) => placeOf(path));
   return new Map(
     Array.from(places, ([place, paths]) => {
-      const shared = new SharedParts();
+      const shared = new SharedOptions();
       const items = Object.fromEntries(paths.map(([path, item]) => [path, pathOf(item, shared)]));
       const { sections } = shared;
       const schemas = Object.fromEntries(
@@ -45,7 +45,7 @@ function placeOf(path: string): string {
   return segments.slice(0, segments[0] === "api" ? 2 : 3).join("/");
 }
 
-function pathOf({ parameters = [], ...operations }: OpenApiPath, shared: SharedParts): object {
+function pathOf({ parameters = [], ...operations }: OpenApiPath, shared: SharedOptions): object {
   const methods = Object.entries(operations).map(([method, operation]) => [method, operationOf(operation, shared)]);
   return {
     ...Object.fromEntries(methods),
@@ -55,7 +55,7 @@ function pathOf({ parameters = [], ...operations }: OpenApiPath, shared: SharedP
 
 function operationOf(
   { consumes, produces, schemes: _, parameters, responses, ...same }: OpenApiOperation,
-  shared: SharedParts,
+  shared: SharedOptions,
 ): object {
   const contentOf = (types: readonly string[], schema: OpenApiSchema) =>
     Object.fromEntries(types.map((type) => [type, { schema: schemaOf(schema) }]));
@@ -93,7 +93,7 @@ function nameOf({ $ref, type }: OpenApiSchema): string {
   return $ref?.split(".").at(-1) ?? String(type);
 }
 
-function sharedParameter(parameter: OpenApiParameter, shared: SharedParts): object {
+function sharedParameter(parameter: OpenApiParameter, shared: SharedOptions): object {
   return shared.refer("parameters", parameter.name, parameterOf(parameter));
 }
 

@@ -2,7 +2,7 @@
 type Section = "parameters" | "requestBodies" | "responses";
 
 /** Parts that several operations of an OpenAPI v3 document have in common, each described once. */
-export class SharedParts {
+export class SharedOptions {
   readonly sections: Readonly<Record<Section, Record<string, object>>> = {
     parameters: {},
     requestBodies: {},

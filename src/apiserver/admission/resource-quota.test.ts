@@ -25,8 +25,8 @@ beforeEach(async () => {
 async function withController(run: () => Promise<void>): Promise<void> {
   const ending = new AbortController();
   const client = new ApiClient(test.api.asTransport(administrator));
-  const surroundings = { clock: test.clock, random: seededRandom(3), log: silentLogger };
-  const context = { ...surroundings, client, informers: new SharedInformers(client, surroundings) };
+  const environment = { clock: test.clock, random: seededRandom(3), log: silentLogger };
+  const context = { ...environment, client, informers: new SharedInformers(client, environment) };
   const running = runControllers(context, [resourceQuotaController(context)], ending.signal);
   try {
     await run();

@@ -31,9 +31,9 @@ function kubeconfig(user: object): string {
 }
 
 const { fleet } = server;
-const surroundings = { clock: fleet.clock, random: seededRandom(1), log: silentLogger };
+const environment = { clock: fleet.clock, random: seededRandom(1), log: silentLogger };
 const client = new ApiClient(fleet.api.asTransport(administrator));
-const context = { ...surroundings, client, informers: new SharedInformers(client, surroundings) };
+const context = { ...environment, client, informers: new SharedInformers(client, environment) };
 const controllers = runControllers(context, [clusterRoleAggregationController(context)], ending.signal);
 
 afterAll(async () => {

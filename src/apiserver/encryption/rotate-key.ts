@@ -16,7 +16,7 @@ import { decryptValue, encryptValue, keyIdOf } from "./value-cipher.ts";
 
 /** Less than a client waits for its answer. */
 const handOverMsMax = 20_000;
-const lookEveryMs = 100;
+const checkEveryMs = 100;
 const pageSize = 100;
 
 export interface RotateKeyOptions {
@@ -70,7 +70,7 @@ async function waitForHolders({ store, clock }: RotateKeyOptions, keyId: string)
         "it has not received the new key: start it, or remove it with `bramble voters remove`, then try again",
       );
     }
-    await delay(clock, lookEveryMs);
+    await delay(clock, checkEveryMs);
   }
 }
 

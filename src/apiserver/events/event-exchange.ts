@@ -12,7 +12,7 @@ import type { StoreKey } from "../../store/types.ts";
 import { decodeEventMessage, type EventMessage, encodeEventMessage, inParts } from "./event-message.ts";
 import type { EventStore } from "./event-store.ts";
 
-export interface ExchangeParts {
+export interface ExchangeOptions {
   readonly self: VoterId;
   readonly events: EventStore;
   readonly transport: Pick<VoterTransport, "send" | "onMessage">;
@@ -28,7 +28,7 @@ const retry = { delayMsMin: 1_000, delayMsMax: 16_000 };
 const attemptsMax = 6;
 
 export class EventExchange {
-  readonly #parts: ExchangeParts;
+  readonly #parts: ExchangeOptions;
   readonly #changed = new Set<StoreKey>();
   /** Those that have not answered yet. */
   readonly #asked = new Set<VoterId>();
@@ -38,7 +38,7 @@ export class EventExchange {
   #cancelTelling: (() => void) | undefined;
   #cancelAsking: (() => void) | undefined;
 
-  constructor(parts: ExchangeParts) {
+  constructor(parts: ExchangeOptions) {
     this.#parts = parts;
     parts.events.onChange((keys) => this.#noteChange(keys));
     parts.transport.onMessage((from, channel, payload) => {

@@ -11,8 +11,8 @@ import { movesWithin, writeBytesMax, writeParts } from "./write-parts.ts";
 /**
  * A client that takes nothing for this long is disconnected if others wait, and otherwise after three times as long.
  */
-const patienceMs = 10_000;
-const patienceTimes = 3;
+const timeoutMs = 10_000;
+const timeoutTimes = 3;
 
 /** About forty pieces of lists, or one of the largest objects. */
 const heldBytesMax = 2 * 1024 * 1024;
@@ -124,8 +124,8 @@ async function sendLong(first: Piece, reading: AsyncIterator<Piece>, isPacked: b
 /** Waits until the client has most of what was written. One that takes nothing is cut off; it may ask again. */
 async function taken(sink: Writable, { budget, clock }: Outgoing): Promise<void> {
   for (let times = 1; sink.writableLength > writeBytesMax && !sink.destroyed; times += 1) {
-    const isMoving = await movesWithin(sink, patienceMs, clock);
-    if (!isMoving && (budget.isCrowded || times === patienceTimes)) sink.destroy();
+    const isMoving = await movesWithin(sink, timeoutMs, clock);
+    if (!isMoving && (budget.isCrowded || times === timeoutTimes)) sink.destroy();
   }
 }
 

@@ -53,15 +53,15 @@ describe("a voter that lost its disk", () => {
     expect(recordOf(answer.certificatePem)).toEqual(recordOf(certificatePem));
     // Whoever did not hear the answer asks again.
     expect((await rejoin(options, caller, request)).members).toEqual(answer.members);
-    expect(await standing(options, caller, { voterId: former.id })).toEqual({ isMember: false, hasSeat: true });
+    expect(await standing(options, caller, { voterId: former.id })).toEqual({ isMember: false, hasMembership: true });
   });
 });
 
 describe("a board that is no voter", () => {
-  it("gets a seat once it was invited, and the invitation is used up", async () => {
+  it("becomes a voter once it was invited, and the invitation is used up", async () => {
     const { store, told, options, put } = await fleet();
     await expect(rejoin(options, caller, request)).rejects.toThrow(/bramble voters add b2/);
-    expect(await standing(options, caller, { voterId: former.id })).toEqual({ isMember: false, hasSeat: false });
+    expect(await standing(options, caller, { voterId: former.id })).toEqual({ isMember: false, hasMembership: false });
     await put(invitationKey("b2"), "{}");
     expect((await rejoin(options, caller, request)).members).toHaveLength(2);
     expect(await store.reader.get(invitationKey("b2"))).toBeUndefined();
@@ -69,7 +69,7 @@ describe("a board that is no voter", () => {
   });
 });
 
-describe("a seat", () => {
+describe("a membership", () => {
   it.each([
     ["under another board's name", { voterId: "b1.0000000b" }, 400, /must begin with "b2\."/],
     ["for another key", { csrPem: otherKey.csrPem }, 400, /key differs/],

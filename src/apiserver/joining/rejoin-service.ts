@@ -32,16 +32,16 @@ export interface RejoinOptions extends JoinServiceOptions {
 const forbiddenTo = { group: "", plural: "voters" };
 
 /**
- * Answers a board's request for a seat. The certificate that it showed is its credential: no token is needed, and the
+ * Answers a board's request to become a voter. The certificate that it showed is its credential: no token is needed, and the
  * new certificate is for the same key. The new voter is added before its old self is taken out, so that the board has
- * a seat all the while and may ask again after any failure. Throws `ApiError`.
+ * its membership all the while and may ask again after any failure. Throws `ApiError`.
  */
 export async function rejoin(options: RejoinOptions, caller: BoardCaller, body: unknown): Promise<JoinAnswer> {
   const { store, fleet, log } = options;
   const { node } = caller;
   const request = parseRequest(node, body);
   await store.readBarrier();
-  await requireSeat(store, caller);
+  await requireMembership(store, caller);
   const authority = await options.openAuthority();
   const id = request.voterId as VoterId;
   const certificatePem = await signOrRefuse(() =>
@@ -95,13 +95,16 @@ export async function standing(
   const timeMs = trustedNowMs?.();
   return {
     isMember: own.some(({ id }) => id === parsed.value.voterId),
-    hasSeat: own.length > 0 || isInvited,
+    hasMembership: own.length > 0 || isInvited,
     ...(timeMs !== undefined && { timeMs }),
   };
 }
 
 /** Refuses a board whose name another board has now, and one that was neither a voter nor invited. */
-async function requireSeat({ reader, members }: ReplicatedStore, { node, certificate }: BoardCaller): Promise<void> {
+async function requireMembership(
+  { reader, members }: ReplicatedStore,
+  { node, certificate }: BoardCaller,
+): Promise<void> {
   const [record, invitation] = await Promise.all([reader.get(boardRecordKey(node)), reader.get(invitationKey(node))]);
   if (record !== undefined && parseBoardRecord(record.value).publicKeySha256 !== keyOf(certificate)) {
     throw ApiError.forbidden(forbiddenTo, node, "another board now has this name: join under a different name");

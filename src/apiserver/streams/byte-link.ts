@@ -31,10 +31,10 @@ export function socketLink(socket: Socket, head: Uint8Array): ByteLink {
     async write(parts) {
       if (!socket.writable) throw new LinkClosedError("the connection is closed");
       socket.cork();
-      let hasRoom = true;
-      for (const part of parts) hasRoom = socket.write(part);
+      let hasSpace = true;
+      for (const part of parts) hasSpace = socket.write(part);
       socket.uncork();
-      if (hasRoom) return;
+      if (hasSpace) return;
       draining ??= drained(socket).finally(() => {
         draining = undefined;
       });

@@ -49,8 +49,8 @@ describe("a slice that is larger than many brokers take", () => {
     isOldBoard = false;
     clock = new VirtualClock();
     socket = new LossySocket();
-    const surroundings = { clock, random: seededRandom(1), log: silentLogger };
-    board = new SimulatedBoard("b1", surroundings);
+    const environment = { clock, random: seededRandom(1), log: silentLogger };
+    board = new SimulatedBoard("b1", environment);
     const volumes = [{ name: "v", configMap: { name: "large" } }];
     const source: SliceSource = {
       node: () => undefined,
@@ -64,7 +64,7 @@ describe("a slice that is larger than many brokers take", () => {
       namespace: () => undefined,
       policiesIn: () => [],
     };
-    sender = new SliceSender({ links: socket, source, refresh: async () => {}, ...surroundings });
+    sender = new SliceSender({ links: socket, source, refresh: async () => {}, ...environment });
     socket.onMessage((node, kind: UpKind, payload) => {
       const body: unknown = JSON.parse(new TextDecoder().decode(payload));
       if (kind === "hello") {

@@ -29,15 +29,15 @@ export class SimulatedBoard {
   /** The exit code of pods that end as soon as they start; undefined for those that run on. */
   endsAtOnce: (pod: SliceObject) => number | undefined = () => undefined;
 
-  constructor(name: string, surroundings: Environment, isMetered = false) {
+  constructor(name: string, environment: Environment, isMetered = false) {
     this.cable = new BoardCable(name);
-    this.#clock = surroundings.clock;
+    this.#clock = environment.clock;
     this.#holder = new SliceHolder(this.store);
     const holder = new FleetHolder(this.store, isMetered);
     const fleet = new FleetSession({
       link: this.cable,
       holder,
-      ...surroundings,
+      ...environment,
       onChange: ({ upserts, removes }) => {
         for (const key of removes) this.fleet.delete(key);
         for (const object of upserts) this.fleet.set(sliceKey(object), object);
@@ -48,7 +48,7 @@ export class SimulatedBoard {
       slice: this.#holder,
       fleetHeld: () => fleet.stateForHello(),
       version: "test",
-      ...surroundings,
+      ...environment,
       onSlice: () => this.#act(),
     });
     this.reportNode();

@@ -21,7 +21,7 @@ export class SmallFleet {
   readonly test: TestApi;
   readonly client: ApiClient;
   readonly socket = new VoterSocket();
-  readonly surroundings: Environment;
+  readonly environment: Environment;
   readonly boards = new Map<string, SimulatedBoard>();
   /** The time that schedules go by. */
   timeMs: () => number | undefined = () => this.test.clock.nowMs();
@@ -34,7 +34,7 @@ export class SmallFleet {
   private constructor(test: TestApi) {
     this.test = test;
     this.client = new ApiClient(test.api.asTransport(administrator));
-    this.surroundings = { clock: test.clock, random: seededRandom(5), log: silentLogger };
+    this.environment = { clock: test.clock, random: seededRandom(5), log: silentLogger };
     const handlers: ((from: string, payload: Uint8Array) => void)[] = [];
     this.#channel = {
       sendToLeader: (payload) => {
@@ -54,13 +54,13 @@ export class SmallFleet {
   }
 
   #run(): void {
-    const { client, surroundings, socket } = this;
+    const { client, environment, socket } = this;
     this.#lead();
     this.#ended = startBoards(
       {
-        ...surroundings,
+        ...environment,
         client,
-        informers: new SharedInformers(client, surroundings),
+        informers: new SharedInformers(client, environment),
         links: socket,
         presence: this.#channel,
         voters: () => [{ node: "b1", address: "10.99.0.1:8883" }],
@@ -71,11 +71,11 @@ export class SmallFleet {
   }
 
   #lead(): void {
-    const { client, surroundings } = this;
+    const { client, environment } = this;
     const { signal } = this.#leading;
-    const presence = new FleetPresence(this.#channel, surroundings.clock);
+    const presence = new FleetPresence(this.#channel, environment.clock);
     presence.lead(signal);
-    const context = { ...surroundings, client, informers: new SharedInformers(client, surroundings) };
+    const context = { ...environment, client, informers: new SharedInformers(client, environment) };
     const apiServers = { current: () => ({ addresses: ["10.99.0.1"], port: 6443 }), onChange: () => {} };
     const facts = {
       presence,
@@ -99,7 +99,7 @@ export class SmallFleet {
   }
 
   addBoard(name: string): SimulatedBoard {
-    const board = new SimulatedBoard(name, this.surroundings);
+    const board = new SimulatedBoard(name, this.environment);
     this.boards.set(name, board);
     board.cable.plugInto(this.socket);
     return board;

@@ -1,6 +1,6 @@
 /** Registers the commands for the fleet's objects, named as in kubectl. */
 import type { Command } from "commander";
-import type { CliActions, CliSurroundings } from "../cli-actions.ts";
+import type { CliActions, CliContext } from "../cli-actions.ts";
 import { addVolumeCommands } from "../volumes/volume-commands.ts";
 import { addChangingCommands, addRolloutCommands } from "./changing-commands.ts";
 import type { PlaceFlags } from "./object-options.ts";
@@ -9,7 +9,7 @@ import { addBoardMaintenanceCommands, addPodCommands } from "./pod-commands.ts";
 import { addReadingCommands } from "./reading-commands.ts";
 import { addWorkloadCommands } from "./workload-commands.ts";
 
-export function addObjectCommands(program: Command, actions: CliActions, io: CliSurroundings): void {
+export function addObjectCommands(program: Command, actions: CliActions, io: CliContext): void {
   const opened = async (flags: PlaceFlags) => ObjectSession.open(await actions.connect(flags), io, flags);
   addReadingCommands(program, opened);
   addChangingCommands(program, opened);

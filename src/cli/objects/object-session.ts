@@ -3,7 +3,7 @@ import { ApiError } from "../../api/api-error.ts";
 import type { ApiReply, ApiRequest, ApiTransport } from "../../api/exchange.ts";
 import { successBody } from "../../client/reply.ts";
 import { collectionPath, objectPath } from "../../client/resource-path.ts";
-import type { CliSurroundings, FleetConnection } from "../cli-actions.ts";
+import type { CliContext, FleetConnection } from "../cli-actions.ts";
 import { type ServedKind, ServedKinds } from "./served-kinds.ts";
 import type { Target } from "./targets.ts";
 
@@ -12,11 +12,11 @@ export const tableAccept = "application/json;as=Table;v=v1;g=meta.k8s.io,applica
 export class ObjectSession {
   readonly fleet: FleetConnection;
   readonly kinds: ServedKinds;
-  readonly io: CliSurroundings;
+  readonly io: CliContext;
   /** Undefined for all. */
   readonly namespace: string | undefined;
 
-  private constructor(fleet: FleetConnection, kinds: ServedKinds, io: CliSurroundings, namespace: string | undefined) {
+  private constructor(fleet: FleetConnection, kinds: ServedKinds, io: CliContext, namespace: string | undefined) {
     this.fleet = fleet;
     this.kinds = kinds;
     this.io = io;
@@ -25,7 +25,7 @@ export class ObjectSession {
 
   static async open(
     fleet: FleetConnection,
-    io: CliSurroundings,
+    io: CliContext,
     where: { readonly namespace?: string; readonly allNamespaces?: boolean },
   ): Promise<ObjectSession> {
     const namespace = where.allNamespaces === true ? undefined : (where.namespace ?? fleet.namespace);

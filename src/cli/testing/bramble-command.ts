@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import type { ApiTransport } from "../../api/exchange.ts";
 import { seededRandom } from "../../lib/random.ts";
-import type { CliActions, CliSurroundings, FleetConnection } from "../cli-actions.ts";
+import type { CliActions, CliContext, FleetConnection } from "../cli-actions.ts";
 import { buildProgram } from "../program.ts";
 import { runCli } from "../run-cli.ts";
 
@@ -42,7 +42,7 @@ const noActions: CliActions = {
   restoreSnapshot: unexpected,
 };
 
-const stillSurroundings: CliSurroundings = {
+const stillContext: CliContext = {
   version: "1.2.3",
   debug: false,
   random: seededRandom(3),
@@ -57,7 +57,7 @@ const stillSurroundings: CliSurroundings = {
 
 /** The command itself, to look at its words; what they do cannot be done. */
 export function programOfBramble(): Command {
-  return buildProgram(noActions, stillSurroundings);
+  return buildProgram(noActions, stillContext);
 }
 
 /** `words` are the arguments, or a line of them without quotes. */
@@ -71,7 +71,7 @@ export async function brambleCommand(
     typeof words === "string" ? words.split(" ").filter((word) => word !== "") : words,
     { ...noActions, ...actions },
     {
-      ...stillSurroundings,
+      ...stillContext,
       debug,
       hasService: () => hasService,
       random: seededRandom(3),

@@ -1,12 +1,12 @@
 /** Registers `bramble volume`. */
 import type { Command } from "commander";
-import type { CliActions, CliSurroundings, VolumeCopyRequest } from "../cli-actions.ts";
+import type { CliActions, CliContext, VolumeCopyRequest } from "../cli-actions.ts";
 import { type Flags, namespacedCommand, type Open } from "../objects/object-options.ts";
 import { type Copy, moveVolume, restoreVolume, saveVolume } from "./copy-volume.ts";
 
 const progressEveryMs = 5_000;
 
-export function addVolumeCommands(program: Command, actions: CliActions, io: CliSurroundings, open: Open): void {
+export function addVolumeCommands(program: Command, actions: CliActions, io: CliContext, open: Open): void {
   const volume = program.command("volume").description("move, save and restore the data of PersistentVolumeClaims");
   namespacedCommand(volume.command("move").description("move a claim's data to another board, and its pods with it"))
     .argument("<claim>")
@@ -44,7 +44,7 @@ export function addVolumeCommands(program: Command, actions: CliActions, io: Cli
 
 const forceText = "also stop pods that no controller starts again, and pods of boards that will not come back";
 
-function copyWith(actions: CliActions, flags: Flags, io: CliSurroundings): Copy {
+function copyWith(actions: CliActions, flags: Flags, io: CliContext): Copy {
   return async (request: VolumeCopyRequest, signal: AbortSignal) => {
     let saidMs = io.nowMs();
     return actions.copyVolume(

@@ -10,7 +10,7 @@ import type { ObjectSession } from "../objects/object-session.ts";
 
 export const askEveryMs = 500;
 /** A board may need this long to end a pod that the API has deleted, or to notice that a volume has moved. */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 export async function read<T extends ApiObject>(
   session: ObjectSession,
@@ -47,7 +47,7 @@ export async function patch(
 
 /** Repeats an action while its board answers that it is not ready for it. */
 export async function patiently<T>(session: ObjectSession, signal: AbortSignal, action: () => Promise<T>): Promise<T> {
-  const deadlineMs = session.io.nowMs() + patienceMs;
+  const deadlineMs = session.io.nowMs() + timeoutMs;
   for (;;) {
     try {
       return await action();
@@ -62,7 +62,7 @@ export async function patiently<T>(session: ObjectSession, signal: AbortSignal, 
 
 /** Repeats a request that may happen twice, while no voter takes it: one may be restarting, or the leader changing. */
 export async function insist<T>(session: ObjectSession, request: () => Promise<T>): Promise<T> {
-  const deadlineMs = session.io.nowMs() + patienceMs;
+  const deadlineMs = session.io.nowMs() + timeoutMs;
   for (;;) {
     try {
       return await request();

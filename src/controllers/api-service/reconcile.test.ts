@@ -23,8 +23,8 @@ const fleet = await TestApi.open(1, undefined, undefined, {
   signFrontProxy: () => Promise.resolve({ certificatePem: "", keyPem: "" }),
 });
 const client = new ApiClient(fleet.api.asTransport(administrator));
-const surroundings = { clock: fleet.clock, random: seededRandom(1), log: silentLogger };
-const context = { ...surroundings, client, informers: new SharedInformers(client, surroundings) };
+const environment = { clock: fleet.clock, random: seededRandom(1), log: silentLogger };
+const context = { ...environment, client, informers: new SharedInformers(client, environment) };
 const ending = new AbortController();
 void runControllers(context, [apiServiceController(context, "-----BEGIN CERTIFICATE-----\n")], ending.signal);
 afterAll(async () => {

@@ -10,8 +10,8 @@ import { clusterDnsController } from "./reconcile.ts";
 const server = await TestApi.open();
 const ending = new AbortController();
 const client = new ApiClient(server.api.asTransport(administrator));
-const surroundings = { clock: server.clock, random: seededRandom(1), log: silentLogger };
-const context = { ...surroundings, client, informers: new SharedInformers(client, surroundings) };
+const environment = { clock: server.clock, random: seededRandom(1), log: silentLogger };
+const context = { ...environment, client, informers: new SharedInformers(client, environment) };
 
 const services = "/api/v1/namespaces/default/services";
 const spec = { clusterIP: "10.43.0.10", ports: [{ port: 80 }] };

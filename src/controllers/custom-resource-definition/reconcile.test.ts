@@ -23,8 +23,8 @@ afterEach(() => {
 async function server(): Promise<TestApi> {
   const api = await TestApi.open();
   const client = new ApiClient(api.api.asTransport(administrator));
-  const surroundings = { clock: api.clock, random: seededRandom(1), log: silentLogger };
-  const context = { ...surroundings, client, informers: new SharedInformers(client, surroundings) };
+  const environment = { clock: api.clock, random: seededRandom(1), log: silentLogger };
+  const context = { ...environment, client, informers: new SharedInformers(client, environment) };
   const end = new AbortController();
   ending.add(end);
   const controllers = [customResourceDefinitionController(context), namespaceController(context)];

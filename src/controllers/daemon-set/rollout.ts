@@ -6,7 +6,7 @@ import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { scaledValue } from "../../api/meta/int-or-string.ts";
 import { isZeroShare } from "../../api/validation/share.ts";
-import { rolloutPatienceMs } from "../boards-reached.ts";
+import { rolloutTimeoutMs } from "../boards-reached.ts";
 import type { BoardView } from "./board-view.ts";
 
 export interface Rollout {
@@ -17,27 +17,27 @@ export interface Rollout {
   /** The boards that the rollout waits for. */
   readonly awaited: readonly BoardView[];
   /** How long the rollout waits for each of them, from the moment when it went away. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   /** Time until the rollout stops waiting for the first of them. */
   readonly recheckMs: number | undefined;
 }
 
 /**
  * Boards that were away before their update do not count and are not waited for: they get the new pod when they return.
- * A board that vanished during its update counts as unavailable for as long as `rolloutPatienceMs` says.
+ * A board that vanished during its update counts as unavailable for as long as `rolloutTimeoutMs` says.
  */
 export function planRollout(set: DaemonSet, boards: readonly BoardView[]): Rollout {
   const wanted = boards.filter((board) => board.placement === "run");
   const vanished = wanted.filter((board) => board.vanishedDuringUpdate);
-  const patienceMs = rolloutPatienceMs(vanished.length);
-  const nothing = { replace: [], surge: [], awaited: [], patienceMs, recheckMs: undefined };
+  const timeoutMs = rolloutTimeoutMs(vanished.length);
+  const nothing = { replace: [], surge: [], awaited: [], timeoutMs, recheckMs: undefined };
   if (set.spec.updateStrategy.type !== "RollingUpdate") return nothing;
 
   const reachable = wanted.filter((board) => !board.away);
   const outdated = reachable.filter((board) => board.live.length > 0 && board.updated === undefined);
   const broken = outdated.filter((board) => !board.available);
   const working = outdated.filter((board) => board.available);
-  const awaited = vanished.filter((board) => board.awayMs < patienceMs);
+  const awaited = vanished.filter((board) => board.awayMs < timeoutMs);
   const surges = canSurge(set);
   const busy = reachable.filter((board) => (surges ? isSurging(board) : !board.available)).length + awaited.length;
   const budget = Math.max(0, boardsMax(set, reachable.length) - busy);
@@ -48,7 +48,7 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[]): Rollo
       { surge: next.filter(({ pods, live }) => pods.length === live.length).map(({ name }) => name) }
     : { replace: next.flatMap((board) => board.live) };
   if (awaited.length === 0 || working.length <= budget) return { ...nothing, ...begun };
-  const recheckMs = patienceMs - Math.max(...awaited.map((board) => board.awayMs));
+  const recheckMs = timeoutMs - Math.max(...awaited.map((board) => board.awayMs));
   return { ...nothing, ...begun, awaited, recheckMs };
 }
 

@@ -38,14 +38,14 @@ export function daemonSetStatus(
 function conditionsOf(
   set: DaemonSet,
   wanted: readonly BoardView[],
-  { awaited, patienceMs }: Rollout,
+  { awaited, timeoutMs }: Rollout,
   nowMs: number,
 ): DaemonSetStatus["conditions"] {
   const unreached = wanted.filter((board) => board.away && (board.updated === undefined || board.vanishedDuringUpdate));
   const pending = unreached.filter((board) => !awaited.includes(board));
   return withBoardsReached(
     set.status.conditions,
-    { awaited: awaited.map(({ name }) => name), pending: pending.map(({ name }) => name), patienceMs },
+    { awaited: awaited.map(({ name }) => name), pending: pending.map(({ name }) => name), timeoutMs },
     nowMs,
   );
 }

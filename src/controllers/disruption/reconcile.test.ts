@@ -12,8 +12,8 @@ import { disruptionController } from "./reconcile.ts";
 const server = await TestApi.open();
 const ending = new AbortController();
 const client = new ApiClient(server.api.asTransport(administrator));
-const surroundings = { clock: systemClock, random: seededRandom(1), log: silentLogger };
-const context = { ...surroundings, client, informers: new SharedInformers(client, surroundings) };
+const environment = { clock: systemClock, random: seededRandom(1), log: silentLogger };
+const context = { ...environment, client, informers: new SharedInformers(client, environment) };
 const running = runControllers(context, [disruptionController(context)], ending.signal);
 afterAll(async () => {
   ending.abort();

@@ -20,8 +20,8 @@ afterEach(() => {
 async function collecting(): Promise<TestApi> {
   const server = await TestApi.open();
   const client = new ApiClient(server.api.asTransport(administrator));
-  const surroundings = { clock: server.clock, random: seededRandom(1), log: silentLogger };
-  const context = { ...surroundings, client, informers: new SharedInformers(client, surroundings) };
+  const environment = { clock: server.clock, random: seededRandom(1), log: silentLogger };
+  const context = { ...environment, client, informers: new SharedInformers(client, environment) };
   const end = new AbortController();
   ending.add(end);
   const controllers = [garbageCollectorController(context), customResourceDefinitionController(context)];

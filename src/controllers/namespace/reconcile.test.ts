@@ -11,8 +11,8 @@ import { namespaceController } from "./reconcile.ts";
 it("empties a namespace of every kind, says what it waits for, and lets it go", async () => {
   const server = await TestApi.open();
   const client = new ApiClient(server.api.asTransport(administrator));
-  const surroundings = { clock: server.clock, random: seededRandom(1), log: silentLogger };
-  const context = { ...surroundings, client, informers: new SharedInformers(client, surroundings) };
+  const environment = { clock: server.clock, random: seededRandom(1), log: silentLogger };
+  const context = { ...environment, client, informers: new SharedInformers(client, environment) };
   const end = new AbortController();
   const running = runControllers(context, [namespaceController(context)], end.signal);
   const namespace = "/api/v1/namespaces/n";

@@ -14,8 +14,8 @@ const core = "/api/v1/namespaces/default";
 it("gives back what deleted objects took: of pods at once, of other kinds within 15 s", async () => {
   const server = await TestApi.open();
   const client = new ApiClient(server.api.asTransport(administrator));
-  const surroundings = { clock: server.clock, random: seededRandom(1), log: silentLogger };
-  const context = { ...surroundings, client, informers: new SharedInformers(client, surroundings) };
+  const environment = { clock: server.clock, random: seededRandom(1), log: silentLogger };
+  const context = { ...environment, client, informers: new SharedInformers(client, environment) };
   const end = new AbortController();
   void runControllers(context, [resourceQuotaController(context)], end.signal);
   const used = async (name: string) => (await server.get(`${core}/resourcequotas/${name}`)).body.status.used;

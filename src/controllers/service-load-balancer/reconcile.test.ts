@@ -10,8 +10,8 @@ import { serviceLoadBalancerController } from "./reconcile.ts";
 const server = await TestApi.open();
 const ending = new AbortController();
 const client = new ApiClient(server.api.asTransport(administrator));
-const surroundings = { clock: server.clock, random: seededRandom(1), log: silentLogger };
-const context = { ...surroundings, client, informers: new SharedInformers(client, surroundings) };
+const environment = { clock: server.clock, random: seededRandom(1), log: silentLogger };
+const context = { ...environment, client, informers: new SharedInformers(client, environment) };
 const running = runControllers(context, [serviceLoadBalancerController(context)], ending.signal);
 afterAll(async () => {
   ending.abort();

@@ -3,7 +3,7 @@ import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
-import { rolloutPatienceMs } from "../boards-reached.ts";
+import { rolloutTimeoutMs } from "../boards-reached.ts";
 import { availableInMs } from "../pod-availability.ts";
 import { ordinalOf } from "./identity.ts";
 
@@ -32,7 +32,7 @@ export interface Members {
   /** Pods with other numbers, the highest first. */
   readonly surplus: readonly Member[];
   /** How long the set waits for boards that went away in the middle of a change. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
 }
 
 export interface MembersSnapshot {
@@ -45,7 +45,7 @@ export interface MembersSnapshot {
 }
 
 export function viewMembers({ set, pods, awayMs, nowMs }: MembersSnapshot): Members {
-  const patienceMs = rolloutPatienceMs(pods.filter((pod) => hasVanished(pod, awayMs)).length);
+  const timeoutMs = rolloutTimeoutMs(pods.filter((pod) => hasVanished(pod, awayMs)).length);
   const members = pods.flatMap((pod): Member | [] => {
     const ordinal = ordinalOf(set, pod);
     if (ordinal === undefined) return [];
@@ -55,7 +55,7 @@ export function viewMembers({ set, pods, awayMs, nowMs }: MembersSnapshot): Memb
       pod,
       availableInMs: isTerminating(pod) ? undefined : availableInMs(pod, set.spec.minReadySeconds ?? 0, nowMs),
       isAway: boardAwayMs !== undefined,
-      isAwaited: hasVanished(pod, awayMs) && (boardAwayMs ?? 0) < patienceMs,
+      isAwaited: hasVanished(pod, awayMs) && (boardAwayMs ?? 0) < timeoutMs,
       awayMs: boardAwayMs ?? 0,
     };
   });
@@ -67,7 +67,7 @@ export function viewMembers({ set, pods, awayMs, nowMs }: MembersSnapshot): Memb
     surplus: members
       .filter(({ ordinal }) => ordinal < start || ordinal >= end)
       .toSorted((one, other) => other.ordinal - one.ordinal),
-    patienceMs,
+    timeoutMs,
   };
 }
 

@@ -41,14 +41,14 @@ function member(of: StatefulSet, ordinal: number, version: Version, health: Heal
   });
 }
 
-interface Surroundings {
+interface Context {
   readonly away?: Readonly<Record<string, number>>;
   readonly claims?: readonly PersistentVolumeClaim[];
   readonly taken?: readonly string[];
   readonly failedWaitMs?: number;
 }
 
-function snapshotOf(of: StatefulSet, pods: readonly Pod[], around: Surroundings = {}): StatefulSetSnapshot {
+function snapshotOf(of: StatefulSet, pods: readonly Pod[], around: Context = {}): StatefulSetSnapshot {
   const { away = {}, claims = [], taken = [], failedWaitMs = 0 } = around;
   return {
     set: of,
@@ -62,7 +62,7 @@ function snapshotOf(of: StatefulSet, pods: readonly Pod[], around: Surroundings 
   };
 }
 
-const plan = (of: StatefulSet, pods: readonly Pod[], around?: Surroundings): StatefulSetPlan =>
+const plan = (of: StatefulSet, pods: readonly Pod[], around?: Context): StatefulSetPlan =>
   planStatefulSet(snapshotOf(of, pods, around));
 const names = (objects: readonly { metadata: { name: string } }[]) => objects.map(({ metadata }) => metadata.name);
 /** `0 ready`, `2 old pending`: of the new template where nothing else is said. */

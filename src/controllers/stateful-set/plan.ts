@@ -76,7 +76,7 @@ export function planStatefulSet(snapshot: StatefulSetSnapshot): StatefulSetPlan 
     taken: steps.flatMap(({ ordinal, step }) => (step.type === "taken" ? memberName(set, ordinal) : [])),
     recheckMs: earliest([
       ...steps.map(({ step }) => (step.type === "failed" && step.waitMs > 0 ? step.waitMs : undefined)),
-      ...Array.from(members.byOrdinal.values(), (member) => waitMs(member, members.patienceMs)),
+      ...Array.from(members.byOrdinal.values(), (member) => waitMs(member, members.timeoutMs)),
     ]),
   };
 }
@@ -164,7 +164,7 @@ function planLabels({ set }: StatefulSetSnapshot, { byOrdinal }: Members): State
 }
 
 /** Time until the pod becomes available, or until its board is no longer waited for. */
-function waitMs({ availableInMs, isAwaited, awayMs }: Member, patienceMs: number): number | undefined {
-  if (isAwaited) return patienceMs - awayMs;
+function waitMs({ availableInMs, isAwaited, awayMs }: Member, timeoutMs: number): number | undefined {
+  if (isAwaited) return timeoutMs - awayMs;
   return availableInMs === 0 ? undefined : availableInMs;
 }

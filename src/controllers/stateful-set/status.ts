@@ -46,7 +46,7 @@ export function statefulSetStatus(snapshot: StatusSnapshot): StatefulSet["status
 }
 
 /** Boards whose pods have not been updated. */
-function unreachedBoards({ set, update }: StatusSnapshot, { byOrdinal, patienceMs }: Members) {
+function unreachedBoards({ set, update }: StatusSnapshot, { byOrdinal, timeoutMs }: Members) {
   const unreached = Array.from(byOrdinal.values()).filter(
     (member) => member.isAway && (member.isAwaited || isOutdated(set, update, member)),
   );
@@ -54,7 +54,7 @@ function unreachedBoards({ set, update }: StatusSnapshot, { byOrdinal, patienceM
     Array.from(
       new Set(unreached.filter((each) => each.isAwaited === isAwaited).map(({ pod }) => pod.spec.nodeName ?? "")),
     );
-  return { awaited: boards(true), pending: boards(false), patienceMs };
+  return { awaited: boards(true), pending: boards(false), timeoutMs };
 }
 
 function revisionOf({ metadata }: Pod): string | undefined {

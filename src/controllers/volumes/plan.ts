@@ -209,20 +209,20 @@ export type VolumeStep =
   /** Nothing depends on the volume, or its board was deleted and cannot remove the directory. */
   | { readonly step: "removeFinalizer"; readonly finalizer: string };
 
-export interface VolumeSurroundings {
+export interface VolumeFilesContext {
   readonly nodes: ReadonlyMap<string, Node>;
   /** The pods that use the claim of the volume. */
   readonly pods: readonly Pod[];
 }
 
-const nowhere: VolumeSurroundings = { nodes: new Map(), pods: [] };
+const nowhere: VolumeFilesContext = { nodes: new Map(), pods: [] };
 
 /** `claim` is the claim that the volume names, if it still exists and has the same uid. */
 export function planVolume(
   volume: PersistentVolume,
   claim: PersistentVolumeClaim | undefined,
   boardExists: boolean,
-  surroundings = nowhere,
+  context = nowhere,
 ): VolumeStep {
   const { claimRef } = volume.spec;
   const phase =
@@ -238,7 +238,7 @@ export function planVolume(
   }
   if (phase === "Bound" && !isLocal && !isProtected)
     return { step: "addFinalizer", finalizer: volumeProtectionFinalizer };
-  if (reclaimOf(volume) !== undefined) return planReclaim(volume, phase, surroundings);
+  if (reclaimOf(volume) !== undefined) return planReclaim(volume, phase, context);
   const reclaims = phase === "Released" && volume.spec.persistentVolumeReclaimPolicy === "Delete";
   return reclaims && isLocal ? { step: "delete" } : { step: "none" };
 }
@@ -247,7 +247,7 @@ export function planVolume(
  * The boards on which pods have used the volume reclaim it, one by one. Which ones these are is recorded while the claim
  * exists, because its pods are gone afterwards.
  */
-function planReclaim(volume: PersistentVolume, phase: string, { nodes, pods }: VolumeSurroundings): VolumeStep {
+function planReclaim(volume: PersistentVolume, phase: string, { nodes, pods }: VolumeFilesContext): VolumeStep {
   const known = boardsWithData(volume);
   if (phase === "Bound") {
     const boards = [...new Set([...(known ?? []), ...pods.flatMap(({ spec }) => spec.nodeName ?? [])])].sort();

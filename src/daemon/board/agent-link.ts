@@ -12,9 +12,9 @@ const meteredKeepAliveSeconds = 60;
 
 /** The board's link to its home voter. It connects after `setVoters`. */
 export function openAgentLink(board: Board): AgentLink & HomeStreamCarrier & HomeTelemetryCarrier & { close(): void } {
-  const { identity, credentials, surroundings, telemetry } = board;
+  const { identity, credentials, environment, telemetry } = board;
   const { fleet, node, address, ports, voterId } = identity;
-  const { clock, random, log } = surroundings;
+  const { clock, random, log } = environment;
   const parts = {
     fleet,
     node,

@@ -4,7 +4,7 @@ import { messageOf, UsageError } from "../../lib/errors.ts";
 /** Voters that have not answered by then are given up. */
 const answerMsMax = 10_000;
 /** The others are asked as well when the first one says nothing for so long. */
-const patienceMs = 2_000;
+const timeoutMs = 2_000;
 
 /**
  * Returns the first of `servers`, or another that answers if the first is silent. `ask` resolves with any answer.
@@ -24,7 +24,7 @@ export async function answeringVoter(
     return server;
   };
   const asked = tried(usual);
-  const silence = Promise.race([asked.catch(() => {}), delay(clock, patienceMs, done.signal)]);
+  const silence = Promise.race([asked.catch(() => {}), delay(clock, timeoutMs, done.signal)]);
   try {
     return await Promise.any([asked, ...others.map((server) => silence.then(() => tried(server)))]);
   } catch (cause) {

@@ -22,7 +22,7 @@ export interface BoardNamesOptions {
   readonly prefixes: readonly string[];
   /** At which pods find the name server. */
   readonly dnsAddress: string;
-  readonly network: Pick<BoardNetwork, "leadDnsTo" | "podNetwork">;
+  readonly network: Pick<BoardNetwork, "routeDnsTo" | "podNetwork">;
   readonly clock: Clock;
   readonly log: Logger;
   readonly onResolution: (resolution: NameResolution) => void;
@@ -60,7 +60,7 @@ export async function startBoardNames(options: BoardNamesOptions): Promise<Board
     clock,
     log,
     onServer(listener) {
-      network.leadDnsTo({ address: dnsAddress, listener });
+      network.routeDnsTo({ address: dnsAddress, listener });
       settle();
     },
     onTrust(next) {
@@ -73,7 +73,7 @@ export async function startBoardNames(options: BoardNamesOptions): Promise<Board
     if (podCidr === undefined || holder !== undefined) return;
     const { address } = gatewayOf(podCidr);
     const forwarders = forwardersOf(resolvers.own, [dnsAddress, address], new Map(resolvers.interfaces));
-    names.setSurroundings({ address, clients: podCidr, forwarders });
+    names.setSettings({ address, clients: podCidr, forwarders });
   };
   const endWatch = watchBoardResolvers(resolvers, clock, (next) => {
     resolvers = next;

@@ -37,7 +37,7 @@ export interface BoardPathsOptions {
 }
 
 export async function startBoardPaths(
-  { identity, directory, surroundings: { clock, log } }: Board,
+  { identity, directory, environment: { clock, log } }: Board,
   { ownVoter, keepaliveSeconds, onResolution, onAnnotations, onRefusal }: BoardPathsOptions,
 ): Promise<BoardPaths> {
   const { node, ports, podCidr } = identity;
@@ -66,7 +66,7 @@ export async function startBoardPaths(
   const service = { address: apiAddress, port: kubernetesServicePort };
   const door = new ApiServerSelector({
     answers: answersTcp,
-    onVoter: (voter) => network.leadApiTo({ service, voter }),
+    onVoter: (voter) => network.routeApiTo({ service, voter }),
     clock,
     log: log.with({ room: "network" }),
   });

@@ -11,8 +11,8 @@ export interface Board {
   readonly identity: BoardIdentity;
   readonly credentials: BoardCredentials;
   readonly directory: FleetDirectory;
-  readonly surroundings: Environment;
-  /** The clock of `surroundings`, with its reliability. */
+  readonly environment: Environment;
+  /** The clock of `environment`, with its reliability. */
   readonly time: FleetClock;
   /** What a voter remembers while it leads; see `ReplicationTuning`. */
   readonly history: Pick<ReplicationTuning, "historyRevisions" | "historyAgeMs">;

@@ -21,7 +21,7 @@ import { type AuthorityPems, openFleetAuthority } from "../../platform/pki/fleet
 import { renewPath } from "../../protocol/operations-exchange.ts";
 import { connectAsAdministrator } from "../commands/administrator.ts";
 import { initFleet } from "../commands/init.ts";
-import { VoterSeat } from "../voter/voter-seat.ts";
+import { VoterMembership } from "../voter/voter-membership.ts";
 import type { Board } from "./board.ts";
 import { BoardCredentials } from "./board-credentials.ts";
 import { keepCertificates } from "./keep-certificates.ts";
@@ -34,11 +34,11 @@ const stopping = new AbortController();
 const running: Promise<unknown>[] = [];
 let pems: AuthorityPems;
 let voter: Board;
-let seat: VoterSeat;
+let membership: VoterMembership;
 
 const quiet = { telemetryIntervalMs: 0, metered: false, homeAssistant: false, serverNames: [] };
 const history = { historyRevisions: 1_000, historyAgeMs: 60_000 };
-const surroundings = { clock: systemClock, random: systemRandom, log: silentLogger };
+const environment = { clock: systemClock, random: systemRandom, log: silentLogger };
 const endOf = (pem: string) => Date.parse(new X509Certificate(pem).validTo);
 const isGood = (pem: string) => endOf(pem) > Date.now();
 
@@ -79,17 +79,17 @@ beforeAll(async () => {
   const time = new FleetClock(systemClock, 0);
   const ingressPorts = { http: 0, https: 0 };
   const served = { ingressPorts, staticPods: {} };
-  voter = { identity, credentials, directory, surroundings, time, history, telemetry: quiet, ...served };
-  seat = await VoterSeat.open(voter, (error) => {
+  voter = { identity, credentials, directory, environment, time, history, telemetry: quiet, ...served };
+  membership = await VoterMembership.open(voter, (error) => {
     throw error;
   });
-  running.push(keepCertificates({ board: voter, seat, voters: () => [] }, stopping.signal));
+  running.push(keepCertificates({ board: voter, membership, voters: () => [] }, stopping.signal));
 }, 60_000);
 
 afterAll(async () => {
   stopping.abort();
   await Promise.all(running);
-  await seat.stop();
+  await membership.stop();
   await rm(root, { recursive: true });
 }, 60_000);
 
@@ -106,12 +106,15 @@ async function startBoard(node: string, lifeDays: number, clock: Clock = systemC
   const credentials = new BoardCredentials(pki);
   const said: { message: string; fields: LogFields | undefined }[] = [];
   const log = { ...silentLogger, warn: (message: string, fields?: LogFields) => said.push({ message, fields }) };
-  const board = { credentials, directory, surroundings: { ...surroundings, clock, log } };
+  const board = { credentials, directory, environment: { ...environment, clock, log } };
   const voters = () => [`${address}:${voter.identity.ports.mqtt}`];
   const keep = () => {
     const authorityOf = async () => undefined;
     running.push(
-      keepCertificates({ board, seat: { identity, authority: authorityOf, members: [] }, voters }, stopping.signal),
+      keepCertificates(
+        { board, membership: { identity, authority: authorityOf, members: [] }, voters },
+        stopping.signal,
+      ),
     );
   };
   return { node, pki, credentials, directory, said, keep, voters };
@@ -163,7 +166,7 @@ describe("a fleet whose certificates have all ended", () => {
   it("has an administrator on every voter, with a context for each", async () => {
     // As on a voter that did not found the fleet.
     await voter.directory.removeAdminKubeconfig();
-    running.push(keepCertificates({ board: voter, seat, voters: () => [] }, stopping.signal));
+    running.push(keepCertificates({ board: voter, membership, voters: () => [] }, stopping.signal));
     const server = `https://${address}:${voter.identity.ports.api}`;
     const path = voter.directory.adminKubeconfigPath;
     await eventually(async () => {

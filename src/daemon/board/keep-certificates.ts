@@ -9,30 +9,30 @@ import { delay } from "../../lib/clock.ts";
 import { messageOf, OperationalError } from "../../lib/errors.ts";
 import { isCertificateOf } from "../../platform/pki/board-key.ts";
 import { renewalDueMs } from "../../platform/pki/renewal.ts";
-import type { VoterSeat } from "../voter/voter-seat.ts";
+import type { VoterMembership } from "../voter/voter-membership.ts";
 import type { Board } from "./board.ts";
 
 /** The clock may be set by years at any moment, which no timer notices. */
-const lookEveryMs = 60_000;
+const checkEveryMs = 60_000;
 /** While a new voter does not hold the state yet. */
-const lookAgainMs = 3_000;
+const checkAgainMs = 3_000;
 /** A board that has ended its time offline should not wait long, and need not be quick. */
 const retry = { delayMsMin: 2_000, delayMsMax: 15 * 60_000 };
 
-export interface CertificateParts {
-  readonly board: Pick<Board, "credentials" | "directory" | "surroundings">;
-  readonly seat: Pick<VoterSeat, "identity" | "authority" | "members">;
+export interface CertificateOptions {
+  readonly board: Pick<Board, "credentials" | "directory" | "environment">;
+  readonly membership: Pick<VoterMembership, "identity" | "authority" | "members">;
   /** Control brokers of the voters. */
   readonly voters: () => readonly string[];
 }
 
 /** Resolves when the signal aborts; never rejects. */
-export async function keepCertificates(parts: CertificateParts, signal: AbortSignal): Promise<void> {
-  const { clock, random, log } = parts.board.surroundings;
+export async function keepCertificates(options: CertificateOptions, signal: AbortSignal): Promise<void> {
+  const { clock, random, log } = options.board.environment;
   for (let failures = 0; !signal.aborted; ) {
-    let waitMs = lookEveryMs;
+    let waitMs = checkEveryMs;
     try {
-      if (!(await renewWhatIsDue(parts, signal))) waitMs = lookAgainMs;
+      if (!(await renewWhatIsDue(options, signal))) waitMs = checkAgainMs;
       failures = 0;
     } catch (error) {
       if (signal.aborted) return;
@@ -45,22 +45,22 @@ export async function keepCertificates(parts: CertificateParts, signal: AbortSig
 }
 
 /** Returns whether all is as it should be. */
-async function renewWhatIsDue(parts: CertificateParts, signal: AbortSignal): Promise<boolean> {
-  const { board, seat } = parts;
-  const { credentials, directory, surroundings } = board;
-  const { node, voterId } = seat.identity;
+async function renewWhatIsDue(options: CertificateOptions, signal: AbortSignal): Promise<boolean> {
+  const { board, membership } = options;
+  const { credentials, directory, environment } = board;
+  const { node, voterId } = membership.identity;
   const isDue = (certificatePem: string) =>
-    renewalDueMs(Date.parse(new X509Certificate(certificatePem).validTo), node) <= surroundings.clock.nowMs();
+    renewalDueMs(Date.parse(new X509Certificate(certificatePem).validTo), node) <= environment.clock.nowMs();
 
-  const { address } = seat.identity;
+  const { address } = membership.identity;
   const isElsewhere = (certificatePem: string) => new X509Certificate(certificatePem).checkIP(address) === undefined;
   const { certificatePem: present } = credentials.current;
   if (isDue(present) || isElsewhere(present)) {
     const pki = credentials.current;
     // Late: asked once a year, and large.
     const { nextCertificate } = await import("./renew-certificate.ts");
-    const certificatePem = await nextCertificate(parts, signal);
-    if (seat.identity.voterId !== voterId)
+    const certificatePem = await nextCertificate(options, signal);
+    if (membership.identity.voterId !== voterId)
       throw new OperationalError("the board's voter id has changed in the meantime");
     if (!isCertificateOf(certificatePem, pki)) throw new OperationalError("the new certificate is not this board's");
     const renewed = { ...pki, certificatePem: `${certificatePem.trim()}\n${pki.caPem}` };
@@ -68,11 +68,11 @@ async function renewWhatIsDue(parts: CertificateParts, signal: AbortSignal): Pro
     await directory.replaceCertificate(renewed.certificatePem);
     credentials.replace(renewed);
     const until = new Date(new X509Certificate(certificatePem).validTo).toISOString();
-    surroundings.log.info("certificate renewed", { until });
+    environment.log.info("certificate renewed", { until });
   }
   if (voterId === undefined) return true;
   // Its log has yet to come.
-  if (seat.members.length === 0) return false;
+  if (membership.members.length === 0) return false;
   const { keepAdministrator } = await import("./renew-certificate.ts");
-  return keepAdministrator(parts, isDue);
+  return keepAdministrator(options, isDue);
 }

@@ -11,7 +11,7 @@ import { boardDays, clockFloorMs } from "../../platform/pki/validity.ts";
 
 const dayMs = 24 * 60 * 60 * 1000;
 /** A time server may become reachable at any moment. */
-const lookEveryMs = 5 * 60_000;
+const checkEveryMs = 5 * 60_000;
 /** While no voter knows the time, others are asked less often. */
 const looksPerQuestion = 12;
 /** Flash is written once a day at most, and not at all by a board that is restarted again and again. */
@@ -23,7 +23,7 @@ export async function clockFloor(certificatePem: string, directory: FleetDirecto
   return Math.max(clockFloorMs, signedMs, (await directory.readClockFloor()) ?? 0);
 }
 
-export interface TimeParts {
+export interface TimeOptions {
   readonly clock: FleetClock;
   readonly root: HostRoot;
   readonly directory: Pick<FleetDirectory, "readClockFloor" | "writeClockFloor">;
@@ -33,7 +33,7 @@ export interface TimeParts {
 }
 
 /** Resolves when the signal aborts; never rejects. */
-export async function keepTime({ clock, root, directory, log, ask }: TimeParts, signal: AbortSignal): Promise<void> {
+export async function keepTime({ clock, root, directory, log, ask }: TimeOptions, signal: AbortSignal): Promise<void> {
   let written = await directory.readClockFloor().catch(() => undefined);
   for (let looks = 0; !signal.aborted; looks += 1) {
     try {
@@ -48,6 +48,6 @@ export async function keepTime({ clock, root, directory, log, ask }: TimeParts, 
     } catch (error) {
       log.warn("cannot save the time for the next start", { reason: messageOf(error) });
     }
-    await delay(clock, lookEveryMs, signal).catch(() => {});
+    await delay(clock, checkEveryMs, signal).catch(() => {});
   }
 }

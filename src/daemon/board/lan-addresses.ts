@@ -22,7 +22,7 @@ export interface LanAddressesOptions {
 }
 
 /** Also notices a changed interface, and a program that was installed meanwhile. */
-const lookEveryMs = 10_000;
+const checkEveryMs = 10_000;
 
 export class LanAddresses implements ServiceConsumer {
   readonly name = "LAN addresses";
@@ -35,7 +35,7 @@ export class LanAddresses implements ServiceConsumer {
   #opening: Promise<void> | undefined;
   #complaint = "";
   #isStopped = false;
-  #cancelLook = () => {};
+  #cancelCheck = () => {};
 
   constructor(options: LanAddressesOptions) {
     this.#options = options;
@@ -61,14 +61,14 @@ export class LanAddresses implements ServiceConsumer {
 
   async stop(): Promise<void> {
     this.#isStopped = true;
-    this.#cancelLook();
+    this.#cancelCheck();
     await this.#opening;
     await this.#holder?.stop();
     this.#advertisements?.close();
   }
 
   #look(): void {
-    this.#cancelLook();
+    this.#cancelCheck();
     if (this.#isStopped) return;
     if (this.#holder === undefined) {
       this.#opening ??= this.#open().finally(() => {
@@ -78,7 +78,7 @@ export class LanAddresses implements ServiceConsumer {
     const { node: self, clock } = this.#options;
     const view = { self, mayAnswer: this.#mayAnswer, links: lanLinks(networkInterfaces()), boards: this.#boards };
     this.#holder?.update(planLanAddresses(this.#services.values(), view));
-    if (this.#services.size > 0) this.#cancelLook = clock.after(lookEveryMs, () => this.#look());
+    if (this.#services.size > 0) this.#cancelCheck = clock.after(checkEveryMs, () => this.#look());
   }
 
   async #open(): Promise<void> {

@@ -43,10 +43,10 @@ export async function serversOnLan(address: string, fleet: FleetKey, port: numbe
   return brokers.map((broker) => `${hostOf(broker)}:${port}`);
 }
 
-function partsOf({ identity, credentials, surroundings }: Board) {
+function partsOf({ identity, credentials, environment }: Board) {
   const { fleet, address, sharedBroker } = identity;
   if (sharedBroker !== undefined) return undefined;
-  const { clock, random, log } = surroundings;
+  const { clock, random, log } = environment;
   return {
     open: lanOf(address),
     service: serviceOf({ fleet, caPem: credentials.current.caPem }),

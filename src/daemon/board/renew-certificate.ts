@@ -8,14 +8,17 @@ import { homeOrder } from "../../platform/mqtt/home-order.ts";
 import { csrOfKey } from "../../platform/pki/board-key.ts";
 import { renewAnswerSchema, renewPath } from "../../protocol/operations-exchange.ts";
 import { askVoters } from "./ask-voters.ts";
-import type { CertificateParts } from "./keep-certificates.ts";
+import type { CertificateOptions } from "./keep-certificates.ts";
 
 /** Signed by this board where it can, otherwise by a voter that it asks; without the CA's. */
-export async function nextCertificate({ board, seat, voters }: CertificateParts, signal: AbortSignal): Promise<string> {
-  const { identity } = seat;
+export async function nextCertificate(
+  { board, membership, voters }: CertificateOptions,
+  signal: AbortSignal,
+): Promise<string> {
+  const { identity } = membership;
   const { fleet, node, address, voterId } = identity;
   const csrPem = await csrOfKey(node, board.credentials.current.keyPem);
-  const authority = await ownAuthority({ board, seat });
+  const authority = await ownAuthority({ board, membership });
   if (authority !== undefined) {
     return authority.signBoard({ csrPem, fleet, node, address, ...(voterId !== undefined && { voter: voterId }) });
   }
@@ -30,11 +33,11 @@ export async function nextCertificate({ board, seat, voters }: CertificateParts,
 }
 
 /** A voter that has no state yet asks the others as any board does. */
-async function ownAuthority({ board, seat }: Pick<CertificateParts, "board" | "seat">) {
+async function ownAuthority({ board, membership }: Pick<CertificateOptions, "board" | "membership">) {
   try {
-    return await seat.authority();
+    return await membership.authority();
   } catch (error) {
-    board.surroundings.log.debug("the CA's key is not at hand", { reason: messageOf(error) });
+    board.environment.log.debug("the CA's key is not at hand", { reason: messageOf(error) });
     return undefined;
   }
 }
@@ -44,17 +47,17 @@ async function ownAuthority({ board, seat }: Pick<CertificateParts, "board" | "s
  * and anew when it ends or the voters are elsewhere. Returns whether it is as it should be.
  */
 export async function keepAdministrator(
-  { board, seat }: CertificateParts,
+  { board, membership }: CertificateOptions,
   isDue: (certificatePem: string) => boolean,
 ): Promise<boolean> {
   const { directory } = board;
-  const { fleet, address, ports } = seat.identity;
+  const { fleet, address, ports } = membership.identity;
   const text = await directory.readAdminKubeconfig();
   const path = directory.adminKubeconfigPath;
   const present = text === undefined ? undefined : readKubeconfig(text, path);
   // A person has replaced it with a token.
   if (present !== undefined && present.certificatePem === undefined) return true;
-  const voters = seat.members
+  const voters = membership.members
     .map((member) => ({
       node: member.node,
       server: `https://${hostOf(member.address)}:${ports.api}`,
@@ -69,7 +72,9 @@ export async function keepAdministrator(
     caPem: board.credentials.current.caPem,
     voters,
   };
-  const credentials = isGood ? { certificatePem, keyPem } : await (await ownAuthority({ board, seat }))?.signAdmin();
+  const credentials = isGood
+    ? { certificatePem, keyPem }
+    : await (await ownAuthority({ board, membership }))?.signAdmin();
   if (credentials === undefined) return false;
   await directory.replaceAdminKubeconfig(writeKubeconfig({ ...place, ...credentials }));
   return true;

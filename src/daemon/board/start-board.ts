@@ -9,12 +9,12 @@ import { defaultStaticPodPath } from "../../cli/cli-actions.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { BoardNetwork } from "../../network/board-network.ts";
 import { dockerRuntime, dockerSocketPath } from "../../platform/docker/docker-runtime.ts";
+import { readBoardCapacity } from "../../platform/host/measurements/board-capacity.ts";
 import { readBoardFacts } from "../../platform/host/measurements/board-facts.ts";
 import { boardGauge } from "../../platform/host/measurements/board-gauge.ts";
 import { boardMeter } from "../../platform/host/measurements/board-meter.ts";
 import { boardMetrics } from "../../platform/host/measurements/board-metrics.ts";
-import { readBoardRoom } from "../../platform/host/measurements/board-room.ts";
-import { readDiskRoom } from "../../platform/host/measurements/disk-room.ts";
+import { readDiskSpace } from "../../platform/host/measurements/disk-space.ts";
 import { podDialler } from "../../platform/host/network/pod-dialler.ts";
 import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
 import { cloneRepository, removeInterruptedClones } from "../../platform/host/volumes/clone-repository.ts";
@@ -65,9 +65,9 @@ export async function startBoard(
   onInvited: (brokers: readonly string[]) => void,
   signal: AbortSignal,
 ): Promise<RunningBoard> {
-  const { identity, directory, surroundings } = board;
+  const { identity, directory, environment } = board;
   const { node, address, ports, labels } = identity;
-  const { clock, random, log } = surroundings;
+  const { clock, random, log } = environment;
   let agent: Agent | undefined;
   let slice: readonly SliceObject[] = [];
 
@@ -195,8 +195,8 @@ async function machinePorts({ directory, staticPods }: Board) {
     archiver: tarArchiver,
     directoryUse,
     boardFacts: await readBoardFacts(directory.path),
-    dataRoom: () => readDiskRoom(directory.path),
-    boardRoom: async () => readBoardRoom(),
+    dataSpace: () => readDiskSpace(directory.path),
+    boardCapacity: async () => readBoardCapacity(),
     manifests: manifestSources(staticPods),
   } satisfies Partial<AgentOptions>;
 }
@@ -210,15 +210,15 @@ function manifestSources({ path, url }: Board["staticPods"]): readonly ManifestS
 
 /** Sends measurements to the board's home, unless the configuration says never. */
 function startMeasuring(
-  { telemetry: { telemetryIntervalMs: intervalMs }, surroundings }: Board,
-  { link, gauge, network, podCount }: MeasuringParts,
+  { telemetry: { telemetryIntervalMs: intervalMs }, environment }: Board,
+  { link, gauge, network, podCount }: MeasuringOptions,
   signal: AbortSignal,
 ): void {
   if (intervalMs === 0) return;
-  const log = surroundings.log.with({ room: "agent" });
+  const log = environment.log.with({ room: "agent" });
   const mesh = meshGauge(network);
   const measuring = new MeasurementSender(
-    { ...surroundings, log, carrier: link, gauge, mesh, podCount, intervalMs },
+    { ...environment, log, carrier: link, gauge, mesh, podCount, intervalMs },
     signal,
   );
   link.onConnection((connected) => {
@@ -226,7 +226,7 @@ function startMeasuring(
   });
 }
 
-interface MeasuringParts {
+interface MeasuringOptions {
   readonly link: ReturnType<typeof openAgentLink>;
   readonly gauge: ReturnType<typeof boardGauge>;
   readonly network: BoardNetwork;

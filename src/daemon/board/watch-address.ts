@@ -7,7 +7,7 @@ import { kernelText } from "../../platform/host/measurements/kernel-text.ts";
 import type { Interfaces } from "../../platform/host/network/own-address.ts";
 import { presentAddress } from "../../platform/host/network/present-address.ts";
 
-const lookEveryMs = 3 * pulseMs;
+const checkEveryMs = 3 * pulseMs;
 /** A cable that is plugged in again brings the former address back within this time. */
 const steadyMsMin = 5_000;
 /** While a board boots, its interfaces get their addresses one after the other. */
@@ -63,7 +63,7 @@ export async function nextAddress(
       const steadyMs = Math.min(steadyMsMax, (isBooting ? steadyMsAfterBoot : steadyMsMin) * 2 ** changes());
       if (clock.monotonicMs() - seen.sinceMs >= steadyMs) return address;
     }
-    await delay(clock, untilNext(clock, lookEveryMs), signal).catch(() => {});
+    await delay(clock, untilNext(clock, checkEveryMs), signal).catch(() => {});
   }
   return undefined;
 }

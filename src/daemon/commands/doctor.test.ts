@@ -64,11 +64,11 @@ async function examined(
   nowMs = today,
   answering: readonly string[] | undefined = [],
 ) {
-  const surroundings = { env: { PATH: "/usr/bin" }, platform: "linux", uid: 0 };
+  const processContext = { env: { PATH: "/usr/bin" }, platform: "linux", uid: 0 };
   const said: string[] = [];
   const report = await examineBoard({ ...options, ...more }, (line) => said.push(line), {
     root,
-    surroundings,
+    processContext,
     nowMs: () => nowMs,
     askLan: async () => answering,
   });

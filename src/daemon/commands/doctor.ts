@@ -8,24 +8,24 @@ import type { HostRoot } from "../../doctor/ports.ts";
 import { applyFix } from "../../platform/host/doctor/apply-fix.ts";
 import { directoryRoot } from "../../platform/host/doctor/directory-root.ts";
 import { gatherHostFacts } from "../../platform/host/doctor/gather-host-facts.ts";
-import { type Surroundings, thisProcess } from "../../platform/host/doctor/requirement-facts.ts";
+import { type ProcessContext, thisProcess } from "../../platform/host/doctor/requirement-facts.ts";
 import { clockFloorFile, parseClockFloor } from "../../platform/host/fleet-directory.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
 import { clockFloorMs } from "../../platform/pki/validity.ts";
 import { type AskLan, askLan } from "../board/lan-discovery.ts";
-import { readSeat } from "./seat-facts.ts";
+import { readMembership } from "./membership-facts.ts";
 
 /** The board that is looked at; this machine, unless a test says otherwise. */
 export interface ExaminedBoard {
   readonly root: HostRoot;
-  readonly surroundings: Surroundings;
+  readonly processContext: ProcessContext;
   nowMs(): number;
   readonly askLan: AskLan;
 }
 
 const thisBoard: ExaminedBoard = {
   root: directoryRoot("/"),
-  surroundings: thisProcess,
+  processContext: thisProcess,
   nowMs: systemClock.nowMs,
   askLan,
 };
@@ -34,7 +34,7 @@ const thisBoard: ExaminedBoard = {
 export async function examineBoard(
   { dataDir, name, ports, podCidr, serviceCidr = defaultServiceCidr, fix }: DoctorOptions,
   progress: (line: string) => void,
-  { root, surroundings, nowMs, askLan: ask }: ExaminedBoard = thisBoard,
+  { root, processContext, nowMs, askLan: ask }: ExaminedBoard = thisBoard,
 ): Promise<DoctorReport> {
   const wanted = { dataDir, name, ports, podCidr, serviceCidr };
   const floorMs = async () => {
@@ -42,10 +42,10 @@ export async function examineBoard(
     return Math.max(clockFloorMs, (text === undefined ? undefined : parseClockFloor(text)) ?? 0);
   };
   // It takes a while, and no fix changes it.
-  const seat = await readSeat(root, dataDir, ask);
+  const membership = await readMembership(root, dataDir, ask);
   const look = async () => {
-    const facts = await gatherHostFacts(root, { wanted, nowMs: nowMs(), floorMs: await floorMs() }, surroundings);
-    return examine({ ...facts, ...(seat !== undefined && { seat }) });
+    const facts = await gatherHostFacts(root, { wanted, nowMs: nowMs(), floorMs: await floorMs() }, processContext);
+    return examine({ ...facts, ...(membership !== undefined && { membership }) });
   };
   const before = await look();
   if (!fix) return { findings: before, applied: [] };

@@ -8,10 +8,10 @@ const mebibyte = 1024 * 1024;
 const bounds = { bytesMax: 8 * mebibyte, filesMax: 4, pendingBytesMax: mebibyte };
 
 /** Undefined where none is kept. Throws `UsageError` where the file cannot be written. */
-export async function openAuditFile({ audit, surroundings }: Pick<Board, "audit" | "surroundings">) {
+export async function openAuditFile({ audit, environment }: Pick<Board, "audit" | "environment">) {
   if (audit === undefined) return undefined;
   try {
-    const sink = await RotatingFile.open(audit.file, { ...bounds, log: surroundings.log.with({ room: "audit" }) });
+    const sink = await RotatingFile.open(audit.file, { ...bounds, log: environment.log.with({ room: "audit" }) });
     return { level: audit.level, sink };
   } catch (cause) {
     throw new UsageError(

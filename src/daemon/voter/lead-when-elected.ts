@@ -25,7 +25,7 @@ import { schedulerController } from "../../scheduler/scheduler.ts";
 import type { Board } from "../board/board.ts";
 import { clientSigner, handOverFleetKey, recordOwnKey } from "./fleet-key.ts";
 
-export interface LeaderParts {
+export interface LeaderOptions {
   readonly board: Board;
   readonly store: ReplicatedStore;
   readonly keyring: Keyring;
@@ -39,14 +39,14 @@ const identity = { user: "system:bramble-controller", groups: ["system:masters"]
 const retry = { delayMsMin: 200, delayMsMax: 5_000 };
 
 /** From now on, whenever this voter leads, until stopped. */
-export function leadWhenElected(parts: LeaderParts): { stop(): Promise<void> } {
+export function leadWhenElected(options: LeaderOptions): { stop(): Promise<void> } {
   const stopping = new AbortController();
   let term: Promise<void> = Promise.resolve();
-  const unsubscribe = parts.store.onLeadership((leadership) => {
+  const unsubscribe = options.store.onLeadership((leadership) => {
     if (leadership.role !== "leader" || stopping.signal.aborted) return;
     const signal = AbortSignal.any([leadership.signal, stopping.signal]);
     // One term's work ends before the next one's begins, so that nothing runs twice in this process.
-    term = term.then(() => leadTerm(parts, leadership.term, signal)).catch(parts.fail);
+    term = term.then(() => leadTerm(options, leadership.term, signal)).catch(options.fail);
   });
   return {
     async stop() {
@@ -58,26 +58,26 @@ export function leadWhenElected(parts: LeaderParts): { stop(): Promise<void> } {
 }
 
 /** Ends when the signal aborts; rejects on a bug alone. */
-async function leadTerm(parts: LeaderParts, term: number, signal: AbortSignal): Promise<void> {
+async function leadTerm(options: LeaderOptions, term: number, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
-  const { board, apiServer, presence } = parts;
-  const surroundings = { ...board.surroundings, log: board.surroundings.log.with({ room: "controllers", term }) };
-  surroundings.log.info("leading");
+  const { board, apiServer, presence } = options;
+  const environment = { ...board.environment, log: board.environment.log.with({ room: "controllers", term }) };
+  environment.log.info("leading");
   const client = new ApiClient(apiServer.asTransport(identity, term));
-  await untilDone(parts, signal, async () => {
-    await ensurePrimary(parts.store, parts.keyring);
-    await handOverFleetKey(parts.store, board.directory);
-    await recordOwnKey(parts.store, board.identity.node, board.credentials.current.certificatePem);
-    await ensureServiceAccountKey(parts.store);
+  await untilDone(options, signal, async () => {
+    await ensurePrimary(options.store, options.keyring);
+    await handOverFleetKey(options.store, board.directory);
+    await recordOwnKey(options.store, board.identity.node, board.credentials.current.certificatePem);
+    await ensureServiceAccountKey(options.store);
     await ensureBootstrapObjects(client.transport);
   });
   if (signal.aborted) return;
   presence.lead(signal);
   const context = {
-    ...surroundings,
-    metrics: parts.metrics,
+    ...environment,
+    metrics: options.metrics,
     client,
-    informers: new SharedInformers(client, surroundings),
+    informers: new SharedInformers(client, environment),
   };
   const controllers = [
     ...makeControllers(context, {
@@ -86,20 +86,20 @@ async function leadTerm(parts: LeaderParts, term: number, signal: AbortSignal): 
       podCidr: board.identity.podCidr,
       serviceRange: serviceRangeOf(board.identity.serviceCidr),
       caPem: board.credentials.current.caPem,
-      apiServers: apiServersOf(parts, signal),
+      apiServers: apiServersOf(options, signal),
       timeMs: () => board.time.scheduleMs,
       certificateFault: ({ data = {} }, hosts) => certificateFault(data, hosts, context.clock.nowMs()),
-      certificateAuthority: acmeAuthority({ ...surroundings, directory: "/run/bramble/acme" }),
+      certificateAuthority: acmeAuthority({ ...environment, directory: "/run/bramble/acme" }),
     }),
-    certificateSignerController(context, clientSigner(parts.store, board.credentials.current.caPem, context.clock)),
+    certificateSignerController(context, clientSigner(options.store, board.credentials.current.caPem, context.clock)),
     schedulerController(context),
   ];
   await runControllers(context, controllers, signal);
-  surroundings.log.info("no longer leading");
+  environment.log.info("no longer leading");
 }
 
 /** Every voter serves the API on its own board, on one port. */
-function apiServersOf({ store, board }: LeaderParts, signal: AbortSignal): ApiServersSource {
+function apiServersOf({ store, board }: LeaderOptions, signal: AbortSignal): ApiServersSource {
   const hosts = () => store.members.filter(({ role }) => role === "voter").map(({ address }) => hostOf(address));
   return {
     current: () => ({ addresses: hosts(), port: board.identity.ports.api }),
@@ -109,8 +109,8 @@ function apiServersOf({ store, board }: LeaderParts, signal: AbortSignal): ApiSe
   };
 }
 
-async function untilDone({ board }: LeaderParts, signal: AbortSignal, attempt: () => Promise<void>): Promise<void> {
-  const { clock, random, log } = board.surroundings;
+async function untilDone({ board }: LeaderOptions, signal: AbortSignal, attempt: () => Promise<void>): Promise<void> {
+  const { clock, random, log } = board.environment;
   for (let failures = 0; !signal.aborted; failures += 1) {
     try {
       await attempt();

@@ -36,7 +36,7 @@ async function newVoter(ports: { api: number; mqtt: number; telemetry: number })
     identity: await directory.readIdentity(),
     credentials: new BoardCredentials(await directory.readPki()),
     directory,
-    surroundings: { clock: systemClock, random: systemRandom, log: silentLogger },
+    environment: { clock: systemClock, random: systemRandom, log: silentLogger },
     time: new FleetClock(systemClock, 0),
     history: { historyRevisions: 1_000, historyAgeMs: 60_000 },
     telemetry: { telemetryIntervalMs: 0, metered: false, homeAssistant: false, serverNames: [] },

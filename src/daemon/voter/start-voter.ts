@@ -41,7 +41,7 @@ async function startParts(
   fail: (error: unknown) => void,
   opened: AsyncDisposableStack,
 ): Promise<Voter> {
-  const { identity, directory, surroundings } = board;
+  const { identity, directory, environment } = board;
   // Apart, since these close first when the voter stops: then it receives no more requests.
   const ports = opened.use(new AsyncDisposableStack());
 
@@ -67,7 +67,7 @@ async function startParts(
   await serveVoterApi(board, state, api, { http, telemetry: telemetryService(board, telemetry), metrics });
   const stopping = new AbortController();
   startVoterWork(board, { state, api, links, telemetry, metrics, removed, fail }, stopping.signal, opened);
-  surroundings.log.info("voter is up", {
+  environment.log.info("voter is up", {
     voter: id,
     api: `https://${identity.address}:${http.port}`,
     broker: links.broker,

@@ -37,7 +37,7 @@ export interface VoterApi {
 
 /** Takes the API's port; clients are asked to come again until `serveVoterApi`. Throws `UsageError` where it is taken. */
 export async function openHttp(
-  { identity, credentials, surroundings: { clock, log } }: Board,
+  { identity, credentials, environment: { clock, log } }: Board,
   removed: RemovedBoards,
   opened: AsyncDisposableStack,
 ): Promise<HttpListener> {
@@ -56,7 +56,7 @@ export async function openHttp(
 }
 
 export function createVoterApi(
-  { identity, credentials, surroundings: { clock, random, log } }: Board,
+  { identity, credentials, environment: { clock, random, log } }: Board,
   { id, store }: VoterState,
   { links, audit, metrics }: { links: VoterLinks; audit: AuditOptions | undefined; metrics: MetricRegistry },
   opened: AsyncDisposableStack,
@@ -97,8 +97,8 @@ export async function serveVoterApi(
   { server, client, boardStreams }: VoterApi,
   { http, telemetry, metrics }: { http: HttpListener; telemetry: TelemetryService; metrics: MetricRegistry },
 ): Promise<void> {
-  const { identity, credentials, surroundings, time } = board;
-  const { clock, log } = surroundings;
+  const { identity, credentials, environment, time } = board;
+  const { clock, log } = environment;
   const { fleet, ports, podCidr, serviceCidr, sharedBroker } = identity;
   const { caPem } = credentials.current;
   const joiningOptions = {

@@ -33,9 +33,9 @@ export interface VoterLinks {
 
 /** Throws `UsageError` where the port of the voter's own broker is taken. */
 export async function openVoterLinks(board: Board, id: VoterId, removed: RemovedBoards): Promise<VoterLinks> {
-  const { identity, credentials, surroundings } = board;
+  const { identity, credentials, environment } = board;
   const { fleet, address, ports } = identity;
-  const { clock, random, log } = surroundings;
+  const { clock, random, log } = environment;
   const logger = log.with({ room: "transport" });
   const shared = sharedBrokerOf(board);
   if (shared !== undefined) {

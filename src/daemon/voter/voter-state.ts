@@ -21,7 +21,7 @@ export interface VoterState {
   readonly store: ReplicatedStore;
 }
 
-export interface VoterStateParts {
+export interface VoterStateOptions {
   readonly keyring: Keyring;
   readonly transport: VoterTransport;
   readonly metrics: MetricRegistry;
@@ -32,7 +32,7 @@ export interface VoterStateParts {
 export async function openVoterState(
   board: Board,
   id: VoterId,
-  { keyring, ...parts }: VoterStateParts,
+  { keyring, ...parts }: VoterStateOptions,
 ): Promise<VoterState> {
   const replicated = await openReplicated(board, id, parts);
   keepVoterRecord(replicated, board.directory.path);
@@ -40,9 +40,9 @@ export async function openVoterState(
 }
 
 async function openReplicated(
-  { identity, directory, surroundings, history }: Board,
+  { identity, directory, environment, history }: Board,
   id: VoterId,
-  { transport, metrics, fail }: Omit<VoterStateParts, "keyring">,
+  { transport, metrics, fail }: Omit<VoterStateOptions, "keyring">,
 ): Promise<ReplicatedVoter> {
   const record = await readVoterRecord(directory.path);
   const stateBackend = await LevelStateBackend.open(join(directory.path, "state"));
@@ -56,10 +56,10 @@ async function openReplicated(
       stateBackend,
       transport,
       metrics,
-      clock: surroundings.clock,
+      clock: environment.clock,
       random: secureRandom,
       tuning: history,
-      log: surroundings.log.with({ room: "replication" }),
+      log: environment.log.with({ room: "replication" }),
       onFailure: fail,
     });
   } catch (error) {

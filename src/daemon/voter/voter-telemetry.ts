@@ -22,7 +22,7 @@ import { bramble } from "../release.ts";
 import { voterTelemetryCarrier } from "./voter-carriers.ts";
 import type { VoterLinks } from "./voter-links.ts";
 
-export interface VoterTelemetryParts {
+export interface VoterTelemetryOptions {
   readonly self: VoterId;
   readonly store: ReplicatedStore;
   readonly transport: VoterTransport;
@@ -40,8 +40,8 @@ export async function openTelemetryBroker(
   opened: AsyncDisposableStack,
 ): Promise<TelemetryBroker> {
   const gate = access.then((known) => telemetryGate(known, board.identity.fleet));
-  const { identity, credentials, surroundings } = board;
-  const { clock, log } = surroundings;
+  const { identity, credentials, environment } = board;
+  const { clock, log } = environment;
   const broker = await TelemetryBroker.start({
     // Readers may be on other networks than the boards.
     address: "0.0.0.0",
@@ -88,9 +88,9 @@ export function telemetryService(
 
 /** Must be called before the informers run. Publishes until the signal aborts. */
 export function publishTelemetry(
-  { identity, surroundings, telemetry }: Board,
+  { identity, environment, telemetry }: Board,
   broker: TelemetryBroker,
-  { self, store, transport, boards, shared, client, informers }: VoterTelemetryParts,
+  { self, store, transport, boards, shared, client, informers }: VoterTelemetryOptions,
   signal: AbortSignal,
 ): void {
   const outlets: TelemetryOutlet[] = [broker];
@@ -104,8 +104,8 @@ export function publishTelemetry(
   startTelemetry(
     {
       timeZones: boardTimeZones(),
-      ...surroundings,
-      log: surroundings.log.with({ room: "telemetry" }),
+      ...environment,
+      log: environment.log.with({ room: "telemetry" }),
       fleet: identity.fleet,
       version: bramble.version,
       self,

@@ -17,7 +17,7 @@ import { VoterPresence } from "./voter-presence.ts";
 import type { VoterState } from "./voter-state.ts";
 import { publishTelemetry } from "./voter-telemetry.ts";
 
-export interface VoterWorkParts {
+export interface VoterWorkOptions {
   readonly state: VoterState;
   readonly api: VoterApi;
   readonly links: VoterLinks;
@@ -30,17 +30,17 @@ export interface VoterWorkParts {
 /** Ends with `signal`; disposing of `opened` waits for that. */
 export function startVoterWork(
   board: Board,
-  { state, api, links, telemetry, metrics, removed, fail }: VoterWorkParts,
+  { state, api, links, telemetry, metrics, removed, fail }: VoterWorkOptions,
   signal: AbortSignal,
   opened: AsyncDisposableStack,
 ): void {
-  const { directory, surroundings, time } = board;
-  const { clock, log } = surroundings;
+  const { directory, environment, time } = board;
+  const { clock, log } = environment;
   const { id, store, replicated, keyring } = state;
   const { client } = api;
   const channel = new VoterPresence(id, links, store);
   const presence = new FleetPresence(channel, clock);
-  const work: Environment = { ...surroundings, log: log.with({ room: "boards" }) };
+  const work: Environment = { ...environment, log: log.with({ room: "boards" }) };
   const informers = new SharedInformers(client, work);
   const { transport, shared, boards } = links;
   const parts = { self: id, store, transport, boards, client, informers, ...(shared !== undefined && { shared }) };

@@ -27,7 +27,7 @@ export type PodStep =
 const notFound = 404;
 const tooManyRequests = 429;
 const retryMs = 2_000;
-const lookMs = 1_000;
+const checkMs = 1_000;
 
 export async function podsOfBoard(api: KubeApi, node: string): Promise<readonly BoardPod[]> {
   const query = { fieldSelector: `spec.nodeName=${node}` };
@@ -65,7 +65,7 @@ export async function sendAway(
       tell({ type: "gone" });
       return;
     }
-    await pause(lookMs);
+    await pause(checkMs);
   }
 }
 

@@ -41,8 +41,8 @@ function isSilent({ lastMessageMs, rhythmMs, metrics }: BoardState, { nowMs, con
   // Nodes that never measure do not count as silent.
   if (connectedSinceMs === undefined || metrics === undefined) return false;
   const heardMs = Math.max(lastMessageMs ?? 0, connectedSinceMs);
-  const patienceMs = rhythmMs === undefined ? silenceMsMax : Math.max(rhythmMs * missedMax, silenceMsMin);
-  return nowMs - heardMs > patienceMs;
+  const timeoutMs = rhythmMs === undefined ? silenceMsMax : Math.max(rhythmMs * missedMax, silenceMsMin);
+  return nowMs - heardMs > timeoutMs;
 }
 
 /** Whether the node's data is current. */

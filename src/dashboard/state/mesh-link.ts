@@ -12,13 +12,13 @@ export interface Link {
 /** WireGuard repeats its handshake every two minutes while there is traffic. */
 const freshSeconds = 180;
 
-export interface Surroundings {
+export interface MeshLinkContext {
   /** Whether the measuring node is connected, so that its data is current. */
   readonly isCurrent: boolean;
   readonly isPeerAway: boolean;
 }
 
-export function linkOf({ handshakeAgeSeconds }: Peer, { isCurrent, isPeerAway }: Surroundings): Link {
+export function linkOf({ handshakeAgeSeconds }: Peer, { isCurrent, isPeerAway }: MeshLinkContext): Link {
   if (!isCurrent) return { tone: "quiet", words: "last known" };
   if (isPeerAway) return { tone: "quiet", words: "node offline" };
   if (handshakeAgeSeconds === undefined) return { tone: "bad", words: "never connected" };

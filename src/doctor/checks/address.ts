@@ -4,9 +4,9 @@ import type { Finding } from "../finding.ts";
 
 const check = "address";
 
-export function checkAddress({ seat }: HostFacts): readonly Finding[] {
-  if (seat === undefined) return [];
-  const { address, isLeased, otherVoters, answering } = seat;
+export function checkAddress({ membership }: HostFacts): readonly Finding[] {
+  if (membership === undefined) return [];
+  const { address, isLeased, otherVoters, answering } = membership;
   const reserve = `reserve ${address} for this board in the router`;
   if (answering === undefined) {
     const what = "another program uses UDP port 5353 exclusively, so boards cannot find this voter on the LAN";

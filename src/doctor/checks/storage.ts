@@ -14,7 +14,7 @@ export function checkStorage({ storage, swaps }: HostFacts): readonly Finding[] 
   return [
     ...storage.flatMap((place) =>
       // What ails a file system is said once, for what matters most on it.
-      place !== data && place.mountPoint === data?.mountPoint ? checkRoom(place) : checkFileSystem(place),
+      place !== data && place.mountPoint === data?.mountPoint ? checkSpace(place) : checkFileSystem(place),
     ),
     ...checkSwap(swaps),
   ];
@@ -45,10 +45,10 @@ function checkFileSystem(facts: StorageFacts): readonly Finding[] {
       },
     ];
   }
-  return [...checkRoom(facts), ...checkMedium(facts)];
+  return [...checkSpace(facts), ...checkMedium(facts)];
 }
 
-function checkRoom({ path, purpose, freeBytes }: StorageFacts): readonly Finding[] {
+function checkSpace({ path, purpose, freeBytes }: StorageFacts): readonly Finding[] {
   const freeBytesMin = purpose === "data" ? dataFreeBytesMin : imagesFreeBytesMin;
   if (freeBytes === undefined || freeBytes >= freeBytesMin) return [];
   return [

@@ -100,7 +100,7 @@ const givenUpMs = 10_000;
  * When to read the counters again if no packets are sent. Only needed while a board is silent, or has never sent a
  * packet.
  */
-export function lookAgainMs(peers: PeerStates, nowMs: number): number | undefined {
+export function checkAgainMs(peers: PeerStates, nowMs: number): number | undefined {
   const pauses = Array.from(peers.values()).flatMap((peer) => {
     const { hasEndpoint, silentSinceMs, isUnreachable, isGivenUp } = peer;
     if (!hasEndpoint) return [givenUpMs];

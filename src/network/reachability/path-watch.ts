@@ -6,7 +6,7 @@ import { defaultKeepaliveSeconds } from "../render/peer-changes.ts";
 import type { PathReport } from "../render/relays.ts";
 import { isAwaited, isLost, judgePaths, type PathSight, type PathStates, reportPaths } from "./judge-paths.ts";
 
-export interface PathLook {
+export interface PathCheck {
   readonly mesh: Mesh;
   readonly nodes: readonly MeshNode[];
   /** Names of the boards that may forward the packets of others. */
@@ -38,7 +38,7 @@ export class PathWatch {
     this.#unreachable = nodes;
   }
 
-  look({ mesh, nodes, voters, tunnelPeers, nowMs }: PathLook): PathFindings {
+  look({ mesh, nodes, voters, tunnelPeers, nowMs }: PathCheck): PathFindings {
     const byKey = new Map(tunnelPeers.map((peer) => [peer.publicKey, peer]));
     const ownNode = nodes.find(({ metadata }) => metadata.name === this.#self);
     const ownEndpoint = ownNode?.metadata.annotations?.[endpointAnnotation];

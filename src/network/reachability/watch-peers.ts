@@ -5,7 +5,7 @@
 import { type Clock, delay, pulseMs, untilNext } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
-import { chooseProbes, judgePeers, lookAgainMs, type PeerCount, type PeerStates } from "./judge-peers.ts";
+import { checkAgainMs, chooseProbes, judgePeers, type PeerCount, type PeerStates } from "./judge-peers.ts";
 
 export interface WatchPeersOptions {
   /** Number of packets that were sent through the tunnel. */
@@ -49,7 +49,7 @@ export async function watchPeers(options: WatchPeersOptions, signal: AbortSignal
     const before = peers;
     const choice = chooseProbes(judgePeers(before, counts, nowMs), nowMs, options.probeIntervalMsMax);
     peers = choice.peers;
-    dueMs = nowMs + (lookAgainMs(peers, nowMs) ?? Number.POSITIVE_INFINITY);
+    dueMs = nowMs + (checkAgainMs(peers, nowMs) ?? Number.POSITIVE_INFINITY);
     for (const node of choice.ask) void ask(node);
     for (const { node, isGivenUp } of peers.values()) {
       if (isGivenUp && before.get(node)?.isGivenUp === false) options.onGivenUp(node);

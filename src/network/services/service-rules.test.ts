@@ -155,8 +155,8 @@ describe("the rules of Services", () => {
     await eventually("the rules are compared", () => table.changes.length > before);
     expect(table.changes.slice(before).flatMap(({ removes, adds }) => [...removes, ...adds.keys()])).toEqual([]);
     next.rules.forwardHostPorts("a", "", []);
-    const isLed = async () => (await table.read())?.has("addresses 10.99.0.1 . tcp . 8080") === true;
-    await eventually("the pod's port is given back", async () => !(await isLed()));
+    const isRouted = async () => (await table.read())?.has("addresses 10.99.0.1 . tcp . 8080") === true;
+    await eventually("the pod's port is given back", async () => !(await isRouted()));
     await next.rules.stop();
   });
 

@@ -12,7 +12,7 @@ import type {
 } from "../../agent/ports.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { jsonLines } from "../../protocol/json-lines.ts";
-import { readDiskRoom } from "../host/measurements/disk-room.ts";
+import { readDiskSpace } from "../host/measurements/disk-space.ts";
 import { groupUsage } from "../host/measurements/process-group-usage.ts";
 import { parseInspected, toCreateOptions, toLimits } from "./docker-container.ts";
 import { asking, engineMissing, statusOf, unlessStatus } from "./docker-errors.ts";
@@ -165,7 +165,7 @@ export function dockerRuntime(socketPath: string): Runtime {
 
     removeImage: (image) => asking(() => removeStoredImage(docker, image)),
 
-    imageRoom: () => asking(async () => readDiskRoom(await imageDirectory(await traits.info()))),
+    imageSpace: () => asking(async () => readDiskSpace(await imageDirectory(await traits.info()))),
 
     diskUse: (ids) => asking(async () => containersDiskUse(docker, await traits.info(), ids)),
 

@@ -13,12 +13,12 @@ import type { WeightScale } from "./engine-traits.ts";
 type Resources = RuntimeContainerSpec["resources"];
 
 /** `root` is `/` on a board. */
-export interface GroupSurroundings {
+export interface GroupContext {
   readonly root: string;
   readonly run: RunCommand;
 }
 
-const thisBoard: GroupSurroundings = { root: "/", run: runCommand };
+const thisBoard: GroupContext = { root: "/", run: runCommand };
 const cgroups = "sys/fs/cgroup";
 
 /**

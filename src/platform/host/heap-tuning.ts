@@ -52,7 +52,7 @@ export class HeapTuner {
   /** Collections since the last check. */
   #collections = 0;
   #isLookedAt = false;
-  #cancelLook = () => {};
+  #cancelCheck = () => {};
   readonly #onBusy: () => void;
 
   /** `onBusy` is called whenever the process has been busy for longer than a start. */
@@ -67,7 +67,7 @@ export class HeapTuner {
     this.#isLarge = true;
     this.#majorsAtMs = [];
     this.#heap.loosen();
-    this.#lookLater();
+    this.#checkLater();
   }
 
   /** A collection of the young generation (`minor`), or of all of it, has just ended. */
@@ -81,23 +81,23 @@ export class HeapTuner {
       if (this.#majorsAtMs.length >= majorsMin) this.loosen();
     } else if (!this.#isLookedAt) {
       this.#minorsAtMs = withNow(this.#minorsAtMs);
-      if (this.#minorsAtMs.length >= minorsMin) this.#lookLater();
+      if (this.#minorsAtMs.length >= minorsMin) this.#checkLater();
     }
   }
 
   stop(): void {
-    this.#cancelLook();
+    this.#cancelCheck();
   }
 
-  #lookLater(busyWindows = 0): void {
+  #checkLater(busyWindows = 0): void {
     if (busyWindows >= busyWindowsMin) this.#onBusy();
     this.#collections = 0;
     this.#minorsAtMs = [];
     this.#isLookedAt = true;
-    this.#cancelLook();
-    this.#cancelLook = this.#clock.after(quietWindowMs, () => {
+    this.#cancelCheck();
+    this.#cancelCheck = this.#clock.after(quietWindowMs, () => {
       if (this.#collections > quietCollectionsMax) {
-        this.#lookLater(busyWindows + 1);
+        this.#checkLater(busyWindows + 1);
         return;
       }
       this.#isLarge = false;

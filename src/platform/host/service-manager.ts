@@ -41,10 +41,10 @@ export function serviceManager({ env, run, clock, log }: ServiceManagerOptions):
       log.warn("cannot notify the service manager", { what, cause: messageOf(error) });
     }
   };
-  const patienceMs = Number(env["WATCHDOG_USEC"] ?? 0) / 1_000;
+  const timeoutMs = Number(env["WATCHDOG_USEC"] ?? 0) / 1_000;
   // By the clock that all other work hangs on: a process that no longer turns does not say that it does.
   const keepTelling = (): void => {
-    clock.after(patienceMs / 3, () => {
+    clock.after(timeoutMs / 3, () => {
       void tell("WATCHDOG=1");
       keepTelling();
     });
@@ -53,7 +53,7 @@ export function serviceManager({ env, run, clock, log }: ServiceManagerOptions):
   return {
     async ready() {
       await tell("--ready");
-      if (patienceMs > 0) keepTelling();
+      if (timeoutMs > 0) keepTelling();
     },
     stopping: () => tell("STOPPING=1"),
     async isSystemStopping() {

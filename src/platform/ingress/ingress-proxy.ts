@@ -48,7 +48,7 @@ export interface IngressProxyOptions {
   readonly directory: string;
   /** The address to listen on; all of the board's by default. */
   readonly address?: string;
-  /** See `ProxySurroundings`. */
+  /** See `ProxySettings`. */
   readonly nameServer: string;
   /** Undefined where the board serves none. */
   readonly httpPort: number | undefined;
@@ -167,7 +167,7 @@ export class IngressProxy {
     }
     const taken = await this.#takenPorts(forwarded);
     const free = (port: number | undefined) => (port === undefined || taken.has(port) ? undefined : port);
-    const surroundings = {
+    const settings = {
       socket: join(directory, proxyPaths.socket),
       ...(address !== undefined && { address }),
       nameServer,
@@ -177,9 +177,9 @@ export class IngressProxy {
     const usable = usableCertificates(certificates);
     const contentWithout: ContentWithout = (leftOut) => {
       const plan = planWithout(new Set(leftOut));
-      return { plan, slots: assignSlots(slotsOf(this.#record), plan.pools), certificates: usable, surroundings };
+      return { plan, slots: assignSlots(slotsOf(this.#record), plan.pools), certificates: usable, settings };
     };
-    const ports = [surroundings.httpPort, surroundings.httpsPort].flatMap((port) => port ?? []);
+    const ports = [settings.httpPort, settings.httpsPort].flatMap((port) => port ?? []);
     if (ports.length > 0) await this.#applyAccepted(ingresses, contentWithout, ports);
     else await this.#end();
     return taken.size === 0 ? undefined : portsTaken(taken);
@@ -241,7 +241,7 @@ export class IngressProxy {
     // Whatever of it arrives: the next attempt reloads.
     await this.#remember({ ...running, digest: "", slots });
     try {
-      await changeServers(content.surroundings.socket, commands, content.slots);
+      await changeServers(content.settings.socket, commands, content.slots);
     } catch (error) {
       log.warn("haproxy did not take a change of pods, and is reloaded", { cause: messageOf(error) });
       return false;

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { mkdir, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { certificateFile, type ProxySurroundings, renderProxy } from "../../ingress/proxy-config.ts";
+import { certificateFile, type ProxySettings, renderProxy } from "../../ingress/proxy-config.ts";
 import type { ProxyPlan } from "../../ingress/proxy-plan.ts";
 import type { ServerSlots } from "../../ingress/server-slots.ts";
 import { runCommand } from "../host/run-command.ts";
@@ -15,13 +15,13 @@ export interface ProxyContent {
   readonly slots: ServerSlots;
   /** The certificate and key of each Secret, in one text. */
   readonly certificates: ReadonlyMap<string, string>;
-  readonly surroundings: Omit<ProxySurroundings, "directory">;
+  readonly settings: Omit<ProxySettings, "directory">;
 }
 
 /** Of everything that needs a reload when it changes. The servers do not, as long as there are places for them. */
-export function contentDigest({ plan, slots, certificates, surroundings }: ProxyContent): string {
+export function contentDigest({ plan, slots, certificates, settings }: ProxyContent): string {
   const places = new Map(Array.from(slots, ([pool, servers]) => [pool, servers.map(() => undefined)]));
-  const files = renderProxy(plan, places, new Set(certificates.keys()), { ...surroundings, directory: "" });
+  const files = renderProxy(plan, places, new Set(certificates.keys()), { ...settings, directory: "" });
   const text = JSON.stringify([Array.from(files), Array.from(certificates).sort()]);
   return createHash("sha256").update(text).digest("hex");
 }
@@ -72,8 +72,8 @@ export async function useFiles(directory: string, files: string): Promise<void> 
   await rename(`${link}.new`, link);
 }
 
-function render(place: string, { plan, slots, certificates, surroundings }: ProxyContent) {
-  return renderProxy(plan, slots, new Set(certificates.keys()), { ...surroundings, directory: place });
+function render(place: string, { plan, slots, certificates, settings }: ProxyContent) {
+  return renderProxy(plan, slots, new Set(certificates.keys()), { ...settings, directory: place });
 }
 
 async function replaceFile(path: string, text: string): Promise<void> {

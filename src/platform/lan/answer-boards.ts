@@ -6,12 +6,12 @@ import type { Random } from "../../lib/random.ts";
 import type { Lan, OpenLan } from "./lan-socket.ts";
 import { encodeAnswer, readPacket } from "./voter-records.ts";
 
-const lookEveryMs = 60_000;
+const checkEveryMs = 60_000;
 /** RFC 6762 §6: voters delay their answers by different times, and do not repeat an answer within a second. */
 const answerAfterMs = { min: 20, max: 120 };
 const answerEveryMs = 1_000;
 
-export interface AnsweringParts {
+export interface AnsweringOptions {
   readonly open: OpenLan;
   /** See `serviceOf`. */
   readonly service: string;
@@ -23,8 +23,8 @@ export interface AnsweringParts {
 }
 
 /** Resolves when the signal aborts; never rejects. */
-export async function answerBoards(parts: AnsweringParts, signal: AbortSignal): Promise<void> {
-  const { open, service, voter, clock, random, log } = parts;
+export async function answerBoards(options: AnsweringOptions, signal: AbortSignal): Promise<void> {
+  const { open, service, voter, clock, random, log } = options;
   const answer = encodeAnswer(service, voter);
   let lan: Lan | undefined;
   let answeredMs = Number.NEGATIVE_INFINITY;
@@ -56,7 +56,7 @@ export async function answerBoards(parts: AnsweringParts, signal: AbortSignal): 
         isRefused = true;
       }
     }
-    await delay(clock, lookEveryMs, signal).catch(() => {});
+    await delay(clock, checkEveryMs, signal).catch(() => {});
   }
   lan?.close();
 }

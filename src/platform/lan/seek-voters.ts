@@ -11,7 +11,7 @@ import type { Lan, OpenLan } from "./lan-socket.ts";
 import { encodeQuestion, readPacket } from "./voter-records.ts";
 
 /** Longer than an election, and than it takes to find another home. */
-const patienceMs = 4_000;
+const timeoutMs = 4_000;
 /** Boards that lose their voter at one moment do not ask at one moment. */
 const firstWithinMs = 2_000;
 /** For a board that has no address on the LAN now. */
@@ -23,7 +23,7 @@ const togetherMs = 1_000;
 /** A fleet has five voters at most, and each address costs a try. */
 const foundMax = 8;
 
-export interface SeekingParts {
+export interface SeekingOptions {
   readonly open: OpenLan;
   /** See `serviceOf`. */
   readonly service: string;
@@ -38,16 +38,16 @@ export interface SeekingParts {
 }
 
 /** Resolves when the signal aborts; never rejects. Says nothing as long as the board is not lost. */
-export async function seekVoters(parts: SeekingParts, signal: AbortSignal): Promise<void> {
-  const { isLost, clock } = parts;
-  const search = new Search(parts);
+export async function seekVoters(options: SeekingOptions, signal: AbortSignal): Promise<void> {
+  const { isLost, clock } = options;
+  const search = new Search(options);
   for (let lostSinceMs: number | undefined; !signal.aborted; ) {
     if (!isLost()) {
       lostSinceMs = undefined;
       search.end();
     } else {
       lostSinceMs ??= clock.monotonicMs();
-      if (clock.monotonicMs() - lostSinceMs >= patienceMs) await search.goOn();
+      if (clock.monotonicMs() - lostSinceMs >= timeoutMs) await search.goOn();
     }
     await delay(clock, untilNext(clock, pulseMs), signal).catch(() => {});
   }
@@ -55,7 +55,7 @@ export async function seekVoters(parts: SeekingParts, signal: AbortSignal): Prom
 }
 
 class Search {
-  readonly #parts: SeekingParts;
+  readonly #options: SeekingOptions;
   readonly #question: Buffer;
   #lan: Lan | undefined;
   #found: readonly string[] = [];
@@ -63,14 +63,14 @@ class Search {
   #askedMs = Number.NEGATIVE_INFINITY;
   #nextMs = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: SeekingParts) {
-    this.#parts = parts;
-    this.#question = encodeQuestion(parts.service);
+  constructor(options: SeekingOptions) {
+    this.#options = options;
+    this.#question = encodeQuestion(options.service);
   }
 
   /** Asks, when it is time to. In between it listens: others ask too, and voters say where they are when they start. */
   async goOn(): Promise<void> {
-    if (this.#parts.clock.monotonicMs() < this.#nextMs) return;
+    if (this.#options.clock.monotonicMs() < this.#nextMs) return;
     if (this.#lan === undefined) {
       this.#lan = await this.#listen();
       return;
@@ -88,7 +88,7 @@ class Search {
   }
 
   async #listen(): Promise<Lan | undefined> {
-    const { open, clock, random, log } = this.#parts;
+    const { open, clock, random, log } = this.#options;
     try {
       const lan = await open((packet, sender) => this.#hear(packet, sender));
       this.#nextMs = clock.monotonicMs() + (lan === undefined ? absentMs : firstWithinMs * random.next());
@@ -104,7 +104,7 @@ class Search {
   }
 
   #hear(packet: Buffer, sender: string): void {
-    const { service, onFound, clock, log } = this.#parts;
+    const { service, onFound, clock, log } = this.#options;
     const heard = readPacket(service, packet, sender);
     // Every board receives the answer.
     if (heard?.kind === "question" && clock.monotonicMs() - this.#askedMs >= togetherMs) this.#noteAsked();
@@ -115,7 +115,7 @@ class Search {
   }
 
   #noteAsked(): void {
-    const { clock, random, isMetered } = this.#parts;
+    const { clock, random, isMetered } = this.#options;
     const waitMs = backoffMs(isMetered ? meteredBackoff : backoff, this.#askedCount, random);
     this.#askedCount += 1;
     this.#askedMs = clock.monotonicMs();

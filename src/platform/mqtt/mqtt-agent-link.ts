@@ -6,10 +6,10 @@ import type { HomeTelemetryCarrier } from "../../protocol/telemetry/carriers.ts"
 import { boardClientId, boardWill } from "./access.ts";
 import { homeOrder } from "./home-order.ts";
 import { boardBackoff } from "./link-limits.ts";
-import { type LinkSurroundings, ReconnectingLink } from "./reconnecting-link.ts";
+import { type LinkContext, ReconnectingLink } from "./reconnecting-link.ts";
 import { downFilter, nodeTopic, parseTopic, streamKind, telemetryKind } from "./topics.ts";
 
-export interface MqttAgentLinkOptions extends LinkSurroundings {
+export interface MqttAgentLinkOptions extends LinkContext {
   readonly fleet: string;
   readonly node: string;
   /** The address of this board's own broker if the board is a voter. It is tried first. */

@@ -45,7 +45,7 @@ export interface MqttConnectionOptions {
   /** The MQTT keep-alive interval. */
   readonly keepAliveSeconds?: number;
   /** Timeout until the connection is up, if the machine answers at all; `connectTimeoutMs` by default. */
-  readonly patienceMs?: number;
+  readonly timeoutMs?: number;
   onUp(): void;
   /** `isRetained`: the broker kept the message from before this connection subscribed. */
   onMessage(topic: string, payload: Uint8Array, isRetained: boolean): void;
@@ -76,7 +76,7 @@ export class MqttConnection {
       keepalive: options.keepAliveSeconds ?? keepAliveSeconds,
       // Otherwise a voter's heartbeats would postpone the ping for ever, and a dead host would go unnoticed.
       reschedulePings: false,
-      connectTimeout: options.patienceMs ?? connectTimeoutMs,
+      connectTimeout: options.timeoutMs ?? connectTimeoutMs,
       reconnectPeriod: 0,
       queueQoSZero: false,
       resubscribe: false,

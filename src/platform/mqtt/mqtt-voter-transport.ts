@@ -6,10 +6,10 @@ import type { PeerIdentity } from "../pki/peer-identity.ts";
 import { voterClientId } from "./access.ts";
 import type { ControlBroker } from "./control-broker.ts";
 import { voterBackoff } from "./link-limits.ts";
-import { type LinkSurroundings, ReconnectingLink } from "./reconnecting-link.ts";
+import { type LinkContext, ReconnectingLink } from "./reconnecting-link.ts";
 import { voterTopic } from "./topics.ts";
 
-export interface MqttVoterTransportOptions extends LinkSurroundings {
+export interface MqttVoterTransportOptions extends LinkContext {
   readonly fleet: string;
   readonly self: VoterId;
   readonly broker: ControlBroker;

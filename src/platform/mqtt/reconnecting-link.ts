@@ -10,7 +10,7 @@ import { connectTimeoutMs, connectTimeoutMsMax, stableAfterMs } from "./link-lim
 import { type ConnectionTarget, MqttConnection } from "./mqtt-connection.ts";
 import type { TlsCredentials } from "./tls-credentials.ts";
 
-export interface LinkSurroundings {
+export interface LinkContext {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -18,7 +18,7 @@ export interface LinkSurroundings {
   readonly credentials: () => TlsCredentials;
 }
 
-export interface ReconnectingLinkOptions extends LinkSurroundings {
+export interface ReconnectingLinkOptions extends LinkContext {
   readonly clientId: string;
   readonly backoff: BackoffLimits;
   readonly filters?: readonly string[];
@@ -105,7 +105,7 @@ export class ReconnectingLink {
       clientId,
       credentials: credentials(),
       clock,
-      patienceMs: Math.min(connectTimeoutMsMax, connectTimeoutMs * 2 ** Math.min(this.#roundsFailed, 10)),
+      timeoutMs: Math.min(connectTimeoutMsMax, connectTimeoutMs * 2 ** Math.min(this.#roundsFailed, 10)),
       ...(filters === undefined ? {} : { filters }),
       ...(retainedWill === undefined ? {} : { retainedWill }),
       ...(will === undefined ? {} : { will }),

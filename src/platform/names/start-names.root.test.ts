@@ -17,7 +17,7 @@ import { type Names, removeNames, startNames } from "./start-names.ts";
 import type { NameServerAddress } from "./zone-primary.ts";
 
 const address = `${loopbackNetwork}.0.1`;
-const patience = { timeout: 20_000 };
+const limit = { timeout: 20_000 };
 const http = [{ name: "http", protocol: "TCP", port: 8_080 }] as const;
 const services: readonly BoardService[] = [
   aService({ name: "web", clusterIP: "10.43.0.7", ports: [{ ...http[0], port: 80, nodePort: undefined }] }),
@@ -44,7 +44,7 @@ let upstream: Socket;
 let server: NameServerAddress | undefined;
 let names: Names;
 
-const surroundings = (forwarders: readonly string[]) => ({ address, clients: "127.0.0.0/8", forwarders });
+const settings = (forwarders: readonly string[]) => ({ address, clients: "127.0.0.0/8", forwarders });
 const start = () =>
   startNames({
     prefixes: ["10.42.0.0/16", "10.43.0.0/16"],
@@ -82,9 +82,9 @@ beforeAll(async () => {
   });
   await once(upstream, "listening");
   names = await start();
-  names.setSurroundings(surroundings([upstreamAt()]));
+  names.setSettings(settings([upstreamAt()]));
   names.update({ upserts: services, removes: [] });
-  await vi.waitUntil(() => server, patience);
+  await vi.waitUntil(() => server, limit);
 });
 
 afterAll(async () => {
@@ -142,10 +142,10 @@ describe("the board's name server", () => {
     await names.stop();
     expect(await inFleet("db")).toBe("NOERROR 10.42.1.2 10.42.1.3");
     names = await start();
-    names.setSurroundings(surroundings([upstreamAt()]));
+    names.setSettings(settings([upstreamAt()]));
     expect(await inFleet("web")).toBe("NOERROR 10.43.0.7");
     names.update({ upserts: services.slice(1), removes: [] });
-    await expect.poll(() => inFleet("web"), patience).toBe("NXDOMAIN");
+    await expect.poll(() => inFleet("web"), limit).toBe("NXDOMAIN");
     expect(await inFleet("db")).toBe("NOERROR 10.42.1.2 10.42.1.3");
     expect((await readServerRecord(recordPath))?.servers).toEqual([before]);
   });
@@ -167,15 +167,15 @@ describe("the board's name server", () => {
     if (killed === undefined) throw new Error("a server runs");
     const before = server;
     process.kill(killed.pid, "SIGKILL");
-    await expect.poll(() => server, patience).not.toBe(before);
-    await expect.poll(() => inFleet("db-0.db"), patience).toBe("NOERROR 10.42.1.2");
+    await expect.poll(() => server, limit).not.toBe(before);
+    await expect.poll(() => inFleet("db-0.db"), limit).toBe("NOERROR 10.42.1.2");
     expect(isRunning(killed)).toBe(false);
   });
 
   it("gives way to one that knows the board's new resolver, which answers before the old one ends", async () => {
     const old = server;
-    names.setSurroundings(surroundings([]));
-    await expect.poll(() => server, patience).not.toBe(old);
+    names.setSettings(settings([]));
+    await expect.poll(() => server, limit).not.toBe(old);
     expect(await inFleet("db-0.db")).toBe("NOERROR 10.42.1.2");
     // Nobody to ask: other names fail, and at once.
     expect(await ask("www.example.org")).toBe("SERVFAIL");

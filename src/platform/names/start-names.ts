@@ -31,12 +31,12 @@ export interface NamesOptions {
 }
 
 /** How the board looks from the name server. */
-export type NamesSurroundings = Pick<WantedServer, "address" | "clients" | "forwarders">;
+export type NamesSettings = Pick<WantedServer, "address" | "clients" | "forwarders">;
 
 export interface Names {
   /** The first change holds everything; the server of an earlier process goes on answering until it comes. */
   update(change: BoardServiceChange): void;
-  setSurroundings(surroundings: NamesSurroundings): void;
+  setSettings(settings: NamesSettings): void;
   /** Leaves the name server running. */
   stop(): Promise<void>;
 }
@@ -70,11 +70,11 @@ export async function startNames(options: NamesOptions): Promise<Names> {
   }
   onTrust(await hasServerProgram());
   const server = new NameServer(record?.servers ?? [], { recordPath, clock, log, onTrust, onAnswering: lead });
-  let surroundings: NamesSurroundings | undefined;
+  let settings: NamesSettings | undefined;
   const wantServer = () => {
-    if (!isComplete || surroundings === undefined) return;
+    if (!isComplete || settings === undefined) return;
     server.want({
-      ...surroundings,
+      ...settings,
       zones: book.zones.map(({ name }) => name),
       computedZone: podZone(clusterDomain),
       primaryPort: primary.port,
@@ -88,8 +88,8 @@ export async function startNames(options: NamesOptions): Promise<Names> {
       if (answering !== undefined) primary.tell(answering);
       if (isFirst) wantServer();
     },
-    setSurroundings(next) {
-      surroundings = next;
+    setSettings(next) {
+      settings = next;
       wantServer();
     },
     async stop() {

@@ -78,7 +78,7 @@ export class SegmentLog {
       const payload = packLogRecord(record);
       // Awaits nothing if the present segment has room, so that the write begins at once.
       const segment =
-        this.#segmentWithRoom(frameBytes(payload.byteLength), record) ?? (await this.#nextSegment(payload));
+        this.#segmentWithSpace(frameBytes(payload.byteLength), record) ?? (await this.#nextSegment(payload));
       if (this.#failure !== undefined) throw this.#failure;
       const place = {
         sequence: this.#nextSequence,
@@ -152,7 +152,7 @@ export class SegmentLog {
   }
 
   /** The present segment, unless `record` needs a new one. */
-  #segmentWithRoom(byteCount: number, record: LogRecord): FoundSegment | undefined {
+  #segmentWithSpace(byteCount: number, record: LogRecord): FoundSegment | undefined {
     const current = this.#current();
     const startsAnew = record.change.type === "snapshotInstalled" && (current?.end ?? 0) > 0;
     const isFull = current === undefined || current.end + byteCount > contentBytesOf(current.byteCount);

@@ -34,7 +34,7 @@ export function waitingPods(pods: Iterable<Pod>, isOffline: (node: string) => bo
   for (const pod of pods) {
     const wait = waitOf(pod, isOffline);
     if (wait === undefined) continue;
-    const leftMs = wait.sinceMs + wait.patienceMs - nowMs;
+    const leftMs = wait.sinceMs + wait.timeoutMs - nowMs;
     if (leftMs > 0) {
       rechecks.push(leftMs);
       continue;
@@ -75,8 +75,8 @@ function waitOf(pod: Pod, isOffline: (node: string) => boolean) {
   const sinceMs = since === undefined ? undefined : parseTime(since);
   if (since === undefined || sinceMs === undefined) return undefined;
   const message = scheduled?.message ?? "";
-  if (spec.nodeName === undefined) return { since, sinceMs, message, patienceMs: unscheduledMs };
-  return isOffline(spec.nodeName) ? undefined : { since, sinceMs, message, patienceMs: startingMs };
+  if (spec.nodeName === undefined) return { since, sinceMs, message, timeoutMs: unscheduledMs };
+  return isOffline(spec.nodeName) ? undefined : { since, sinceMs, message, timeoutMs: startingMs };
 }
 
 function unscheduledTrouble({ namespace, resource, name, count, since, message }: Unscheduled): Trouble {

@@ -14,7 +14,7 @@ export interface Shortage {
 }
 
 /** Whether there are no `shortages`. It allocates nothing, because the scheduler asks it for every board. */
-export function hasRoom(pod: Pod, node: Node, others: readonly Pod[]): boolean {
+export function hasSpace(pod: Pod, node: Node, others: readonly Pod[]): boolean {
   const allocatable = nodeAllocatable(node);
   const used = demandOfAll(others);
   const wanted = podDemand(pod);

@@ -14,7 +14,7 @@ import { StoredKeys } from "./stored-keys.ts";
 
 const settings = `the ConfigMap ${settingsNamespace}/${settingsName}`;
 
-interface Surroundings {
+interface ProviderContext {
   readonly store: Pick<ReplicatedStore, "reader" | "transact">;
   /** Reaches the providers. */
   readonly extensions: Caller;
@@ -31,7 +31,7 @@ export class Providers {
     providers: readonly Provider[],
     stored: StoredKeys,
     findFault: () => Promise<string | undefined>,
-    { extensions, clock }: Surroundings,
+    { extensions, clock }: ProviderContext,
   ) {
     this.#clock = clock;
     this.#findFault = findFault;
@@ -43,13 +43,13 @@ export class Providers {
     }
   }
 
-  static async open(text: string | undefined, surroundings: Surroundings): Promise<Providers> {
+  static async open(text: string | undefined, context: ProviderContext): Promise<Providers> {
     const parsed = await parseProviderSettings(text);
     const providers = parsed.ok ? parsed.providers : [];
-    const stored = new StoredKeys(surroundings.store, providers);
+    const stored = new StoredKeys(context.store, providers);
     const findFault = async () =>
-      parsed.ok ? faultOfAuthor(text, providers, stored, surroundings) : `is invalid: ${causesText(parsed.causes)}`;
-    return new Providers(providers, stored, findFault, surroundings);
+      parsed.ok ? faultOfAuthor(text, providers, stored, context) : `is invalid: ${causesText(parsed.causes)}`;
+    return new Providers(providers, stored, findFault, context);
   }
 
   /** Asked again until there is none: another voter may use the settings meanwhile, or this one may be behind. */
@@ -88,7 +88,7 @@ async function faultOfAuthor(
   text: string | undefined,
   providers: readonly Provider[],
   stored: StoredKeys,
-  { store }: Surroundings,
+  { store }: ProviderContext,
 ): Promise<string | undefined> {
   if (await areAdmitted(store, text)) return undefined;
   for (const provider of providers) if ((await stored.read(provider)) !== undefined) return undefined;

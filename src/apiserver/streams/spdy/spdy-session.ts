@@ -32,7 +32,7 @@ export class SpdySession {
   readonly #owner: SpdyStreamOwner;
   #lastStreamId = 0;
   #unreadBytes = 0;
-  #onRoom: () => void = () => {};
+  #onSpace: () => void = () => {};
 
   constructor(link: ByteLink, clock: Clock, onStream: (stream: SpdyStream) => void) {
     this.#link = link;
@@ -145,7 +145,7 @@ export class SpdySession {
 
   #took(cost: number): void {
     this.#unreadBytes -= cost;
-    if (this.#unreadBytes < unreadBytesMax) this.#onRoom();
+    if (this.#unreadBytes < unreadBytesMax) this.#onSpace();
   }
 
   async #room(): Promise<void> {
@@ -155,7 +155,7 @@ export class SpdySession {
     });
     while (this.#unreadBytes >= unreadBytesMax && !this.signal.aborted) {
       await new Promise<void>((resolve) => {
-        this.#onRoom = resolve;
+        this.#onSpace = resolve;
       });
     }
     endProbe();
@@ -165,6 +165,6 @@ export class SpdySession {
     if (this.signal.aborted) return;
     this.#ended.abort(new Error("the session has ended"));
     for (const stream of [...this.#streams.values()]) stream.onReset();
-    this.#onRoom();
+    this.#onSpace();
   }
 }

@@ -9,7 +9,7 @@ import { readKernelFacts } from "./kernel-facts.ts";
 import { readNetworkFacts } from "./network-facts.ts";
 import { readProcesses } from "./processes.ts";
 import { readInstalledPrograms } from "./program-facts.ts";
-import { gatherRequirementFacts, type Surroundings, thisProcess } from "./requirement-facts.ts";
+import { gatherRequirementFacts, type ProcessContext, thisProcess } from "./requirement-facts.ts";
 import { readRefusedRules } from "./rule-facts.ts";
 import { readStorageFacts, readSwaps } from "./storage-facts.ts";
 
@@ -25,10 +25,10 @@ export interface HostQuestion {
 export async function gatherHostFacts(
   root: HostRoot,
   { wanted, nowMs, floorMs }: HostQuestion,
-  surroundings: Surroundings = thisProcess,
+  processContext: ProcessContext = thisProcess,
 ): Promise<HostFacts> {
   const processes = await readProcesses(root);
-  const requirements = await gatherRequirementFacts(root, surroundings);
+  const requirements = await gatherRequirementFacts(root, processContext);
   const { identity, facts: fleet } = await readFleetFacts(root, wanted.dataDir, processes);
   const engine =
     requirements.engine === "answers" ? await readEngineFacts(root.socket(requirements.engineSocket)) : undefined;
@@ -45,7 +45,7 @@ export async function gatherHostFacts(
   ]);
   return {
     requirements,
-    installed: await readInstalledPrograms(root, surroundings.env["PATH"] ?? ""),
+    installed: await readInstalledPrograms(root, processContext.env["PATH"] ?? ""),
     wanted:
       identity === undefined
         ? wanted

@@ -9,13 +9,13 @@ import { moduleState } from "./kernel-facts.ts";
 const engineTimeoutMs = 10_000;
 const defaultEngineSocket = "/var/run/docker.sock";
 
-export interface Surroundings {
+export interface ProcessContext {
   readonly env: NodeJS.ProcessEnv;
   readonly platform: string;
   readonly uid: number;
 }
 
-export const thisProcess: Surroundings = {
+export const thisProcess: ProcessContext = {
   env: process.env,
   platform: process.platform,
   uid: process.getuid?.() ?? -1,
@@ -23,7 +23,7 @@ export const thisProcess: Surroundings = {
 
 export async function gatherRequirementFacts(
   root: HostRoot = directoryRoot("/"),
-  { env, platform, uid }: Surroundings = thisProcess,
+  { env, platform, uid }: ProcessContext = thisProcess,
 ): Promise<RequirementFacts> {
   const { PATH: path = "", DOCKER_HOST: dockerHost = `unix://${defaultEngineSocket}` } = env;
   const found = await Promise.all(programNames.map((name) => isProgram(root, name, path)));

@@ -15,7 +15,7 @@ export interface BoardResolvers {
 }
 
 /** A lease may come long after the board has started, and its link may move to another network. */
-const lookMs = 6 * pulseMs;
+const checkMs = 6 * pulseMs;
 
 export async function readBoardResolvers(root = "/"): Promise<BoardResolvers> {
   const own = await readText(`${root}etc/resolv.conf`);
@@ -53,7 +53,7 @@ export function watchBoardResolvers(
       onChange(now);
       last = now;
     }
-    cancel = clock.after(untilNext(clock, lookMs), () => void look());
+    cancel = clock.after(untilNext(clock, checkMs), () => void look());
   };
   void look();
   return () => {

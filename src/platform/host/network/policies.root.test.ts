@@ -12,7 +12,7 @@ import { readEndpoint, readService } from "../../../network/services/testing/ser
 import { answerIn, ask, echoIn, type Question, talkTo } from "../testing/traffic.ts";
 import { TwoBoards } from "../testing/two-boards.ts";
 
-const patienceMs = 20_000;
+const timeoutMs = 20_000;
 const echoPort = 7777;
 const addresses: Readonly<Record<string, string>> = {
   a: "10.42.1.2",
@@ -162,7 +162,7 @@ describe("NetworkPolicies", () => {
   it("are applied again after somebody flushed the rules, and outlive bramble", async () => {
     await enforce(makePolicy("a", { podSelector: app("a"), ingress: [from("c")] }));
     await boards.board(1).run(["nft", "flush", "ruleset"]);
-    await eventually("b is kept out again", async () => !(await isHeard("b", "a")), patienceMs);
+    await eventually("b is kept out again", async () => !(await isHeard("b", "a")), timeoutMs);
     await boards.network(1).stop();
     await boards.reopen(1);
     expect([await isHeard("b", "a"), await isHeard("c", "a")]).toEqual([false, true]);

@@ -8,7 +8,7 @@ import { refusing } from "../testing/refusing-programs.ts";
 import { ask } from "../testing/traffic.ts";
 import { TwoBoards } from "../testing/two-boards.ts";
 
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 let boards: TwoBoards;
 let lacks: RegExp | undefined;
 let listing = (text: string) => text;
@@ -51,9 +51,9 @@ async function serve(...options: readonly string[]): Promise<void> {
 }
 
 const hears = (run: RunCommand, at: string, answer: string) =>
-  eventually(`${at} gives ${answer}`, async () => (await ask(run, { at })).includes(answer), patienceMs);
+  eventually(`${at} gives ${answer}`, async () => (await ask(run, { at })).includes(answer), timeoutMs);
 const hasEvent = (event: RegExp) =>
-  eventually(`there is the event ${event}`, () => events.values().some((each) => event.test(each)), patienceMs);
+  eventually(`there is the event ${event}`, () => events.values().some((each) => event.test(each)), timeoutMs);
 const rules = () => boards.board(1).run(["sh", "-c", "nft -a list table ip bramble-services; iptables -S DOCKER-USER"]);
 
 const balancer = ["ports=http:80/TCP:30080", "balancers=10.99.0.1"];
@@ -78,7 +78,7 @@ it("rules of features come and go with the objects that use them, in the same ta
   await eventually(
     "the rules are gone",
     async () => !/admitted|clients|outer|input|ports|keep/.test(await rules()),
-    patienceMs,
+    timeoutMs,
   );
   expect([await present(), await handle(), events.size]).toEqual([[], first, 0]);
 });
@@ -104,7 +104,7 @@ it.each([
 ])("without %s, the Service is served otherwise and an event tells what is left out", async (expression, event) => {
   await serve();
   // A rule that the case before has left would not be added again, and so not be refused.
-  await eventually("Docker's filter has no rule for it", async () => !(await rules()).includes("connmark"), patienceMs);
+  await eventually("Docker's filter has no rule for it", async () => !(await rules()).includes("connmark"), timeoutMs);
   lacks = expression;
   await serve(...everything);
   await hears(boards.board(2).run, "10.99.0.1:80", "a 10.99.0.2");

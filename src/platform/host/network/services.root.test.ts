@@ -7,7 +7,7 @@ import type { RunCommand } from "../run-command.ts";
 import { ask, type Question } from "../testing/traffic.ts";
 import { TwoBoards } from "../testing/two-boards.ts";
 
-const patienceMs = 20_000;
+const timeoutMs = 20_000;
 let boards: TwoBoards;
 
 const podOf = (name: string): RunCommand => boards.pod(name).run;
@@ -71,7 +71,7 @@ async function serve(change: Partial<BoardService> = {}): Promise<void> {
   networkAt(1).updateServices({ upserts: [{ ...wanted, ports: [...wanted.ports, sign] }], removes: [] });
   const table = () => boardAt(1).run(["nft", "-n", "list", "map", "ip", "bramble-services", "addresses"]);
   const element = `10.43.0.20 . 6 . ${changes} `;
-  await eventually("the kernel has the Service", async () => (await table()).includes(element), patienceMs);
+  await eventually("the kernel has the Service", async () => (await table()).includes(element), timeoutMs);
 }
 
 describe("a Service", () => {
@@ -144,7 +144,7 @@ describe("a Service", () => {
     await serve({ affinitySeconds: 60, endpoints: left });
     // The client is released right after the change of the Service.
     const answers = () => ask(podOf("b"), { at: "10.43.0.20:80", times: 1 });
-    await eventually("the client is led elsewhere", async () => !(await answers()).includes(first), patienceMs);
+    await eventually("the client is led elsewhere", async () => !(await answers()).includes(first), timeoutMs);
     const [second = "", ...more] = new Set(await ask(podOf("b"), { at: "10.43.0.20:80", times: 20 }));
     expect(more).toEqual([]);
     expect(second.slice(0, 2)).not.toBe(first.slice(0, 2));
@@ -158,7 +158,7 @@ describe("a Service", () => {
     const question = { protocol: "udp", at: "10.43.0.20:80", from: 4_000 } as const;
     await heard(podOf("b"), question, ["a 10.42.1.3"]);
     await serve({ endpoints: [onC].flatMap((each) => each ?? []) });
-    await eventually("the flow is led anew", () => heard(podOf("b"), question, ["c 10.42.1.3"]), patienceMs);
+    await eventually("the flow is led anew", () => heard(podOf("b"), question, ["c 10.42.1.3"]), timeoutMs);
   });
 
   it("is led again after somebody flushed the rules", async () => {
@@ -166,7 +166,7 @@ describe("a Service", () => {
     await boardAt(1).run(["nft", "flush", "ruleset"]);
     const question = { at: "10.43.0.20:80", times: 30 };
     const answers = ["a 10.42.1.1", "b 10.42.1.2", "c 10.42.1.2"];
-    await eventually("the Service is back", () => heard(podOf("a"), question, answers), patienceMs);
+    await eventually("the Service is back", () => heard(podOf("a"), question, answers), timeoutMs);
   });
 
   it("is led while no bramble runs, and the next one leaves the rules as they are", async () => {
@@ -205,7 +205,7 @@ describe("a port of the board", () => {
       { ...port, protocol: "TCP", port: 22 },
     ]);
     const question = { at: "10.99.0.1:18080" };
-    await eventually("it is led", () => heard(boardAt(2).run, question, ["a 10.99.0.2"]), patienceMs);
+    await eventually("it is led", () => heard(boardAt(2).run, question, ["a 10.99.0.2"]), timeoutMs);
     await Promise.all([
       heard(boardAt(2).run, { ...question, protocol: "udp" }, ["a 10.99.0.2"]),
       heard(boardAt(1).run, { at: "127.0.0.1:18080" }, ["a 10.42.1.1"]),
@@ -216,9 +216,9 @@ describe("a port of the board", () => {
     ]);
     await expect(ask(boardAt(2).run, { protocol: "tcp", at: "10.99.0.1:22" })).resolves.not.toContain("a 10.99.0.2");
     await attach([]);
-    const isLed = async () =>
+    const isRouted = async () =>
       (await ask(boardAt(2).run, { protocol: "tcp", at: "10.99.0.1:18080" })).includes("a 10.99.0.2");
-    await eventually("it leads nowhere", async () => !(await isLed()), patienceMs);
+    await eventually("it leads nowhere", async () => !(await isRouted()), timeoutMs);
   });
 });
 

@@ -153,7 +153,7 @@ describe("the board's network", () => {
     const n1 = await startOn(one, "b1");
     const service = { address: "10.43.0.1", port: 443 };
     // Before the board knows its prefix: nothing to change yet, and nothing lost.
-    n1.leadApiTo({ service, voter: { address: "10.99.0.2", port: 6443 } });
+    n1.routeApiTo({ service, voter: { address: "10.99.0.2", port: 6443 } });
     n1.update([nodeOf(1, n1)]);
     const pod = await one.sandbox();
     await n1.podNetwork.attach({ uid: "11111111-0000", sandboxPid: pod, address: "10.42.1.7", hostPorts: [] });
@@ -166,7 +166,7 @@ describe("the board's network", () => {
     };
     await answerFrom(inSandbox(pod), 6443, "one");
     await answerFrom(one.run, 6443, "two");
-    n1.leadApiTo({ service, voter: { address: "10.99.0.2", port: 6444 } });
+    n1.routeApiTo({ service, voter: { address: "10.99.0.2", port: 6444 } });
     await answerFrom(inSandbox(pod), 6444, "three");
 
     // The next process leads there, too, before it has found a voter itself.
@@ -181,7 +181,7 @@ describe("the board's network", () => {
     const [one] = await twoBoards();
     const n1 = await startOn(one, "b1");
     n1.update([nodeOf(1, n1)]);
-    n1.leadDnsTo({ address: "10.43.0.10", listener: { address: "10.42.1.1", port: 5053 } });
+    n1.routeDnsTo({ address: "10.43.0.10", listener: { address: "10.42.1.1", port: 5053 } });
     const pod = await one.sandbox();
     await n1.podNetwork.attach({ uid: "11111111-0000", sandboxPid: pod, address: "10.42.1.7", hostPorts: [] });
     for (const ask of [inSandbox(pod), one.run]) {

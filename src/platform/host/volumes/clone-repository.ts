@@ -70,14 +70,14 @@ export const cloneRepository: CloneRepository = async ({ repository, revision },
   }
 };
 
-interface Surroundings {
+interface RunOptions {
   readonly cwd: string;
   readonly uid?: number;
   readonly gid?: number;
   readonly signal: AbortSignal | undefined;
 }
 
-function run([file, ...args]: readonly [string, ...string[]], { cwd, signal, ...user }: Surroundings): Promise<void> {
+function run([file, ...args]: readonly [string, ...string[]], { cwd, signal, ...user }: RunOptions): Promise<void> {
   return new Promise((resolve, reject) => {
     const child = spawn(file, args, {
       ...user,

@@ -5,13 +5,13 @@ import type { HomeStreamCarrier } from "../../../protocol/board-streams/stream-c
 import type { HomeTelemetryCarrier } from "../../../protocol/telemetry/carriers.ts";
 import { homeOrder } from "../home-order.ts";
 import { boardBackoff, homeAnswerMsMax, homeGatherMs } from "../link-limits.ts";
-import { type LinkSurroundings, ReconnectingLink } from "../reconnecting-link.ts";
+import { type LinkContext, ReconnectingLink } from "../reconnecting-link.ts";
 import { streamKind, telemetryKind } from "../topics.ts";
 import { encodeAnnouncement, type PresentVoter } from "./announcement.ts";
 import { PresentVoters } from "./present-voters.ts";
 import { boardFilters, hereTopic, parseSharedTopic, sharedNodeTopic } from "./shared-topics.ts";
 
-export interface SharedAgentLinkOptions extends LinkSurroundings {
+export interface SharedAgentLinkOptions extends LinkContext {
   readonly fleet: string;
   readonly node: string;
   readonly broker: Endpoint;

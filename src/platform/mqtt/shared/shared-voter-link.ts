@@ -4,13 +4,13 @@ import type { Endpoint } from "../../../lib/endpoint.ts";
 import { nodeOfVoter } from "../../../lib/voter-id.ts";
 import type { VoterChannel, VoterId, VoterTransport } from "../../../replication/ports.ts";
 import { boardsReturnMs, voterBackoff } from "../link-limits.ts";
-import { type LinkSurroundings, ReconnectingLink } from "../reconnecting-link.ts";
+import { type LinkContext, ReconnectingLink } from "../reconnecting-link.ts";
 import { encodeAnnouncement, readHome } from "./announcement.ts";
 import { PresentVoters } from "./present-voters.ts";
 import { SharedBoards } from "./shared-boards.ts";
 import { hereTopic, parseSharedTopic, sharedNodeTopic, sharedVoterTopic, voterFilters } from "./shared-topics.ts";
 
-export interface SharedVoterLinkOptions extends LinkSurroundings {
+export interface SharedVoterLinkOptions extends LinkContext {
   readonly fleet: string;
   readonly self: VoterId;
   /** This voter's address in the membership, `10.99.0.1:8883`. */

@@ -19,7 +19,7 @@ export interface PacketStreamOptions {
   /** Called if the client sends a malformed packet, or one that is too large. */
   readonly onBroken: (why: Explanation) => void;
   /** Called when everything has been sent. */
-  readonly onRoom: () => void;
+  readonly onSpace: () => void;
 }
 
 const nothing = () => {};
@@ -35,7 +35,7 @@ export class PacketStream {
   #isOver = false;
   #cancelSilence = nothing;
   #cancelDrain = nothing;
-  #onRoom = nothing;
+  #onSpace = nothing;
   #underWay = 0;
   #packetsSent = 0;
 
@@ -46,7 +46,7 @@ export class PacketStream {
       this.#isOver = true;
       this.#cancelSilence();
       this.#cancelDrain();
-      this.#onRoom();
+      this.#onSpace();
     });
   }
 
@@ -120,13 +120,13 @@ export class PacketStream {
     this.#underWay -= 1;
     if (this.#underWay > 0) return;
     this.#cancelDrain();
-    this.#onRoom();
-    this.#options.onRoom();
+    this.#onSpace();
+    this.#options.onSpace();
   }
 
   #room(): Promise<void> {
     return new Promise((resolve) => {
-      this.#onRoom = resolve;
+      this.#onSpace = resolve;
     });
   }
 }

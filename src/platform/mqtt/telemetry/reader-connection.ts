@@ -45,7 +45,7 @@ export class ReaderConnection implements ReaderLine {
       stream,
       clock,
       onBroken: (why) => this.#refuse(why),
-      onRoom: () => this.#reader?.resume(),
+      onSpace: () => this.#reader?.resume(),
     });
     // An error also ends the loop that reads packets, which reports it.
     stream.on("error", () => {});

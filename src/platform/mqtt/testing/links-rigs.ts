@@ -77,7 +77,7 @@ export class SharedRig implements LinksRig {
   async agent(node: string, own?: RigVoter): Promise<ClosableAgentLink> {
     const credentials = own?.voter.credentials ?? (await this.fleet.board(node));
     const ownVoter = own === undefined ? {} : { ownVoter: own.member.address };
-    const link = new SharedAgentLink({ node, ...ownVoter, ...this.#surroundings(credentials) });
+    const link = new SharedAgentLink({ node, ...ownVoter, ...this.#environment(credentials) });
     this.fleet.atEnd(() => link.close());
     return link;
   }
@@ -89,13 +89,13 @@ export class SharedRig implements LinksRig {
   async #start(voter: TestVoter): Promise<RigVoter> {
     const { id, node, credentials } = voter;
     const member = { id, node, address: `${node}.${address}:8883`, role: "voter" } as const;
-    const transport = new SharedVoterLink({ self: id, address: member.address, ...this.#surroundings(credentials) });
+    const transport = new SharedVoterLink({ self: id, address: member.address, ...this.#environment(credentials) });
     transport.serveBoards();
     this.fleet.atEnd(() => transport.close());
     return { voter, member, transport, boards: transport.boards, stop: async () => transport.close() };
   }
 
-  #surroundings(credentials: TlsCredentials) {
+  #environment(credentials: TlsCredentials) {
     this.#starts += 1;
     return {
       fleet: this.fleet.fleet,

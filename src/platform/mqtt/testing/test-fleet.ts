@@ -10,7 +10,7 @@ import { createFleetAuthority, type FleetAuthority, openFleetAuthority } from ".
 import { ControlBroker } from "../control-broker.ts";
 import { MqttAgentLink } from "../mqtt-agent-link.ts";
 import { MqttVoterTransport } from "../mqtt-voter-transport.ts";
-import type { LinkSurroundings } from "../reconnecting-link.ts";
+import type { LinkContext } from "../reconnecting-link.ts";
 import type { TlsCredentials } from "../tls-credentials.ts";
 
 export const address = "127.0.0.1";
@@ -75,7 +75,7 @@ export class TestFleet {
   }
 
   transport(voter: TestVoter, broker: ControlBroker): MqttVoterTransport {
-    const options = { fleet: this.fleet, self: voter.id, broker, ...surroundings(voter.credentials) };
+    const options = { fleet: this.fleet, self: voter.id, broker, ...environment(voter.credentials) };
     const transport = new MqttVoterTransport(options);
     this.atEnd(() => transport.close());
     return transport;
@@ -83,7 +83,7 @@ export class TestFleet {
 
   agentLink(node: string, credentials: TlsCredentials, ownVoter?: string): MqttAgentLink {
     const own = ownVoter === undefined ? {} : { ownVoter };
-    const link = new MqttAgentLink({ fleet: this.fleet, node, ...own, ...surroundings(credentials) });
+    const link = new MqttAgentLink({ fleet: this.fleet, node, ...own, ...environment(credentials) });
     this.atEnd(() => link.close());
     return link;
   }
@@ -108,7 +108,7 @@ export class TestFleet {
   }
 }
 
-function surroundings(credentials: TlsCredentials): LinkSurroundings {
+function environment(credentials: TlsCredentials): LinkContext {
   return { clock: systemClock, random: seededRandom(7), logger: silentLogger, credentials: () => credentials };
 }
 

@@ -1,8 +1,8 @@
 import { stat, statfs } from "node:fs/promises";
-import type { DiskRoom } from "../../../agent/ports.ts";
+import type { DiskSpace } from "../../../agent/ports.ts";
 
 /** Of the file system that holds `path`, as far as programs other than root's may fill it. */
-export async function readDiskRoom(path: string): Promise<DiskRoom> {
+export async function readDiskSpace(path: string): Promise<DiskSpace> {
   const [{ blocks, bavail, bsize, files, ffree }, { dev }] = await Promise.all([statfs(path), stat(path)]);
   // Some file systems, such as btrfs, make inodes as they need them, and report none.
   return {

@@ -18,10 +18,10 @@ import type { Board } from "../board/board.ts";
 import { newVoterId } from "../commands/new-board.ts";
 
 /**
- * Asks for a new seat, writes down what the fleet answers, and returns the board under its new voter id. `brokers` are
- * the voters', `10.99.0.2:8883`. Throws the last one's refusal, `ApiError` with 403 where the board is to have no seat.
+ * Asks for a new membership, writes down what the fleet answers, and returns the board under its new voter id. `brokers` are
+ * the voters', `10.99.0.2:8883`. Throws the last one's refusal, `ApiError` with 403 where the board is to have no membership.
  */
-export async function askForSeat(board: Board, brokers: readonly string[], signal: AbortSignal) {
+export async function askForMembership(board: Board, brokers: readonly string[], signal: AbortSignal) {
   const { identity, credentials, directory } = board;
   const pki = credentials.current;
   const { node, address } = identity;
@@ -30,10 +30,10 @@ export async function askForSeat(board: Board, brokers: readonly string[], signa
   const answer = joinAnswerSchema.parse(await askVoters(board, brokers, { path: rejoinPath, body: request }, signal));
   const certificatePem = `${answer.certificatePem.trim()}\n${pki.caPem}`;
   const members = parseMembers(answer.members);
-  const seated = { ...identity, voterId, voters: answer.voters, members, bootstrap: false };
-  await directory.replace(seated, certificatePem, answer.encryptionKeys);
+  const admitted = { ...identity, voterId, voters: answer.voters, members, bootstrap: false };
+  await directory.replace(admitted, certificatePem, answer.encryptionKeys);
   credentials.replace({ ...pki, certificatePem });
-  return { voterId, board: { ...board, identity: seated } };
+  return { voterId, board: { ...board, identity: admitted } };
 }
 
 /** Whether `voterId` is still valid. Throws if none of `brokers` can tell. */

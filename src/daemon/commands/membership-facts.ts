@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { z } from "zod";
-import type { SeatFacts } from "../../doctor/facts.ts";
+import type { MembershipFacts } from "../../doctor/facts.ts";
 import type { HostRoot } from "../../doctor/ports.ts";
 import { type BoardIdentity, parseIdentity } from "../../platform/host/board-identity.ts";
 import { knownItems, parseIpListing } from "../../platform/host/network/parse-ip-listing.ts";
@@ -15,7 +15,11 @@ const interfaceSchema = z.object({
 });
 
 /** Undefined where the board is no voter, or its fleet meets at a shared broker. */
-export async function readSeat(root: HostRoot, dataDir: string, ask: AskLan): Promise<SeatFacts | undefined> {
+export async function readMembership(
+  root: HostRoot,
+  dataDir: string,
+  ask: AskLan,
+): Promise<MembershipFacts | undefined> {
   const identity = readIdentity(await root.text(join(dataDir, "identity.json")));
   const caPem = await root.text(join(dataDir, "pki/ca.crt"));
   if (identity?.voterId === undefined || identity.sharedBroker !== undefined || caPem === undefined) return undefined;

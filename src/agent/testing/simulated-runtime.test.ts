@@ -1,6 +1,6 @@
-import { VirtualClock } from "../lib/testing/virtual-clock.ts";
-import { SimulatedRuntime } from "./runtime-simulated.ts";
-import { conformanceImage, endsWithThree, missingProgram, runtimeConformance } from "./testing/runtime-conformance.ts";
+import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
+import { conformanceImage, endsWithThree, missingProgram, runtimeConformance } from "./runtime-conformance.ts";
+import { SimulatedRuntime } from "./simulated-runtime.ts";
 
 runtimeConformance(
   "the simulated engine",

@@ -1,12 +1,12 @@
 /** The memory and the processes that a board has left, from the kernel's own counters. */
 import { join } from "node:path";
-import type { BoardRoom } from "../../../agent/ports.ts";
+import type { BoardCapacity } from "../../../agent/ports.ts";
 import { kernelText } from "./kernel-text.ts";
 
 const bytesPerKibibyte = 1024;
 
 /** `root` is another than the board's own in tests. */
-export function readBoardRoom(root = "/"): BoardRoom {
+export function readBoardCapacity(root = "/"): BoardCapacity {
   const read = (path: string) => kernelText(join(root, "proc", path));
   const meminfo = read("meminfo");
   const memory = (field: string) =>

@@ -16,7 +16,7 @@ import { DamagedVoterError, type Member, type VoterId } from "../../replication/
 import { DamagedStateError } from "../../store/layout.ts";
 import { isFinal } from "../board/ask-voters.ts";
 import type { Board } from "../board/board.ts";
-import { askForSeat, askStanding } from "./ask-for-seat.ts";
+import { askForMembership, askStanding } from "./ask-for-membership.ts";
 import { openStoredAuthority } from "./fleet-key.ts";
 import { quarantine } from "./quarantine.ts";
 import type { Voter } from "./start-voter.ts";
@@ -25,7 +25,7 @@ import { watchMembership } from "./watch-membership.ts";
 
 const retry = { delayMsMin: 500, delayMsMax: 15_000 };
 
-export class VoterSeat {
+export class VoterMembership {
   #board: Board;
   readonly #fail: (error: unknown) => void;
   readonly #stopping = new AbortController();
@@ -41,10 +41,10 @@ export class VoterSeat {
   }
 
   /** Throws `UsageError` if the board can neither vote nor request a new voter id. */
-  static async open(board: Board, fail: (error: unknown) => void): Promise<VoterSeat> {
-    const seat = new VoterSeat(board, fail);
-    await seat.#openVoter();
-    return seat;
+  static async open(board: Board, fail: (error: unknown) => void): Promise<VoterMembership> {
+    const membership = new VoterMembership(board, fail);
+    await membership.#openVoter();
+    return membership;
   }
 
   /** The board is a voter, but has no address on which it could listen. */
@@ -56,7 +56,7 @@ export class VoterSeat {
   invite(brokers: readonly string[]): void {
     if (this.#voter !== undefined || this.#rejoining !== undefined || this.#lacksAddress) return;
     if (this.#stopping.signal.aborted) return;
-    this.#board.surroundings.log.info("invited to become a voter");
+    this.#board.environment.log.info("invited to become a voter");
     this.#startRejoin(brokers);
   }
 
@@ -79,10 +79,10 @@ export class VoterSeat {
 
   /** The fleet's CA, where this board is a voter that knows its key. */
   async authority(): Promise<FleetAuthority | undefined> {
-    const { credentials, surroundings, identity } = this.#board;
+    const { credentials, environment, identity } = this.#board;
     if (this.#voter === undefined) return undefined;
     const { caPem } = credentials.current;
-    return openStoredAuthority(this.#voter.store, caPem, surroundings.clock, identity.serviceCidr);
+    return openStoredAuthority(this.#voter.store, caPem, environment.clock, identity.serviceCidr);
   }
 
   /** The time according to another voter; undefined if none knows it or this board is not a voter. Never rejects. */
@@ -108,7 +108,7 @@ export class VoterSeat {
   }
 
   async #openVoter(): Promise<void> {
-    const { identity, directory, surroundings } = this.#board;
+    const { identity, directory, environment } = this.#board;
     const { voterId } = identity;
     if (voterId === undefined) return;
     try {
@@ -116,7 +116,7 @@ export class VoterSeat {
     } catch (error) {
       if (error instanceof AbsentAddressError) {
         this.#lacksAddress = true;
-        surroundings.log.warn("the board has no address: its voter waits for one, its pods keep running", {
+        environment.log.warn("the board has no address: its voter waits for one, its pods keep running", {
           reason: error.message,
         });
         return;
@@ -124,8 +124,8 @@ export class VoterSeat {
       if (!isDamaged(error)) throw error;
       const others = await this.#others();
       if (others.length === 0) throw noOtherVoters(error);
-      const place = await quarantine(directory.path, surroundings.clock.nowMs());
-      surroundings.log.warn("voter data is damaged: quarantined, requesting a new voter id", {
+      const place = await quarantine(directory.path, environment.clock.nowMs());
+      environment.log.warn("voter data is damaged: quarantined, requesting a new voter id", {
         reason: reasonOf(error),
         former: voterId,
         quarantine: place,
@@ -143,10 +143,10 @@ export class VoterSeat {
 
   async #rejoin(brokers: readonly string[]): Promise<void> {
     const { signal } = this.#stopping;
-    const { clock, random, log } = this.#board.surroundings;
+    const { clock, random, log } = this.#board.environment;
     for (let failures = 0; ; failures += 1) {
       try {
-        const { board, voterId } = await askForSeat(this.#board, [...brokers, ...this.#found], signal);
+        const { board, voterId } = await askForMembership(this.#board, [...brokers, ...this.#found], signal);
         this.#board = board;
         log.info("received a new voter id", { voter: voterId });
         await this.#start(voterId);
@@ -172,7 +172,7 @@ export class VoterSeat {
     this.#voter = voter;
     useOptimizingCompilers();
     voter.setFound(this.#found);
-    const { clock } = this.#board.surroundings;
+    const { clock } = this.#board.environment;
     const ask = () => this.#checkStanding(voter, voterId).catch((error: unknown) => this.#failed(error));
     this.#endWatch = watchMembership({ store: voter.store, clock, ask });
   }
@@ -180,25 +180,25 @@ export class VoterSeat {
   /** A voter that was removed continues as a plain board; one whose id was replaced requests a new id. */
   async #checkStanding(voter: Voter, voterId: VoterId): Promise<void> {
     const { signal } = this.#stopping;
-    const { directory, surroundings } = this.#board;
+    const { directory, environment } = this.#board;
     const others = await this.#others();
     const asked = [...others, ...this.#found];
     const standing = await askStanding(this.#board, asked, voterId, signal).catch((error: unknown) =>
       // The whole board was removed from the fleet.
-      isFinal(error) ? { isMember: false, hasSeat: false } : undefined,
+      isFinal(error) ? { isMember: false, hasMembership: false } : undefined,
     );
     if (standing === undefined || standing.isMember || signal.aborted) return;
     this.#endWatch();
     await voter.stop();
     this.#voter = undefined;
-    await quarantine(directory.path, surroundings.clock.nowMs());
-    if (standing.hasSeat) this.#startRejoin(others);
+    await quarantine(directory.path, environment.clock.nowMs());
+    if (standing.hasMembership) this.#startRejoin(others);
     else await this.#becomeBoard(`${voterId} was removed from the fleet's voters`);
   }
 
   async #becomeBoard(reason: string): Promise<void> {
-    const { identity, credentials, directory, surroundings } = this.#board;
-    surroundings.log.info("no longer a voter; the board keeps running its pods", { reason });
+    const { identity, credentials, directory, environment } = this.#board;
+    environment.log.info("no longer a voter; the board keeps running its pods", { reason });
     if (identity.voterId === undefined) return;
     const { voterId: _, ...rest } = identity;
     const voters = await this.#others();
@@ -211,13 +211,13 @@ export class VoterSeat {
 
   /** Damaged data is quarantined, so that the next start does not use it. */
   #failed(error: unknown): void {
-    const { directory, surroundings } = this.#board;
+    const { directory, environment } = this.#board;
     if (!isDamaged(error) && !(error instanceof TerminalError)) {
       this.#fail(error);
       return;
     }
     this.#others()
-      .then((others) => (others.length > 0 ? quarantine(directory.path, surroundings.clock.nowMs()) : undefined))
+      .then((others) => (others.length > 0 ? quarantine(directory.path, environment.clock.nowMs()) : undefined))
       .then(
         () => this.#fail(error),
         (failure: unknown) => this.#fail(failure),

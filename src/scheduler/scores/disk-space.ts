@@ -6,7 +6,7 @@ import { diskBytes } from "../../api/rules/volumes/matching-volume.ts";
 import type { Score } from "../candidate.ts";
 import { bytesToCreate, volumesToCreate } from "../new-volumes.ts";
 
-export const diskRoom: Score = {
+export const diskSpace: Score = {
   name: "disk-room",
   // More than all others together: data stays where it once is.
   weight: 10,

@@ -2,10 +2,10 @@
  * A `Runtime` without containers that follows the rules of a real engine, so that a thousand boards fit into one
  * process.
  */
-import type { Clock } from "../lib/clock.ts";
+import type { Clock } from "../../lib/clock.ts";
 import {
   type ContainerChange,
-  type DiskRoom,
+  type DiskSpace,
   type DiskUse,
   type Runtime,
   type RuntimeContainer,
@@ -15,8 +15,8 @@ import {
   RuntimeUnavailableError,
   type StoredImage,
   type UsageReading,
-} from "./ports.ts";
-import { SimulatedLog, SimulatedSession } from "./runtime-simulated-output.ts";
+} from "../ports.ts";
+import { SimulatedLog, SimulatedSession } from "./simulated-output.ts";
 
 interface Simulated {
   spec: RuntimeContainerSpec;
@@ -284,7 +284,7 @@ export class SimulatedRuntime implements Runtime {
     this.#check();
     if (this.#options.registry?.(reference) === false) throw new Error(`manifest for ${reference} not found`);
     const bytes = this.#options.disk?.imageBytes(reference) ?? 0;
-    if (bytes > 0 && (await this.imageRoom()).freeBytes < bytes)
+    if (bytes > 0 && (await this.imageSpace()).freeBytes < bytes)
       throw new Error(`failed to register layer: write /layer: no space left on device`);
     this.#images.set(reference, this.#options.clock.nowMs());
   }
@@ -313,7 +313,7 @@ export class SimulatedRuntime implements Runtime {
     for (const name of names) this.#images.delete(name);
   }
 
-  async imageRoom(): Promise<DiskRoom> {
+  async imageSpace(): Promise<DiskSpace> {
     this.#check();
     const { disk } = this.#options;
     if (disk !== undefined) {
