@@ -139,8 +139,7 @@ export default {
       severity: "error",
       comment:
         "The types of two files need each other. Join the files where they are short; otherwise import the type of a part, such as the kind's spec, from a file of its own.",
-      // These rooms still have some between them.
-      from: { path: "^src/", pathNot: `^src/(telemetry|replication|network|daemon)/|${tests}` },
+      from: {},
       to: { circular: true },
     },
     {

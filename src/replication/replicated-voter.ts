@@ -29,12 +29,12 @@ import {
   type VoterOperations,
   type VoterTransport,
 } from "./ports.ts";
-import { type DriverCounts, RaftDriver } from "./raft-driver.ts";
+import { RaftDriver } from "./raft-driver.ts";
 import { Requests, type SendCall } from "./requests.ts";
 import { StateAgreement, type StateReport } from "./state-agreement.ts";
 import { TickTimer } from "./tick-timer.ts";
 import type { ReplicationTuning } from "./tuning.ts";
-import type { VoterMeters } from "./voter-meters.ts";
+import type { VoterMeters, VoterMetrics } from "./voter-meters.ts";
 
 export interface VoterOptions {
   readonly raft: Raft;
@@ -55,14 +55,6 @@ export interface VoterOptions {
   readonly context: string | undefined;
   readonly meters: VoterMeters;
   readonly onFailure: (error: unknown) => void;
-}
-
-export interface VoterMetrics extends DriverCounts {
-  readonly role: Raft["role"];
-  readonly term: number;
-  readonly commitIndex: number;
-  readonly appliedIndex: number;
-  readonly logBytesWritten: number;
 }
 
 export class ReplicatedVoter implements ReplicatedStore, VoterOperations {

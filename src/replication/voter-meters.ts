@@ -1,12 +1,25 @@
 /** The metrics of a voter. `docs/design/metrics.md` documents every name. */
+
 import type { Clock } from "../lib/clock.ts";
 import { type Counter, type Histogram, MetricRegistry } from "../lib/metrics.ts";
+import type { Raft } from "../raft/raft.ts";
 import type { Disk } from "./log/disk.ts";
 import { MeasuredDisk } from "./log/measured-disk.ts";
-import type { ReplicatedVoter } from "./replicated-voter.ts";
+import type { ReplicatedStore } from "./ports.ts";
+import type { DriverCounts } from "./raft-driver.ts";
 
 /** From a fast SSD to a busy SD card. */
 const durationBounds = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+
+export interface VoterMetrics extends DriverCounts {
+  readonly role: Raft["role"];
+  readonly term: number;
+  readonly commitIndex: number;
+  readonly appliedIndex: number;
+  readonly logBytesWritten: number;
+}
+
+type MeteredVoter = ReplicatedStore & { readonly metrics: VoterMetrics };
 
 export class VoterMeters {
   readonly disk: MeasuredDisk;
@@ -53,7 +66,7 @@ export class VoterMeters {
     }
   }
 
-  watch(voter: ReplicatedVoter): void {
+  watch(voter: MeteredVoter): void {
     let known: string | undefined;
     voter.onLeadership((leadership) => {
       const leader = leadership.role === "leader" ? voter.self : leadership.leader?.id;
@@ -65,7 +78,7 @@ export class VoterMeters {
     this.#showDisk(voter);
   }
 
-  #showRaft(voter: ReplicatedVoter): void {
+  #showRaft(voter: MeteredVoter): void {
     const registry = this.#registry;
     registry.gauge("bramble_raft_term", "The term this voter is in.", () => voter.metrics.term);
     registry.gauge("bramble_raft_is_leader", "1 where this voter leads.", () =>
@@ -87,7 +100,7 @@ export class VoterMeters {
     );
   }
 
-  #showDisk(voter: ReplicatedVoter): void {
+  #showDisk(voter: MeteredVoter): void {
     const registry = this.#registry;
     registry.gauge("bramble_log_bytes", "What the Raft log takes on the disk.", () => this.disk.bytes);
     registry.gauge("bramble_log_segments", "Files of the Raft log.", () => this.disk.segments);

@@ -4,7 +4,7 @@ import { findCondition } from "../../api/meta/condition.ts";
 import { parseTime } from "../../api/meta/time.ts";
 import type { NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
 import type { BoardPresence } from "../topics/fleet-view.ts";
-import type { Trouble } from "./plan.ts";
+import type { Trouble } from "./trouble.ts";
 
 export interface HeardMetrics {
   readonly metrics: NodeMetrics;

@@ -1,4 +1,5 @@
 /** Computes all current problems that need a person's attention, anew after each change. */
+
 import type { CronJob } from "../../api/kinds/batch/cron-job.ts";
 import type { Job } from "../../api/kinds/batch/job.ts";
 import type { Node } from "../../api/kinds/node.ts";
@@ -10,6 +11,7 @@ import type { WorkloadTelemetry } from "../../protocol/telemetry/workload-teleme
 import type { BoardPresence } from "../topics/fleet-view.ts";
 import { boardTroubles, type HeardMetrics } from "./board-troubles.ts";
 import { scheduleTrouble } from "./schedule-troubles.ts";
+import type { Trouble } from "./trouble.ts";
 import { unclaimedVolume } from "./unclaimed-volumes.ts";
 import { waitingPods } from "./waiting-pods.ts";
 import { podTrouble, rolloutTrouble, type WorkloadState } from "./workload-troubles.ts";
@@ -26,9 +28,6 @@ export interface TroubleView {
   readonly volumes: readonly PersistentVolume[];
   readonly nowMs: number;
 }
-
-/** Found, and not yet dated: `since` is there where it is known from elsewhere. */
-export type Trouble = Omit<Attention, "since"> & { readonly since?: string };
 
 export interface AttentionPlan {
   /** By the id of their topic. */

@@ -3,7 +3,7 @@ import type { CronJob } from "../../api/kinds/batch/cron-job.ts";
 import type { Job } from "../../api/kinds/batch/job.ts";
 import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
 import { parseTime } from "../../api/meta/time.ts";
-import type { Trouble } from "./plan.ts";
+import type { Trouble } from "./trouble.ts";
 
 /**
  * `jobs` are those of the CronJob. Only few failed ones are kept, so the CronJob's status says whether a later run has

@@ -2,7 +2,7 @@
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../api/volume-names.ts";
 import { ownValue } from "../../lib/own-value.ts";
-import type { Trouble } from "./plan.ts";
+import type { Trouble } from "./trouble.ts";
 
 export function unclaimedVolume({ metadata, spec, status }: PersistentVolume): Trouble | undefined {
   if (status.phase !== "Released" || metadata.deletionTimestamp !== undefined) return undefined;

@@ -4,7 +4,7 @@ import { findCondition } from "../../api/meta/condition.ts";
 import { parseTime } from "../../api/meta/time.ts";
 import { podOwner } from "../topics/pod.ts";
 import { failureOf } from "../topics/pod-trouble.ts";
-import type { Trouble } from "./plan.ts";
+import type { Trouble } from "./trouble.ts";
 
 export interface WaitingPods {
   /** By the id of their topic. */

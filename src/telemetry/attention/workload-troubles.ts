@@ -3,7 +3,7 @@ import { type Pod, restartCount } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import type { WorkloadTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import { failureOf } from "../topics/pod-trouble.ts";
-import type { Trouble } from "./plan.ts";
+import type { Trouble } from "./trouble.ts";
 
 export interface WorkloadState {
   readonly resource: string;
