@@ -1,11 +1,12 @@
 /** How long a rollout waits for boards that vanish during it, and the condition that names them. */
+
 import { type ConditionStatus, findCondition, withCondition } from "../api/meta/condition.ts";
 import { formatTime } from "../api/meta/time.ts";
 import { allBoardsReached, waitsForBoards } from "../api/rules/daemon-set/boards-reached.ts";
+import { doublingMs } from "../lib/backoff.ts";
 
 /** A board that only restarts is back within this time. */
-const timeoutMsMin = 60_000;
-const timeoutMsMax = 3_600_000;
+const timeouts = { delayMsMin: 60_000, delayMsMax: 3_600_000 };
 const namesMax = 20;
 
 /**
@@ -13,7 +14,7 @@ const namesMax = 20;
  * that, so each further board doubles the time for all: a bad update must not take down the fleet board by board.
  */
 export function rolloutTimeoutMs(vanished: number): number {
-  return Math.min(timeoutMsMax, timeoutMsMin * 2 ** Math.max(0, vanished - 1));
+  return doublingMs(timeouts, Math.max(0, vanished - 1));
 }
 
 export interface UnreachedBoards {

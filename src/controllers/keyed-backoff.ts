@@ -1,5 +1,5 @@
 /** Back-off by key: the delay doubles with each failure, and resets after a quiet time. */
-import type { BackoffLimits } from "../lib/backoff.ts";
+import { type BackoffLimits, doublingMs } from "../lib/backoff.ts";
 
 interface Failures {
   readonly count: number;
@@ -25,13 +25,10 @@ export class KeyedBackoff {
   }
 
   failed(key: string, nowMs: number): void {
-    const { delayMsMin, delayMsMax } = this.#limits;
+    const { delayMsMax } = this.#limits;
     for (const [each, { untilMs }] of this.#failures) if (nowMs - untilMs > 2 * delayMsMax) this.#failures.delete(each);
     const count = (this.#failures.get(key)?.count ?? 0) + 1;
-    this.#failures.set(key, {
-      count,
-      untilMs: nowMs + Math.min(delayMsMax, delayMsMin * 2 ** Math.min(count - 1, 20)),
-    });
+    this.#failures.set(key, { count, untilMs: nowMs + doublingMs(this.#limits, count - 1) });
   }
 
   /** Resets the delay of `key`. */

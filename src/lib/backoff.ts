@@ -5,11 +5,16 @@ export interface BackoffLimits {
   readonly delayMsMax: number;
 }
 
+/** `delayMsMin` for `attempt` 0, doubled with each further attempt, and at most `delayMsMax`. */
+export function doublingMs(limits: BackoffLimits, attempt: number): number {
+  return Math.min(limits.delayMsMax, limits.delayMsMin * 2 ** Math.min(attempt, 30));
+}
+
 /**
  * The delay before retry `attempt` (from 0). It doubles from `delayMsMin` to `delayMsMax`; its upper half is random, so
  * that many boards that have lost the same peer do not reconnect at the same moment.
  */
 export function backoffMs(limits: BackoffLimits, attempt: number, random: Random): number {
-  const ceiling = Math.min(limits.delayMsMax, limits.delayMsMin * 2 ** Math.min(attempt, 30));
+  const ceiling = doublingMs(limits, attempt);
   return ceiling / 2 + (ceiling / 2) * random.next();
 }

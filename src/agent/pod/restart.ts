@@ -1,11 +1,12 @@
 /** Decides when an ended container is started again, with the restart policies and the back-off of Kubernetes. */
+
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isSidecar } from "../../api/kinds/pod-state.ts";
+import { doublingMs } from "../../lib/backoff.ts";
 import type { ContainerRole, PodContainer } from "./observed-pod.ts";
 
-const firstDelayMs = 10_000;
-const delayMsMax = 300_000;
+const delays = { delayMsMin: 10_000, delayMsMax: 300_000 };
 /** After this run time a container counts as healthy, and its back-off starts again. */
 const wellAfterMs = 600_000;
 
@@ -26,7 +27,7 @@ export function restarts(policy: RestartPolicy, ended: PodContainer): boolean {
 /** The delay before a container is restarted after `ended`: none, then 10 s, doubling up to 5 min. */
 export function restartDelayMs(ended: PodContainer): number {
   const level = effectiveLevel(ended);
-  return level === 0 ? 0 : Math.min(delayMsMax, firstDelayMs * 2 ** Math.min(level - 1, 10));
+  return level === 0 ? 0 : doublingMs(delays, level - 1);
 }
 
 /**

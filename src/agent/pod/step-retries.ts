@@ -1,5 +1,5 @@
 /** The failed steps of a pod, and when each can be repeated. */
-import { type BackoffLimits, backoffMs } from "../../lib/backoff.ts";
+import { type BackoffLimits, backoffMs, doublingMs } from "../../lib/backoff.ts";
 import type { Random } from "../../lib/random.ts";
 import type { Problem } from "./container-status.ts";
 
@@ -46,7 +46,7 @@ export class StepRetries {
     const isPull = problem.reason === "ErrImagePull";
     const limits = isPull ? image : other;
     // Not the exact time, which would change the status with each attempt.
-    const withinSeconds = Math.min(limits.delayMsMax, limits.delayMsMin * 2 ** Math.min(attempt, 30)) / 1_000;
+    const withinSeconds = doublingMs(limits, attempt) / 1_000;
     this.#problems.set(name, isPull && attempt > 0 ? backOff(problem, withinSeconds) : problem);
     this.#retryAtMs.set(name, nowMs + backoffMs(limits, attempt, this.#random));
     return withinSeconds;

@@ -2,7 +2,9 @@
  * When a certificate may be ordered again after failures. This is kept in the store, because certificate authorities limit
  * failed orders, and the next leader must respect that, too.
  */
+
 import { formatTime, parseTime } from "../../api/meta/time.ts";
+import { doublingMs } from "../../lib/backoff.ts";
 
 export interface FailedOrders {
   /** Since the last certificate. */
@@ -13,8 +15,7 @@ export interface FailedOrders {
 }
 
 /** Let's Encrypt allows 5 failures in an hour for each host. */
-const delayMsMin = 15 * 60_000;
-const delayMsMax = 24 * 60 * 60_000;
+const delays = { delayMsMin: 15 * 60_000, delayMsMax: 24 * 60 * 60_000 };
 /** People correct their settings and want to see the effect at once. */
 const correctionsMax = 3;
 
@@ -25,7 +26,7 @@ export function afterFailure(
   notBeforeMs = 0,
 ): FailedOrders {
   const count = (before?.count ?? 0) + 1;
-  const delayMs = Math.min(delayMsMax, delayMsMin * 2 ** Math.min(count - 1, 10));
+  const delayMs = doublingMs(delays, count - 1);
   return { count, retryAtMs: Math.max(nowMs + delayMs, notBeforeMs), asked };
 }
 

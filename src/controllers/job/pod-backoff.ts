@@ -1,11 +1,12 @@
 /** Computes how long a Job waits before it replaces failed pods. */
+
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isDisrupted } from "../../api/kinds/pod-disruption.ts";
+import { doublingMs } from "../../lib/backoff.ts";
 import { earlierFailures, endedAtMs, hasFailed } from "./job-pod.ts";
 import type { Tally } from "./tally.ts";
 
-const delayMsMin = 10_000;
-const delayMsMax = 600_000;
+const delays = { delayMsMin: 10_000, delayMsMax: 600_000 };
 
 /**
  * 10 s, 20 s, 40 s … depending on the failures since the last success. The time is computed from the pods themselves,
@@ -30,5 +31,5 @@ export function indexWaitMs(failed: Pod | undefined, nowMs: number): number {
 
 function waitMs(failures: number, lastMs: number, nowMs: number): number {
   if (failures === 0) return 0;
-  return Math.max(0, lastMs + Math.min(delayMsMax, delayMsMin * 2 ** Math.min(failures - 1, 10)) - nowMs);
+  return Math.max(0, lastMs + doublingMs(delays, failures - 1) - nowMs);
 }

@@ -3,6 +3,7 @@
  * switch has failed, and the other boards lack room for all pods. And the wait is longer if the board was lost several
  * times recently, so that a loose plug does not move its pods again and again.
  */
+import { doublingMs } from "../../lib/backoff.ts";
 
 /**
  * How long the pods of a lost board stay ready. Perhaps only the process `bramble` has ended, and the service manager
@@ -11,8 +12,7 @@
 const restartMs = 20_000;
 /** Only losses within this time count. */
 const memoryMs = 600_000;
-const firstWaitMs = 10_000;
-const waitMsMax = 300_000;
+const holds = { delayMsMin: 10_000, delayMsMax: 300_000 };
 
 /** Whether more than half of the boards, and at least two, are lost. */
 export function isMostLost(lostCount: number, boardCount: number): boolean {
@@ -24,7 +24,7 @@ export function isMostLost(lostCount: number, boardCount: number): boolean {
  * the last ten minutes.
  */
 export function holdMs(lossCount: number): number {
-  return lossCount <= 1 ? 0 : Math.min(waitMsMax, firstWaitMs * 2 ** (lossCount - 2));
+  return lossCount <= 1 ? 0 : doublingMs(holds, lossCount - 2);
 }
 
 /** Counts the losses of each board. A new leader starts from zero. */

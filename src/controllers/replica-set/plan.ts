@@ -1,6 +1,8 @@
 /** Decides how many pods a set creates or deletes. Pure: the same snapshot always yields the same plan. */
+
 import type { Pod } from "../../api/kinds/pod.ts";
 import { parseTime } from "../../api/meta/time.ts";
+import { doublingMs } from "../../lib/backoff.ts";
 import { type BoardFacts, inDeletionOrder } from "./deletion-order.ts";
 import { isActive, type Replicated } from "./replicated.ts";
 
@@ -32,8 +34,7 @@ export function planReplicas({ set, pods, boards, refusedWaitMs, nowMs }: Replic
   return { type: "delete", pods: inDeletionOrder(active, boards, nowMs).slice(0, surplus) };
 }
 
-const replacementDelayMsMin = 1000;
-const replacementDelayMsMax = 300_000;
+const replacementDelays = { delayMsMin: 1000, delayMsMax: 300_000 };
 /** Only failures within this time count. */
 const failuresWithinMs = 900_000;
 
@@ -48,6 +49,6 @@ function replacementWaitMs(set: Replicated, pods: readonly Pod[], nowMs: number)
     .filter((ms) => nowMs - ms < failuresWithinMs);
   const repeated = bornMs.length - set.spec.replicas;
   if (repeated <= 0) return 0;
-  const delayMs = Math.min(replacementDelayMsMax, replacementDelayMsMin * 2 ** Math.min(repeated - 1, 20));
+  const delayMs = doublingMs(replacementDelays, repeated - 1);
   return Math.min(delayMs, Math.max(0, Math.max(...bornMs) + delayMs - nowMs));
 }

@@ -1,10 +1,12 @@
 /** Interactive sessions with containers, over the engine's hijacked connections. */
+
 import { Duplex } from "node:stream";
 import { setTimeout as pause } from "node:timers/promises";
 import type Dockerode from "dockerode";
 import type { Exec } from "dockerode";
 import type { RuntimeSession, RuntimeSessionOptions } from "../../agent/ports.ts";
 import { assert } from "../../lib/assert.ts";
+import { doublingMs } from "../../lib/backoff.ts";
 import { demultiplex, type EngineFrame } from "./demultiplex.ts";
 import { statusOf } from "./docker-errors.ts";
 
@@ -12,8 +14,7 @@ import { statusOf } from "./docker-errors.ts";
  * The engine leaves a session at these keys. Its own choice, Ctrl-P and Ctrl-Q, would hold back every Ctrl-P of a shell.
  */
 const detachKeys = "ctrl-^,ctrl-_,ctrl-^";
-const pollMsMin = 10;
-const pollMsMax = 500;
+const pollDelays = { delayMsMin: 10, delayMsMax: 500 };
 const beginningMsMax = 30_000;
 
 /** A command in the container `id`, which runs. */
@@ -38,10 +39,10 @@ export async function openExec(
     resize: (columns, rows) => resizing(tty, () => exec.resize({ w: columns, h: rows })),
     async exitCode() {
       // A command may close its output long before it ends.
-      for (let waitMs = pollMsMin; ; waitMs = Math.min(2 * waitMs, pollMsMax)) {
+      for (let attempt = 0; ; attempt += 1) {
         const { Running: isRunning, ExitCode: code } = await exec.inspect();
         if (!isRunning || isClosed) return code ?? -1;
-        await pause(waitMs);
+        await pause(doublingMs(pollDelays, attempt));
       }
     },
     async close() {
@@ -111,11 +112,11 @@ async function resizing(tty: boolean, resize: () => Promise<unknown>): Promise<v
 
 /** Kills a command that still runs, for the engine does not; one that only begins, as soon as it has begun. */
 export async function endExec(exec: Exec): Promise<void> {
-  for (let waitedMs = 0; waitedMs < beginningMsMax; waitedMs += pollMsMax) {
+  for (let waitedMs = 0; waitedMs < beginningMsMax; waitedMs += pollDelays.delayMsMax) {
     const { Running: isRunning, Pid: pid, ExitCode: code } = await exec.inspect();
     if (isRunning && pid > 0) return killGroup(pid);
     if (code !== null) return;
-    await pause(pollMsMax);
+    await pause(pollDelays.delayMsMax);
   }
 }
 

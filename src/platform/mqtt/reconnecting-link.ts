@@ -1,7 +1,7 @@
 /** A connection that is made again whenever it is lost, to the first of its targets that answers. */
 import type { Socket } from "node:net";
 import { isDeepStrictEqual } from "node:util";
-import { type BackoffLimits, backoffMs } from "../../lib/backoff.ts";
+import { type BackoffLimits, backoffMs, doublingMs } from "../../lib/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { formatEndpoint } from "../../lib/endpoint.ts";
 import type { Logger } from "../../lib/logger.ts";
@@ -105,7 +105,7 @@ export class ReconnectingLink {
       clientId,
       credentials: credentials(),
       clock,
-      timeoutMs: Math.min(connectTimeoutMsMax, connectTimeoutMs * 2 ** Math.min(this.#roundsFailed, 10)),
+      timeoutMs: doublingMs({ delayMsMin: connectTimeoutMs, delayMsMax: connectTimeoutMsMax }, this.#roundsFailed),
       ...(filters === undefined ? {} : { filters }),
       ...(retainedWill === undefined ? {} : { retainedWill }),
       ...(will === undefined ? {} : { will }),
