@@ -15,3 +15,10 @@ it("a result is made once while it is in use, and not kept without limit", () =>
   length("abc");
   expect(read.filter((text) => text === "abc")).toHaveLength(2);
 });
+
+it("keeps as many results as its limits allow, of texts no longer than they allow", () => {
+  const read: string[] = [];
+  const count = remembered((text) => read.push(text), { keptMax: 2, lengthMax: 3 });
+  for (const text of ["a", "b", "a", "long", "long", "c", "a"]) count(text);
+  expect(read).toEqual(["a", "b", "long", "long", "c", "a"]);
+});

@@ -1,6 +1,8 @@
 /** Expressions in the Common Expression Language (CEL), as Kubernetes' manifests contain them. */
+
 import { type ASTNode, type Environment, Optional, type ParsedExpression } from "@marcbachmann/cel-js";
 import { messageOf } from "../../lib/errors.ts";
+import { remembered } from "../../lib/remembered.ts";
 import { environmentWith, type Variables } from "./environment.ts";
 import { typedObjectName } from "./functions/patches.ts";
 import { type Budget, CostError, metered } from "./metered.ts";
@@ -57,19 +59,12 @@ export function compileExpression(text: string, variables: Variables, result: Re
   };
 }
 
-const known = new Map<string, Expression>();
-const knownMax = 1000;
+const expressionOf = remembered((_key, compile: () => Expression) => compile(), { keptMax: 1000 });
 
 /** As `compileExpression`, which remembers the expressions that are in use. Throws `CompileError`. */
 export function compiled(text: string, variables: Variables, result: ResultType): Expression {
   const key = `${Object.keys(variables).join()} ${result} ${text}`;
-  let expression = known.get(key);
-  if (expression === undefined) {
-    if (known.size >= knownMax) known.clear();
-    expression = compileExpression(text, variables, result);
-    known.set(key, expression);
-  }
-  return expression;
+  return expressionOf(key, () => compileExpression(text, variables, result));
 }
 
 /** What is wrong with an expression; undefined where nothing is. */

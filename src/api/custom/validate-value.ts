@@ -1,5 +1,7 @@
 /** Validates a value against the JSON Schema of its custom kind, with Kubernetes' messages. */
+
 import { RE2JS } from "re2js";
+import { remembered } from "../../lib/remembered.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { isPlainObject } from "../meta/schema.ts";
 import {
@@ -84,18 +86,11 @@ function textCauses(schema: StructuralSchema, value: string, path: string): Caus
   return causes;
 }
 
-const compiled = new Map<string, RE2JS>();
-const compiledMax = 1000;
+const compiled = remembered((pattern) => RE2JS.compile(pattern), { keptMax: 1000 });
 
 /** Patterns come from untrusted clients: RE2 needs time in proportion to the text, whatever the pattern. */
 function matches(pattern: string, value: string): boolean {
-  let known = compiled.get(pattern);
-  if (known === undefined) {
-    if (compiled.size >= compiledMax) compiled.clear();
-    known = RE2JS.compile(pattern);
-    compiled.set(pattern, known);
-  }
-  return known.matcher(value).find();
+  return compiled(pattern).matcher(value).find();
 }
 
 /** Whether RE2 supports a pattern. */

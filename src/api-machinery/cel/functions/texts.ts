@@ -1,6 +1,8 @@
 /** Functions of texts that the library lacks, and patterns by RE2, whose time is linear in the text. */
+
 import type { Environment } from "@marcbachmann/cel-js";
 import { RE2JS } from "re2js";
+import { remembered } from "../../../lib/remembered.ts";
 import { charge } from "../metered.ts";
 
 const sync = { async: false } as const;
@@ -43,21 +45,18 @@ export function addTextFunctions(environment: Environment): void {
     .registerFunction("string.format(list): string", formatted, sync);
 }
 
-const patterns = new Map<string, RE2JS>();
-const patternsMax = 200;
+function compilePattern(pattern: string): RE2JS {
+  charge(pattern.length);
+  return RE2JS.compile(pattern);
+}
+
+const compiledPattern = remembered(compilePattern, { keptMax: 200 });
 /** RE2 in JavaScript takes about as long for a character and a part of the pattern as a node takes. */
 const patternPart = 4;
 
 function matcher(text: string, pattern: string) {
   charge((text.length * Math.max(1, pattern.length / patternPart)) / 10);
-  let known = patterns.get(pattern);
-  if (known === undefined) {
-    charge(pattern.length);
-    if (patterns.size >= patternsMax) patterns.clear();
-    known = RE2JS.compile(pattern);
-    patterns.set(pattern, known);
-  }
-  return known.matcher(text);
+  return compiledPattern(pattern).matcher(text);
 }
 
 function findAll(text: string, pattern: string, max: number): string[] {

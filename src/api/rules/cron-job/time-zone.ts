@@ -1,4 +1,5 @@
 /** Time zones, and those from the tables of the JavaScript runtime. */
+import { remembered } from "../../../lib/remembered.ts";
 
 /** How far the zone is ahead of UTC at that moment, in milliseconds. */
 export type TimeZone = (atMs: number) => number;
@@ -6,8 +7,7 @@ export type TimeZone = (atMs: number) => number;
 /** Finds a zone by its name, `Europe/Berlin`. */
 export type TimeZones = (name: string) => TimeZone;
 
-const formats = new Map<string, Intl.DateTimeFormat>();
-const formatsMax = 100;
+const formatOf = remembered(makeFormat, { keptMax: 100 });
 
 /** The zone throws a `RangeError` if its name is unknown. */
 export function runtimeTimeZone(name: string): TimeZone {
@@ -26,13 +26,8 @@ function zoneOffsetMs(timeZone: string, atMs: number): number {
   return localMs - Math.floor(atMs / 1000) * 1000;
 }
 
-function formatOf(timeZone: string): Intl.DateTimeFormat {
-  const known = formats.get(timeZone);
-  if (known !== undefined) return known;
+function makeFormat(timeZone: string): Intl.DateTimeFormat {
   const numeric = { year: "numeric", month: "numeric", day: "numeric" } as const;
   const time = { hour: "numeric", minute: "numeric", second: "numeric", hourCycle: "h23" } as const;
-  const format = new Intl.DateTimeFormat("en-US", { timeZone, calendar: "gregory", ...numeric, ...time });
-  if (formats.size >= formatsMax) formats.clear();
-  formats.set(timeZone, format);
-  return format;
+  return new Intl.DateTimeFormat("en-US", { timeZone, calendar: "gregory", ...numeric, ...time });
 }
