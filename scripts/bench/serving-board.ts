@@ -1,7 +1,7 @@
 /** A board of this machine with so many Services, a pod to ask from and one that answers for the first of them. */
+import { publicKeyAnnotation } from "../../src/api/mesh-annotations.ts";
 import type { BoardService } from "../../src/api/services/board-service.ts";
 import { silentLogger } from "../../src/lib/logger.ts";
-import { publicKeyAnnotation } from "../../src/network/render/mesh.ts";
 import { startNetwork } from "../../src/platform/host/network/start-network.ts";
 import type { RunCommand } from "../../src/platform/host/run-command.ts";
 import { systemClock } from "../../src/platform/host/system-clock.ts";

@@ -1,7 +1,9 @@
 /** `bramble mesh`: the encrypted connections between boards. */
+
 import { type Command, Option } from "commander";
 import { z } from "zod";
 import type { ApiTransport } from "../api/exchange.ts";
+import { publicKeyAnnotation } from "../api/mesh-annotations.ts";
 import { age } from "../api/printing.ts";
 import { successBody } from "../client/reply.ts";
 import { UsageError } from "../lib/errors.ts";
@@ -49,7 +51,7 @@ async function rotateKey(api: ApiTransport, board: string, io: CliContext): Prom
   const path = `/api/v1/nodes/${encodeURIComponent(board)}`;
   const currentKey = async () => {
     const node = nodeSchema.parse(successBody(await api.request({ method: "GET", path })));
-    return node.metadata.annotations["bramble.io/wireguard-public-key"];
+    return node.metadata.annotations[publicKeyAnnotation];
   };
   const former = await currentKey();
   const startedMs = io.nowMs();

@@ -2,8 +2,9 @@
  * Replaces the board's WireGuard key when its Node asks for that. The new key is announced first, so that all boards already
  * accept it when this one begins to use it. Each step can be repeated after an interruption.
  */
+import { nextKeyAnnotation, publicKeyAnnotation } from "../api/mesh-annotations.ts";
 import type { Tunnel } from "./ports.ts";
-import { nextKeyAnnotation, publicKeyAnnotation, rotationAnnotation } from "./render/mesh.ts";
+import { rotationAnnotation } from "./render/mesh.ts";
 
 /** The last request that the board has accepted. */
 const acceptedAnnotation = "bramble.io/rotated-wireguard-key";

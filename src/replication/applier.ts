@@ -18,7 +18,6 @@ export class Applier {
   readonly machine: StateMachine;
   #term: number;
   #peers: readonly Peer[];
-  #checkpointing: Promise<void> | undefined;
 
   /** Throws `TerminalError` for a checkpoint of another version. */
   constructor(machine: StateMachine) {
@@ -42,10 +41,6 @@ export class Applier {
     return this.machine.durableIndex;
   }
 
-  get isCheckpointing(): boolean {
-    return this.#checkpointing !== undefined;
-  }
-
   apply(entry: Entry): Applied {
     const envelope = entry.type === "command" ? decodeEnvelope(entry.data) : undefined;
     const command = envelope && decodeCommand(envelope.command);
@@ -58,10 +53,7 @@ export class Applier {
   /** Makes everything applied so far durable. Writes nothing if it already is. */
   async checkpoint(): Promise<void> {
     if (this.machine.durableIndex === this.machine.appliedIndex) return;
-    this.#checkpointing = this.machine.checkpoint(this.#meta()).finally(() => {
-      this.#checkpointing = undefined;
-    });
-    await this.#checkpointing;
+    await this.machine.checkpoint(this.#meta());
   }
 
   /** A snapshot of the current state. Throws if an installed snapshot replaces the state meanwhile. */

@@ -1,4 +1,5 @@
 /** Decides what to write for each item of a board's report, and which items the board may not report. */
+
 import { isProtectedLabel } from "../../api/board-labels.ts";
 import { type Event, eventSchema } from "../../api/kinds/event.ts";
 import { boardUidOf, isMirrorPod, mirrorAnnotation } from "../../api/kinds/mirror-pod.ts";
@@ -6,6 +7,7 @@ import { type Node, nodeSchema } from "../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import { type Pod, podSchema } from "../../api/kinds/pod.ts";
 import { type PodStatus, podStatusSchema, resizeConditions } from "../../api/kinds/pod-status.ts";
+import { publicKeyAnnotation } from "../../api/mesh-annotations.ts";
 import { referencesOf } from "../../api/pod-references.ts";
 import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
 import { boardLabel } from "../../api/volume-names.ts";
@@ -77,8 +79,6 @@ function withAdvertised(reported: Node["status"], known: Node["status"]["capacit
   const { capacity, allocatable } = reported;
   return { ...reported, capacity: { ...capacity, ...advertised }, allocatable: { ...allocatable, ...advertised } };
 }
-
-const publicKeyAnnotation = "bramble.io/wireguard-public-key";
 
 /**
  * Removes a WireGuard key from a reported Node if it is another board's: that board's packets would go to this one. Returns

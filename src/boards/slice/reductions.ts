@@ -1,19 +1,27 @@
 /** Reduces objects to the fields that boards need. Their versions change only when these fields do. */
+
 import type { Namespace } from "../../api/kinds/namespace.ts";
 import type { NetworkPolicy } from "../../api/kinds/networking/network-policy.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
+import {
+  endpointAnnotation,
+  nextKeyAnnotation,
+  publicKeyAnnotation,
+  relayedAnnotation,
+  relaysAnnotation,
+} from "../../api/mesh-annotations.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
 
 const meshAnnotations = [
-  "bramble.io/wireguard-public-key",
-  "bramble.io/wireguard-next-public-key",
-  "bramble.io/wireguard-endpoint",
-  "bramble.io/wireguard-relays",
-  "bramble.io/wireguard-relayed",
+  publicKeyAnnotation,
+  nextKeyAnnotation,
+  endpointAnnotation,
+  relaysAnnotation,
+  relayedAnnotation,
 ] as const;
 
 /** A voter and the address of its control broker, as boards see it. */

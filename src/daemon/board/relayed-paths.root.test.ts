@@ -2,17 +2,14 @@
  * Five boards, two of them behind a NAT router of their own each, in networks with the same addresses, as at home. Their
  * Nodes are shared by this test instead of a fleet.
  */
+
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
+import { endpointAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import type { BoardNetwork } from "../../network/board-network.ts";
-import {
-  endpointAnnotation,
-  type MeshNode,
-  publicKeyAnnotation,
-  rotationAnnotation,
-} from "../../network/render/mesh.ts";
+import { type MeshNode, rotationAnnotation } from "../../network/render/mesh.ts";
 import { startNetwork } from "../../platform/host/network/start-network.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
 import { type BareBoard, inSandbox, startBareBoard } from "../../platform/host/testing/bare-board.ts";

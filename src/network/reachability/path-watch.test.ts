@@ -1,8 +1,10 @@
 /** A fleet in which boards publish their paths and choose relays from them, without a tunnel: time passes in steps. */
+
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { endpointAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
 import type { TunnelPeer } from "../ports.ts";
-import { endpointAnnotation, type Mesh, type MeshNode, planMesh, publicKeyAnnotation } from "../render/mesh.ts";
+import { type Mesh, type MeshNode, planMesh } from "../render/mesh.ts";
 import { writePathReport } from "../render/relays.ts";
 import { PathWatch } from "./path-watch.ts";
 

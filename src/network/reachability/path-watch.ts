@@ -1,7 +1,8 @@
 /** Remembers which boards this one reaches directly, and says what to publish when that changes. */
+import { endpointAnnotation } from "../../api/mesh-annotations.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { TunnelPeer } from "../ports.ts";
-import { endpointAnnotation, type Mesh, type MeshNode, reportOf } from "../render/mesh.ts";
+import { type Mesh, type MeshNode, reportOf } from "../render/mesh.ts";
 import { defaultKeepaliveSeconds } from "../render/peer-changes.ts";
 import type { PathReport } from "../render/relays.ts";
 import { isAwaited, isLost, judgePaths, type PathSight, type PathStates, reportPaths } from "./judge-paths.ts";

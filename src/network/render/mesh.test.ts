@@ -1,7 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { endpointAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
 import { overlaps, type Prefix, parsePrefix } from "../../lib/ipv4.ts";
-import { endpointAnnotation, type MeshNode, planMesh, publicKeyAnnotation } from "./mesh.ts";
+import { type MeshNode, planMesh } from "./mesh.ts";
 
 const key = (digit: string) => `${digit.repeat(42)}A=`;
 const node = (name: string, podCIDR?: string, publicKey = key(name.slice(-1)), endpoint?: string): MeshNode => ({

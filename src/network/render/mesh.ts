@@ -1,13 +1,10 @@
 /** Decides from the fleet's Nodes which WireGuard peers the board has, and why a Node is rejected. */
+import { endpointAnnotation, nextKeyAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
 import { contains, overlaps, type Prefix, parseAddress, parsePrefix } from "../../lib/ipv4.ts";
 import { pathAnnotations, type ReportingBoard, readPathReport, relayBetween } from "./relays.ts";
 
-export const publicKeyAnnotation = "bramble.io/wireguard-public-key";
 /** Set by people, to any new text: the board is to replace its key. */
 export const rotationAnnotation = "bramble.io/rotate-wireguard-key";
-/** The key that the board will use soon. Its peers accept it already. */
-export const nextKeyAnnotation = "bramble.io/wireguard-next-public-key";
-export const endpointAnnotation = "bramble.io/wireguard-endpoint";
 
 /** The parts of a Node that the mesh reads. */
 export interface MeshNode {

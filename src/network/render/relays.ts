@@ -3,8 +3,8 @@
  * NAT routers. Both boards must choose the same voter, because WireGuard accepts a board's packets from one peer only. So
  * the choice depends only on the annotations of the two Nodes.
  */
-const relaysAnnotation = "bramble.io/wireguard-relays";
-const relayedAnnotation = "bramble.io/wireguard-relayed";
+import { relayedAnnotation, relaysAnnotation } from "../../api/mesh-annotations.ts";
+
 export const pathAnnotations = [relaysAnnotation, relayedAnnotation] as const;
 
 /** What a board publishes about its paths. Both lists are empty while it reaches all other boards directly. */

@@ -1,13 +1,15 @@
 /** Two boards on a cable, their tunnels, their pods, and what is left of it all in the end. */
+
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, describe, expect, it, vi } from "vitest";
+import { endpointAnnotation, publicKeyAnnotation } from "../../../api/mesh-annotations.ts";
 import { podIsolation } from "../../../api/rules/network-policy/pod-isolation.ts";
 import { makePod, makePolicy } from "../../../client/testing/objects.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import type { BoardNetwork } from "../../../network/board-network.ts";
-import { endpointAnnotation, type MeshNode, publicKeyAnnotation } from "../../../network/render/mesh.ts";
+import type { MeshNode } from "../../../network/render/mesh.ts";
 import { readEndpoint, readService } from "../../../network/services/testing/service-story.ts";
 import type { RunCommand } from "../run-command.ts";
 import { systemClock } from "../system-clock.ts";

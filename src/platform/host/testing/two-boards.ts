@@ -1,9 +1,10 @@
 /** Two boards on a cable, with real networks and pods that answer on port 8080 with their name. Needs root. */
+import { endpointAnnotation, publicKeyAnnotation } from "../../../api/mesh-annotations.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
 import type { BoardNetwork } from "../../../network/board-network.ts";
-import { endpointAnnotation, type MeshNode, publicKeyAnnotation } from "../../../network/render/mesh.ts";
+import type { MeshNode } from "../../../network/render/mesh.ts";
 import { type NetworkOptions, startNetwork } from "../network/start-network.ts";
 import type { RunCommand } from "../run-command.ts";
 import { systemClock } from "../system-clock.ts";
