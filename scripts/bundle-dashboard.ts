@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, extname, join } from "node:path";
 import { brotliCompressSync, gzipSync, constants as zlib } from "node:zlib";
-import { build, type Metafile, type Plugin } from "esbuild";
+import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
 
 const contentTypes: Readonly<Record<string, string>> = {
   ".html": "text/html; charset=utf-8",
@@ -25,22 +25,7 @@ export async function bundleDashboard(source: string, directory: string): Promis
   const fresh = `${directory}.new`;
   rmSync(fresh, { recursive: true, force: true });
   mkdirSync(fresh, { recursive: true });
-  const { metafile } = await build({
-    entryPoints: { app: join(source, "main.tsx"), style: join(source, "styles/main.css") },
-    outdir: fresh,
-    entryNames: "[name]-[hash]",
-    chunkNames: "[name]-[hash]",
-    bundle: true,
-    splitting: true,
-    format: "esm",
-    target: ["chrome123", "firefox120", "safari17.5"],
-    jsx: "automatic",
-    jsxImportSource: "preact",
-    minify: true,
-    metafile: true,
-    logLevel: "warning",
-    plugins: [englishOnly],
-  });
+  const { metafile } = await build(buildOptions(source, fresh));
   const names = Object.keys(metafile.outputs).map((path) => basename(path));
   const icon = addHashed(fresh, "icon", ".svg", readFileSync(join(source, "icon.svg")));
   const named = (stem: string, extension: string) =>
@@ -67,6 +52,34 @@ export async function bundleDashboard(source: string, directory: string): Promis
   const sum = (some: readonly string[]) => some.reduce((total, name) => total + (sizeOf.get(name) ?? 0), 0);
   const first = ["index.html", icon, named("style", ".css"), ...staticImports(metafile, named("app", ".js"))];
   return { firstLoad: sum(first), all: sum([...sizeOf.keys()]) };
+}
+
+/** The files that the dashboard is made of, relative to the repository. Writes nothing. */
+export async function dashboardInputs(): Promise<readonly string[]> {
+  const root = join(import.meta.dirname, "..");
+  const options = buildOptions(join(root, "src/dashboard"), root);
+  const { metafile } = await build({ ...options, absWorkingDir: root, write: false });
+  const inputs = Object.values(metafile.outputs).flatMap((output) => Object.keys(output.inputs));
+  return inputs.filter((input) => !input.startsWith("english-only:"));
+}
+
+function buildOptions(source: string, outdir: string) {
+  return {
+    entryPoints: { app: join(source, "main.tsx"), style: join(source, "styles/main.css") },
+    outdir,
+    entryNames: "[name]-[hash]",
+    chunkNames: "[name]-[hash]",
+    bundle: true,
+    splitting: true,
+    format: "esm",
+    target: ["chrome123", "firefox120", "safari17.5"],
+    jsx: "automatic",
+    jsxImportSource: "preact",
+    minify: true,
+    metafile: true,
+    logLevel: "warning",
+    plugins: [englishOnly],
+  } satisfies BuildOptions;
 }
 
 /** A script and what it imports, without what it imports only later. */

@@ -10,7 +10,7 @@ export function commandLineDocument(): string {
   return `${[
     "# The command line",
     "`bramble help <command>` prints the same text.\n" +
-      "This page is generated from the program by `npx tsx scripts/command-line-docs.ts`.",
+      "This page is generated from the program by `node scripts/command-line-docs.ts`.",
     contents.join("\n"),
     ...commands.flatMap(sectionOf),
   ].join("\n\n")}\n`;

@@ -47,7 +47,7 @@ After a change, run \`bramble config check\`, which lists all errors with their 
 
 A board's name, address, [ports](requirements.md#ports) and fleet are not set here, but by \`bramble init\` and \`bramble join\`.
 
-This page is generated from the program by \`npx tsx scripts/configuration-reference.ts\`.
+This page is generated from the program by \`node scripts/configuration-reference.ts\`.
 
 ${chapters.join("\n")}`;
 }

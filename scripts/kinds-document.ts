@@ -14,7 +14,7 @@ export function kindsDocument(): string {
     "# Kinds and fields",
     "The API also accepts fields that have no effect yet, so that you can use existing manifests.\n" +
       "`kubectl` prints a warning when you use one of them.",
-    "This page is generated from `src/api/effects` by `npx tsx scripts/kinds-docs.ts`.",
+    "This page is generated from `src/api/effects` by `node scripts/kinds-docs.ts`.",
     "## Kinds",
     table(["kind", "served as", "used by"], kinds.map(kindRow)),
     "Kinds of a CustomResourceDefinition are used by their own controllers.",

@@ -1,7 +1,7 @@
 /**
  * Writes `src/api-machinery/protobuf/field-numbers.ts`: the numbers that Kubernetes gives its fields in Protocol Buffers.
  *
- *   npx tsx scripts/protobuf-fields.ts <checkout of kubernetes/api> <of kubernetes/apimachinery> <of kubernetes/kube-aggregator>
+ *   node scripts/protobuf-fields.ts <checkout of kubernetes/api> <of kubernetes/apimachinery> <of kubernetes/kube-aggregator>
  *
  * They are read from the tags of the types in Go, which name each field as JSON has it as well, and say which values
  * are left out of JSON. Numbers are never given anew, so the newest checkout serves every client.

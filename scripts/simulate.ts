@@ -1,5 +1,5 @@
 /**
- * Runs the simulation of the voters for many seeds: `npx tsx scripts/simulate.ts --seeds 20000 --from 1`.
+ * Runs the simulation of the voters for many seeds: `node scripts/simulate.ts --seeds 20000 --from 1`.
  *
  * Prints how far it is every `--progress-seconds`, and for each seed that fails what was violated and how to see it
  * again. `--stop` ends with the first failure. Exits with 1 if there was any.

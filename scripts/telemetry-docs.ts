@@ -1,4 +1,4 @@
-/** Writes what is made of the telemetry catalogue: `npx tsx scripts/telemetry-docs.ts`. */
+/** Writes what is made of the telemetry catalogue: `node scripts/telemetry-docs.ts`. */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { readArguments } from "./script-arguments.ts";
 import { telemetrySchemas, withTopics } from "./telemetry-documents.ts";

@@ -1,4 +1,4 @@
-/** The licences of everything in the executable, read off what the bundler put in. */
+/** The packages in the executable and their licences, from the list of files that the bundler put in. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
@@ -6,13 +6,15 @@ import { z } from "zod";
 const root = join(import.meta.dirname, "../..");
 const packageSchema = z.object({ name: z.string(), version: z.string(), license: z.string().optional() });
 
-/** `inputs` are the bundle's, relative to the repository. Throws for a package that says nothing of its licence. */
+/** The directories of the packages that ship, `node_modules/ws`. `inputs` are the bundles', relative to the repository. */
+export function shippedPackages(inputs: readonly string[]): readonly string[] {
+  const bundled = inputs.flatMap((input) => packageDirectory(input) ?? []);
+  return [...new Set(["node_modules/classic-level", ...bundled])].sort();
+}
+
+/** `inputs` as for `shippedPackages`. Throws for a package that says nothing of its licence. */
 export function noticesOf(inputs: readonly string[], nodeLicence: string): string {
-  const directories = new Set([
-    "node_modules/classic-level",
-    ...inputs.flatMap((input) => packageDirectory(input) ?? []),
-  ]);
-  const notices = [...directories].sort().map((directory) => {
+  const notices = shippedPackages(inputs).map((directory) => {
     const { name, version, license } = packageSchema.parse(
       JSON.parse(readFileSync(join(root, directory, "package.json"), "utf8")),
     );

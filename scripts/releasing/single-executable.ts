@@ -1,4 +1,5 @@
 /** Makes the one file that is `bramble`: Node, the program, LevelDB's native part and the dashboard. */
+
 import {
   chmodSync,
   copyFileSync,
@@ -11,6 +12,7 @@ import {
 } from "node:fs";
 import { basename, join } from "node:path";
 import { bundleEntry, bundleParts } from "../bundle.ts";
+import { dashboardInputs } from "../bundle-dashboard.ts";
 import { type Architecture, runnerOf } from "./architectures.ts";
 import { compileParts, nodeFlags } from "./node-flags.ts";
 import { nodeRuntime } from "./node-runtime.ts";
@@ -76,7 +78,7 @@ export async function makeSingleExecutable(
   // In one step: somebody may be running the old one.
   renameSync(`${outfile}.new`, outfile);
   return noticesOf(
-    program.flatMap(({ inputs }) => Object.keys(inputs)),
+    [...program.flatMap(({ inputs }) => Object.keys(inputs)), ...(await dashboardInputs())],
     readFileSync(runtime.licence, "utf8"),
   );
 }

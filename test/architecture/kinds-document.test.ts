@@ -5,5 +5,5 @@ import { kindsDocument } from "../../scripts/kinds-document.ts";
 
 it("docs/kinds.md is what the program's own lists say", () => {
   const written = readFileSync(join(import.meta.dirname, "../../docs/kinds.md"), "utf8");
-  expect(written, "npx tsx scripts/kinds-docs.ts writes it anew").toBe(kindsDocument());
+  expect(written, "node scripts/kinds-docs.ts writes it anew").toBe(kindsDocument());
 });

@@ -5,7 +5,7 @@ import { telemetrySchemas, withTopics } from "../../scripts/telemetry-documents.
 const root = new URL("../../", import.meta.url);
 const read = (path: string) => readFileSync(new URL(path, root), "utf8");
 
-it("docs/mqtt.md and the schemas say what the catalogue says: npx tsx scripts/telemetry-docs.ts", () => {
+it("docs/mqtt.md and the schemas say what the catalogue says: node scripts/telemetry-docs.ts", () => {
   const document = read("docs/mqtt.md");
   expect(withTopics(document)).toBe(document);
   const directory = "config/telemetry-schemas/";

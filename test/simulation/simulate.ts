@@ -35,7 +35,7 @@ export async function simulate(seed: number, options: Partial<SimulationOptions>
     heal(fleet);
     await becomeWhole(fleet, ended);
   } catch (error) {
-    const replay = `replay it with: npx tsx scripts/simulate.ts --from ${seed} --seeds 1`;
+    const replay = `replay it with: node scripts/simulate.ts --from ${seed} --seeds 1`;
     throw new Error(`seed ${seed} failed at ${fleet.time.nowMs.toFixed(1)} ms; ${replay}`, { cause: error });
   }
   noteCounts(fleet);
