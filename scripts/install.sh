@@ -187,8 +187,14 @@ examine() {
 require_kernel() {
   [ "$any_kernel" != 1 ] || return 0
   local finding
-  finding=$("$scratch/bramble" doctor 2>/dev/null | grep -A 2 '^error: .* \[nftables\]' || true)
-  [ -z "$finding" ] || stop "${finding#error: }"$'\n'"$1. Run this again with that mended, or with --any-kernel to install anyway."
+  # A fresh Debian has no jq. The doctor prints each field on a line of its own, and a finding's check first.
+  finding=$("$scratch/bramble" doctor --output json 2>/dev/null | sed -nE '/^ *"check": "nftables",$/,/^ *\}/ {
+    s/^ *"what": "(.*)",$/\1/; t show
+    s/^ *"(why|fix)": "(.*)",$/    \1: \2/; T
+    :show
+    s/\\n/ /g; s/\\(["\\])/\1/g; p
+  }' || true)
+  [ -z "$finding" ] || stop "$finding"$'\n'"$1. Run this again with that mended, or with --any-kernel to install anyway."
 }
 require_kernel "Nothing was changed"
 

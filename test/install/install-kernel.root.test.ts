@@ -16,7 +16,7 @@ function write(path: string, text: string): void {
 }
 
 beforeAll(async () => {
-  const program = `exec "${process.execPath}" "${checkout}/src/daemon/main.ts" doctor --data-dir "${place}/data"`;
+  const program = `exec "${process.execPath}" "${checkout}/src/daemon/main.ts" "$@" --data-dir "${place}/data"`;
   write("package/usr/bin/bramble", `#!/bin/sh\n[ "$1" = doctor ] || exit 0\n${program}\n`);
   write("package/DEBIAN/control", "Package: bramble\nVersion: 1.0.0\nArchitecture: all\n");
   write("programs/dpkg", "#!/bin/sh\nexit 1\n");
@@ -42,7 +42,7 @@ function install(...args: readonly string[]): Promise<string> {
 
 it("stops before it changes anything, and names the kernel's option", async () => {
   expect(await install()).toMatch(
-    /cannot run pods' networks: it lacks CONFIG_NFT_MASQ.*Nothing was changed.*--any-kernel/s,
+    /cannot run pods' networks: it lacks CONFIG_NFT_MASQ.*why: .*fix: .*Nothing was changed.*--any-kernel/s,
   );
 });
 
