@@ -14,7 +14,7 @@ printf 'Content-Type: text/plain\\r\\n\\r\\n'
 echo "hello from \${POD_NAME:-$(busybox hostname)} on \${NODE_NAME:-an unnamed board}, to $REMOTE_ADDR"
 `;
 
-/** As process 1, httpd alone would ignore SIGTERM. It goes on for as long as it takes until nobody is led to it any more. */
+/** As process 1, httpd alone would ignore SIGTERM. It goes on for as long as it takes until nobody is routed to it any more. */
 const command = "trap 'sleep 2; exit 0' TERM; httpd -f -p 0.0.0.0:8080 -h /www & wait";
 
 /** What runs in the image, and where: this machine's busybox, unless another board's is given. */

@@ -1,7 +1,7 @@
-/** Nodes without boards: they have room for every pod, but nothing runs there. */
+/** Nodes without boards: they have space for every pod, but nothing runs there. */
 import type { HttpsClient } from "./https-client.ts";
 
-const room = { cpu: "10k", memory: "100Ti", pods: "100k", "ephemeral-storage": "100Ti" };
+const capacity = { cpu: "10k", memory: "100Ti", pods: "100k", "ephemeral-storage": "100Ti" };
 const merge = "application/merge-patch+json";
 
 export async function addBareNodes(client: HttpsClient, count: number): Promise<void> {
@@ -13,7 +13,7 @@ export async function addBareNodes(client: HttpsClient, count: number): Promise<
     const now = new Date().toISOString().replace(/\.\d+/, "");
     const times = { lastHeartbeatTime: now, lastTransitionTime: now };
     const ready = { type: "Ready", status: "True", reason: "Measured", message: "", ...times };
-    const status = { capacity: room, allocatable: room, conditions: [ready] };
+    const status = { capacity: capacity, allocatable: capacity, conditions: [ready] };
     await client.size("PATCH", `/api/v1/nodes/${name}/status`, JSON.stringify({ status }), merge);
     // A new Node has a taint until a controller finds it ready, and a bare API server has none.
     await client.size("PATCH", `/api/v1/nodes/${name}`, JSON.stringify({ spec: { taints: null } }), merge);

@@ -1,4 +1,4 @@
-/** What hostile inputs, each repeated for a while, cost a leader in memory and an honest client in patience. */
+/** What hostile inputs, each repeated for a while, cost a leader in memory and an honest client in latency. */
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync } from "node:fs";

@@ -64,7 +64,7 @@ async function startAll(): Promise<Readonly<Record<System, Lab>>> {
   return { bramble, swarm, engines: await up("engines", { bramble: false }) };
 }
 
-/** Every Service leads to the same pods, one on each board. */
+/** Every Service routes to the same pods, one on each board. */
 async function serve(lab: Lab): Promise<void> {
   const name = "behind";
   const deployed = new DeployedPods(lab, name);

@@ -127,7 +127,7 @@ const site = [
     apiVersion: "v1",
     kind: "Service",
     metadata: { name: "shop" },
-    // Not the pod on the second board, whose way leads through the tunnel.
+    // Not the pod on the second board, whose traffic goes through the tunnel.
     spec: { selector: { app: "traffic", place: "near" }, ports: [{ port: 80, targetPort: podPort }] },
   },
   {

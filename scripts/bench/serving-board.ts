@@ -17,7 +17,7 @@ export interface ServingBoard {
   readonly services: readonly BoardService[];
   /** Runs commands in the network of the pod that asks. */
   readonly inPod: RunCommand;
-  /** Changes Services; resolves with the milliseconds until the kernel leads by the change, once the board rests again. */
+  /** Changes Services; resolves with the milliseconds until the kernel routes by the change, once the board rests again. */
   change(services: readonly BoardService[]): Promise<number>;
   stop(): Promise<void>;
 }
@@ -53,7 +53,7 @@ export async function startServingBoard(serviceCount: number): Promise<ServingBo
   network.updateServices({ upserts: services, removes: [] });
   const last = services.at(-1)?.clusterIP ?? "";
   const table = () => board.run(["nft", "-n", "list", "map", "ip", "bramble-services", "addresses"]);
-  await waitUntil(`the kernel leads ${serviceCount} Services`, 60_000, async () =>
+  await waitUntil(`the kernel routes ${serviceCount} Services`, 60_000, async () =>
     (await table().catch(() => "")).includes(`${last} . 6 . 80 `),
   );
   await changes.rest();

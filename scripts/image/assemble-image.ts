@@ -67,7 +67,7 @@ export async function checksumLine(path: string): Promise<string> {
   return `${await checksumOf(path)}  ${basename(path)}\n`;
 }
 
-/** Skips what is zero, so that the image takes no room for it here. */
+/** Skips what is zero, so that the image takes no space for it here. */
 async function copyInto(image: string, from: string, { offsetBytes }: Partition): Promise<void> {
   const target = await open(image, "r+");
   try {

@@ -94,8 +94,8 @@ async function makeBoot(
 
 function requireSpace(tree: string, target: string): void {
   const bytes = treeBytes(tree);
-  const room = statSync(target).size * 0.95;
-  if (bytes <= room) return;
+  const bytesMax = statSync(target).size * 0.95;
+  if (bytes <= bytesMax) return;
   const wantedMib = Math.ceil(bytes / 0.95 / mibBytes);
   throw new UsageError(`the boot partition is too small: give it a bootMib of ${wantedMib} in the recipe`);
 }

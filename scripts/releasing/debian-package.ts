@@ -21,7 +21,7 @@ const root = join(import.meta.dirname, "../..");
 
 export type Compression = "xz" | "gzip";
 
-export interface PackageParts {
+export interface PackageOptions {
   readonly architecture: Architecture;
   readonly executable: string;
   /** The licences of what is in the executable. */
@@ -36,7 +36,7 @@ export function packageFileName({ debian }: Architecture): string {
 }
 
 /** Writes the package into `out`; `tree` is a directory for its files, made anew. */
-export async function makeDebianPackage(parts: PackageParts, tree: string, out: string): Promise<string> {
+export async function makeDebianPackage(options: PackageOptions, tree: string, out: string): Promise<string> {
   rmSync(tree, { recursive: true, force: true });
   const place = (path: string, content: string | Uint8Array, mode = 0o644) => {
     mkdirSync(dirname(join(tree, path)), { recursive: true, mode: 0o755 });
@@ -46,7 +46,7 @@ export async function makeDebianPackage(parts: PackageParts, tree: string, out: 
   const read = (path: string) => readFileSync(join(root, path));
 
   mkdirSync(join(tree, "usr/bin"), { recursive: true, mode: 0o755 });
-  cpSync(parts.executable, join(tree, "usr/bin/bramble"));
+  cpSync(options.executable, join(tree, "usr/bin/bramble"));
   chmodSync(join(tree, "usr/bin/bramble"), 0o755);
   place("lib/systemd/system/bramble.service", read("packaging/bramble.service"));
   place("lib/systemd/system/bramble-pods.service", read("packaging/bramble-pods.service"));
@@ -57,23 +57,23 @@ export async function makeDebianPackage(parts: PackageParts, tree: string, out: 
   // No conffile, so that it goes as soon as the package is removed.
   place("etc/apt/apt.conf.d/50bramble", read("packaging/debian/apt.conf"));
   place("usr/share/doc/bramble/copyright", read("packaging/debian/copyright"));
-  place("usr/share/doc/bramble/NOTICES.gz", gzipSync(parts.notices, { level: 9 }));
+  place("usr/share/doc/bramble/NOTICES.gz", gzipSync(options.notices, { level: 9 }));
 
   const installed = filesBelow(tree);
   const kilobytes = installed.reduce((sum, path) => sum + Math.ceil(statSync(join(tree, path)).size / 1024), 0);
-  place("DEBIAN/control", controlOf(parts.architecture, kilobytes));
+  place("DEBIAN/control", controlOf(options.architecture, kilobytes));
   place("DEBIAN/conffiles", "/etc/bramble/config.yaml\n");
   place("DEBIAN/md5sums", installed.map((path) => `${md5(join(tree, path))}  ${path}\n`).join(""));
   for (const script of ["preinst", "postinst", "prerm", "postrm"]) {
     place(`DEBIAN/${script}`, read(`packaging/debian/${script}`), 0o755);
   }
 
-  const file = join(out, packageFileName(parts.architecture));
-  const epoch = `SOURCE_DATE_EPOCH=${parts.sourceDateEpoch}`;
-  await runTool(["find", tree, "-exec", "touch", "--no-dereference", `--date=@${parts.sourceDateEpoch}`, "{}", "+"]);
+  const file = join(out, packageFileName(options.architecture));
+  const epoch = `SOURCE_DATE_EPOCH=${options.sourceDateEpoch}`;
+  await runTool(["find", tree, "-exec", "touch", "--no-dereference", `--date=@${options.sourceDateEpoch}`, "{}", "+"]);
   await runTool([
-    ...["env", epoch, "dpkg-deb", "--root-owner-group", `-Z${parts.compression}`],
-    ...(parts.compression === "gzip" ? ["-z1"] : []),
+    ...["env", epoch, "dpkg-deb", "--root-owner-group", `-Z${options.compression}`],
+    ...(options.compression === "gzip" ? ["-z1"] : []),
     ...["--build", tree, file],
   ]);
   return file;

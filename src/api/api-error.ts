@@ -53,7 +53,7 @@ export class ApiError extends Error {
   /** HTTP status code. */
   readonly code: number;
   readonly details: Details | undefined;
-  /** Goes on with the list that was refused, from where it had come to. */
+  /** Token that resumes the refused list. */
   readonly continueToken: string | undefined;
 
   private constructor(
@@ -144,7 +144,7 @@ export class ApiError extends Error {
     });
   }
 
-  /** A path that leads nowhere. */
+  /** A path that is not served. */
   static noSuchPath(): ApiError {
     return new ApiError("NotFound", "the server could not find the requested resource", {});
   }

@@ -25,13 +25,14 @@ function asApiError(thrown: unknown, log: Logger): ApiError {
   if (thrown instanceof NoLeaderError) {
     return ApiError.serviceUnavailable("the fleet has no leader at the moment; try again", noLeaderRetrySeconds);
   }
-  // Without a Retry-After: it takes a person to make room.
+  // Without a Retry-After: a person must free space.
   if (thrown instanceof DiskFullError) return ApiError.serviceUnavailable(thrown.message);
   // Without a Retry-After, which clients heed by themselves: the change may have happened.
   if (thrown instanceof OutcomeUnknownError) {
-    return ApiError.timeout("the change may have taken effect; check before trying again");
+    return ApiError.timeout("the change may have taken effect; read the object to see whether it changed, then retry");
   }
-  if (thrown instanceof DeadlineError) return ApiError.timeout(`${thrown.message}; check before trying again`);
+  if (thrown instanceof DeadlineError)
+    return ApiError.timeout(`${thrown.message}; read the object to see whether it changed, then retry`);
   if (thrown instanceof RevisionUnavailableError || thrown instanceof SlowWatcherError) {
     return ApiError.expired(thrown.message);
   }

@@ -67,7 +67,7 @@ export interface RunOptions {
   readonly ingressPorts: { readonly http: number; readonly https: number };
   /** Manifests of pods that the board runs without the API: a folder and a web address. */
   readonly staticPods: { readonly path?: string; readonly url?: string };
-  /** How the board keeps room for itself. */
+  /** How the board keeps memory and disk space free. */
   readonly upkeep: UpkeepSettings;
   /** The file and the level of a voter's audit log; none by default. */
   readonly audit?: { readonly file: string; readonly level: AuditLevel };

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { UsageError } from "../lib/errors.ts";
 import { nearestWord } from "./nearest-word.ts";
 
-/** They change the board itself, so a typing mistake must not lead to them. */
+/** They change the board itself, so a typing mistake must not suggest them. */
 const neverProposed = ["init", "join", "reset", "uninstall", "first-boot"];
 
 /** Commands of kubectl that bramble does not have. */

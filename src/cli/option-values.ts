@@ -55,7 +55,7 @@ export function optionalPortValue(option: string): (text: string) => number {
   return (text) => (text === "0" ? 0 : port(text));
 }
 
-/** `10.42.0.0/16`, with room for several boards. */
+/** `10.42.0.0/16`, with space for several boards. */
 export function podCidrValue(text: string): string {
   const prefix = parsePrefix(text);
   if (prefix !== undefined && prefix.bits >= podPrefixBitsMin && prefix.bits <= podPrefixBitsMax) return text;
@@ -64,7 +64,7 @@ export function podCidrValue(text: string): string {
   );
 }
 
-/** `10.43.0.0/16`, with room for a few hundred Services. */
+/** `10.43.0.0/16`, with space for a few hundred Services. */
 export function serviceCidrValue(text: string): string {
   const prefix = parsePrefix(text);
   if (prefix !== undefined && prefix.bits >= servicePrefixBitsMin && prefix.bits <= servicePrefixBitsMax) return text;

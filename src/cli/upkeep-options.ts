@@ -1,4 +1,4 @@
-/** The options of `bramble run` by which a board keeps room for itself. They are named after a kubelet's. */
+/** The options of `bramble run` by which a board keeps memory and disk space free. They are named after a kubelet's. */
 import { type Command, Option } from "commander";
 import { parseQuantity, quantityValue } from "../api/meta/quantity.ts";
 import {

@@ -51,7 +51,7 @@ function pathOf(route: Route): readonly string[] {
   }
 }
 
-/** Unknown addresses lead to the fleet. */
+/** Unknown addresses show the fleet. */
 export function routeOf(hash: string): Route {
   const [first, second, third, fourth] = hash
     .replace(/^#?\/?/, "")

@@ -4,7 +4,7 @@ export interface HostRoot {
   text(path: string): Promise<string | undefined>;
   /** What a directory holds; empty where it is missing. */
   names(path: string): Promise<readonly string[]>;
-  /** Where a symbolic link leads, as it is written; undefined where there is none. */
+  /** A symbolic link's target, as it is written; undefined where there is none. */
   link(path: string): Promise<string | undefined>;
   exists(path: string): Promise<boolean>;
   isExecutable(path: string): Promise<boolean>;

@@ -118,7 +118,7 @@ ${httpPort === undefined ? "" : `  bind ${address}:${httpPort}\n`}${
     : `  bind ${address}:${httpsPort} ssl crt-list ${directory}/certificates.list alpn h2,http/1.1\n`
 }${renderRouting(directory, plan)}
 backend none
-  http-request return status 404 content-type text/plain string "No Ingress leads this request to a Service.\\n"
+  http-request return status 404 content-type text/plain string "No Ingress routes this request to a Service.\\n"
 ${plan.pools
   .map((pool) => renderPool(pool, slots, httpsPort))
   .sort()
@@ -203,7 +203,7 @@ resolvers names
 }
 
 /**
- * The addresses are checked with every request, because a name may lead to another one at any time: nobody may reach what
+ * The addresses are checked with every request, because a name may resolve to another one at any time: nobody may reach what
  * this board serves to itself alone, or a metadata server.
  */
 function routeToExternal({ host }: ExternalServer): readonly string[] {
@@ -212,7 +212,7 @@ function routeToExternal({ host }: ExternalServer): readonly string[] {
   return [
     `http-request do-resolve(txn.external,names,ipv4) str(${host})`,
     `${answer("has no address")} unless { var(txn.external) -m found }`,
-    `${answer("leads to an address that is not allowed")} if { var(txn.external) -m ip ${forbiddenTargets.join(" ")} }`,
+    `${answer("resolves to an address that is not allowed")} if { var(txn.external) -m ip ${forbiddenTargets.join(" ")} }`,
     "http-request set-dst var(txn.external)",
   ];
 }

@@ -31,7 +31,7 @@ function slotsOf(
   return slots;
 }
 
-/** Commands for HAProxy that lead from one state to another with the same pools and numbers of places. */
+/** Commands for HAProxy that change one state into another with the same pools and numbers of places. */
 export function slotCommands(before: ServerSlots, after: ServerSlots): readonly string[] {
   return Array.from(after).flatMap(([pool, slots]) =>
     slots.flatMap((server, index) => {

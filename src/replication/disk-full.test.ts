@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { DiskFullError } from "./ports.ts";
 import { type TrioVoter, VoterTrio } from "./testing/voter-trio.ts";
 
-const room = Number.POSITIVE_INFINITY;
+const plenty = Number.POSITIVE_INFINITY;
 const tuning = { log: { segmentBytes: 4_096 }, diskReserveBytes: 16_384, checkpointEntries: 50, retainedEntries: 10 };
 
 const leaderOf = (trio: VoterTrio) => trio.voters.find(({ store }) => store?.leadership.role === "leader");
@@ -27,7 +27,7 @@ describe("fault 29: a disk that is full", () => {
     await trio.write(other, 60);
     expect(leader.store?.metrics.appliedIndex).toBeLessThan(other.store?.metrics.appliedIndex ?? 0);
     expect(leader.failures).toEqual([]);
-    leader.disk.freeBytesLeft = room;
+    leader.disk.freeBytesLeft = plenty;
     await trio.until(() => leader.store?.metrics.appliedIndex === other.store?.metrics.appliedIndex);
     await trio.write(leader, 1);
   });
@@ -50,7 +50,7 @@ describe("fault 29: a disk that is full", () => {
     await trio.pass(30_000);
     expect(trio.voters.map(({ store }) => store?.metrics.term)).toEqual(terms);
     expect(trio.voters.flatMap(({ failures }) => failures)).toEqual([]);
-    for (const { disk } of trio.voters) disk.freeBytesLeft = room;
+    for (const { disk } of trio.voters) disk.freeBytesLeft = plenty;
     await trio.pass(5_000);
     await trio.write(leader, 5);
   });

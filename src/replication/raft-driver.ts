@@ -83,7 +83,7 @@ export class RaftDriver {
 
   constructor(
     raft: Raft,
-    parts: {
+    options: {
       readonly log: SegmentLog;
       readonly diskSpace: DiskSpace;
       readonly applier: Applier;
@@ -97,12 +97,12 @@ export class RaftDriver {
     logger: Logger = silentLogger,
   ) {
     this.raft = raft;
-    this.#log = parts.log;
-    this.#diskSpace = parts.diskSpace;
-    this.#applier = parts.applier;
-    this.#transport = parts.transport;
-    this.#clock = parts.clock;
-    this.#context = parts.context;
+    this.#log = options.log;
+    this.#diskSpace = options.diskSpace;
+    this.#applier = options.applier;
+    this.#transport = options.transport;
+    this.#clock = options.clock;
+    this.#context = options.context;
     this.#diskEnd = diskEnd;
     this.#tuning = tuning;
     this.#events = events;
@@ -328,7 +328,7 @@ export class RaftDriver {
     await this.#applier.checkpoint();
     this.counts.checkpoints += 1;
     const { durableIndex } = this.#applier;
-    // A start loads what the log retains. Entries that memory had no room for must not come back with it.
+    // A start loads what the log retains. Entries that memory had no space for must not come back with it.
     const { index } = this.raft.log.base;
     await this.#log.removeThrough(Math.max(durableIndex - this.#tuning.retainedEntries, Math.min(durableIndex, index)));
   }

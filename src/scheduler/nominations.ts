@@ -19,7 +19,7 @@ export class Nominations {
     return this.#pods.delete(metadata.uid ?? "");
   }
 
-  /** Pods with a reservation on the board that are at least as important as `pod`, which must leave room for them. */
+  /** Pods with a reservation on the board that are at least as important as `pod`, which must leave space for them. */
   before(pod: Pod, nodeName: string): readonly Pod[] {
     if (this.#pods.size === 0) return [];
     return Array.from(this.#pods.values()).filter(

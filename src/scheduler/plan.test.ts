@@ -27,9 +27,11 @@ const asking = (cpu: string, memory = "1Mi", name = `asks-${cpu}`) =>
   makePod(name, { spec: { containers: [{ name: "c", image: "i", resources: { requests: { cpu, memory } } }] } });
 const limiting = (limits: object) =>
   makePod("limited", { spec: { containers: [{ name: "c", image: "i", resources: { limits, requests: limits } }] } });
-const room = { cpu: "4", memory: "1Gi", pods: "110" };
-const withDisk = makeNode("b1", { status: { allocatable: { ...room, "ephemeral-storage": "4Gi" } } });
-const withCamera = makeNode("b2", { status: { capacity: { ...room, "example.com/camera": "1" }, allocatable: room } });
+const resources = { cpu: "4", memory: "1Gi", pods: "110" };
+const withDisk = makeNode("b1", { status: { allocatable: { ...resources, "ephemeral-storage": "4Gi" } } });
+const withCamera = makeNode("b2", {
+  status: { capacity: { ...resources, "example.com/camera": "1" }, allocatable: resources },
+});
 const listening = (name: string, hostPort: number, change: object = {}) =>
   makePod(name, {
     spec: { containers: [{ name: "c", image: "i", ports: [{ containerPort: 80, hostPort, ...change }] }] },
@@ -319,7 +321,7 @@ describe("a pod whose claim has no volume yet", () => {
     const onB1 = (name: string) => (name === "b1" ? 4 * 2 ** 30 : 0);
     expect(place(makeStorageClass("local"))).toMatchObject({ nodeName: "b1" });
     expect(place(makeStorageClass("local"), [], onB1)).toMatchObject({ nodeName: "b2" });
-    // Sizes are not enforced: where no disk has room for all claims, the pod starts all the same.
+    // Sizes are not enforced: where no disk has space for all claims, the pod starts all the same.
     expect(place(makeStorageClass("local"), [], () => 60 * 2 ** 30)).toMatchObject({ nodeName: "b1" });
     const small = [{ node: node("b1", "4Gi"), pods: [] }];
     expect(place(makeStorageClass("local"), [], () => 0, small)).toMatchObject({

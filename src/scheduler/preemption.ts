@@ -45,7 +45,7 @@ export function planPreemption(
   return choices.toSorted(compareChoices)[0];
 }
 
-/** Removes every less important pod, and then keeps as many as there is room for, the most important first. */
+/** Removes every less important pod, and then keeps as many as there is space for, the most important first. */
 function choiceOn(
   placement: Placement,
   { node, pods }: Candidate,

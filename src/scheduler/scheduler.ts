@@ -126,7 +126,7 @@ export function schedulerController(context: ControllerContext): Controller {
     return done;
   }
 
-  /** Ends less important pods if that makes room. Returns the board that is then reserved for the pod. */
+  /** Ends less important pods if that makes space. Returns the board that is then reserved for the pod. */
   async function preempt(
     placement: Placement,
     fleet: readonly Candidate[],

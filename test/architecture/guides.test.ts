@@ -17,7 +17,7 @@ const commands = texts.flatMap(({ text }) =>
   [...text.matchAll(/(?:^|`)bramble ([a-z][^`\n#]*)/gm)].map(([, line = ""]) => line.trim()),
 );
 
-/** The command that the words lead to, and the options behind it; undefined where they lead nowhere. */
+/** The command that the words name, and the options behind it; undefined if they name none. */
 function lookUp(line: string): { command: Command; options: string[] } | undefined {
   let command = programOfBramble();
   let words = line.split(/\s+/).filter((word) => word !== "" && word !== "\\");

@@ -21,7 +21,7 @@ export interface PageOptions {
   readonly width?: number;
   readonly height?: number;
   readonly isDark?: boolean;
-  /** Addresses by the name that leads there, in place of DNS. */
+  /** Addresses by the name that resolves to each, in place of DNS. */
   readonly hosts?: Readonly<Record<string, string>>;
 }
 

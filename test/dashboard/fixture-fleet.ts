@@ -47,11 +47,11 @@ export class FixtureFleet implements AsyncDisposable {
   readonly #words = new Map<string, string>();
 
   private constructor(
-    parts: Pick<FixtureFleet, "https" | "board" | "broker" | "door">,
+    options: Pick<FixtureFleet, "https" | "board" | "broker" | "door">,
     built: BuiltDashboard,
     directory: string,
   ) {
-    ({ https: this.https, board: this.board, broker: this.broker, door: this.door } = parts);
+    ({ https: this.https, board: this.board, broker: this.broker, door: this.door } = options);
     this.#built = built;
     this.#directory = directory;
     this.broker.onReadersChange((hasReaders) => {

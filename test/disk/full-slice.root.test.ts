@@ -62,7 +62,7 @@ it("does not open while there is no room, and then holds what was written last",
 it("takes changes as soon as there is room again", async () => {
   const store = await openStore();
   await store.replace([pod("first")]);
-  // Room for LevelDB's log, and none for the table that it makes of it in the background.
+  // Space for LevelDB's log, and none for the table that it makes of it in the background.
   const filler = fillDisk(disk, 400_000);
   const written = ["first"];
   const write = async (name: string) => {

@@ -15,8 +15,8 @@ let deb: string;
 beforeAll(async () => {
   const [architecture] = architectures;
   if (architecture === undefined) throw new Error("there is no architecture");
-  const parts = { architecture, executable: "/bin/true", notices: "", sourceDateEpoch: 0 };
-  deb = await makeDebianPackage({ ...parts, compression: "gzip" }, tree, scratch);
+  const options = { architecture, executable: "/bin/true", notices: "", sourceDateEpoch: 0 };
+  deb = await makeDebianPackage({ ...options, compression: "gzip" }, tree, scratch);
 });
 afterAll(() => rmSync(scratch, { recursive: true }));
 

@@ -1,6 +1,6 @@
 /**
  * Opens a site in Chromium, runs a command, and shows that the open page goes on working:
- * `visit-site.ts URL ADDRESS COMMAND…`. The URL's name leads to the address.
+ * `visit-site.ts URL ADDRESS COMMAND…`. The URL's name resolves to the address.
  */
 import { execFileSync } from "node:child_process";
 import { Browser } from "../dashboard/browser.ts";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 const mebibyte = 1024 * 1024;
 
-/** As others fill a disk: until `leftBytes` are left, or no room at all. Returns the file that fills it. */
+/** As others fill a disk: until `leftBytes` are left, or no space at all. Returns the file that fills it. */
 export function fillDisk(directory: string, leftBytes = 0): string {
   const filler = join(directory, "filler");
   const { bavail, bsize } = statfsSync(directory);

@@ -33,5 +33,5 @@ it("an image that does not fit is pulled again once there is room", async () => 
 
 it("an image for which no room can be made says so", async () => {
   const pulling = ensureImage(container, fullEngine(), { ...fromAnywhere, makeSpace: async () => {} });
-  await expect(pulling).rejects.toThrow(/no space left on device \(the board's disk has no room for it\)$/);
+  await expect(pulling).rejects.toThrow(/no space left on device \(the board's disk has no space for it\)$/);
 });

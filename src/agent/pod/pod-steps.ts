@@ -90,7 +90,7 @@ export async function attachNetwork(pod: Pod, sandbox: PodContainer, context: Ag
   context.onPodAddressed();
   const kept = await context.network.attach({ uid, sandboxPid, address, hostPorts: hostPortsOf(pod) });
   if (kept.length === 0) return;
-  const message = `these host ports are reserved for the board and do not lead to the pod: ${kept.join(", ")}`;
+  const message = `these host ports are reserved for the board and are not routed to the pod: ${kept.join(", ")}`;
   context.events.record(pod, "Warning", "HostPortNotLed", message);
 }
 
@@ -155,7 +155,7 @@ async function readSeccompProfile(name: string | undefined, context: AgentContex
   if (name === undefined) return undefined;
   const path = join(context.seccompDirectory, name);
   try {
-    if (relative(context.seccompDirectory, path).startsWith("..")) throw new Error("it leads out of that directory");
+    if (relative(context.seccompDirectory, path).startsWith("..")) throw new Error("it points outside that directory");
     return await readFile(path, "utf8");
   } catch (thrown) {
     const isMissing = thrown instanceof Error && "code" in thrown && thrown.code === "ENOENT";

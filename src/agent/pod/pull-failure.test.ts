@@ -14,7 +14,7 @@ it.each([
     'failed to resolve reference "registry.home:5000/shop:9": registry.home:5000/shop:9: not found',
     "the registry has no such image, tag or digest",
   ],
-  ["failed to register layer: write /bin/sh: no space left on device", "the board's disk has no room for it"],
+  ["failed to register layer: write /bin/sh: no space left on device", "the board's disk has no space for it"],
   [
     "pull access denied for shop, repository does not exist or may require 'docker login'",
     "registry.home:5000 refuses access: check the pod's imagePullSecrets, and that the image exists",

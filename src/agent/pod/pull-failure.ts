@@ -10,7 +10,7 @@ const explanations: readonly (readonly [answer: RegExp, explain: (host: string, 
     /no matching manifest|no match for platform|does not match the specified platform/i,
     (_, arch) => `the image has no build for this board's architecture, ${arch}`,
   ],
-  [/no space left on device/i, () => "the board's disk has no room for it"],
+  [/no space left on device/i, () => "the board's disk has no space for it"],
   [
     /manifest unknown|manifest for .* not found|name unknown|failed to resolve .*: not found/i,
     () => "the registry has no such image, tag or digest",

@@ -212,7 +212,7 @@ function sameBody(value: unknown, before: unknown): boolean {
   return sameJson(bodyOf(value), bodyOf(before));
 }
 
-/** What is wrong with the rules of a schema; `path` leads to it. */
+/** What is wrong with the rules of a schema; `path` is the field path of it. */
 export function validateRules(schema: StructuralSchema, path: string): Cause[] {
   const causes = (schema["x-kubernetes-validations"] ?? []).flatMap((rule, index) => {
     const at = `${path}.x-kubernetes-validations[${index}]`;

@@ -26,7 +26,7 @@ type Operation = z.infer<typeof operationSchema>;
 
 /**
  * Applies the operations in order and returns the patched document; the arguments stay as they are. Throws `ApiError`:
- * `BadRequest` for what is no patch, `Invalid` for a path that leads nowhere or a test that fails, and
+ * `BadRequest` for what is no patch, `Invalid` for a path that does not exist or a test that fails, and
  * `RequestEntityTooLarge` for more than a patch may do: copies can double a document with every operation.
  */
 export function applyJsonPatch(document: JsonObject, patch: unknown): unknown {

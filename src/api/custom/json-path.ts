@@ -60,7 +60,7 @@ function unescaped(name: string): string {
   return name.replace(/\\(.)/gu, "$1");
 }
 
-/** Everything that the path leads to. */
+/** All values that the path selects. */
 export function valuesAt(path: JsonPath, root: unknown): unknown[] {
   let values: unknown[] = [root];
   for (const step of path) values = values.flatMap((value) => follow(step, value));

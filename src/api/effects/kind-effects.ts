@@ -43,7 +43,7 @@ const effects: Readonly<Record<string, KindEffect>> = {
   "jobs.batch": { usedBy: "the leader creates their pods" },
   "certificatesigningrequests.certificates.k8s.io": { usedBy: "the leader signs approved ones" },
   "ingressclasses.networking.k8s.io": { usedBy: "the boards, which serve the class `bramble`, and other controllers" },
-  "ingresses.networking.k8s.io": { usedBy: "the boards lead HTTP requests to Services" },
+  "ingresses.networking.k8s.io": { usedBy: "the boards route HTTP requests to Services" },
   "networkpolicies.networking.k8s.io": { usedBy: "the boards filter the packets of their pods" },
   "poddisruptionbudgets.policy": { usedBy: "the API server, when pods are evicted" },
   "clusterrolebindings.rbac.authorization.k8s.io": { usedBy: "the API server: access control" },

@@ -74,7 +74,7 @@ const containerPortSchema = define(
   { name: text, hostPort: int32, containerPort: int32Value, protocol: protocolSchema.default("TCP"), hostIP: text },
   {
     name: "A name that services and probes can use.",
-    hostPort: "The port of the board that leads to this one.",
+    hostPort: "The port of the board that routes to this one.",
     containerPort: "The port's number on the pod's address.",
   },
 );

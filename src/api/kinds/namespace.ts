@@ -22,7 +22,7 @@ const namespaceConditionSchema = define(`${prefix}.NamespaceCondition`, "A fact 
 
 const namespaceSchema = define(
   `${prefix}.Namespace`,
-  "A room for names: objects of different namespaces may be called alike.",
+  "A scope for names: objects in different namespaces may have the same name.",
   {
     ...typeMeta("v1", "Namespace"),
     metadata: objectMetaSchema,

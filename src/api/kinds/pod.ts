@@ -37,7 +37,7 @@ const podColumns: readonly Column<Pod>[] = [
   { name: "Node", description: "The pod's board.", wide: true, cell: ({ spec }) => orNone(spec.nodeName) },
   {
     name: "Nominated Node",
-    description: "The board that room is being made on.",
+    description: "The board on which less important pods are being ended for this one.",
     wide: true,
     cell: ({ status }) => orNone(status.nominatedNodeName),
   },

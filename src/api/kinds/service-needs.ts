@@ -7,12 +7,12 @@ export function isHeadless({ clusterIP }: Pick<ServiceSpec, "clusterIP">): boole
   return clusterIP === "None";
 }
 
-/** Another word for a name has no address, and a headless service leads to its pods' own. */
+/** An ExternalName service has no address, and the name of a headless one resolves to its pods' addresses. */
 export function needsAddress(spec: Pick<ServiceSpec, "type" | "clusterIP">): boolean {
   return spec.type !== "ExternalName" && !isHeadless(spec);
 }
 
-/** Whether every board leads to it. */
+/** Whether every board routes to it. */
 export function usesNodePorts({ type }: Typed): boolean {
   return type === "NodePort" || type === "LoadBalancer";
 }

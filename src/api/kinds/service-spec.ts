@@ -34,7 +34,7 @@ const servicePortSchema = define(
     name: "Needed where there are several ports.",
     port: "The port of the service.",
     targetPort: "The port of the pods, or its name; the service's own port where absent.",
-    nodePort: "The port of every board that leads to the service.",
+    nodePort: "The port of every board that routes to the service.",
   },
 ).overwrite(withTargetPort);
 export type ServicePort = z.infer<typeof servicePortSchema>;
@@ -103,14 +103,14 @@ function withDefaults(spec: Spec): Spec {
 
 export const serviceSpecSchema = define(`${prefix}.ServiceSpec`, "What a service shall be.", fields, {
   ports: "The ports of the service.",
-  selector: "Labels of the pods that the service leads to; without any, somebody else says where it leads.",
-  clusterIP: "The service's address; `None` for a service whose name leads to its pods' own addresses.",
+  selector: "Labels of the pods that the service routes to; without any, you write its endpoints yourself.",
+  clusterIP: "The service's address; `None` for a service whose name resolves to its pods' own addresses.",
   type: "ClusterIP, NodePort, LoadBalancer or ExternalName.",
   externalIPs: "Further addresses that boards answer for the service.",
   sessionAffinity: "ClientIP keeps a client with one pod.",
   externalName: "The name that the service is another word for.",
   externalTrafficPolicy: "Local keeps what comes from outside on the board that it came to.",
   internalTrafficPolicy: "Local keeps what pods send on their own board.",
-  publishNotReadyAddresses: "Leads to pods that are not ready, too.",
+  publishNotReadyAddresses: "Routes to pods that are not ready, too.",
 }).overwrite(withDefaults);
 export type ServiceSpec = z.infer<typeof serviceSpecSchema>;

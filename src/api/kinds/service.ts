@@ -39,7 +39,7 @@ const serviceColumns: readonly Column<Service>[] = [
   ageColumn,
   {
     name: "Selector",
-    description: "Labels of the pods that it leads to.",
+    description: "Labels of the pods that it routes to.",
     wide: true,
     cell: ({ spec }) => labelsText(spec.selector),
   },

@@ -14,7 +14,7 @@ import { validateVolumes } from "./validate-volumes.ts";
 /** Linux's limit. */
 const hostnameLengthMax = 64;
 
-/** `path` leads to the spec: `spec`, or `spec.template.spec`. */
+/** `path` is the field path of the spec: `spec`, or `spec.template.spec`. */
 export function validatePodSpec(spec: PodSpec, path: string): Cause[] {
   const causes = [
     ...validateVolumes(spec.volumes ?? [], `${path}.volumes`),

@@ -17,7 +17,7 @@ export function validateIpAddress(text: string, path: string): Cause[] {
 }
 
 /**
- * As `validateIpAddress`, for the target of traffic. Link-local and loopback addresses are refused: they would lead to
+ * As `validateIpAddress`, for the target of traffic. Link-local and loopback addresses are refused: they would reach
  * the client's own node, or to services that only the node may use.
  */
 export function validateTargetAddress(text: string, path: string): Cause[] {

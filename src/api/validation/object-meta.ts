@@ -29,7 +29,7 @@ function check(field: string, value: string, rule: TextRule, causes: Cause[]): v
   if (wrong !== undefined) causes.push(invalid(field, value, wrong));
 }
 
-/** Labels and annotations of an object or a template; `path` leads to the metadata. */
+/** Labels and annotations of an object or a template; `path` is the field path of the metadata. */
 export function validateLabelsAndAnnotations(meta: TemplateMeta, path: string): Cause[] {
   const causes = validateLabels(meta.labels, `${path}.labels`);
   let bytes = 0;

@@ -28,7 +28,7 @@ const retry = { delayMsMin: 1_000, delayMsMax: 16_000 };
 const attemptsMax = 6;
 
 export class EventExchange {
-  readonly #parts: ExchangeOptions;
+  readonly #options: ExchangeOptions;
   readonly #changed = new Set<StoreKey>();
   /** Those that have not answered yet. */
   readonly #asked = new Set<VoterId>();
@@ -38,16 +38,16 @@ export class EventExchange {
   #cancelTelling: (() => void) | undefined;
   #cancelAsking: (() => void) | undefined;
 
-  constructor(parts: ExchangeOptions) {
-    this.#parts = parts;
-    parts.events.onChange((keys) => this.#noteChange(keys));
-    parts.transport.onMessage((from, channel, payload) => {
+  constructor(options: ExchangeOptions) {
+    this.#options = options;
+    options.events.onChange((keys) => this.#noteChange(keys));
+    options.transport.onMessage((from, channel, payload) => {
       if (channel !== "events" || !this.#others().includes(from)) return;
       const message = decodeEventMessage(payload);
       if (message !== undefined) this.#receive(from, message);
     });
     // All other voters ask the leader, and send it the events that it lacks.
-    this.#unsubscribe = parts.fleet.onLeadership((leadership) => {
+    this.#unsubscribe = options.fleet.onLeadership((leadership) => {
       if (leadership.role === "follower" && leadership.leader !== undefined) this.#compareWithAll();
     });
   }
@@ -59,16 +59,16 @@ export class EventExchange {
   }
 
   #others(): VoterId[] {
-    return this.#parts.fleet.members.map(({ id }) => id).filter((id) => id !== this.#parts.self);
+    return this.#options.fleet.members.map(({ id }) => id).filter((id) => id !== this.#options.self);
   }
 
   #send(to: VoterId, message: EventMessage): void {
-    this.#parts.transport.send(to, "events", encodeEventMessage(message));
+    this.#options.transport.send(to, "events", encodeEventMessage(message));
   }
 
   #noteChange(keys: readonly StoreKey[]): void {
     for (const key of keys) this.#changed.add(key);
-    this.#cancelTelling ??= this.#parts.clock.after(gatherMs, () => {
+    this.#cancelTelling ??= this.#options.clock.after(gatherMs, () => {
       this.#cancelTelling = undefined;
       this.#tell();
     });
@@ -81,7 +81,7 @@ export class EventExchange {
   }
 
   #tellTo(to: VoterId, keys: readonly StoreKey[]): void {
-    const copies = keys.map((key) => ({ key, copy: this.#parts.events.copyOf(key) }));
+    const copies = keys.map((key) => ({ key, copy: this.#options.events.copyOf(key) }));
     const gone = copies.filter(({ copy }) => copy === undefined).map(({ key }) => key);
     const parts = inParts(copies.flatMap(({ copy }) => copy ?? []));
     for (const [place, events] of parts.entries()) {
@@ -102,12 +102,12 @@ export class EventExchange {
     if (this.#asked.size === 0 || attempts === attemptsMax) return;
     const digest = this.#digest();
     for (const id of this.#asked) this.#send(id, { type: "compare", digest });
-    const delayMs = backoffMs(retry, attempts, this.#parts.random);
-    this.#cancelAsking = this.#parts.clock.after(delayMs, () => this.#ask(attempts + 1));
+    const delayMs = backoffMs(retry, attempts, this.#options.random);
+    this.#cancelAsking = this.#options.clock.after(delayMs, () => this.#ask(attempts + 1));
   }
 
   #receive(from: VoterId, message: EventMessage): void {
-    const { events } = this.#parts;
+    const { events } = this.#options;
     switch (message.type) {
       case "compare":
         this.#answer(from, message.digest);
@@ -132,7 +132,7 @@ export class EventExchange {
       this.#send(to, { type: "same" });
       return;
     }
-    const parts = inParts(this.#parts.events.copies());
+    const parts = inParts(this.#options.events.copies());
     for (const [place, events] of parts.entries()) {
       this.#send(to, { type: "all", events, isLast: place === parts.length - 1 });
     }
@@ -142,11 +142,11 @@ export class EventExchange {
     const theirs = this.#heard.get(from) ?? new Map<StoreKey, string>();
     this.#heard.set(from, theirs);
     for (const { key, value } of events) theirs.set(key, value);
-    this.#parts.events.merge(events);
+    this.#options.events.merge(events);
     if (!isLast) return;
     this.#heard.delete(from);
     this.#asked.delete(from);
-    const better = this.#parts.events.copies().filter(({ key, value }) => theirs.get(key) !== value);
+    const better = this.#options.events.copies().filter(({ key, value }) => theirs.get(key) !== value);
     if (better.length > 0)
       this.#tellTo(
         from,
@@ -156,7 +156,7 @@ export class EventExchange {
 
   /** The same for the same events, in whatever order they came. */
   #digest(): string {
-    const copies = this.#parts.events.copies();
+    const copies = this.#options.events.copies();
     const sum = copies.reduce((total, { key, value }) => (total + fnv1a(`${key} ${value}`)) >>> 0, 0);
     return `${copies.length}.${sum}`;
   }

@@ -4,10 +4,10 @@ import type { StoreKey } from "../../store/types.ts";
 import { type EventCopy, eventsPrefix, parseEventCopy } from "./event-copy.ts";
 
 export type EventMessage =
-  /** Asks for everything, unless what the other one has adds up to the same. */
+  /** Asks for all events, unless the receiver's have the same digest. */
   | { readonly type: "compare"; readonly digest: string }
   | { readonly type: "same" }
-  /** The other answer, in parts; the last one is marked. */
+  /** Reply to `compare` if the digests differ: all events, in parts. The last part is marked. */
   | { readonly type: "all"; readonly events: readonly EventCopy[]; readonly isLast: boolean }
   | { readonly type: "changed"; readonly events: readonly EventCopy[]; readonly gone: readonly StoreKey[] };
 

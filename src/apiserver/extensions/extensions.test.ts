@@ -174,7 +174,7 @@ describe("a URL", () => {
     expect(extension.dialled.at(-1)).toBe("hooks.example.com:8443");
   });
 
-  // Every connection of these tests leads to the test's own server, also if the guard fails.
+  // Every connection of these tests goes to the test's own server, also if the guard fails.
   it.each(["127.0.0.1", "2130706433", "[::1]", "[::ffff:127.0.0.1]", "169.254.169.254", "[fd00:ec2::254]", "0.0.0.0"])(
     "never leads to %s",
     async (host) => {

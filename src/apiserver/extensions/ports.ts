@@ -1,6 +1,6 @@
 /**
  * The port to extensions: programs that the API server asks over HTTPS, such as admission webhooks and aggregated APIs.
- * The adapter opens connections, keeps them for later requests, and leads to no loopback, link-local or
+ * The adapter opens connections, keeps them for later requests, and connects to no loopback, link-local or
  * metadata address unless told to.
  */
 import type { ClientRequest, OutgoingHttpHeaders } from "node:http";
@@ -15,7 +15,7 @@ export interface ExtensionRequest {
   readonly caPem?: string;
   /** Accepts any certificate. */
   readonly isInsecure?: boolean;
-  /** Whether `host` may lead to a loopback, link-local or metadata address. */
+  /** Whether `host` may resolve to a loopback, link-local or metadata address. */
   readonly isAnywhere?: boolean;
   /** Sent if the extension asks for a certificate. */
   readonly client?: { readonly certificatePem: string; readonly keyPem: string };

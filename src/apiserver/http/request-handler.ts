@@ -15,9 +15,9 @@ import { asksForList } from "./serve-api.ts";
 
 const requestsMax = 200;
 const streamsMax = 1000;
-/** Lists wait for one another, and must leave room for requests that are answered at once. */
+/** Lists wait for one another, and must leave capacity for requests that are answered at once. */
 const listsMax = 100;
-/** Anybody may ask to join, as slowly as they like, and must leave room for clients with rights. */
+/** Anybody may ask to join, as slowly as they like, and must leave capacity for clients with rights. */
 const joinsMax = 20;
 
 /** Shared: an error with its own stack would cost every request a fortieth of its time. */

@@ -78,7 +78,7 @@ describe("a list of several pages", () => {
   });
 
   it("is no longer sent to those who take nothing of it while others wait", async () => {
-    // Some of them have what the kernel holds of it, some what there is room for, and the others wait.
+    // Some of them have what the kernel holds of it, some what there is space for, and the others wait.
     const unread = Array.from({ length: 40 }, () => {
       const asked = httpsRequest({ ...server.options(), path: maps }).end();
       asked.on("error", () => {}).once("response", (response) => response.on("error", () => {}).pause());

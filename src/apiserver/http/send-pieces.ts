@@ -23,7 +23,7 @@ interface Held {
 
 /**
  * Limits the bytes of responses that clients have not taken yet: at the limit, reading from the store pauses. Slow
- * clients delay nobody while there is room, and are disconnected only when others wait for that room.
+ * clients delay nobody while there is space, and are disconnected only when others wait for that space.
  */
 export class ResponseBudget {
   readonly #reads: Semaphore;
@@ -36,12 +36,12 @@ export class ResponseBudget {
     this.#reads = new Semaphore(readsAtOnce);
   }
 
-  /** Whether a read waits for room. */
+  /** Whether a read waits for space. */
   get isCrowded(): boolean {
     return this.#waiting.length > 0;
   }
 
-  /** Calls `read` once there is room. The result takes up room until `release` is called with it. */
+  /** Calls `read` once there is space. The result takes up space until `release` is called with it. */
   async hold<Part extends Held>(read: () => Promise<Part>): Promise<Part> {
     const hasToWait = this.#reads.isFull;
     return this.#reads.run(async () => {

@@ -10,7 +10,7 @@ import { collectionPrefix } from "./object-key.ts";
 import { SharedJson } from "./shared-json.ts";
 import { withDeadline } from "./with-deadline.ts";
 
-/** Longer than an election takes, shorter than people's patience. */
+/** Longer than an election takes, shorter than a person waits. */
 const fleetDeadlineMs = 10_000;
 
 export interface StoredObject {

@@ -8,7 +8,7 @@ import { objectText } from "./object-codec.ts";
 
 /** Over a thousand pods. */
 const keptBytesMax = 4 * 1024 * 1024;
-/** Objects that nobody has read for so long make room for others, and an idle voter keeps none. */
+/** Objects that nobody has read for so long make space for others, and an idle voter keeps none. */
 const keptMs = 10_000;
 
 interface Encoded {

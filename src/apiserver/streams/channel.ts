@@ -2,7 +2,7 @@
 export interface Channel {
   /** The client's bytes, until it finishes the channel or is gone. Read it once. */
   read(): AsyncIterable<Uint8Array>;
-  /** Resolves when there is room for more; rejects when the client is gone. */
+  /** Resolves when there is space for more; rejects when the client is gone. */
   write(bytes: Uint8Array): Promise<void>;
   /** Nothing more will be written. */
   finish(): void;

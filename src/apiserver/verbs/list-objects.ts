@@ -65,7 +65,7 @@ const comma = 0x2c;
 
 /** Lines of JSON between `before` and `after`, each but the first item of the list behind a comma. */
 function joinItems(before: string, isFirstItem: boolean, items: readonly Buffer[], after: string): Buffer {
-  // An item's line break leaves the room for its comma.
+  // An item's line break leaves the space for its comma.
   const itemBytes = items.reduce((sum, { length }) => sum + length, 0);
   const joined = Buffer.allocUnsafeSlow(Buffer.byteLength(before) + itemBytes + Buffer.byteLength(after));
   let at = joined.write(before);

@@ -147,7 +147,7 @@ function mirrorRefused({ board, nowMs }: ItemContext, pod: string, why: string) 
     involvedObject: { apiVersion: "v1", kind: "Node", name: board, uid: board },
     type: "Warning",
     reason: "FailedMirrorPod",
-    message: `The API cannot show the static pod ${pod}, which runs: ${why}`,
+    message: `Static pod ${pod} is running, but its mirror pod cannot be created: ${why}`,
     source: { component: "kubelet" },
     firstTimestamp: now,
     lastTimestamp: now,

@@ -62,7 +62,7 @@ export class StreamRelay {
     return this.#down.add(withStreamId(message, this.options.boardId));
   }
 
-  /** Tells the opener in place of the board that the stream has ended. */
+  /** Ends the stream on the board's behalf. */
   endUp(end: StreamFailure): void {
     const header = { id: this.options.voterId, isFromBoard: true, sequence: this.#upSequence };
     this.#isEnding = true;

@@ -19,21 +19,21 @@ import { apiVersionOfResource, type Resource } from "../../api/resource.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-interface Parts {
+interface Overrides {
   readonly metadata?: Fields;
   readonly spec?: Fields;
   readonly status?: Fields;
 }
 
-/** An object of the namespace `default` with the fields of `parts`, and with those of `usual` that they do not replace. */
-function make<T extends ApiObject>(resource: Resource<T>, name: string, usual: Parts, parts: Parts): T {
+/** An object of the namespace `default` with the fields of `overrides`, and with those of `usual` that they do not replace. */
+function make<T extends ApiObject>(resource: Resource<T>, name: string, usual: Overrides, overrides: Overrides): T {
   const place = resource.namespaced ? { namespace: "default" } : {};
   return resource.schema.parse({
     apiVersion: apiVersionOfResource(resource),
     kind: resource.kind,
-    metadata: { name, ...place, uid: `uid-${name}`, resourceVersion: "1", ...usual.metadata, ...parts.metadata },
-    spec: { ...usual.spec, ...parts.spec },
-    status: parts.status ?? usual.status ?? {},
+    metadata: { name, ...place, uid: `uid-${name}`, resourceVersion: "1", ...usual.metadata, ...overrides.metadata },
+    spec: { ...usual.spec, ...overrides.spec },
+    status: overrides.status ?? usual.status ?? {},
   });
 }
 
@@ -43,13 +43,13 @@ const readyBoard = {
   allocatable: { cpu: "4", memory: "1Gi", pods: "110" },
 };
 
-export function makeNode(name: string, { status, ...parts }: Parts = {}): Node {
+export function makeNode(name: string, { status, ...overrides }: Overrides = {}): Node {
   const usual = { metadata: { labels: { "kubernetes.io/hostname": name } } };
-  return make(nodeResource, name, usual, { ...parts, status: { ...readyBoard, ...status } });
+  return make(nodeResource, name, usual, { ...overrides, status: { ...readyBoard, ...status } });
 }
 
-export function makePod(name: string, parts: Parts = {}): Pod {
-  return make(podResource, name, { spec: { containers } }, parts);
+export function makePod(name: string, overrides: Overrides = {}): Pod {
+  return make(podResource, name, { spec: { containers } }, overrides);
 }
 
 export const readyConditions = [
@@ -75,9 +75,9 @@ export function makePolicy(name: string, spec: object, namespace = "default"): N
 }
 
 /** Selects the pods that are labelled `app: <name>`. */
-export function makeService(name: string, parts: Parts = {}): Service {
+export function makeService(name: string, overrides: Overrides = {}): Service {
   const spec = { selector: { app: name }, clusterIP: "10.43.0.7", ports: [{ port: 80 }] };
-  return make(serviceResource, name, { spec }, parts);
+  return make(serviceResource, name, { spec }, overrides);
 }
 
 /** Pods that are labelled `app: <name>`. */
@@ -86,45 +86,45 @@ function workload(name: string) {
   return { metadata: { generation: 1 }, spec: { selector: { matchLabels: { app: name } }, template } };
 }
 
-export function makeDaemonSet(name: string, parts: Parts = {}): DaemonSet {
-  return make(daemonSetResource, name, workload(name), parts);
+export function makeDaemonSet(name: string, overrides: Overrides = {}): DaemonSet {
+  return make(daemonSetResource, name, workload(name), overrides);
 }
 
-export function makeDeployment(name: string, parts: Parts = {}): Deployment {
-  return make(deploymentResource, name, workload(name), parts);
+export function makeDeployment(name: string, overrides: Overrides = {}): Deployment {
+  return make(deploymentResource, name, workload(name), overrides);
 }
 
-export function makeReplicaSet(name: string, parts: Parts = {}): ReplicaSet {
-  return make(replicaSetResource, name, workload(name), parts);
+export function makeReplicaSet(name: string, overrides: Overrides = {}): ReplicaSet {
+  return make(replicaSetResource, name, workload(name), overrides);
 }
 
-export function makeStatefulSet(name: string, parts: Parts = {}): StatefulSet {
+export function makeStatefulSet(name: string, overrides: Overrides = {}): StatefulSet {
   const { metadata, spec } = workload(name);
-  return make(statefulSetResource, name, { metadata, spec: { serviceName: name, ...spec } }, parts);
+  return make(statefulSetResource, name, { metadata, spec: { serviceName: name, ...spec } }, overrides);
 }
 
 const jobTemplate = { spec: { restartPolicy: "Never", containers } };
 
 /** Runs one pod to its end. */
-export function makeJob(name: string, parts: Parts = {}): Job {
+export function makeJob(name: string, overrides: Overrides = {}): Job {
   const usual = { metadata: { generation: 1 }, spec: { template: jobTemplate } };
-  return withSelector(make(jobResource, name, usual, parts));
+  return withSelector(make(jobResource, name, usual, overrides));
 }
 
 /** Makes a Job every minute. */
-export function makeCronJob(name: string, parts: Parts = {}): CronJob {
+export function makeCronJob(name: string, overrides: Overrides = {}): CronJob {
   const spec = { schedule: "* * * * *", jobTemplate: { spec: { template: jobTemplate } } };
-  return make(cronJobResource, name, { metadata: { generation: 1 }, spec }, parts);
+  return make(cronJobResource, name, { metadata: { generation: 1 }, spec }, overrides);
 }
 
-export function makeClaim(name: string, parts: Parts = {}): PersistentVolumeClaim {
+export function makeClaim(name: string, overrides: Overrides = {}): PersistentVolumeClaim {
   const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
-  return make(persistentVolumeClaimResource, name, { spec, status: { phase: "Pending" } }, parts);
+  return make(persistentVolumeClaimResource, name, { spec, status: { phase: "Pending" } }, overrides);
 }
 
-export function makeVolume(name: string, parts: Parts = {}): PersistentVolume {
+export function makeVolume(name: string, overrides: Overrides = {}): PersistentVolume {
   const spec = { accessModes: ["ReadWriteOnce"], capacity: { storage: "1Gi" }, local: { path: "/mnt/disk" } };
-  return make(persistentVolumeResource, name, { spec, status: { phase: "Available" } }, parts);
+  return make(persistentVolumeResource, name, { spec, status: { phase: "Available" } }, overrides);
 }
 
 export function makeStorageClass(name: string, fields: Fields = {}): StorageClass {

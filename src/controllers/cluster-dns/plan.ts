@@ -19,7 +19,7 @@ export function planClusterDns(services: Iterable<Service>, address: string): Cl
   return holder === undefined ? { kind: "create", service: clusterDnsService(address) } : { kind: "complain", holder };
 }
 
-/** The Service has no selector and no endpoints: each board leads its ports to its own name server. */
+/** The Service has no selector and no endpoints: each board routes its ports to its own name server. */
 const clusterDnsService = (address: string): Service => ({
   apiVersion: "v1",
   kind: "Service",

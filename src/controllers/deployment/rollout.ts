@@ -25,8 +25,8 @@ export function rollingSizes(deployment: Deployment, current: ReplicaSet, old: r
   let spare = sum([...old, current].map(availablePods)) - minAvailable;
   for (const set of old) spare -= shrink(set, spare);
 
-  const room = replicas + maxSurge - sum(sizes.values());
-  sizes.set(current, Math.min(replicas, current.spec.replicas + Math.max(0, room)));
+  const growthMax = replicas + maxSurge - sum(sizes.values());
+  sizes.set(current, Math.min(replicas, current.spec.replicas + Math.max(0, growthMax)));
   return sizes;
 }
 

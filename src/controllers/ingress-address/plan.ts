@@ -1,5 +1,5 @@
 /**
- * Plans the Service through which the Ingresses of a class get an address of their own on the LAN. It leads to the boards'
+ * Plans the Service through which the Ingresses of a class get an address of their own on the LAN. It routes to the boards'
  * proxies. So the boards agree who answers, and take the address over, as for every other Service. Pure.
  */
 import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
@@ -44,7 +44,7 @@ export function ingressServiceKey(className: string): string {
   return `${namespace}/ingress-${className}`;
 }
 
-/** Undefined if it is the Service of a person, or of no class. */
+/** The IngressClass that this Service was created for, if any. */
 export function classOfService({ metadata }: Service): string | undefined {
   const name = metadata.labels?.[classLabel];
   return name !== undefined && ingressServiceKey(name) === `${metadata.namespace}/${metadata.name}` ? name : undefined;

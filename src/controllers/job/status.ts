@@ -105,15 +105,15 @@ function nextUncounted({ job, tracked }: Tally, ended: EndedPods) {
   const stillNamed = (uids: readonly string[] = []) => uids.filter((uid) => withFinalizer.has(uid));
   const succeededBefore = stillNamed(named.succeeded);
   const failedBefore = stillNamed(named.failed);
-  const room = uncountedMax - succeededBefore.length - failedBefore.length;
+  const spare = uncountedMax - succeededBefore.length - failedBefore.length;
   const added = (pods: readonly Pod[], before: readonly string[], max: number) =>
     pods
       .map(({ metadata }) => metadata.uid ?? "")
       .filter((uid) => !before.includes(uid))
       .slice(0, Math.max(0, max));
   // A number in `completedIndexes` is enough to count a success.
-  const newSuccesses = isIndexed(job) ? [] : added(ended.succeeded, succeededBefore, room);
-  const newFailures = added(ended.failed, failedBefore, room - newSuccesses.length);
+  const newSuccesses = isIndexed(job) ? [] : added(ended.succeeded, succeededBefore, spare);
+  const newFailures = added(ended.failed, failedBefore, spare - newSuccesses.length);
   return {
     succeeded: [...succeededBefore, ...newSuccesses],
     failed: [...failedBefore, ...newFailures],

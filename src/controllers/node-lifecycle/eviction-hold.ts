@@ -1,6 +1,6 @@
 /**
  * Decides when the pods of a lost board may be evicted. Not while most boards are lost: then the leader is cut off or a
- * switch has failed, and the other boards lack room for all pods. And the wait is longer if the board was lost several
+ * switch has failed, and the other boards lack capacity for all pods. And the wait is longer if the board was lost several
  * times recently, so that a loose plug does not move its pods again and again.
  */
 import { doublingMs } from "../../lib/backoff.ts";

@@ -27,7 +27,7 @@ export function requestedAddress({ metadata, spec }: Service): string | undefine
 
 /**
  * By the Services' uids. A Service keeps its address while it may. Of several that ask for the same one, the holder has
- * it, or else the oldest. Those of Ingresses get a free one last, since the boards' own addresses lead to the sites, too.
+ * it, or else the oldest. Those of Ingresses get a free one last, since the boards' own addresses route to the sites, too.
  * `boards` are the boards' own addresses, which no Service gets.
  */
 export function assignAddresses(

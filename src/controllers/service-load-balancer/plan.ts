@@ -38,7 +38,7 @@ export function planLoadBalancer(
   if (spec.type === "LoadBalancer" && !isBalanced(service)) return status;
   const isTyped = spec.type === "LoadBalancer";
   const own = isTyped && assignment?.kind === "assigned" ? assignment.address : undefined;
-  // At the boards' own addresses, the Service of the Ingresses would take the ports from the proxies that it leads to.
+  // At the boards' own addresses, the Service of the Ingresses would take the ports from the proxies that it routes to.
   const mayUseBoards = isTyped && assignment === undefined && classOfService(service) === undefined;
   const addresses = own !== undefined ? [own] : mayUseBoards ? boards : [];
   const { conditions: _, ...others } = status;

@@ -32,9 +32,9 @@ export interface VoterStateOptions {
 export async function openVoterState(
   board: Board,
   id: VoterId,
-  { keyring, ...parts }: VoterStateOptions,
+  { keyring, ...options }: VoterStateOptions,
 ): Promise<VoterState> {
-  const replicated = await openReplicated(board, id, parts);
+  const replicated = await openReplicated(board, id, options);
   keepVoterRecord(replicated, board.directory.path);
   return { id, keyring, replicated, store: new EncryptedStore(replicated, keyring) };
 }

@@ -43,8 +43,8 @@ export function startVoterWork(
   const work: Environment = { ...environment, log: log.with({ room: "boards" }) };
   const informers = new SharedInformers(client, work);
   const { transport, shared, boards } = links;
-  const parts = { self: id, store, transport, boards, client, informers, ...(shared !== undefined && { shared }) };
-  publishTelemetry(board, telemetry, parts, signal);
+  const options = { self: id, store, transport, boards, client, informers, ...(shared !== undefined && { shared }) };
+  publishTelemetry(board, telemetry, options, signal);
   const serving = startBoards(
     {
       ...work,

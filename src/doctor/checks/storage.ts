@@ -13,7 +13,7 @@ export function checkStorage({ storage, swaps }: HostFacts): readonly Finding[] 
   const [data] = storage;
   return [
     ...storage.flatMap((place) =>
-      // What ails a file system is said once, for what matters most on it.
+      // A file system's problem is reported once, for its most important use.
       place !== data && place.mountPoint === data?.mountPoint ? checkSpace(place) : checkFileSystem(place),
     ),
     ...checkSwap(swaps),

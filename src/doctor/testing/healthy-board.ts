@@ -3,7 +3,7 @@ import { programs } from "../programs.ts";
 
 const gibibyte = 1_024 ** 3;
 
-/** A board that nothing ails; what a test is about differs from it. */
+/** A board without problems. Each test changes the facts that it is about. */
 export const healthyBoard: HostFacts = {
   requirements: {
     platform: "linux",

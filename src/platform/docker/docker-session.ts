@@ -72,7 +72,7 @@ export async function attach(
   };
 }
 
-/** What it is, whatever the types of the package say. */
+/** dockerode's type is too narrow: the socket is a Duplex. */
 function duplex(socket: NodeJS.ReadWriteStream): Duplex {
   assert(socket instanceof Duplex, "a hijacked connection goes both ways");
   return socket;

@@ -51,7 +51,7 @@ export class HeapTuner {
   #minorsAtMs: number[] = [];
   /** Collections since the last check. */
   #collections = 0;
-  #isLookedAt = false;
+  #isBeingChecked = false;
   #cancelCheck = () => {};
   readonly #onBusy: () => void;
 
@@ -79,7 +79,7 @@ export class HeapTuner {
     if (generation === "major") {
       this.#majorsAtMs = withNow(this.#majorsAtMs);
       if (this.#majorsAtMs.length >= majorsMin) this.loosen();
-    } else if (!this.#isLookedAt) {
+    } else if (!this.#isBeingChecked) {
       this.#minorsAtMs = withNow(this.#minorsAtMs);
       if (this.#minorsAtMs.length >= minorsMin) this.#checkLater();
     }
@@ -93,7 +93,7 @@ export class HeapTuner {
     if (busyWindows >= busyWindowsMin) this.#onBusy();
     this.#collections = 0;
     this.#minorsAtMs = [];
-    this.#isLookedAt = true;
+    this.#isBeingChecked = true;
     this.#cancelCheck();
     this.#cancelCheck = this.#clock.after(quietWindowMs, () => {
       if (this.#collections > quietCollectionsMax) {
@@ -101,7 +101,7 @@ export class HeapTuner {
         return;
       }
       this.#isLarge = false;
-      this.#isLookedAt = false;
+      this.#isBeingChecked = false;
       // Much of the code was needed by the start alone.
       this.#heap.tighten({ dropsCode: !this.#isStartOver });
       this.#isStartOver = true;

@@ -74,7 +74,7 @@ it("a Service of the type ExternalName leads to no address that only this board 
   await proxy.serve([ingress], pods, new Map(), { externalNames });
   const answers = await Promise.all(["a", "b"].map((host) => proxy.ask(host)));
   expect(answers.map(({ status, body }) => [status, body])).toEqual([
-    [503, "The name of this Service leads to an address that is not allowed.\n"],
+    [503, "The name of this Service resolves to an address that is not allowed.\n"],
     [503, "The name of this Service has no address.\n"],
   ]);
 });

@@ -33,7 +33,7 @@ class TestLan {
   }
 
   voter(address: string): void {
-    void answerBoards({ ...this.#parts(address), voter: `${address}:8883` }, this.#stopping.signal);
+    void answerBoards({ ...this.#options(address), voter: `${address}:8883` }, this.#stopping.signal);
   }
 
   board(address: string, { isMetered = false } = {}) {
@@ -46,7 +46,7 @@ class TestLan {
         board.isLost = false;
       },
     };
-    void seekVoters({ ...this.#parts(address), ...search }, this.#stopping.signal);
+    void seekVoters({ ...this.#options(address), ...search }, this.#stopping.signal);
     return board;
   }
 
@@ -57,7 +57,7 @@ class TestLan {
     }
   }
 
-  #parts(address: string) {
+  #options(address: string) {
     const random = seededRandom(Number(address.split(".")[3]));
     return { open: this.open(address), service, clock: this.clock, random, log: silentLogger };
   }

@@ -99,7 +99,7 @@ export class LevelSliceStore implements SliceStore {
   }
 
   /**
-   * Once something could not be written, for want of room or in the background, LevelDB refuses all later writes until
+   * Once something could not be written, for lack of space or in the background, LevelDB refuses all later writes until
    * it is opened anew. So that is done, and the write tried once more.
    */
   #writing(write: () => Promise<void>): Promise<void> {

@@ -392,7 +392,7 @@ async function mqttSocket(credentials: TlsCredentials, broker: ControlBroker, cl
   };
 }
 
-/** A port that leads to `port`, telling of every connection through it. */
+/** A port that forwards to `port`, telling of every connection through it. */
 async function countingDoor(port: number, onConnection: () => void): Promise<number> {
   const sockets = new Set<Socket>();
   const server = createServer((near) => {

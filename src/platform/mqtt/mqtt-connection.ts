@@ -208,7 +208,7 @@ function asBuffer(payload: Uint8Array): Buffer {
   return Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
 }
 
-/** Leaves room for the topic, which precedes the payload in a packet. */
+/** Leaves space for the topic, which precedes the payload in a packet. */
 function largestPayload(bodyBytesMax: number): number {
   return bodyBytesMax - 1_024;
 }

@@ -1,4 +1,4 @@
-/** Bytes to send on one channel: kept until the other end has room for them. */
+/** Bytes to send on one channel: kept until the other end has space for them. */
 import type { StreamChannel } from "../board-stream.ts";
 import { windowCost } from "./receive-channel.ts";
 import { costOf, dataBytesMax, type StreamFrame } from "./stream-frame.ts";

@@ -39,7 +39,7 @@ const families: readonly Family[] = [
   family("namespaces/+/events", "", "events"),
 ];
 
-/** All of them are needed. Undefined for a filter that fits none of the fleet's public topics. */
+/** The rights that a subscription to this filter requires. Undefined if it matches none of the fleet's public topics. */
 export function rightsToHear(fleet: string, filter: string): readonly TopicRight[] | undefined {
   const levels = parseTopicFilter(filter);
   if (levels === undefined) return undefined;

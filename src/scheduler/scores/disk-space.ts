@@ -1,13 +1,13 @@
 /**
  * Prefers boards on whose disk all claims fit together with those of the pod. The sizes of claims are not enforced, so a
- * board without that room may serve as well.
+ * board without that space may serve as well.
  */
 import { diskBytes } from "../../api/rules/volumes/matching-volume.ts";
 import type { Score } from "../candidate.ts";
 import { bytesToCreate, volumesToCreate } from "../new-volumes.ts";
 
 export const diskSpace: Score = {
-  name: "disk-room",
+  name: "disk-space",
   // More than all others together: data stays where it once is.
   weight: 10,
   rate({ unbound }, { node }) {

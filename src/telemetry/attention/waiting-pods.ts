@@ -13,7 +13,7 @@ export interface WaitingPods {
   readonly recheckMs: number | undefined;
 }
 
-/** Room may be made, or a board come back, by then. */
+/** Within this time, resources may be freed or a board may return. */
 const unscheduledMs = 30_000;
 /** A large image over a slow link takes a while. */
 const startingMs = 10 * 60_000;

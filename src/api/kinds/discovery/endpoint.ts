@@ -36,7 +36,7 @@ const shared = {
 };
 const description = "One place behind a service.";
 const fields = {
-  addresses: "Addresses of one kind; all lead to the same place.",
+  addresses: "Addresses of one kind; all belong to the same endpoint.",
   targetRef: "The pod that has the addresses.",
 };
 

@@ -86,7 +86,7 @@ function ingressVersion(
   const apiVersion = `${group}/v1beta1` as const;
   const schema = define(
     `io.k8s.api.${group === "extensions" ? group : "networking"}.v1beta1.Ingress`,
-    "Leads HTTP requests from outside to services, by host and path.",
+    "Routes HTTP requests from outside to services, by host and path.",
     {
       ...typeMeta(apiVersion, "Ingress"),
       metadata: objectMetaSchema,

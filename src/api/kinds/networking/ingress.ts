@@ -12,7 +12,7 @@ const prefix = definitionPrefix.networking;
 
 const ingressSchema = define(
   `${prefix}.Ingress`,
-  "Leads HTTP requests from outside to services, by host and path.",
+  "Routes HTTP requests from outside to services, by host and path.",
   {
     ...typeMeta("networking.k8s.io/v1", "Ingress"),
     metadata: objectMetaSchema,

@@ -1,4 +1,4 @@
-/** Lists where the Ingresses of a board lead requests, and which of them ask for something that cannot be done. */
+/** Lists where the Ingresses of a board route requests, and which of them ask for something that cannot be done. */
 import type { Ingress } from "../../kinds/networking/ingress.ts";
 import type { IngressBackend } from "../../kinds/networking/ingress-spec.ts";
 import { serveWithoutAnnotation, waivedGuards } from "./foreign-guards.ts";
@@ -50,7 +50,7 @@ export function ingressRoutes(ingresses: readonly Ingress[], serviceGuards: Serv
         problems.push({
           ingress,
           reason: "PathTaken",
-          message: `${hostText(route.host)}${pathText(route.path)} is led elsewhere by the older Ingress ${nameOf(holder)}: remove it from one of the two`,
+          message: `${hostText(route.host)}${pathText(route.path)} is routed elsewhere by the older Ingress ${nameOf(holder)}: remove it from one of the two`,
         });
     }
   }
@@ -75,7 +75,7 @@ function routesOf(ingress: Ingress, serviceGuards: ServiceGuards, problems: Ingr
   const routes: IngressRoute[] = [];
   const add = (host: string, path: RoutePath | undefined, { service, resource }: IngressBackend) => {
     if (service === undefined) {
-      complain("BackendNotSupported", `requests can be led to Services only, not to a ${resource?.kind}`);
+      complain("BackendNotSupported", `requests can be routed to Services only, not to a ${resource?.kind}`);
       return;
     }
     const isCertified = certified.has(host) || certified.has(host.replace(/^[^.]+/, "*"));

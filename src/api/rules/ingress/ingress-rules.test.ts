@@ -49,7 +49,7 @@ describe("two Ingresses", () => {
         ingress: second,
         reason: "PathTaken",
         message:
-          "a.example.org/shop is led elsewhere by the older Ingress default/first: remove it from one of the two",
+          "a.example.org/shop is routed elsewhere by the older Ingress default/first: remove it from one of the two",
       },
     ]);
   });

@@ -1,4 +1,4 @@
-/** Finds the port to which an Ingress leads requests. */
+/** Finds the port to which an Ingress routes requests. */
 import { parseAddress } from "../../../lib/ipv4.ts";
 import type { IngressBackend } from "../../kinds/networking/ingress-spec.ts";
 import { dnsSubdomain } from "../../validation/names.ts";

@@ -1,4 +1,4 @@
-/** How a board keeps room for itself: settings of a kubelet, with defaults for a card of 16 GB and 512 MB of memory. */
+/** How a board keeps memory and disk space free: settings of a kubelet, with defaults for a card of 16 GB and 512 MB of memory. */
 import { parseQuantity, quantityValue } from "../../meta/quantity.ts";
 
 /** In the order in which a board relieves them. */

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { podSchema } from "../../kinds/pod.ts";
 import { type PodSecurityPolicy, podSecurityViolations, violationsText } from "./evaluate.ts";
 
-interface Parts {
+interface PodChanges {
   readonly pod?: object;
   readonly podContext?: object;
   readonly container?: object;
@@ -11,8 +11,8 @@ interface Parts {
   readonly annotations?: Record<string, string>;
 }
 
-/** A pod that the restricted level allows, but for what `parts` change. */
-function podOf({ pod, podContext, container, context, annotations }: Parts) {
+/** A pod that the restricted level allows, but for what `changes` change. */
+function podOf({ pod, podContext, container, context, annotations }: PodChanges) {
   return podSchema.parse({
     apiVersion: "v1",
     kind: "Pod",
@@ -32,8 +32,11 @@ function podOf({ pod, podContext, container, context, annotations }: Parts) {
   });
 }
 
-const judge = (parts: Parts, level: PodSecurityPolicy["level"], version: PodSecurityPolicy["version"] = "latest") =>
-  violationsText(podSecurityViolations(podOf(parts), { level, version }));
+const judge = (
+  changes: PodChanges,
+  level: PodSecurityPolicy["level"],
+  version: PodSecurityPolicy["version"] = "latest",
+) => violationsText(podSecurityViolations(podOf(changes), { level, version }));
 
 const port = (hostPort: number) => ({ container: { ports: [{ containerPort: 80, hostPort }] } });
 const volume = (source: object) => ({ pod: { volumes: [{ name: "v", ...source }] } });
@@ -44,7 +47,7 @@ const added = (...add: string[]) => ({ context: { capabilities: { drop: ["ALL"],
 const sysctl = (name: string) => ({ podContext: { sysctls: [{ name, value: "1" }] } });
 
 describe("the baseline level", () => {
-  it.each<[string, Parts]>([
+  it.each<[string, PodChanges]>([
     ["a windows pod on its host", { podContext: { windowsOptions: { hostProcess: true } } }],
     ["a windows container on its host", { context: { windowsOptions: { hostProcess: true } } }],
     ["hostNetwork", { pod: { hostNetwork: true } }],
@@ -67,13 +70,13 @@ describe("the baseline level", () => {
     ["unconfined seccomp of the pod", { podContext: { seccompProfile: { type: "Unconfined" } } }],
     ["a sysctl of the board", sysctl("kernel.msgmax")],
     ["a probe of another host", { container: { livenessProbe: { httpGet: { host: "10.0.0.1", port: 80 } } } }],
-  ])("forbids %s", (_, parts) => {
-    expect(judge(parts, "baseline")).not.toBe("");
-    expect(judge(parts, "restricted")).not.toBe("");
-    expect(judge(parts, "privileged")).toBe("");
+  ])("forbids %s", (_, changes) => {
+    expect(judge(changes, "baseline")).not.toBe("");
+    expect(judge(changes, "restricted")).not.toBe("");
+    expect(judge(changes, "privileged")).toBe("");
   });
 
-  it.each<[string, Parts]>([
+  it.each<[string, PodChanges]>([
     ["nothing special", {}],
     ["default capabilities", added("AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD")],
     ["more default capabilities", added("NET_BIND_SERVICE", "SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT")],
@@ -87,13 +90,13 @@ describe("the baseline level", () => {
     ["root", { podContext: { runAsNonRoot: false }, context: { runAsUser: 0 } }],
     ["escalation", { context: { allowPrivilegeEscalation: true } }],
     ["a network volume", volume({ nfs: { server: "s", path: "/" } })],
-  ])("allows %s", (_, parts) => {
-    expect(judge(parts, "baseline")).toBe("");
+  ])("allows %s", (_, changes) => {
+    expect(judge(changes, "baseline")).toBe("");
   });
 });
 
 describe("the restricted level", () => {
-  it.each<[string, Parts, string]>([
+  it.each<[string, PodChanges, string]>([
     [
       "escalation",
       { context: { allowPrivilegeEscalation: undefined } },
@@ -140,11 +143,11 @@ describe("the restricted level", () => {
       { pod: { hostNetwork: true, hostPID: true } },
       "host namespaces (hostNetwork=true, hostPID=true)",
     ],
-  ])("forbids %s, in Kubernetes' words", (_, parts, words) => {
-    expect(judge(parts, "restricted")).toBe(words);
+  ])("forbids %s, in Kubernetes' words", (_, changes, words) => {
+    expect(judge(changes, "restricted")).toBe(words);
   });
 
-  it.each<[string, Parts]>([
+  it.each<[string, PodChanges]>([
     ["a pod that shed everything", {}],
     ["NET_BIND_SERVICE", added("NET_BIND_SERVICE")],
     [
@@ -162,8 +165,8 @@ describe("the restricted level", () => {
     ["persistentVolumeClaim", volume({ persistentVolumeClaim: { claimName: "c" } })],
     ["projected", volume({ projected: { sources: [] } })],
     ["secret", volume({ secret: { secretName: "s" } })],
-  ])("allows %s", (_, parts) => {
-    expect(judge(parts, "restricted")).toBe("");
+  ])("allows %s", (_, changes) => {
+    expect(judge(changes, "restricted")).toBe("");
   });
 
   it("judges init and ephemeral containers as well", () => {
@@ -175,9 +178,9 @@ describe("the restricted level", () => {
   });
 
   it("asks of an older version what that version asked", () => {
-    const parts = { podContext: { runAsUser: 0 }, context: { capabilities: undefined } };
-    expect(judge(parts, "restricted", 21)).toBe("");
-    expect(judge(parts, "restricted", 22)).toMatch(/^unrestricted capabilities \(.*\)$/);
-    expect(judge(parts, "restricted", 23)).toMatch(/runAsUser=0/);
+    const changes = { podContext: { runAsUser: 0 }, context: { capabilities: undefined } };
+    expect(judge(changes, "restricted", 21)).toBe("");
+    expect(judge(changes, "restricted", 22)).toMatch(/^unrestricted capabilities \(.*\)$/);
+    expect(judge(changes, "restricted", 23)).toMatch(/runAsUser=0/);
   });
 });

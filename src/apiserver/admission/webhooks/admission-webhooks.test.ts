@@ -1,4 +1,4 @@
-/** Admission webhooks over real HTTPS: a server of the test's own, to which every connection leads. */
+/** Admission webhooks over real HTTPS: a server of the test's own, to which every connection goes. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
 import { TestExtension } from "../../extensions/testing/test-extension.ts";

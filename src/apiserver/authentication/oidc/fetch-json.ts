@@ -17,7 +17,7 @@ export type Caller = Pick<Extensions, "call">;
 export async function fetchJson(caller: Caller, url: string, ca: string | undefined, nowMs: number): Promise<unknown> {
   const { status, headers, body } = await getDocument(caller, url, ca, nowMs);
   if (status !== 200) {
-    const target = headers.location === undefined ? "" : `, which leads to ${headers.location}`;
+    const target = headers.location === undefined ? "" : `, which redirects to ${headers.location}`;
     throw new DocumentError(`${url} answered with status ${status}${target}: check the address`);
   }
   try {

@@ -36,7 +36,7 @@ const view = [
   ),
 ];
 
-/** The writable objects of a namespace, without Endpoints: these could lead traffic past network policies. */
+/** The writable objects of a namespace, without Endpoints: these could route traffic past network policies. */
 const edit = [
   rule(readVerbs, "", "pods/attach pods/exec pods/portforward pods/proxy secrets services/proxy"),
   // A user who may run pods with an account can act as that account.

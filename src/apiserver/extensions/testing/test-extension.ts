@@ -1,4 +1,4 @@
-/** An extension for tests: a real HTTPS server on loopback with an authority of its own, to which every connection leads. */
+/** An extension for tests: a real HTTPS server on loopback with an authority of its own, to which every connection goes. */
 import { once } from "node:events";
 import type { RequestListener } from "node:http";
 import { createServer, type Server } from "node:https";

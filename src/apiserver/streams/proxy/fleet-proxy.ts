@@ -43,7 +43,7 @@ export class FleetProxy {
       );
       return () => sendReply(request, response, reply);
     }
-    // Relative links of the backend's pages lead nowhere from a path without its slash.
+    // Relative links of the backend's pages do not resolve from a path without its slash.
     if (rest === "" && (request.method === "GET" || request.method === "HEAD")) {
       return async () => void response.writeHead(301, { location: `${prefix}/${searchOf(request)}` }).end();
     }

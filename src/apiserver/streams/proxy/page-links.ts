@@ -1,4 +1,4 @@
-/** Leads the links of a backend's HTML pages through the proxy, as Kubernetes does. */
+/** Routes the links of a backend's HTML pages through the proxy, as Kubernetes does. */
 import type { IncomingMessage } from "node:http";
 import { Transform, type TransformCallback } from "node:stream";
 import { createBrotliDecompress, createGunzip, createInflate } from "node:zlib";
@@ -34,27 +34,30 @@ const tagLengthMax = 65_536;
 const attribute = /(\s)([^\s"'>/=]+)(\s*=\s*)("[^"]*"|'[^']*'|[^\s"'>]+)/g;
 const decoders = { gzip: createGunzip, deflate: createInflate, br: createBrotliDecompress };
 
-/** Rewrites the links in the body of `response` with `lead`; undefined if it is not a whole HTML page. */
-export function pageLinks(response: IncomingMessage, lead: (link: string) => string): readonly Transform[] | undefined {
+/** Rewrites the links in the body of `response` with `proxied`; undefined if it is not a whole HTML page. */
+export function pageLinks(
+  response: IncomingMessage,
+  proxied: (link: string) => string,
+): readonly Transform[] | undefined {
   const { "content-type": type = "", "content-encoding": encoding = "identity" } = response.headers;
   if (type.split(";")[0]?.trim().toLowerCase() !== "text/html" || response.statusCode === 206) return undefined;
-  if (encoding === "identity") return [new PageLinks(lead)];
+  if (encoding === "identity") return [new PageLinks(proxied)];
   return encoding === "gzip" || encoding === "deflate" || encoding === "br"
-    ? [decoders[encoding](), new PageLinks(lead)]
+    ? [decoders[encoding](), new PageLinks(proxied)]
     : undefined;
 }
 
 /** Passes bytes on as they come, but for a tag of which the end is still to come. */
 class PageLinks extends Transform {
-  readonly #lead: (link: string) => string;
+  readonly #proxied: (link: string) => string;
   /** One character a byte, so that text of any encoding stays as it is. */
   #rest = "";
   /** The element whose text this is. */
   #textOf: string | undefined;
 
-  constructor(lead: (link: string) => string) {
+  constructor(proxied: (link: string) => string) {
     super();
-    this.#lead = lead;
+    this.#proxied = proxied;
   }
 
   override _transform(chunk: Buffer, _: BufferEncoding, done: TransformCallback): void {
@@ -103,7 +106,7 @@ class PageLinks extends Transform {
       if (!links.includes(name.toLowerCase())) return whole;
       const quote = /^["']/.exec(value)?.[0] ?? "";
       const link = quote === "" ? value : value.slice(1, -1);
-      return `${space}${name}${equals}${quote}${this.#lead(link)}${quote}`;
+      return `${space}${name}${equals}${quote}${this.#proxied(link)}${quote}`;
     });
   }
 }

@@ -20,7 +20,7 @@ const hopByHop = [
 ];
 const credentials = /^(authorization$|impersonate-|x-remote-)/u;
 
-/** `prefix` is the path that leads to the backend's root. */
+/** `prefix` is the proxy's path for the backend's root. */
 export function forwardedHeaders(
   request: IncomingMessage,
   { address, port }: Address,
@@ -41,7 +41,7 @@ export function forwardedHeaders(
   };
 }
 
-/** A backend's redirect to itself leads through the proxy again; we follow none. */
+/** A backend's redirect to itself goes through the proxy again; we follow none. */
 export function returnedHeaders(response: IncomingMessage, backend: Address, prefix: string): OutgoingHttpHeaders {
   const { location } = response.headers;
   const kept = Object.fromEntries(endToEnd(response.headers));
@@ -49,7 +49,7 @@ export function returnedHeaders(response: IncomingMessage, backend: Address, pre
   return { ...kept, location: throughProxy(location, backend, prefix) };
 }
 
-/** Rewrites a backend's link to itself, so that it leads through the proxy. */
+/** Rewrites a backend's link to itself, so that it goes through the proxy. */
 export function throughProxy(link: string, { address, port }: Address, prefix: string): string {
   if (link.startsWith(`${prefix}/`)) return link;
   if (link.startsWith("/") && !link.startsWith("//")) return `${prefix}${link}`;

@@ -1,4 +1,4 @@
-/** `web`, `web:8080`, `https:web:` and `https:web:admin`: whom a proxy leads to, how, and to which of its ports. */
+/** `web`, `web:8080`, `https:web:` and `https:web:admin`: a proxy's target, its scheme and its port. */
 import { ApiError } from "../../../api/api-error.ts";
 
 export interface ProxyName {

@@ -1,4 +1,4 @@
-/** The addresses that the API server sends nothing to, whoever asks: they lead to a board's own programs or its secrets. */
+/** The addresses that the API server sends nothing to, whoever asks: they reach a board's own programs or its secrets. */
 import { BlockList, isIP } from "node:net";
 import { ApiError } from "../../../api/api-error.ts";
 

@@ -81,7 +81,7 @@ export class SpdySession {
         if (this.signal.aborted) return;
         await this.#handle(frame);
       }
-      await this.#room();
+      await this.#untilSpace();
     } catch (error) {
       if (error instanceof SpdyError) {
         this.#goAway();
@@ -148,7 +148,7 @@ export class SpdySession {
     if (this.#unreadBytes < unreadBytesMax) this.#onSpace();
   }
 
-  async #room(): Promise<void> {
+  async #untilSpace(): Promise<void> {
     if (this.#unreadBytes < unreadBytesMax) return;
     const endProbe = probe(this.#clock, () => {
       this.#send({ type: "ping", id: serverPing }).catch(() => this.#end());

@@ -10,7 +10,7 @@ const frameBytesMax = 32 * 1024;
 const windowUpdateBytes = 32 * 1024;
 
 export interface SpdyStreamOwner {
-  /** Resolves when there is room for more; rejects when the session has ended. */
+  /** Resolves when there is space for more; rejects when the session has ended. */
   send(frame: SpdyFrame): Promise<void>;
   /** All received bytes have been read. */
   onTaken(cost: number): void;

@@ -12,7 +12,7 @@ import {
 } from "../../../protocol/board-stream.ts";
 import { drained } from "../byte-link.ts";
 
-interface Parts {
+interface ProcessEnds {
   readonly input: Writable | undefined;
   readonly outputs: Readonly<Partial<Record<StreamChannel, Readable>>>;
   readonly ended: Promise<StreamEnd>;
@@ -32,12 +32,12 @@ export class ProcessBoard implements BoardStreams {
     signal.throwIfAborted();
     if (this.#unplugged !== undefined) throw new BoardStreamError("Unavailable", this.#unplugged);
     this.opened.push(request);
-    const parts = await this.#start(node, request);
+    const ends = await this.#start(node, request);
     const unplugged = Promise.withResolvers<StreamEnd>();
-    const stream = streamOf({ ...parts, ended: Promise.race([parts.ended, unplugged.promise]) });
+    const stream = streamOf({ ...ends, ended: Promise.race([ends.ended, unplugged.promise]) });
     this.#cut.set(stream, (message) => {
       unplugged.resolve({ type: "failed", reason: "Unavailable", message });
-      parts.close();
+      ends.close();
     });
     void stream.ended.then(() => this.#cut.delete(stream));
     return stream;
@@ -58,7 +58,7 @@ export class ProcessBoard implements BoardStreams {
     this.#unplugged = undefined;
   }
 
-  async #start(_: string, request: StreamRequest): Promise<Parts> {
+  async #start(_: string, request: StreamRequest): Promise<ProcessEnds> {
     switch (request.type) {
       case "exec":
         return request.tty ? terminal(request.command) : piped(request.command, request.stdin);
@@ -81,27 +81,27 @@ export class ProcessBoard implements BoardStreams {
   }
 }
 
-function streamOf(parts: Parts): BoardStream {
-  const { input, outputs, ended } = parts;
+function streamOf(ends: ProcessEnds): BoardStream {
+  const { input, outputs, ended } = ends;
   return {
     async write(_, bytes) {
       if (input === undefined || !input.writable) throw new BoardStreamError("BadRequest", "nobody reads");
       if (!input.write(bytes)) await drained(input).catch(() => {});
     },
     finish: () => input?.end(),
-    resize: (columns, rows) => parts.resize(columns, rows),
+    resize: (columns, rows) => ends.resize(columns, rows),
     read: (channel) => outputs[channel] ?? Readable.from([]),
     ended,
-    close: () => parts.close(),
+    close: () => ends.close(),
   };
 }
 
-async function piped([program = "", ...args]: readonly string[], hasInput: boolean): Promise<Parts> {
+async function piped([program = "", ...args]: readonly string[], hasInput: boolean): Promise<ProcessEnds> {
   const child = spawn(program, args, { stdio: [hasInput ? "pipe" : "ignore", "pipe", "pipe"] });
   // At once: a short command may have ended before the next turn of the event loop.
-  const parts = attached(child);
+  const ends = attached(child);
   await spawned(child);
-  return { ...parts, close: () => child.kill("SIGKILL") };
+  return { ...ends, close: () => child.kill("SIGKILL") };
 }
 
 async function spawned(child: ChildProcess): Promise<void> {
@@ -111,7 +111,7 @@ async function spawned(child: ChildProcess): Promise<void> {
   await promise;
 }
 
-function attached(child: ChildProcess): Parts {
+function attached(child: ChildProcess): ProcessEnds {
   const { stdin, stdout, stderr } = child;
   stdin?.on("error", () => {});
   return {
@@ -160,13 +160,13 @@ while True:
             sources.remove(ready)
 `;
 
-async function terminal(command: readonly string[]): Promise<Parts> {
+async function terminal(command: readonly string[]): Promise<ProcessEnds> {
   const child = spawn("python3", ["-c", terminalProgram, ...command], { stdio: ["pipe", "pipe", "pipe", "pipe"] });
-  const parts = attached(child);
+  const ends = attached(child);
   await spawned(child);
   const sizes = child.stdio[3];
   return {
-    ...parts,
+    ...ends,
     resize: (columns, rows) => {
       if (sizes !== null && sizes !== undefined && "write" in sizes) sizes.write(`${columns} ${rows}\n`);
     },
@@ -174,7 +174,7 @@ async function terminal(command: readonly string[]): Promise<Parts> {
   };
 }
 
-async function connected(port: number): Promise<Parts> {
+async function connected(port: number): Promise<ProcessEnds> {
   const socket = connect({ host: "127.0.0.1", port, allowHalfOpen: true });
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   socket.once("connect", resolve);

@@ -1,4 +1,4 @@
-/** A Deployment whose ReplicaSets obey their sizes in the model's own time: for tests of what a plan leads to. */
+/** A Deployment whose ReplicaSets obey their sizes in the model's own time: for tests of a plan's results. */
 import type { Deployment } from "../../../api/kinds/apps/deployment.ts";
 import type { ReplicaSet } from "../../../api/kinds/apps/replica-set.ts";
 import { revisionKey } from "../../../api/rules/deployment/names.ts";

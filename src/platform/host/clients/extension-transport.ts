@@ -67,7 +67,7 @@ export class HttpsExtensionTransport implements ExtensionTransport {
   }
 }
 
-/** Omits addresses that nothing is sent to: a name may lead anywhere, and elsewhere a moment later. */
+/** Omits addresses that nothing is sent to: a name may resolve to any address, and to another a moment later. */
 export function allowedLookup(lookup: LookupFunction): LookupFunction {
   return (name, options, callback) =>
     lookup(name, { ...options, all: true }, (error, found) => {

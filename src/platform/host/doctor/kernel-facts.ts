@@ -2,8 +2,8 @@ import type { KernelFacts, ModuleState } from "../../../doctor/facts.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
 
 /**
- * Ubuntu from 25.10 on keeps what the firmware reads in the first, and so does nobody else. Newer systems keep it in the
- * second, and a hint where it went in the third.
+ * Only Ubuntu 25.10 and later use the first path. Other recent systems use the second, and leave a note at the third,
+ * which older systems use.
  */
 const bootLinePaths = ["/boot/firmware/current/cmdline.txt", "/boot/firmware/cmdline.txt", "/boot/cmdline.txt"];
 

@@ -39,7 +39,7 @@ async function sum(places: readonly string[], unit: string): Promise<number> {
   // Without a shell, which would end at the time limit and leave du behind.
   const counting = counts.run(() => runCommand(["du", ...options, "--", ...places]));
   // Files may vanish while they are counted, which makes du fail although it has an answer. A slow disk must not keep the
-  // board from making room: what takes too long to count is left out.
+  // board from making space: what takes too long to count is left out.
   const text = await counting.catch((thrown: unknown) => (thrown instanceof CommandError ? thrown.stdout : ""));
   return Array.from(text.matchAll(/^\d+/gm), ([amount]) => Number(amount)).reduce((total, each) => total + each, 0);
 }

@@ -78,7 +78,7 @@ export class PacketStream {
       for (const packet of packets.splice(0)) {
         if (this.#isOver) break;
         yield packet;
-        if (this.#underWay > 0 && !this.#isOver) await this.#room();
+        if (this.#underWay > 0 && !this.#isOver) await this.#untilSpace();
       }
       if (errors.length > 0) this.#options.onBroken({ reason: "malformedPacket", text: messageOf(errors[0]) });
     }
@@ -124,7 +124,7 @@ export class PacketStream {
     this.#options.onSpace();
   }
 
-  #room(): Promise<void> {
+  #untilSpace(): Promise<void> {
     return new Promise((resolve) => {
       this.#onSpace = resolve;
     });

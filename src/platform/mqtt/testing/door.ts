@@ -1,4 +1,4 @@
-/** A port on loopback that leads to another, and can be frozen or shut: a link's faults without touching its ends. */
+/** A port on loopback that routes to another, and can be frozen or shut: a link's faults without touching its ends. */
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { address } from "./test-fleet.ts";
@@ -10,7 +10,7 @@ export class Door {
   readonly #state: { shut: boolean };
 
   /** What is said to it passes `delayMs` after its connection was made. */
-  static async open(leadsTo: number, delayMs = 0): Promise<Door> {
+  static async open(targetPort: number, delayMs = 0): Promise<Door> {
     const pairs = new Set<readonly [Socket, Socket]>();
     const state = { shut: false };
     const server = createServer((near) => {
@@ -19,7 +19,7 @@ export class Door {
         near.destroy();
         return;
       }
-      const far = connect(leadsTo, address);
+      const far = connect(targetPort, address);
       const pair = [near, far] as const;
       pairs.add(pair);
       far.on("error", () => {});

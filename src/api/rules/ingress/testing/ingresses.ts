@@ -12,7 +12,7 @@ export function aClass(name: string, controller: string, annotations: object = {
   return parseOrRefuse(ingressClassResource, { metadata, spec: { controller } });
 }
 
-/** A rule that leads one path of a host to a Service. */
+/** A rule that routes one path of a host to a Service. */
 export function aRule(host: string, service: string, path = "/", pathType = "Prefix"): object {
   const backend = { service: { name: service, port: { number: 80 } } };
   return { host, http: { paths: [{ path, pathType, backend }] } };
