@@ -8,7 +8,7 @@ import { containerSpec, sandboxSpec } from "./container-spec.ts";
 import { fieldValue, resourceValue } from "./downward-api.ts";
 import { expand, missingVariable } from "./expand.ts";
 import { observePod } from "./observed-pod.ts";
-import { hostsFile, podHostname, resolvConf } from "./pod-files.ts";
+import { hostsFile, leftOutEntries, podHostname, resolvConf } from "./pod-files.ts";
 
 const aPod = (spec: object = {}, metadata: object = {}) => podSchema.parse(podObject("web", spec, metadata));
 
@@ -111,6 +111,22 @@ describe("a pod's files", () => {
     ],
   ])("resolves names by policy %s with %j", (dnsPolicy, dnsConfig, expected) => {
     expect(resolvConf(aPod({ dnsPolicy, dnsConfig }), resolution)).toBe(expected);
+  });
+
+  it("never makes a line of a stored value", () => {
+    const dnsConfig = {
+      nameservers: ["192.0.2.7\n", "192.0.2.8\nnameserver 192.0.2.9"],
+      searches: ["a.example", "b\roptions debug"],
+      options: [{ name: "ndots", value: "1\nsearch c" }, {}],
+    };
+    const pod = aPod({
+      dnsPolicy: "None",
+      dnsConfig,
+      hostAliases: [{ ip: "192.0.2.1 a\n192.0.2.2", hostnames: ["b"] }],
+    });
+    expect(resolvConf(pod, resolution)).toBe("nameserver 192.0.2.7\nsearch a.example\n");
+    expect(hostsFile(pod, undefined, "")).not.toContain("192.0.2.");
+    expect(leftOutEntries(pod)).toHaveLength(4);
   });
 
   it("leaves out the board's lone dot, and servers on an interface that the pod does not have", () => {

@@ -49,7 +49,7 @@ export function hasOwnHosts({ spec }: Pod): boolean {
  * `boardHosts`. The first line is that of a kubelet, by which scripts recognize the file.
  */
 export function hostsFile(pod: Pod, address: string | undefined, boardHosts: string): string {
-  const aliases = (pod.spec.hostAliases ?? []).map(({ ip, hostnames = [] }) => [ip, ...hostnames].join("\t"));
+  const aliases = withinOneLine(aliasEntries(pod));
   if (pod.spec.hostNetwork === true)
     return `# Kubernetes-managed hosts file (host network).\n${boardHosts}\n${aliases.join("\n")}\n`;
   const lines = [
@@ -94,14 +94,42 @@ export function resolvConf(pod: Pod, resolution: NameResolution): string {
       options: ["ndots:5"],
     };
   }
-  const options = (dnsConfig?.options ?? []).map(({ name, value }) => (value ? `${name}:${value}` : `${name}`));
-  const nameservers = [...new Set([...resolver.nameservers, ...(dnsConfig?.nameservers ?? [])])];
-  const searches = [...new Set([...resolver.searches, ...(dnsConfig?.searches ?? [])])];
+  const options = withinOneLine(optionEntries(pod));
+  const nameservers = [...new Set([...resolver.nameservers, ...withinOneLine(dnsConfig?.nameservers)])];
+  const searches = [...new Set([...resolver.searches, ...withinOneLine(dnsConfig?.searches)])];
   const lines = nameservers.slice(0, resolvConfNameserversMax).map((server) => `nameserver ${server}`);
   if (searches.length > 0) lines.push(`search ${searches.join(" ")}`);
   const allOptions = withoutOverridden([...resolver.options, ...options]);
   if (allOptions.length > 0) lines.push(`options ${allOptions.join(" ")}`);
   return `${lines.join("\n")}\n`;
+}
+
+function aliasEntries({ spec }: Pod): string[] {
+  return (spec.hostAliases ?? []).map(({ ip, hostnames = [] }) => [ip.trim(), ...hostnames].join("\t"));
+}
+
+function optionEntries({ spec }: Pod): string[] {
+  return (spec.dnsConfig?.options ?? []).map(({ name = "", value }) => (value ? `${name}:${value}` : name));
+}
+
+/** Static pods, and pods that an earlier release stored, may have any text in these fields. */
+function withinOneLine(entries: readonly string[] = []): string[] {
+  return entries.filter((entry) => !breaksLine(entry)).flatMap((entry) => entry.trim() || []);
+}
+
+function breaksLine(entry: string): boolean {
+  return /(?!\t)[\p{Cc}\u2028\u2029]/u.test(entry.trim());
+}
+
+/** A message for each entry of `dnsConfig` and `hostAliases` that the pod's files leave out. */
+export function leftOutEntries(pod: Pod): string[] {
+  const { nameservers = [], searches = [] } = pod.spec.dnsConfig ?? {};
+  return [...nameservers, ...searches, ...optionEntries(pod), ...aliasEntries(pod)]
+    .filter(breaksLine)
+    .map(
+      (entry) =>
+        `${JSON.stringify(entry.slice(0, 80))} is left out, because it contains a line break or control character: correct the pod's dnsConfig or hostAliases`,
+    );
 }
 
 /** A later option such as `ndots:2` replaces an earlier `ndots:5`. */

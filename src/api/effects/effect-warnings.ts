@@ -1,5 +1,6 @@
 /** Warnings about fields and annotations that have no effect, and about mistakes that are valid. */
-import { isVolume } from "../kinds/kind-guards.ts";
+
+import { isClaim, isVolume } from "../kinds/kind-guards.ts";
 import type { PodSpec } from "../kinds/pod-spec.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
 import { definitionPrefix, isPlainObject } from "../meta/schema.ts";
@@ -8,6 +9,7 @@ import type { AnyResource } from "../resource.ts";
 import { type Around, fieldsWithoutEffect, type WithoutEffect } from "./fields-without-effect.ts";
 import { kindEffect } from "./kind-effects.ts";
 import { podWarnings } from "./pod-warnings.ts";
+import { byteWarnings } from "./typing-warnings.ts";
 
 const podSpecDefinition = `${definitionPrefix.core}.PodSpec`;
 
@@ -19,7 +21,13 @@ export function effectWarnings(resource: AnyResource, object: ApiObject): readon
   if (kindEffect(resource) === undefined) return [];
   const found: Found = new Map();
   collect(unwrap(resource.schema), { ...object, status: undefined }, "", [], found);
-  return [...found.values(), ...deprecations(object)];
+  return [...found.values(), ...deprecations(object), ...sizeWarnings(object)];
+}
+
+function sizeWarnings(object: ApiObject): readonly string[] {
+  if (isVolume(object)) return byteWarnings(object.spec.capacity?.["storage"], "spec.capacity[storage]");
+  if (!isClaim(object)) return [];
+  return byteWarnings(object.spec.resources?.requests?.["storage"], "spec.resources.requests[storage]");
 }
 
 /** In Kubernetes' words. */

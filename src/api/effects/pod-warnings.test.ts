@@ -49,7 +49,7 @@ it("a variable may extend its former value, and memory may be given in whole byt
     { name: "A", value: "1" },
     { name: "A", value: "$(A)2" },
   ];
-  const resources = { limits: { memory: "128M" }, requests: { memory: "64000m" } };
+  const resources = { limits: { memory: "128M" }, requests: { memory: "64000000000m" } };
   expect(warningsOf({ containers: [{ ...container, env, resources }] })).toEqual([]);
 });
 
@@ -78,4 +78,22 @@ it("annotations that fields have replaced are warned of, in pods and in template
   expect(effectWarnings(daemonSetResource, parseOrRefuse(daemonSetResource, set))).toEqual(
     messages.map((message) => `spec.template.metadata.${message}`),
   );
+});
+
+it.each([
+  [{ image: "https://example.com/web" }, "leave out the part up to ://"],
+  [{ image: "web: 1" }, 'contains " "'],
+  [{ image: "web:" }, "is empty"],
+  [{ image: "shop/Web:1" }, "lower case"],
+  [{ args: ["\u2013verbose"] }, "begins with a dash"],
+  [{ env: [{ name: "A", value: "“on”" }] }, "curly quotes"],
+  [{ resources: { requests: { memory: "128" } } }, "write 128Mi"],
+  [{ resources: { requests: { cpu: "500M" } } }, "millions of CPUs"],
+])("warns of the typing mistake in %j", (fields, words) => {
+  expect(warningsOf({ containers: [{ ...container, ...fields }] })).toEqual([expect.stringContaining(words)]);
+});
+
+it("does not warn of a full name of an image", () => {
+  const image = `Registry.example:5000/a_b/web:V1.0-rc@sha256:${"0f".repeat(32)}`;
+  expect(warningsOf({ containers: [{ ...container, image }] })).toEqual([]);
 });

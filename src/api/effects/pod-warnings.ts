@@ -6,7 +6,7 @@ import { ownValue } from "../../lib/own-value.ts";
 import type { Container } from "../kinds/container.ts";
 import type { PodSpec } from "../kinds/pod-spec.ts";
 import { appArmorAnnotation } from "../kinds/security-context.ts";
-import { quantityMilliValue } from "../meta/quantity.ts";
+import { byteWarnings, typingWarnings } from "./typing-warnings.ts";
 
 const useField = (field: string) => `use the "${field}" field instead`;
 const useLabel = (label: string) => `use "${label}" instead`;
@@ -48,6 +48,8 @@ export function podWarnings(
   for (const field of ["initContainers", "containers"] as const)
     for (const [index, container] of (spec[field] ?? []).entries())
       found.push(...containerWarnings(container, `${path}.${field}[${index}]`));
+  for (const [index, { emptyDir }] of (spec.volumes ?? []).entries())
+    found.push(...byteWarnings(emptyDir?.sizeLimit, `${path}.volumes[${index}].emptyDir.sizeLimit`));
   return found;
 }
 
@@ -65,7 +67,7 @@ function hasFieldFor(annotation: string, spec: PodSpec): boolean {
 }
 
 function containerWarnings(container: Container, path: string): string[] {
-  const { env = [], resources } = container;
+  const { env = [] } = container;
   const found = mountWarnings(container, path);
   const names = new Set<string>();
   for (const [index, { name, value = "" }] of env.entries()) {
@@ -77,16 +79,7 @@ function containerWarnings(container: Container, path: string): string[] {
       );
     names.add(name);
   }
-  for (const list of ["limits", "requests"] as const)
-    for (const name of ["memory", "ephemeral-storage"]) {
-      const amount = ownValue(resources[list], name);
-      // Who writes `128m` means megabytes, and asks for an eighth of a byte.
-      if (amount?.endsWith("m") === true && quantityMilliValue(amount) % 1_000 !== 0)
-        found.push(
-          `${path}.resources.${list}[${name}]: fractional byte value "${amount}" is invalid, must be an integer`,
-        );
-    }
-  return found;
+  return [...found, ...typingWarnings(container, path)];
 }
 
 /** Earlier releases accepted such pods, so they are not refused as by Kubernetes. */

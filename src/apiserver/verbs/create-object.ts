@@ -1,10 +1,13 @@
 /** POST to a collection: a new object, complete, named, and in a namespace that is there to stay. */
+
 import { ApiError } from "../../api/api-error.ts";
 import { validateNewWebhooks } from "../../api/kinds/admissionregistration/webhook.ts";
 import { isMutatingConfiguration, isPod, isValidatingConfiguration } from "../../api/kinds/kind-guards.ts";
+import { isMirrorPod } from "../../api/kinds/mirror-pod.ts";
 import { namespaceResource } from "../../api/kinds/namespace.ts";
 import { validateDeletionCost } from "../../api/kinds/pod-deletion-cost.ts";
 import { validateNewGates } from "../../api/kinds/scheduling-gates.ts";
+import { validateSubmittedPod } from "../../api/kinds/validate-submitted-pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import type { AnyResource } from "../../api/resource.ts";
@@ -100,7 +103,13 @@ async function newObject(
   const settle = (next: ApiObject) => resource.prepareForCreate({ ...next, metadata: { ...next.metadata, ...given } });
   const object = settle({ ...submitted, metadata: { ...submitted.metadata, name } });
   return admitUncharged(context, admissionOf(request, { operation: "CREATE", object, settle }), async (object) => {
-    const causes = [...resource.validate(object), ...causesAtBirth(object)];
+    // Controllers, whose writes are fenced, copy stored templates; boards copy static pods that already run.
+    const isCopy = request.fence !== undefined || isMirrorPod(object);
+    const causes = [
+      ...resource.validate(object),
+      ...causesAtBirth(object),
+      ...(isCopy ? [] : validateSubmittedPod(resource, object)),
+    ];
     if (causes.length > 0) throw ApiError.invalid(resource, object.metadata.name, causes);
     await requireRules(request, object);
   });

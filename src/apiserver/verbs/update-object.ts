@@ -1,6 +1,8 @@
 /** PUT, and what PATCH becomes: a new content for an object that is there. */
+
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiReply } from "../../api/exchange.ts";
+import { validateSubmittedPod } from "../../api/kinds/validate-submitted-pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../api/resource.ts";
 import type { Cause } from "../../api/validation/cause.ts";
@@ -101,8 +103,9 @@ async function admitUpdate(
 
 /** Mistakes that the stored object does not have: a rule may be newer than it, and must not prevent other changes. */
 function newCauses(resource: AnyResource, next: ApiObject, current: ApiObject): readonly Cause[] {
-  const causes = resource.validate(next);
+  const validate = (object: ApiObject) => [...resource.validate(object), ...validateSubmittedPod(resource, object)];
+  const causes = validate(next);
   if (causes.length === 0) return causes;
-  const known = resource.validate(current);
+  const known = validate(current);
   return causes.filter((cause) => !known.some((one) => sameJson(one, cause)));
 }
