@@ -20,3 +20,9 @@ export function messageOf(thrown: unknown): string {
 export class OperationalError extends Error {
   override readonly name = "OperationalError";
 }
+
+/** Whether the error, or one of its causes, has this `code` of the operating system. */
+export function hasErrorCode(thrown: unknown, code: string): boolean {
+  if (!(thrown instanceof Error)) return false;
+  return ("code" in thrown && thrown.code === code) || hasErrorCode(thrown.cause, code);
+}

@@ -1,6 +1,7 @@
 /** Carries out the steps that `planPod` has decided on. Each step can be interrupted and repeated. */
+
 import { constants } from "node:fs";
-import { mkdir, open, readFile, rm } from "node:fs/promises";
+import { open, readFile, rm } from "node:fs/promises";
 import { join, relative } from "node:path";
 import type { Container } from "../../api/kinds/container.ts";
 import { hostPortsOf } from "../../api/kinds/host-ports.ts";
@@ -9,6 +10,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { ensurePauseImage } from "../pause-image/pause-image.ts";
 import { type Runtime, type RuntimeContainerSpec, RuntimeUnavailableError } from "../ports.ts";
+import { makeDirectories } from "../volumes/make-path.ts";
 import { prepareVolume } from "../volumes/prepare-volume.ts";
 import { removePlaces } from "../volumes/sub-path.ts";
 import { giveVolumesToGroup } from "../volumes/volume-group.ts";
@@ -18,7 +20,7 @@ import { containerSpec, sandboxSpec } from "./container-spec.ts";
 import { environment } from "./environment.ts";
 import { label, type PodContainer } from "./observed-pod.ts";
 import type { PodStep } from "./plan.ts";
-import { hasOwnHostname, hasOwnHosts, hostsFile, podHostname, resolvConf } from "./pod-files.ts";
+import { hasOwnHostname, hasOwnHosts, hostsFile, leftOutEntries, podHostname, resolvConf } from "./pod-files.ts";
 import { ensurePodImage } from "./pod-image.ts";
 import { devicesOf, mountsOf, podDirectory, podPlace, volumeContext } from "./pod-mounts.ts";
 import { runHook } from "./run-hook.ts";
@@ -30,8 +32,8 @@ type Step<Type extends PodStep["type"]> = Extract<PodStep, { readonly type: Type
 export async function prepareFiles(pod: Pod, context: AgentContext, signal?: AbortSignal): Promise<void> {
   const directory = podDirectory(pod.metadata.uid ?? "", context);
   // Only root may enter, because the volumes below may hold secrets.
-  await mkdir(context.podsDirectory, { recursive: true, mode: 0o700 });
-  await mkdir(join(directory, "volumes"), { recursive: true });
+  await makeDirectories(context.podsDirectory, 0o700);
+  await makeDirectories(join(directory, "volumes"));
   await writeIfChanged(join(directory, "resolv.conf"), resolvConf(pod, context.board()));
   for (const volume of pod.spec.volumes ?? [])
     await prepareVolume(
@@ -55,6 +57,7 @@ export async function createSandbox(pod: Pod, attempt: number, context: AgentCon
   const uid = pod.metadata.uid ?? "";
   const address = pod.spec.hostNetwork === true ? undefined : assignAddress(uid, context);
   const directory = podDirectory(uid, context);
+  for (const message of leftOutEntries(pod)) context.events.record(pod, "Warning", "DNSConfigForming", message);
   if (hasOwnHosts(pod)) {
     const boardHosts = pod.spec.hostNetwork === true ? await readFile("/etc/hosts", "utf8").catch(() => "") : "";
     await writeIfChanged(join(directory, "hosts"), hostsFile(pod, address, boardHosts));

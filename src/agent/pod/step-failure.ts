@@ -1,5 +1,5 @@
 /** The reasons for failed steps, in statuses and in events. */
-import { messageOf } from "../../lib/errors.ts";
+import { withDiskRemedy } from "../../lib/disk-faults.ts";
 import type { Problem } from "./container-status.ts";
 import type { PodStep } from "./plan.ts";
 import { StepError } from "./step-error.ts";
@@ -8,7 +8,7 @@ import { StepError } from "./step-error.ts";
 export function stepProblem(step: PodStep, thrown: unknown): Problem {
   return {
     reason: thrown instanceof StepError ? thrown.reason : failureReasons[step.type],
-    message: messageOf(thrown),
+    message: withDiskRemedy(thrown),
   };
 }
 

@@ -1,9 +1,11 @@
 /** Removes the files of a released claim from a volume that a person made. */
-import { mkdir, readdir, realpath, rm, rmdir } from "node:fs/promises";
+
+import { readdir, realpath, rm, rmdir } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import { reclaimOf } from "../../api/rules/volumes/reclaiming.ts";
 import type { Mounts } from "../ports.ts";
+import { makeDirectories } from "./make-path.ts";
 import { isThere } from "./own-directory.ts";
 import { preparePersistentVolume } from "./persistent-volume.ts";
 
@@ -25,7 +27,7 @@ export async function reclaimData(volume: PersistentVolume, room: ReclaimContext
   }
   // Directories of servers and disks are mounted here meanwhile.
   const aside = join(volumesDirectory, `.reclaiming-${volume.metadata.name}`);
-  await mkdir(aside, { recursive: true, mode: 0o700 });
+  await makeDirectories(aside, 0o700);
   try {
     const path = await realpath(await preparePersistentVolume(volume, join(aside, "data"), room));
     if (await hasOwnData(path, volumesDirectory)) {

@@ -3,11 +3,13 @@
  * engine mounts by path, and a process could redirect a path within the volume between the check and the mount
  * (CVE-2017-1002101).
  */
+
 import { type FileHandle, lstat, mkdir, open, readdir, rmdir, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { messageOf } from "../../lib/errors.ts";
 import { configError, StepError } from "../pod/step-error.ts";
 import type { Mounts } from "../ports.ts";
+import { makeDirectories } from "./make-path.ts";
 import { openSubPath, subPathNames } from "./open-sub-path.ts";
 
 /** The directory of these paths in the pod's directory. */
@@ -41,7 +43,7 @@ export async function mountSubPath(volume: string, subPath: string, place: strin
 
 /** A file cannot be mounted on a directory, nor a directory on a file. */
 async function makePlace(opened: FileHandle, place: string): Promise<void> {
-  await mkdir(dirname(place), { recursive: true, mode: 0o700 });
+  await makeDirectories(dirname(place), 0o700);
   if ((await opened.stat()).isDirectory()) await mkdir(place, { mode: 0o700 });
   else await (await open(place, "wx", 0o600)).close();
 }

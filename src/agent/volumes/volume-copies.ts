@@ -2,13 +2,14 @@
  * Reads, replaces and removes the content of this board's volumes as archives. Only directories that Bramble has created
  * are touched.
  */
-import { mkdir, readdir, rename, rm } from "node:fs/promises";
+
+import { readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { messageOf } from "../../lib/errors.ts";
 import type { Archiver, Mounts } from "../ports.ts";
 import { StreamRefusal } from "../streams/stream-refusal.ts";
 import { type ArchiveSum, ArchiveSummer } from "./archive-sum.ts";
-import { makeDirectory } from "./make-path.ts";
+import { makeDirectories, makeDirectory } from "./make-path.ts";
 import {
   besides,
   incomingPrefix,
@@ -87,7 +88,7 @@ export class VolumeCopies {
       throw new StreamRefusal("Unavailable", `another copy to persistentvolume "${target.volume}" is in progress`);
     }
     const parent = dirname(directory);
-    await mkdir(this.#options.volumesDirectory, { recursive: true, mode: 0o700 });
+    await makeDirectories(this.#options.volumesDirectory, 0o700);
     const shortage = await shortageOf(parent, sizeBytes).catch((cause: NodeJS.ErrnoException) => {
       throw new StreamRefusal("BadRequest", `the directory ${parent} cannot be used on this board (${cause.code})`);
     });

@@ -1,6 +1,8 @@
 /** Moves a voter's damaged log and state aside, for inspection only. */
-import { mkdir, readdir, rename, rm } from "node:fs/promises";
+
+import { readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { makeDirectories } from "../../agent/volumes/make-path.ts";
 import { syncDirectory } from "../../platform/host/write-durably.ts";
 
 const parts = ["state", "raft"] as const;
@@ -17,7 +19,7 @@ export async function quarantine(dataDir: string, nowMs: number): Promise<string
   const all = join(dataDir, "quarantine");
   const place = join(all, new Date(nowMs).toISOString().replaceAll(":", "-"));
   await rm(all, { recursive: true, force: true });
-  await mkdir(place, { recursive: true, mode: 0o700 });
+  await makeDirectories(place, 0o700);
   // The log last: while it is there, the next start does the same again.
   for (const part of parts) {
     await rename(join(dataDir, part), join(place, part)).catch((error: NodeJS.ErrnoException) => {

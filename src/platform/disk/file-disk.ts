@@ -1,8 +1,10 @@
 /** The disk of the Raft log, as a directory in the board's file system. */
+
 import { constants } from "node:fs";
-import { type FileHandle, mkdir, open, readdir, readFile, rename, rm, statfs, unlink } from "node:fs/promises";
+import { type FileHandle, open, readdir, readFile, rename, rm, statfs, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
+import { makeDirectories } from "../../agent/volumes/make-path.ts";
 import type { Disk, DiskFile } from "../../replication/log/disk.ts";
 import { DiskFullError } from "../../replication/ports.ts";
 import { type AlignedMemory, DirectWriter, memoryForSectors } from "./direct-writer.ts";
@@ -20,7 +22,7 @@ export class FileDisk implements Disk {
 
   /** Makes the directory where it does not exist. `memory` is for writes past the page cache. */
   static async open(directory: string, memory?: AlignedMemory): Promise<FileDisk> {
-    await mkdir(directory, { recursive: true, mode: 0o700 });
+    await makeDirectories(directory, 0o700);
     return new FileDisk(directory, memory ?? (await memoryForSectors(directory)));
   }
 

@@ -1,6 +1,8 @@
 /** A log file of limited size that never blocks its writers: the oldest part is deleted first. */
-import { type FileHandle, mkdir, open, rename, stat } from "node:fs/promises";
+
+import { type FileHandle, open, rename, stat } from "node:fs/promises";
 import { dirname } from "node:path";
+import { makeDirectories } from "../../agent/volumes/make-path.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 
@@ -33,7 +35,7 @@ export class RotatingFile {
 
   /** Goes on where the file ends. Throws what the file system does. */
   static async open(path: string, options: RotatingFileOptions): Promise<RotatingFile> {
-    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    await makeDirectories(dirname(path), 0o700);
     const file = await openForAppending(path);
     return new RotatingFile(path, options, file, (await stat(path)).size);
   }

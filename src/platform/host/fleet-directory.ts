@@ -1,8 +1,10 @@
 /** A board's data directory: `identity.json`, which exists only on a member of a fleet, and the board's keys. */
 
-import { chmod, mkdir, readFile, rm } from "node:fs/promises";
+import { chmod, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
+import { makeDirectories } from "../../agent/volumes/make-path.ts";
+import { diskRemedy, withDiskRemedy } from "../../lib/disk-faults.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { type BoardIdentity, identityText, parseIdentity } from "./board-identity.ts";
 import { requireNewFile } from "./new-file.ts";
@@ -82,7 +84,8 @@ export class FleetDirectory {
     } catch (cause) {
       for (const [path] of files) for (const name of [path, `${path}.new`]) await rm(name, { force: true });
       if (madeFirst !== undefined) await rm(madeFirst, { recursive: true, force: true });
-      throw new UsageError(`cannot write ${this.path} (${messageOf(cause)}): nothing was kept`, { cause });
+      const failure = new Error(`cannot write ${this.path} (${messageOf(cause)}): nothing was kept`, { cause });
+      throw new UsageError(withDiskRemedy(failure), { cause });
     }
   }
 
@@ -138,9 +141,11 @@ export class FleetDirectory {
   async readIdentity(): Promise<BoardIdentity> {
     const identity = await this.findIdentity();
     if (identity !== undefined) return identity;
-    throw new UsageError(
-      `${this.path} belongs to no fleet: create one with \`bramble init\`, or join one with \`bramble join\``,
-    );
+    throw new UsageError(this.noFleetMessage);
+  }
+
+  get noFleetMessage(): string {
+    return `${this.path} belongs to no fleet: create one with \`bramble init\`, or join one with \`bramble join\``;
   }
 
   async readPki(): Promise<BoardPki> {
@@ -187,14 +192,13 @@ export class FleetDirectory {
   /** Returns the topmost directory that it created. */
   async #makeDirectories(): Promise<string | undefined> {
     try {
-      const madeFirst = await mkdir(join(this.path, "pki"), { recursive: true, mode: 0o700 });
+      const madeFirst = await makeDirectories(join(this.path, "pki"), 0o700);
       // An existing directory may be open to all users, but will contain Secrets.
       await chmod(this.path, 0o700);
       return madeFirst;
     } catch (cause) {
-      throw new UsageError(`cannot make ${this.path} (${messageOf(cause)}): run as root, or use another --data-dir`, {
-        cause,
-      });
+      const remedy = diskRemedy(cause) ?? "Run as root, or use another --data-dir";
+      throw new UsageError(`cannot make ${this.path} (${messageOf(cause)}). ${remedy}`, { cause });
     }
   }
 }

@@ -81,7 +81,7 @@ export function commandEnvironment(): NodeJS.ProcessEnv {
 }
 
 /** The one line for a program that is not installed. */
-function missingProgram(program: string): UsageError {
+export function missingProgram(program: string): UsageError {
   const debianPackage = debianPackageOf(program === "umount" ? "mount" : program);
   const remedy = debianPackage === undefined ? "install it" : `install it with: apt-get install ${debianPackage}`;
   return new UsageError(`The program ${program} is missing; ${remedy}`);
