@@ -3,7 +3,7 @@ import { ApiError } from "../api/api-error.ts";
 import type { ApiStatus } from "../api/meta/status.ts";
 import { messageOf } from "../lib/errors.ts";
 import type { Logger } from "../lib/logger.ts";
-import { DiskFullError, NoLeaderError, OutcomeUnknownError } from "../replication/ports.ts";
+import { DiskFullError, NoLeaderError, NoMajorityError, OutcomeUnknownError } from "../replication/ports.ts";
 import { RevisionUnavailableError, SlowWatcherError } from "../store/types.ts";
 import { DeadlineError } from "./storage/with-deadline.ts";
 
@@ -22,6 +22,8 @@ export function refusalOf(thrown: unknown, log: Logger): Refusal {
 
 function asApiError(thrown: unknown, log: Logger): ApiError {
   if (thrown instanceof ApiError) return thrown;
+  // Without a Retry-After: kubectl would wait ten more times before it shows the message.
+  if (thrown instanceof NoMajorityError) return ApiError.serviceUnavailable(thrown.message);
   if (thrown instanceof NoLeaderError) {
     return ApiError.serviceUnavailable("the fleet has no leader at the moment; try again", noLeaderRetrySeconds);
   }
@@ -29,6 +31,8 @@ function asApiError(thrown: unknown, log: Logger): ApiError {
   if (thrown instanceof DiskFullError) return ApiError.serviceUnavailable(thrown.message);
   // Without a Retry-After, which clients heed by themselves: the change may have happened.
   if (thrown instanceof OutcomeUnknownError) {
+    if (thrown.cause instanceof NoMajorityError)
+      return ApiError.timeout(`${thrown.cause.message}. The change may still take effect: check before trying again`);
     return ApiError.timeout("the change may have taken effect; read the object to see whether it changed, then retry");
   }
   if (thrown instanceof DeadlineError)

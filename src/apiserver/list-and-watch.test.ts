@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { NoMajorityError } from "../replication/ports.ts";
 import { TestApi } from "./testing/test-api.ts";
 
 const maps = "/api/v1/namespaces/default/configmaps";
@@ -270,6 +271,19 @@ describe("a fleet without a leader", () => {
     const watch = server.watch(`${maps}?resourceVersion=0`);
     expect((await watch.next()).type).toBe("ADDED");
     watch.end();
+  });
+
+  it("names the voters that are missing", async () => {
+    const server = await withMaps("1");
+    server.store.leader = "silent";
+    server.store.noMajority = new NoMajorityError(["shed"], ["gate", "kitchen"]);
+    const replies = Promise.all([server.get(`${maps}/1`), server.send("POST", maps, configMap("2"))]);
+    await expect.poll(() => server.clock.pending).toBe(2);
+    server.clock.advance(10_000);
+    const [read, write] = await replies;
+    expect([read.status, read.body.details, write.status]).toEqual([503, undefined, 504]);
+    expect(read.body.message).toMatch(/no majority: this voter reaches 1 of 3 .*missing: gate, kitchen/);
+    expect(write.body.message).toMatch(/missing: gate, kitchen.*may still take effect/);
   });
 
   it("keeps nobody waiting", async () => {

@@ -52,6 +52,8 @@ export interface ReplicatedStore {
   onLeadership(listener: (leadership: Leadership) => void): () => void;
   /** Resolves when `reader` shows everything committed before the call (ReadIndex, thesis §6.4). */
   readBarrier(signal?: AbortSignal): Promise<void>;
+  /** The error that names the missing voters, while this voter reaches too few of them for an election. */
+  missingMajority(): NoMajorityError | undefined;
   /** Calls `listener` after every change of `members`. Returns a function that unsubscribes. */
   onMembers(listener: () => void): () => void;
   /**
@@ -69,7 +71,24 @@ export class NoLeaderError extends Error {
   override readonly name = "NoLeaderError";
 }
 
-/** The proposal may or may not take effect: read the state before trying again. */
+/** There is no leader, and there will be none until a voter returns. The arguments are names of boards. */
+export class NoMajorityError extends NoLeaderError {
+  constructor(reached: readonly string[], missing: readonly string[]) {
+    const count = reached.length + missing.length;
+    const needed = Math.floor(count / 2) + 1;
+    const elsewhere = missing.length >= needed ? " If only this voter is cut off, ask another one." : "";
+    super(
+      `the fleet has no majority: this voter reaches ${reached.length} of ${count} voters (${reached.join(", ")}) and needs ${needed}; missing: ${missing.join(", ")}. ` +
+        `Start the missing voters or repair the network to them; pods keep running meanwhile.${elsewhere} ` +
+        "If they are lost for good, restore a backup with `bramble snapshot restore`",
+    );
+  }
+}
+
+/**
+ * The proposal may or may not take effect: read the state before trying again. Its `cause` is a `NoMajorityError` if that
+ * is the reason.
+ */
 export class OutcomeUnknownError extends Error {
   override readonly name = "OutcomeUnknownError";
 }

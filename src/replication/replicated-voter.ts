@@ -1,4 +1,5 @@
 /** One voter as the rest of its process uses it: reads the applied state, and writes through the leader, wherever it is. */
+
 import { assert } from "../lib/assert.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Logger } from "../lib/logger.ts";
@@ -23,6 +24,8 @@ import {
   type Member,
   type MemberProgress,
   NoLeaderError,
+  type NoMajorityError,
+  OutcomeUnknownError,
   type ReplicatedStore,
   type StateSnapshot,
   type VoterId,
@@ -35,6 +38,7 @@ import { StateAgreement, type StateReport } from "./state-agreement.ts";
 import { TickTimer } from "./tick-timer.ts";
 import type { ReplicationTuning } from "./tuning.ts";
 import type { VoterMeters, VoterMetrics } from "./voter-meters.ts";
+import { VoterReach } from "./voter-reach.ts";
 
 export interface VoterOptions {
   readonly raft: Raft;
@@ -69,6 +73,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
   readonly #diskPressure: DiskPressure;
   readonly #handovers: Handovers;
   readonly #ticks: TickTimer;
+  readonly #reach: VoterReach;
   /** Whether this voter takes part and answers. */
   #isOpen = true;
   #closing: Promise<void> | undefined;
@@ -84,6 +89,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     this.#membership = new MembershipFeed({ ...options, onDeparted: (ids) => leaderCalls.noteDeparted(ids) });
     this.#diskPressure = new DiskPressure(diskSpace, raft, tuning.diskCheckTicks, logger);
     this.#handovers = new Handovers(2 * tuning.raft.electionTicksMax);
+    this.#reach = new VoterReach(clock, 3 * tuning.raft.electionTicksMax * tuning.tickMs);
     const events = {
       beforePump: () => this.#beforePump(),
       applied: (applied: Applied) => this.#noteApplied(applied),
@@ -116,6 +122,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     transport.onMessage((from, channel, payload) => {
       if (!this.#isOpen) return;
       this.#ticks.catchUp();
+      if (channel === "raft") this.#reach.noteHeard(from);
       router.receive(from, channel, payload);
     });
     transport.onEnded((id) => {
@@ -191,7 +198,11 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     this.#ticks.catchUp();
     const done = this.#requests.read(signal);
     this.#driver.schedule();
-    return done;
+    return done.catch((error: unknown) => Promise.reject(this.#withMissingVoters(error)));
+  }
+
+  missingMajority(): NoMajorityError | undefined {
+    return this.#isOpen ? this.#reach.missingMajority(this.self, this.members) : undefined;
   }
 
   async transact(txn: Txn, signal?: AbortSignal): Promise<TxnResult> {
@@ -206,7 +217,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     try {
       return await outcome;
     } catch (error) {
-      throw this.#diskPressure.explain(error);
+      throw this.#withMissingVoters(this.#diskPressure.explain(error));
     }
   }
 
@@ -258,7 +269,14 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     this.#ticks.catchUp();
     const done = this.#requests.changeMembers(change, signal);
     this.#driver.schedule();
-    await done;
+    await done.catch((error: unknown) => Promise.reject(this.#withMissingVoters(error)));
+  }
+
+  #withMissingVoters(error: unknown): unknown {
+    const cause = this.missingMajority();
+    if (cause === undefined) return error;
+    if (error instanceof OutcomeUnknownError) return new OutcomeUnknownError(error.message, { cause });
+    return error instanceof NoLeaderError ? cause : error;
   }
 
   #tick(): void {
@@ -296,6 +314,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     this.#membership.update();
     this.#leadership.update(leadershipOf(raft, applier.position.term, this.members));
     this.#handovers.update(raft);
+    this.#reach.noteLeader(raft.leader !== undefined);
   }
 
   #sendReport(report: StateReport, to: VoterId | "everyone", isAnswer: boolean): void {

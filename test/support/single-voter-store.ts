@@ -3,6 +3,7 @@ import {
   type Leadership,
   type Member,
   NoLeaderError,
+  type NoMajorityError,
   type ReplicatedStore,
   type VoterId,
 } from "../../src/replication/ports.ts";
@@ -17,6 +18,8 @@ export class SingleVoterStore implements ReplicatedStore {
   readonly #memberListeners = new Set<() => void>();
   /** What becomes of requests to the leader; `silent` lets them wait for ever. */
   leader: "there" | "none" | "silent" = "there";
+  /** The reason for a leader that is not there, where a test gives one. */
+  noMajority: NoMajorityError | undefined;
   transactions = 0;
   barriers = 0;
 
@@ -59,6 +62,10 @@ export class SingleVoterStore implements ReplicatedStore {
   readBarrier(): Promise<void> {
     this.barriers += 1;
     return this.#reachLeader();
+  }
+
+  missingMajority(): NoMajorityError | undefined {
+    return this.noMajority;
   }
 
   async transact(txn: Txn): Promise<TxnResult> {

@@ -3,7 +3,7 @@
  * that every voter applies the same text: logs, state, snapshots and messages between voters hold ciphertext alone.
  */
 import { OperationalError } from "../../lib/errors.ts";
-import type { Leadership, Member, ReplicatedStore, VoterId } from "../../replication/ports.ts";
+import type { Leadership, Member, NoMajorityError, ReplicatedStore, VoterId } from "../../replication/ports.ts";
 import type {
   KeyValue,
   Mutation,
@@ -69,6 +69,10 @@ export class EncryptedStore implements ReplicatedStore {
 
   readBarrier(signal?: AbortSignal): Promise<void> {
     return this.#store.readBarrier(signal);
+  }
+
+  missingMajority(): NoMajorityError | undefined {
+    return this.#store.missingMajority();
   }
 
   async transact(txn: Txn, signal?: AbortSignal): Promise<TxnResult> {

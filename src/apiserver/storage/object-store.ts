@@ -3,7 +3,7 @@ import { ApiError } from "../../api/api-error.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../api/resource.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { ReplicatedStore } from "../../replication/ports.ts";
+import { OutcomeUnknownError, type ReplicatedStore } from "../../replication/ports.ts";
 import type { Revision, StoreKey, StoreReader, Txn, TxnResult } from "../../store/types.ts";
 import { decodeObject } from "./object-codec.ts";
 import { collectionPrefix } from "./object-key.ts";
@@ -35,7 +35,8 @@ export interface ObjectStore {
 }
 
 /** As much of a store as objects need. */
-export type ObjectBackend = Pick<ReplicatedStore, "reader" | "readBarrier" | "transact">;
+export type ObjectBackend = Pick<ReplicatedStore, "reader" | "readBarrier" | "transact"> &
+  Partial<Pick<ReplicatedStore, "missingMajority">>;
 
 /** `prepare` sees every object that is read before anybody else does. */
 export function createObjectStore(
@@ -46,6 +47,11 @@ export function createObjectStore(
   const { reader } = store;
   const shared = new SharedObjects(prepare);
   const encoded = new SharedJson(clock);
+  const whyNoRead = () => store.missingMajority?.();
+  const whyNoWrite = () => {
+    const cause = whyNoRead();
+    return cause && new OutcomeUnknownError(cause.message, { cause });
+  };
   return {
     reader,
     shared,
@@ -57,8 +63,10 @@ export function createObjectStore(
       const { modRevision, value } = found;
       return { object: shared.at(key, modRevision, value), modRevision };
     },
-    barrier: (signal) => withDeadline(clock, fleetDeadlineMs, signal, (bounded) => store.readBarrier(bounded)),
-    commit: (txn, signal) => withDeadline(clock, fleetDeadlineMs, signal, (bounded) => store.transact(txn, bounded)),
+    barrier: (signal) =>
+      withDeadline(clock, fleetDeadlineMs, signal, (bounded) => store.readBarrier(bounded), whyNoRead),
+    commit: (txn, signal) =>
+      withDeadline(clock, fleetDeadlineMs, signal, (bounded) => store.transact(txn, bounded), whyNoWrite),
   };
 }
 

@@ -7,13 +7,14 @@ export class DeadlineError extends Error {
 
 /**
  * The outcome of `action`, or `DeadlineError` after `deadlineMs`, or the caller's own reason as soon as it aborts. The
- * action learns of it through its signal, and is not awaited.
+ * action learns of it through its signal, and is not awaited. `whyLate` may know a better error than `DeadlineError`.
  */
 export function withDeadline<T>(
   clock: Clock,
   deadlineMs: number,
   caller: AbortSignal | undefined,
   action: (signal: AbortSignal) => Promise<T>,
+  whyLate?: () => Error | undefined,
 ): Promise<T> {
   if (caller?.aborted) return Promise.reject(caller.reason);
   const { promise, resolve, reject } = Promise.withResolvers<T>();
@@ -29,7 +30,7 @@ export function withDeadline<T>(
   };
   const onCallerAbort = () => cutShort(caller?.reason);
   const cancel = clock.after(deadlineMs, () =>
-    cutShort(new DeadlineError(`no answer from the fleet within ${deadlineMs / 1000} s`)),
+    cutShort(whyLate?.() ?? new DeadlineError(`no answer from the fleet within ${deadlineMs / 1000} s`)),
   );
   caller?.addEventListener("abort", onCallerAbort, { once: true });
   action(controller.signal).then(
