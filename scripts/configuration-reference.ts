@@ -43,7 +43,15 @@ with one \`key: value\` on each line, such as [config/bramble.yaml](../config/br
 take precedence over the file, and unknown keys are refused.
 
 After a change, run \`bramble config check\`, which lists all errors with their lines. Then restart the service with
-\`systemctl restart bramble\`; pods keep running.
+\`systemctl restart bramble\`; pods keep running. Both commands apply the same rules, in the same words:
+
+| finding | \`bramble config check\` | \`bramble run\` |
+|---|---|---|
+| an unknown key, an invalid value, image thresholds in the wrong order, a damaged \`identity.json\`, an audit log that a voter cannot write | fails | does not start |
+| a value that cannot be meant: \`memory=78m\` (1 byte), more memory than the board has, one port for two purposes | fails | starts with a warning, so that an upgrade stops no board |
+| a doubtful value: an Ingress port among the NodePorts, a \`dataDir\` without a fleet | warns | warns; without a fleet it runs only static pods |
+
+Run the check on the board itself and as root: some rules need its memory, disk and ports.
 
 A board's name, address, [ports](requirements.md#ports) and fleet are not set here, but by \`bramble init\` and \`bramble join\`.
 

@@ -1,4 +1,5 @@
 /** Registers the commands for this board, from founding or joining a fleet to removing the program. */
+
 import type { Command } from "commander";
 import { defaultServiceCidr } from "../api/services/service-range.ts";
 import { UsageError } from "../lib/errors.ts";
@@ -12,7 +13,7 @@ import {
   type NewBoard,
   type UninstallOptions,
 } from "./cli-actions.ts";
-import { applyConfiguration, readConfiguration } from "./configuration-file.ts";
+import { applyConfiguration, defaultConfigurationPath, readConfigurationFile } from "./configuration-file.ts";
 import { type LeaveFlags, leaveFleet } from "./leave-command.ts";
 import {
   durationValue,
@@ -25,8 +26,10 @@ import {
   serviceCidrValue,
 } from "./option-values.ts";
 import { addRunCommand } from "./run-command.ts";
+import { findingText } from "./settle-settings.ts";
 import { type BoardFlags, boardOf, boardOptions, dataDirOption, startLine } from "./shared-options.ts";
 import { type StatusFlags, showStatus } from "./status-command.ts";
+import { warnOfVoterCount } from "./voter-commands.ts";
 
 interface InitFlags extends BoardFlags {
   readonly fleet: string;
@@ -54,7 +57,7 @@ export function addBoardCommands(program: Command, actions: CliActions, io: CliC
     .option("--boot-dir <dir>", "where the boot partition is mounted", "/boot/firmware")
     .action((options: FirstBootOptions) => actions.firstBoot(options, (line) => io.out(`${line}\n`)));
 
-  addRunCommand(program, actions);
+  addRunCommand(program, actions, io);
 
   program
     .command("end-pods")
@@ -140,12 +143,20 @@ function addJoinCommand(program: Command, actions: CliActions, io: CliContext): 
         voter,
         ...(labels !== undefined && { labels }),
       });
+      if (board.voterCount !== undefined) warnOfVoterCount(board.voterCount, io);
       io.out(`${joinedText(board)}\nStart it with:\n\n    ${startLine(flags.dataDir, io)}\n`);
     });
 }
 
 function joinedText({ fleet, node, address, voter }: NewBoard): string {
   return `${node} at ${address} has joined the fleet ${fleet}${voter ? " as a voter" : ""}.`;
+}
+
+/** Throws `UsageError` for a file with mistakes: it may name another directory than the default. */
+async function configuredDataDir(): Promise<string | undefined> {
+  const read = await readConfigurationFile(undefined);
+  if (read.kind === "read") return read.value.dataDir;
+  throw new UsageError(read.mistakes.map((mistake) => findingText(defaultConfigurationPath, mistake)).join("; "));
 }
 
 function addUninstallCommand(program: Command, actions: CliActions, io: CliContext): void {
@@ -156,7 +167,7 @@ function addUninstallCommand(program: Command, actions: CliActions, io: CliConte
     .option("--purge", "also delete the board's data, including volumes", false)
     .option("--yes", "confirm", false)
     .action(async (given: UninstallOptions & { yes: boolean }, command: Command) => {
-      const { dataDir: configured } = await readConfiguration(undefined);
+      const configured = await configuredDataDir();
       if (configured !== undefined) applyConfiguration(command, { dataDir: configured });
       const { dataDir, purge } = command.opts<UninstallOptions>();
       if (!given.yes) {

@@ -73,6 +73,20 @@ export interface RunOptions {
   readonly audit?: { readonly file: string; readonly level: AuditLevel };
 }
 
+/** The facts of this machine by which settings are judged. A fact that this user may not read is absent. */
+export interface SettingsFacts {
+  readonly board?: { readonly ports: BoardPorts; readonly isVoter: boolean; readonly hasSharedBroker: boolean };
+  /** The data directory belongs to no fleet. `fleetIn` is the default directory, if that does. */
+  readonly noFleet?: { readonly message: string; readonly fleetIn?: string };
+  /** Why the board's identity cannot be read. */
+  readonly dataFault?: string;
+  /** Why the audit log cannot be written. */
+  readonly auditFault?: string;
+  readonly memoryBytes?: number;
+  /** The size of the data directory's disk. */
+  readonly storageBytes?: number;
+}
+
 /** The planned or current settings of the board. On a member of a fleet, the fleet's settings take precedence. */
 export interface DoctorOptions extends Omit<NewBoardOptions, "address"> {
   readonly podCidr: string;
@@ -142,6 +156,8 @@ export interface NewBoard {
   readonly node: string;
   readonly address: string;
   readonly voter: boolean;
+  /** After `join --voter`: the number of voters, including this one. */
+  readonly voterCount?: number;
   /** Networks of the board that overlap the fleet's ranges, each with advice. */
   readonly overlaps?: readonly string[];
 }
@@ -236,6 +252,8 @@ export interface CliActions {
   join(options: JoinOptions): Promise<NewBoard>;
   /** Sets up a board that was started from a flashed card, and joins its fleet, retrying without limit. */
   firstBoot(options: FirstBootOptions, progress: (line: string) => void): Promise<void>;
+  /** Changes nothing, and never rejects. */
+  settingsFacts(paths: { readonly dataDir: string; readonly auditLog?: string }): Promise<SettingsFacts>;
   /** Resolves after the board was asked to stop and has stopped. */
   run(options: RunOptions): Promise<void>;
   /**

@@ -1,52 +1,72 @@
 /** `bramble config check`: reports the mistakes in a file before a board reads it. */
-import { readFileSync } from "node:fs";
-import type { Command } from "commander";
+import { existsSync, readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { Command } from "commander";
 import { textOfBytes } from "../api-machinery/yaml/text-of-bytes.ts";
-import { messageOf, UsageError } from "../lib/errors.ts";
 import { bootFileSchema, readBootFile } from "./boot-file.ts";
-import type { CliContext } from "./cli-actions.ts";
-import { configurationSchema } from "./configuration.ts";
+import type { CliActions, CliContext } from "./cli-actions.ts";
 import { defaultConfigurationPath } from "./configuration-file.ts";
 import { ExitCode } from "./objects/exit-code.ts";
-import { readSettings } from "./settings-file.ts";
+import { addRunOptions, type RunSettings } from "./run-options.ts";
+import { findingText, type SettingsFinding, settleSettings } from "./settle-settings.ts";
 
-export function addConfigCommand(program: Command, io: CliContext): void {
+export function addConfigCommand(program: Command, actions: CliActions, io: CliContext): void {
   program
     .command("config")
     .description("configuration files of boards")
     .command("check")
     .description("check a configuration file, or bramble.yaml of a boot partition")
-    .argument("[file]", "the file", defaultConfigurationPath)
-    .action((path: string) => checkFile(path, io));
+    .argument("[file]", `the file; by default the one that \`bramble run\` reads, ${defaultConfigurationPath}`)
+    .action((path: string | undefined) => checkFile(path, actions, io));
 }
 
-function checkFile(path: string, io: CliContext): void {
-  const file = fileAt(path);
-  const isBootFile = saysWhereItsFleetIs(file);
-  const read = isBootFile ? readBootFile(file) : readSettings(file, configurationSchema);
-  if (read.kind === "read") {
-    io.out(`${path} is valid${isBootFile ? "" : " for `bramble run`"}.\n`);
-    return;
+async function checkFile(named: string | undefined, actions: CliActions, io: CliContext): Promise<void> {
+  // As `bramble run` without flags, which has the defaults and the environment's values.
+  const run = addRunOptions(new Command()).parse([], { from: "user" });
+  if (named !== undefined) {
+    const isReadByRun = resolve(named) === resolve(run.opts<RunSettings>().config ?? defaultConfigurationPath);
+    const bootFile = isReadByRun ? undefined : bootFileAt(named);
+    if (bootFile !== undefined) return checkBootFile(named, bootFile, io);
+    run.setOptionValue("config", named);
   }
-  const { mistakes } = read;
-  io.out(mistakes.map(({ line, message }) => `${path}:${line}: ${message}\n`).join(""));
-  throw new ExitCode(1, `${mistakes.length} ${mistakes.length === 1 ? "mistake" : "mistakes"} in ${path}`);
+  const { path, findings } = await settleSettings(run, actions);
+  report(path, findings, io);
+  io.out(
+    existsSync(path)
+      ? `${path} is valid for \`bramble run\`.\n`
+      : `${path} does not exist, so \`bramble run\` uses its defaults.\n`,
+  );
 }
 
-function fileAt(path: string): Uint8Array {
-  try {
-    return readFileSync(path);
-  } catch (cause) {
-    throw new UsageError(`${path} cannot be read (${messageOf(cause)})`, { cause });
-  }
+function checkBootFile(path: string, file: Uint8Array, io: CliContext): void {
+  const read = readBootFile(file);
+  const mistakes = read.kind === "read" ? [] : read.mistakes;
+  report(
+    path,
+    mistakes.map((mistake) => ({ ...mistake, severity: "fatal" })),
+    io,
+  );
+  io.out(`${path} is valid.\n`);
 }
 
-/** The two have no key in common, and a boot file may lack any of its own. */
-function saysWhereItsFleetIs(file: Uint8Array): boolean {
+/** Throws `ExitCode` if there is more than warnings. */
+function report(path: string, findings: readonly SettingsFinding[], io: CliContext): void {
+  for (const finding of findings)
+    io.out(`${finding.severity === "warning" ? "warning: " : ""}${findingText(path, finding)}\n`);
+  const count = findings.filter(({ severity }) => severity !== "warning").length;
+  if (count > 0) throw new ExitCode(1, `${count} ${count === 1 ? "mistake" : "mistakes"} in ${path}`);
+}
+
+/**
+ * Undefined for any other file, and for one that cannot be read. The two kinds have no key in common, and a boot file
+ * may lack any of its own.
+ */
+function bootFileAt(path: string): Uint8Array | undefined {
   const keys = Object.keys(bootFileSchema.shape).join("|");
   try {
-    return new RegExp(`^["']?(${keys})["']?\\s*:`, "im").test(textOfBytes(file));
+    const file = readFileSync(path);
+    return new RegExp(`^["']?(${keys})["']?\\s*:`, "im").test(textOfBytes(file)) ? file : undefined;
   } catch {
-    return false;
+    return undefined;
   }
 }

@@ -3,28 +3,28 @@ import { readFileSync } from "node:fs";
 import type { Command } from "commander";
 import { messageOf, UsageError } from "../lib/errors.ts";
 import type { Configuration } from "./configuration.ts";
+import type { ReadSettings } from "./settings-file.ts";
 
 export const defaultConfigurationPath = "/etc/bramble/config.yaml";
 
-/**
- * Reads the file. A missing file is an error only if it was named explicitly. Throws `UsageError`, which names the line,
- * for an invalid setting.
- */
-export async function readConfiguration(path: string | undefined): Promise<Configuration> {
+const nothingSet: ReadSettings<Configuration> = { kind: "read", value: {}, lines: new Map() };
+
+/** Throws `UsageError` if the file cannot be read. A missing file is an error only if it was named explicitly. */
+export async function readConfigurationFile(path: string | undefined): Promise<ReadSettings<Configuration>> {
   let file: Uint8Array;
   try {
     file = readFileSync(path ?? defaultConfigurationPath);
   } catch (cause) {
     const isMissing = cause instanceof Error && "code" in cause && cause.code === "ENOENT";
-    if (path === undefined && isMissing) return {};
+    if (path === undefined && isMissing) return nothingSet;
     throw new UsageError(
-      `${path ?? defaultConfigurationPath} cannot be read (${messageOf(cause)}): correct it, or name another file with --config`,
+      `${path ?? defaultConfigurationPath} cannot be read (${messageOf(cause)}): correct it, or name another file`,
       { cause },
     );
   }
-  if (!hasSettings(file)) return {};
+  if (!hasSettings(file)) return nothingSet;
   const { parseConfiguration } = await import("./configuration.ts");
-  return parseConfiguration(file, path ?? defaultConfigurationPath);
+  return parseConfiguration(file);
 }
 
 /** A new board's file has only comments. The YAML parser is not loaded for them, because it would stay in memory. */

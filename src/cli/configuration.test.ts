@@ -19,7 +19,11 @@ function fileOf(text: string): string {
   return join(directory, "config.yaml");
 }
 
-const configurationIn = (text: string, path: string) => parseConfiguration(Buffer.from(text), path);
+function configurationIn(text: string, encoding: BufferEncoding = "utf8") {
+  const read = parseConfiguration(Buffer.from(text, encoding));
+  if (read.kind === "mistaken") throw new Error(JSON.stringify(read.mistakes));
+  return read.value;
+}
 
 async function run(words: string) {
   let options: RunOptions | undefined;
@@ -64,22 +68,25 @@ describe("the configuration file", () => {
     ["logLevel: Info", /^f\.yaml:1: logLevel: must be one of debug, info, warn, error$/],
     ["- a\n- b", /must hold one `key: value` a line/],
     ["history: [", /^f\.yaml:1: Flow sequence/],
-    ["history: 700\nhistory: 800", /^f\.yaml:2: Map keys must be unique/],
+    ["history: 700\nhistory: 800", /^f\.yaml:2: the key "history" must be unique, but line 1 has it too: keep one/],
     ["colour: red\ndataDir: here", /^f\.yaml:1: .* \(and 1 more: see `bramble config check f\.yaml`\)$/],
-  ])("refuses %j and says where", (text, message) => {
-    expect(() => configurationIn(text, "f.yaml")).toThrow(message);
+  ])("refuses %j and says where", async (text, message) => {
+    const path = fileOf(text);
+    const { code, err } = await run(`--config ${path}`);
+    expect(code).toBe(1);
+    expect(err.replace("bramble: ", "").replaceAll(path, "f.yaml").trimEnd()).toMatch(message);
   });
 
   it("takes values as people type them", () => {
     const text = "serverName: garden.example\rtelemetryInterval: 0\rmetered: yes\rhistory: '700'\rauditLog:\r";
     const expected = { serverName: ["garden.example"], telemetryInterval: 0, metered: true, history: 700 };
-    expect(configurationIn(text, "f.yaml")).toEqual(expected);
-    expect(parseConfiguration(Buffer.from(`\uFEFF${text}`, "utf16le"), "f.yaml")).toEqual(expected);
+    expect(configurationIn(text)).toEqual(expected);
+    expect(configurationIn(`\uFEFF${text}`, "utf16le")).toEqual(expected);
   });
 
   it("may be empty, or all comments", () => {
-    expect(configurationIn("", "f.yaml")).toEqual({});
-    expect(configurationIn("# nothing\n", "f.yaml")).toEqual({});
+    expect(configurationIn("")).toEqual({});
+    expect(configurationIn("# nothing\n")).toEqual({});
   });
 
   it("has a key for every flag of `bramble run`", () => {
@@ -91,8 +98,8 @@ describe("the configuration file", () => {
 
   it("has a sample that is valid, shows the defaults, and names every key", () => {
     const sample = readFileSync(join(root, "config/bramble.yaml"), "utf8");
-    expect(configurationIn(sample, "bramble.yaml")).toEqual({});
-    const told = configurationIn(sample.replaceAll(/^#(?=\w+: )/gm, ""), "bramble.yaml");
+    expect(configurationIn(sample)).toEqual({});
+    const told = configurationIn(sample.replaceAll(/^#(?=\w+: )/gm, ""));
     expect(Object.keys(told)).toEqual(Object.keys(configurationSchema.shape));
   });
 });

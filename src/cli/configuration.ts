@@ -3,10 +3,9 @@
  * is refused, so that a typing mistake cannot go unnoticed.
  */
 import { z } from "zod";
-import { UsageError } from "../lib/errors.ts";
 import { auditLevels, logLevels } from "./cli-actions.ts";
 import { durationValue, intervalValue, revisionsMax, revisionsMin, webAddressValue } from "./option-values.ts";
-import { readBy, readSettings } from "./settings-file.ts";
+import { type ReadSettings, readBy, readSettings } from "./settings-file.ts";
 import { evictionHardValue, logSizeValue, systemReservedValue } from "./upkeep-options.ts";
 
 const absolutePath = z.string().regex(/^\//, "must be an absolute path");
@@ -85,11 +84,6 @@ export const configurationSchema = z
 
 export type Configuration = z.infer<typeof configurationSchema>;
 
-/** `path` is for what is said about mistakes. */
-export function parseConfiguration(file: Uint8Array, path: string): Configuration {
-  const read = readSettings(file, configurationSchema);
-  if (read.kind === "read") return read.value;
-  const [first, ...others] = read.mistakes;
-  const more = others.length === 0 ? "" : ` (and ${others.length} more: see \`bramble config check ${path}\`)`;
-  throw new UsageError(`${path}:${first?.line}: ${first?.message}${more}`);
+export function parseConfiguration(file: Uint8Array): ReadSettings<Configuration> {
+  return readSettings(file, configurationSchema);
 }

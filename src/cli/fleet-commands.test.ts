@@ -88,6 +88,24 @@ describe("bramble voters", () => {
     expect(err).toBe("b3 is invited to become a voter\nb3 is catching up\n");
   });
 
+  it.each([
+    ["voters add b4", ["b1"], /warning: two voters are worse than one/],
+    ["voters add b4", ["b1", "b2", "b3"], /warning: 4 voters tolerate no more failures than 3/],
+    ["voters remove b3", ["b1", "b2", "b3"], /warning: two voters are worse than one/],
+  ])("warns of an even number: %s with %j", async (line, nodes, warning) => {
+    const voters = new Voters();
+    voters.nodes = nodes;
+    voters.stages.push("voter", "voter");
+    expect(await bramble(line, voters)).toMatchObject({ code: 0, err: expect.stringMatching(warning) });
+  });
+
+  it("warns when a board joins as the second voter", async () => {
+    const join = async () => ({ fleet: "home", node: "b2", address: "10.99.0.2", voter: true, voterCount: 2 });
+    const token = `BR1${"0f".repeat(32)}::abcdef.0123456789abcdef`;
+    const { err } = await bramble(`join 10.99.0.1 --voter --token ${token}`, new Voters(), { join });
+    expect(err).toContain("two voters are worse than one");
+  });
+
   it("says what becomes of a board that cannot be reached", async () => {
     const { code, err } = await bramble("voters add b3");
     expect(code).toBe(1);

@@ -26,7 +26,7 @@ export function buildProgram(actions: CliActions, io: CliContext): Command {
   program.on("command:*", ([word = ""]: string[]) => refuseCommand(program, word));
   program.commandsGroup("This board:");
   addBoardCommands(program, actions, io);
-  addConfigCommand(program, io);
+  addConfigCommand(program, actions, io);
   addDoctorCommand(program, actions, io);
   addMeshCommands(program, actions, io);
   program.commandsGroup("The fleet:");

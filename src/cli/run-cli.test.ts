@@ -195,6 +195,8 @@ describe("bramble", () => {
     ["init --name -x-", "lower-case letters"],
     ["init --address 10.0.0", "IPv4"],
     ["init --address b1.local", "IPv4"],
+    ["init --api-port 8883", "--api-port and --mqtt-port are both 8883"],
+    ["init --wireguard-port 5353", "is the port of multicast DNS"],
     ["init --api-port 0", "1 to 65535"],
     ["init --mqtt-port 8883x", "--mqtt-port"],
     ["init --pod-cidr 10.42.0.1/16", "--pod-cidr"],

@@ -1,48 +1,16 @@
 /** `bramble run`, apart from the other commands: a board's process lives long, and keeps none of them in memory. */
-import { Command, Option } from "commander";
-import {
-  type AuditLevel,
-  auditLevels,
-  type CliActions,
-  type CliContext,
-  defaultStaticPodPath,
-  type LogLevel,
-} from "./cli-actions.ts";
-import { applyConfiguration, defaultConfigurationPath, readConfiguration } from "./configuration-file.ts";
+import { Command } from "commander";
+import { diskRemedy, withDiskRemedy } from "../lib/disk-faults.ts";
+import { UsageError } from "../lib/errors.ts";
+import type { CliActions, CliContext, RunOptions } from "./cli-actions.ts";
+import { ingressPortsOf } from "./judge-settings.ts";
 import { explainMistakes } from "./mistyped-commands.ts";
-import {
-  durationValue,
-  intervalValue,
-  logLevelValue,
-  optionalPortValue,
-  revisionsValue,
-  webAddressValue,
-} from "./option-values.ts";
-import { dataDirOption } from "./shared-options.ts";
-import { addUpkeepOptions, type UpkeepFlags, upkeepOf } from "./upkeep-options.ts";
+import { addRunOptions, type RunSettings } from "./run-options.ts";
+import { findingText, settleSettings } from "./settle-settings.ts";
+import { upkeepOf } from "./upkeep-options.ts";
 
-interface RunFlags extends UpkeepFlags {
-  readonly config?: string;
-  readonly dataDir: string;
-  readonly logLevel: LogLevel;
-  readonly history: number;
-  readonly historyAge: number;
-  readonly auditLog?: string;
-  readonly auditLevel: AuditLevel;
-  readonly telemetryInterval?: number;
-  readonly metered: boolean;
-  readonly homeAssistant: boolean;
-  readonly serverName: readonly string[];
-  readonly ingressHttpPort: number;
-  readonly ingressHttpsPort: number;
-  readonly staticPodPath?: string;
-  readonly staticPodUrl?: string;
-}
-
-const telemetryIntervalValue = intervalValue("--telemetry-interval");
 const telemetryIntervalMs = 30_000;
 const meteredIntervalMs = 15 * 60_000;
-const historyAgeValue = durationValue("--history-age");
 
 /** The `bramble` command without commands. */
 export function bareProgram(io: CliContext): Command {
@@ -59,88 +27,45 @@ export function bareProgram(io: CliContext): Command {
 /** The `bramble` command with `run` alone. */
 export function buildRunProgram(actions: CliActions, io: CliContext): Command {
   const program = bareProgram(io);
-  addRunCommand(program, actions);
+  addRunCommand(program, actions, io);
   explainMistakes(program);
   return program;
 }
 
-export function addRunCommand(program: Command, actions: CliActions): void {
-  addUpkeepOptions(program.command("run"))
+export function addRunCommand(program: Command, actions: CliActions, io: CliContext): void {
+  addRunOptions(program.command("run"))
     .description("run this board in the foreground")
-    .addOption(
-      new Option(
-        "--config <file>",
-        `configuration file; flags take precedence (default: ${defaultConfigurationPath}, if there is one)`,
-      ).env("BRAMBLE_CONFIG"),
-    )
-    .addOption(dataDirOption())
-    .option("--log-level <level>", "debug, info, warn or error", logLevelValue, "info")
-    .option("--history <n>", "number of past changes from which watches can resume", revisionsValue("--history"), 5000)
-    .addOption(
-      new Option("--history-age <duration>", "maximum age of that history; the stricter limit applies")
-        .argParser(historyAgeValue)
-        .default(historyAgeValue("1h"), "1h"),
-    )
-    .option("--audit-log <file>", "file in which this voter logs API requests, at most 32 MB")
-    .addOption(
-      new Option("--audit-level <level>", "Request also logs submitted objects")
-        .choices(auditLevels)
-        .default("Metadata"),
-    )
-    .option(
-      "--telemetry-interval <duration>",
-      "interval between the board's measurements, 0 for none (default: 30s, metered 15m)",
-      telemetryIntervalValue,
-    )
-    .option("--metered", "reduce traffic; a lost board is noticed after 90 s instead of 6 s", false)
-    .option("--home-assistant", "on a voter: publish each board as a Home Assistant device", false)
-    .option(
-      "--server-name <name>",
-      "another host name under which browsers may reach this voter; may be repeated",
-      (name: string, names: readonly string[]) => [...names, name],
-      [],
-    )
-    .option(
-      "--ingress-http-port <port>",
-      "port for Ingresses, 0 for none",
-      optionalPortValue("--ingress-http-port"),
-      80,
-    )
-    .option(
-      "--ingress-https-port <port>",
-      "port for Ingresses by HTTPS, 0 for none",
-      optionalPortValue("--ingress-https-port"),
-      443,
-    )
-    .option(
-      "--static-pod-path <dir>",
-      "folder with manifests of pods that this board runs without the API",
-      defaultStaticPodPath,
-    )
-    .option(
-      "--static-pod-url <url>",
-      "address of such a manifest, read every 20 s",
-      webAddressValue("--static-pod-url"),
-    )
-    .action(async (given: RunFlags, command: Command) => {
-      applyConfiguration(command, await readConfiguration(given.config));
-      const { dataDir, logLevel, history, historyAge, auditLog, auditLevel, ...flags } = command.opts<RunFlags>();
-      await actions.run({
-        telemetryIntervalMs: flags.telemetryInterval ?? (flags.metered ? meteredIntervalMs : telemetryIntervalMs),
-        metered: flags.metered,
-        homeAssistant: flags.homeAssistant,
-        serverNames: flags.serverName,
-        ingressPorts: { http: flags.ingressHttpPort, https: flags.ingressHttpsPort },
-        staticPods: {
-          ...(flags.staticPodPath !== undefined && { path: flags.staticPodPath }),
-          ...(flags.staticPodUrl !== undefined && { url: flags.staticPodUrl }),
-        },
-        upkeep: upkeepOf(flags),
-        dataDir,
-        logLevel,
-        historyRevisions: history,
-        historyAgeMs: historyAge,
-        ...(auditLog !== undefined && { audit: { file: auditLog, level: auditLevel } }),
+    .action(async (_: unknown, command: Command) => {
+      const { path, findings } = await settleSettings(command, actions);
+      const [first, ...others] = findings.filter(({ severity }) => severity === "fatal");
+      if (first !== undefined) {
+        const more = others.length === 0 ? "" : ` (and ${others.length} more: see \`bramble config check ${path}\`)`;
+        throw new UsageError(`${findingText(path, first)}${more}`);
+      }
+      for (const finding of findings) io.err(`warning: ${findingText(path, finding)}\n`);
+      await actions.run(runOptionsOf(command.opts<RunSettings>())).catch((cause: unknown) => {
+        throw diskRemedy(cause) === undefined ? cause : new UsageError(withDiskRemedy(cause), { cause });
       });
     });
+}
+
+function runOptionsOf(settings: RunSettings): RunOptions {
+  const { dataDir, logLevel, metered, homeAssistant, auditLog, staticPodPath, staticPodUrl } = settings;
+  return {
+    dataDir,
+    logLevel,
+    metered,
+    homeAssistant,
+    telemetryIntervalMs: settings.telemetryInterval ?? (metered ? meteredIntervalMs : telemetryIntervalMs),
+    serverNames: settings.serverName,
+    ingressPorts: ingressPortsOf(settings),
+    staticPods: {
+      ...(staticPodPath !== undefined && { path: staticPodPath }),
+      ...(staticPodUrl !== undefined && { url: staticPodUrl }),
+    },
+    upkeep: upkeepOf(settings),
+    historyRevisions: settings.history,
+    historyAgeMs: settings.historyAge,
+    ...(auditLog !== undefined && { audit: { file: auditLog, level: settings.auditLevel } }),
+  };
 }

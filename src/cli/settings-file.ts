@@ -17,7 +17,8 @@ export interface SettingsMistake {
 }
 
 export type ReadSettings<Value> =
-  | { readonly kind: "read"; readonly value: Value }
+  /** `lines` has the line of each key at the top. */
+  | { readonly kind: "read"; readonly value: Value; readonly lines: ReadonlyMap<string, number> }
   | { readonly kind: "mistaken"; readonly mistakes: readonly SettingsMistake[] };
 
 /** A value that one of the command line's own readers takes; its mistakes are said in the same words. */
@@ -32,7 +33,7 @@ export const readBy = <Value>(read: (text: string) => Value) =>
   });
 
 /** An empty file says nothing, which `schema` may allow. Tells all mistakes at once, in the order of their lines. */
-export function readSettings<Value>(file: Uint8Array, schema: z.ZodType<Value>): ReadSettings<Value> {
+export function readSettings<Value extends object>(file: Uint8Array, schema: z.ZodType<Value>): ReadSettings<Value> {
   try {
     const [document, second] = parseYaml(textOfBytes(file));
     if (second !== undefined)
@@ -44,7 +45,9 @@ export function readSettings<Value>(file: Uint8Array, schema: z.ZodType<Value>):
       ...(document === undefined ? [] : curlyQuotes(document)),
       ...(parsed.error?.issues ?? []).flatMap((issue) => mistakesOf(issue, schema, document)),
     ];
-    return parsed.success && mistakes.length === 0 ? { kind: "read", value: parsed.data } : mistaken(mistakes);
+    if (!parsed.success || mistakes.length > 0) return mistaken(mistakes);
+    const lines = Object.keys(parsed.data).map((key) => [key, document ? lineAt(document, [key]) : 1] as const);
+    return { kind: "read", value: parsed.data, lines: new Map(lines) };
   } catch (thrown) {
     if (!(thrown instanceof UnreadableTextError)) throw thrown;
     return mistaken([{ line: thrown.line, message: thrown.why }]);

@@ -1,5 +1,7 @@
 /** Options that several commands have, and the values made from them. */
+
 import { type Command, Option } from "commander";
+import { UsageError } from "../lib/errors.ts";
 import { defaultTelemetryPort } from "../protocol/join-exchange.ts";
 import type { BoardPorts, CliContext } from "./cli-actions.ts";
 import { addressValue, nameValue, portValue } from "./option-values.ts";
@@ -14,7 +16,7 @@ export interface BoardFlags {
   readonly telemetryPort: number;
 }
 
-const defaultDataDir = "/var/lib/bramble";
+export const defaultDataDir = "/var/lib/bramble";
 export const defaultPorts: BoardPorts = { api: 6443, mqtt: 8883, wireguard: 51820, telemetry: defaultTelemetryPort };
 
 export function dataDirOption(): Option {
@@ -59,9 +61,31 @@ export function boardOptions(command: Command): Command {
     );
 }
 
-export function boardOf({ dataDir, name, address, ...flags }: BoardFlags) {
+/** UDP ports that every board may need. */
+const udpUses: Readonly<Record<number, string>> = { 5353: "multicast DNS", 8885: "Services' addresses on the LAN" };
+
+/** Why a voter cannot open these ports; undefined if it can. With a shared broker it opens no MQTT port of its own. */
+export function portCollision(
+  ports: BoardPorts,
+  hasSharedBroker: boolean,
+  nameOf: (port: keyof BoardPorts) => string,
+): string | undefined {
+  const tcp = hasSharedBroker ? (["api", "telemetry"] as const) : (["api", "mqtt", "telemetry"] as const);
+  for (const one of tcp) {
+    const other = tcp.find((each) => each !== one && ports[each] === ports[one]);
+    if (other !== undefined)
+      return `${nameOf(one)} and ${nameOf(other)} are both ${ports[one]}: choose different ports`;
+  }
+  const use = udpUses[ports.wireguard];
+  return use && `${nameOf("wireguard")} ${ports.wireguard} is the port of ${use}: choose another port`;
+}
+
+/** Throws `UsageError` if ports collide. */
+export function boardOf({ dataDir, name, address, ...flags }: BoardFlags & { readonly mqttUrl?: string }) {
   const { apiPort, mqttPort, wireguardPort, telemetryPort } = flags;
   const ports: BoardPorts = { api: apiPort, mqtt: mqttPort, wireguard: wireguardPort, telemetry: telemetryPort };
+  const collision = portCollision(ports, flags.mqttUrl !== undefined, (port) => `--${port}-port`);
+  if (collision !== undefined) throw new UsageError(collision);
   return { dataDir, ports, ...(name === undefined ? {} : { name }), ...(address === undefined ? {} : { address }) };
 }
 

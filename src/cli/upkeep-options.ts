@@ -83,13 +83,8 @@ export function addUpkeepOptions(command: Command): Command {
     );
 }
 
-/** Throws `UsageError` if the marks for images are the wrong way round. */
 export function upkeepOf(flags: UpkeepFlags): UpkeepSettings {
   const [highPercent, lowPercent] = [flags.imageGcHighThreshold, flags.imageGcLowThreshold];
-  if (lowPercent >= highPercent)
-    throw new UsageError(
-      `--image-gc-low-threshold ${lowPercent} is not below --image-gc-high-threshold ${highPercent}: choose a lower one`,
-    );
   return {
     evictionHard: flags.evictionHard,
     imageGc: { highPercent, lowPercent },

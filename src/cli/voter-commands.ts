@@ -47,8 +47,11 @@ export async function addVoter(
   output: OutputFormat,
   io: CliContext,
 ): Promise<void> {
+  const { voters } = await ask(fleet.api);
   await post(fleet.api, inviteVoterPath, { node });
   io.err(`${node} is invited to become a voter\n`);
+  // An invited board that is switched off may never come, so it does not count.
+  warnOfVoterCount(voters.length + 1, io);
   let shownStage = "";
   const added = await until(io, async () => {
     const voter = (await askLeader(fleet)).voters.find((each) => each.node === node);
@@ -86,6 +89,18 @@ export async function removeVoter(
   const now = await askLeader(fleet);
   const removed = await post(leaderApi(fleet, now), removeVoterPath, { voter: reference });
   done(output, io, removed, `${reference} is no longer a voter`);
+  const remaining = now.voters.filter((voter) => !isCalled(voter, reference)).length;
+  if (remaining < now.voters.length) warnOfVoterCount(remaining, io);
+}
+
+/** `count` is the number of voters after a change. */
+export function warnOfVoterCount(count: number, io: CliContext): void {
+  if (count === 0 || count % 2 === 1) return;
+  const why =
+    count === 2
+      ? "two voters are worse than one: the fleet needs both, so it stops when either fails"
+      : `${count} voters tolerate no more failures than ${count - 1}: an even number adds nothing`;
+  io.err(`warning: ${why}. Add one more with \`bramble voters add\`, or remove one with \`bramble voters remove\`\n`);
 }
 
 /** Does nothing if the board is no voter. */
@@ -151,18 +166,22 @@ async function post(api: ApiTransport, path: string, body: unknown): Promise<unk
 async function until<T>(io: CliContext, look: () => Promise<T | undefined>): Promise<T | undefined> {
   const deadlineMs = io.nowMs() + joinMsMax;
   for (;;) {
-    const found = await toleratingNoLeader(look);
-    if (found !== undefined || io.nowMs() >= deadlineMs) return found;
+    const isLast = io.nowMs() >= deadlineMs;
+    const found = await toleratingNoLeader(look, isLast);
+    if (found !== undefined || isLast) return found;
     await io.pause(askEveryMs);
   }
 }
 
-/** While members change there may be no leader for a moment. */
-async function toleratingNoLeader<T>(look: () => Promise<T | undefined>): Promise<T | undefined> {
+/** While members change there may be no leader for a moment. If there is none at the last try, the fleet says why. */
+async function toleratingNoLeader<T>(look: () => Promise<T | undefined>, isLast: boolean): Promise<T | undefined> {
   try {
     return await look();
   } catch (error) {
-    if (error instanceof ApiError && error.code >= 500) return undefined;
+    if (error instanceof ApiError && error.code >= 500) {
+      if (isLast) throw error;
+      return undefined;
+    }
     throw new UsageError(`the fleet no longer answers (${messageOf(error)}): see \`bramble voters list\``, {
       cause: error,
     });

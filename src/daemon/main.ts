@@ -23,6 +23,7 @@ const actions: CliActions = {
       (await import("./first-boot/this-board.ts")).thisBoard,
       progress,
     ),
+  settingsFacts: async (paths) => (await import("./commands/settings-facts.ts")).readSettingsFacts(paths),
   run: async (options) => {
     clearTimeout(longCommand);
     return (await import("./run.ts")).runBoard(options);

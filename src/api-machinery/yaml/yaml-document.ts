@@ -1,5 +1,14 @@
 /** Parses YAML into documents of typed nodes. `yaml-value.ts` turns these into values. */
-import { type Alias, type Document, isScalar, LineCounter, type Node, parseAllDocuments, visit } from "yaml";
+import {
+  type Alias,
+  type Document,
+  isScalar,
+  LineCounter,
+  type Node,
+  parseAllDocuments,
+  type Scalar,
+  visit,
+} from "yaml";
 import { UnreadableTextError } from "./text-of-bytes.ts";
 
 export interface YamlDocument {
@@ -41,6 +50,7 @@ function parsedDocuments(source: string, keepsLast: boolean): YamlDocument[] {
   return [...documents].filter(holdsSomething).map((parsed) => {
     const [error] = parsed.errors;
     if (error !== undefined) {
+      if (error.code === "DUPLICATE_KEY") refuseRepeatedKey(parsed, lines);
       const { line, col } = lines.linePos(error.pos[0]);
       throw new UnreadableTextError(plainWords(error.message, text.split("\n", line).at(-1) ?? ""), line, col);
     }
@@ -50,6 +60,33 @@ function parsedDocuments(source: string, keepsLast: boolean): YamlDocument[] {
     if (isScalar(contents) && /:\u00A0/.test(contents.source ?? ""))
       throw new UnreadableTextError(noBreakSpace, lineOf(contents));
     return { parsed, targets: targetsOf(parsed), lineOf };
+  });
+}
+
+/** The keys with which a manifest begins. */
+const objectKeys = ["apiVersion", "kind", "metadata"];
+
+/** Throws `UnreadableTextError` for the first key that its map already has. */
+function refuseRepeatedKey(document: Document.Parsed, lines: LineCounter): void {
+  const keysOfMaps = new Map<unknown, Map<unknown, Scalar>>();
+  const placeOf = (key: Scalar) => lines.linePos(key.range?.[0] ?? 0);
+  visit(document, {
+    Pair(_, { key }, parents) {
+      if (!isScalar(key)) return;
+      const map = parents.at(-1);
+      const keys = keysOfMaps.get(map) ?? new Map<unknown, Scalar>();
+      const first = keys.get(key.value);
+      keysOfMaps.set(map, keys);
+      keys.set(key.value, key);
+      if (first === undefined) return;
+      const remedy =
+        map === document.contents && objectKeys.includes(String(key.value))
+          ? "if another object begins here, put a line `---` before it"
+          : "keep one of them, or check the indentation and the `-` of list items";
+      const { line, col } = placeOf(key);
+      const repeated = `the key ${JSON.stringify(key.value)} must be unique, but line ${placeOf(first).line} has it too`;
+      throw new UnreadableTextError(`${repeated}: ${remedy}`, line, col);
+    },
   });
 }
 
@@ -78,5 +115,7 @@ const noBreakSpace = "a no-break space, as web pages have them, stands for a spa
 function plainWords(message: string, line: string): string {
   if (line.includes("\u00A0")) return noBreakSpace;
   if (line.startsWith("```")) return "``` belongs to the page that this was copied from: delete the line";
+  if (/^\s*[-\u2013\u2014]{2,}\s*$|^\s*[\u2013\u2014]\s*$/.test(line) && line.trimEnd() !== "---")
+    return "objects are separated by exactly `---` at the beginning of a line: type it anew";
   return /^Implicit (map )?keys need/.test(message) ? "this line holds no `key: value`" : message;
 }

@@ -23,6 +23,7 @@ const noActions: CliActions = {
   init: unexpected,
   join: unexpected,
   firstBoot: unexpected,
+  settingsFacts: async () => ({}),
   run: unexpected,
   examine: unexpected,
   reset: unexpected,

@@ -167,7 +167,7 @@ describe("join", () => {
     const fleet = await found();
     const { address } = await serve(fleet.pki, await takesIn(fleet));
     const options = joinOptions(address, fleet.pki.caPem, { voter: true, name: "b2" });
-    await joinFleet(options, machine);
+    expect(await joinFleet(options, machine)).toMatchObject({ voterCount: 2 });
     const { voterId, members, bootstrap } = await new FleetDirectory(options.dataDir).readIdentity();
     expect(voterId).toMatch(/^b2\.[0-9a-f]{8}$/);
     expect(members).toEqual(fleet.identity.members);

@@ -49,7 +49,8 @@ export async function joinFleet(options: JoinOptions, machine: Machine = thisMac
     pki: { caPem, certificatePem: `${answer.certificatePem.trim()}\n${caPem}`, keyPem },
     encryptionKeys: answer.encryptionKeys,
   });
-  return { fleet: answer.fleet, node, address, voter };
+  const voterCount = answer.members.filter((member) => member.node !== node).length + 1;
+  return { fleet: answer.fleet, node, address, voter, ...(voter && { voterCount }) };
 }
 
 async function askToJoin(server: string, caPem: string, body: JoinRequest): Promise<JoinAnswer> {

@@ -1,0 +1,191 @@
+/** The rules for the settings of `bramble run` that go beyond the form of a single value. `config check` has the same. */
+import { quantityValue } from "../api/meta/quantity.ts";
+import { defaultUpkeep, type EvictionSignal, evictionSignals } from "../api/rules/node-pressure/upkeep-settings.ts";
+import type { SettingsFacts } from "./cli-actions.ts";
+import type { RunSettings } from "./run-options.ts";
+import { defaultPorts, portCollision } from "./shared-options.ts";
+
+export type SettingKey = keyof RunSettings;
+
+export interface Objection {
+  /**
+   * - `fatal`: the board cannot start.
+   * - `mistake`: the value cannot be what was meant, so `config check` fails. The board still starts, with a warning:
+   *   earlier releases accepted the value, and an upgrade must not stop a board.
+   * - `warning`: the value may be meant.
+   */
+  readonly severity: "fatal" | "mistake" | "warning";
+  /** The settings at fault. */
+  readonly keys: readonly SettingKey[];
+  readonly message: string;
+}
+
+export interface JudgedSettings {
+  readonly settings: RunSettings;
+  readonly facts: SettingsFacts;
+  /** As the user wrote it: a flag, or a key of the file. */
+  nameOf(key: SettingKey): string;
+  sourceOf(key: SettingKey): "default" | "file" | "command";
+}
+
+export function judgeSettings(judged: JudgedSettings): readonly Objection[] {
+  const rules = [dataDirectory, auditLog, imageThresholds, amounts, equalIngressPorts, takenIngressPorts];
+  return rules.flatMap((rule) => rule(judged));
+}
+
+function objection(severity: Objection["severity"], keys: readonly SettingKey[], message: string): Objection[] {
+  return [{ severity, keys, message }];
+}
+
+function dataDirectory({ facts, sourceOf, nameOf }: JudgedSettings): Objection[] {
+  const { board, dataFault, noFleet } = facts;
+  if (dataFault !== undefined) return objection("fatal", ["dataDir"], dataFault);
+  // A file may be checked before the board joins, and a board without a fleet may run static pods.
+  if (noFleet !== undefined && sourceOf("dataDir") === "file")
+    return noFleet.fleetIn === undefined
+      ? objection("warning", ["dataDir"], noFleet.message)
+      : objection(
+          "mistake",
+          ["dataDir"],
+          `${noFleet.message}. This board's fleet is in ${noFleet.fleetIn}: move that directory, or correct ${nameOf("dataDir")}`,
+        );
+  const collision =
+    board?.isVoter === true ? portCollision(board.ports, board.hasSharedBroker, (port) => `ports.${port}`) : undefined;
+  return collision === undefined ? [] : objection("mistake", [], `in the board's identity.json, ${collision}`);
+}
+
+function auditLog({ settings, facts, nameOf }: JudgedSettings): Objection[] {
+  if (settings.auditLog === undefined) {
+    if (settings.auditLevel === "Metadata") return [];
+    const message = `${nameOf("auditLevel")} has no effect without an audit log: name a file with ${nameOf("auditLog")}`;
+    return objection("warning", ["auditLevel"], message);
+  }
+  if (facts.auditFault === undefined) return [];
+  // Only voters open the file.
+  return objection(
+    facts.board?.isVoter === true ? "fatal" : "mistake",
+    ["auditLog"],
+    `the audit log ${settings.auditLog} cannot be written (${facts.auditFault}): name another file with ${nameOf("auditLog")}`,
+  );
+}
+
+function imageThresholds({ settings, nameOf }: JudgedSettings): Objection[] {
+  const { imageGcLowThreshold: low, imageGcHighThreshold: high } = settings;
+  if (low < high) return [];
+  const [lowName, highName] = [nameOf("imageGcLowThreshold"), nameOf("imageGcHighThreshold")];
+  return objection(
+    "fatal",
+    ["imageGcLowThreshold", "imageGcHighThreshold"],
+    `${lowName} ${low} is not below ${highName} ${high}: lower ${lowName}, or raise ${highName}`,
+  );
+}
+
+/** Nobody means less than this of memory or disk space, except 0. */
+const bytesMin = 1_000_000;
+/** A smaller number of inodes or processes is probably a share without its sign. */
+const countMin = 100;
+
+function amounts(judged: JudgedSettings): Objection[] {
+  const { settings, facts } = judged;
+  const { memoryBytes, storageBytes } = settings.systemReserved;
+  const usual = defaultUpkeep.systemReserved;
+  const reserved = (name: string, bytes: number, total: number | undefined, example: string) =>
+    bytesObjection(judged, "systemReserved", { name, bytes, total, example: `${name}=${example}` });
+  return [
+    ...(memoryBytes === usual.memoryBytes ? [] : reserved("memory", memoryBytes, facts.memoryBytes, "78Mi")),
+    ...(storageBytes === usual.storageBytes
+      ? []
+      : reserved("ephemeral-storage", storageBytes, facts.storageBytes, "512Mi")),
+    ...evictionSignals.flatMap((signal) => threshold(judged, signal)),
+  ];
+}
+
+function threshold(judged: JudgedSettings, signal: EvictionSignal): Objection[] {
+  const { settings, facts, nameOf } = judged;
+  const text = settings.evictionHard[signal];
+  if (text.endsWith("%")) return [];
+  const amount = quantityValue(text);
+  const name = `${signal}<${text}`;
+  if (signal === "pid.available" || signal.endsWith(".inodesFree")) {
+    if (amount === 0 || amount >= countMin) return [];
+    const message = `${nameOf("evictionHard")}: ${name} is a count of ${amount}: for a share, write ${signal}<${amount}%`;
+    return objection(/^\d+$/.test(text) ? "warning" : "mistake", ["evictionHard"], message);
+  }
+  // Images may be on another disk than the data.
+  const total = { "memory.available": facts.memoryBytes, "nodefs.available": facts.storageBytes }[String(signal)];
+  const example = `${signal}<50Mi or ${signal}<5%`;
+  return bytesObjection(judged, "evictionHard", { name, bytes: amount, total, example });
+}
+
+interface Amount {
+  readonly name: string;
+  readonly bytes: number;
+  /** What the board has; undefined if that is not known. */
+  readonly total: number | undefined;
+  readonly example: string;
+}
+
+function bytesObjection({ nameOf }: JudgedSettings, key: SettingKey, amount: Amount): Objection[] {
+  const { name, bytes, total, example } = amount;
+  const mebibytes = (count: number) => `${Math.round(count / 1024 ** 2)}Mi`;
+  if (bytes > 0 && bytes < bytesMin) {
+    const read = `${bytes} ${bytes === 1 ? "byte" : "bytes"}`;
+    const why = "a number without a unit counts bytes, and m means thousandths";
+    return objection("mistake", [key], `${nameOf(key)}: ${name} is only ${read} (${why}): write it as in ${example}`);
+  }
+  if (total === undefined || bytes < total) return [];
+  const read = `${mebibytes(bytes)}, but this board has only ${mebibytes(total)}`;
+  return objection(
+    "mistake",
+    [key],
+    `${nameOf(key)}: ${name} is ${read}, so nothing is left for pods: choose less, as in ${example}`,
+  );
+}
+
+/** One port cannot serve both protocols. Port 80 stays with HTTP, any other with HTTPS. */
+export function ingressPortsOf({ ingressHttpPort: http, ingressHttpsPort: https }: RunSettings) {
+  if (http !== https) return { http, https };
+  return http === 80 ? { http, https: 0 } : { http: 0, https };
+}
+
+const ingressKeys = ["ingressHttpPort", "ingressHttpsPort"] as const;
+
+function equalIngressPorts({ settings, nameOf }: JudgedSettings): Objection[] {
+  const port = settings.ingressHttpPort;
+  if (port === 0 || port !== settings.ingressHttpsPort) return [];
+  const served = ingressPortsOf(settings).http === 0 ? "HTTPS" : "HTTP";
+  return objection(
+    "mistake",
+    ingressKeys,
+    `${ingressKeys.map(nameOf).join(" and ")} are both ${port}, so Ingresses are served by ${served} only: choose two ports, or 0 for none`,
+  );
+}
+
+/** TCP ports that every board may need, as `docs/requirements.md` lists them. */
+const sharedRanges = [
+  { from: 653, to: 656, use: "the name server's zones" },
+  { from: 10_053, to: 10_056, use: "the pods' name server" },
+  { from: 30_000, to: 32_767, use: "NodePorts" },
+] as const;
+
+function takenIngressPorts({ settings, facts: { board }, nameOf, sourceOf }: JudgedSettings): Objection[] {
+  const { api, mqtt, telemetry } = board?.ports ?? defaultPorts;
+  const ofVoter = new Map([
+    [api, "the API"],
+    [telemetry, "the public MQTT topics"],
+  ]);
+  if (board?.hasSharedBroker !== true) ofVoter.set(mqtt, "MQTT between boards");
+  return ingressKeys.flatMap((key) => {
+    const port = settings[key];
+    const use = ofVoter.get(port);
+    if (use !== undefined) {
+      const isHarmless = board?.isVoter === false || sourceOf(key) === "default";
+      const message = `${nameOf(key)} ${port} is the port of ${use}, so a voter cannot serve Ingresses there: choose another port, or 0 for none`;
+      return objection(isHarmless ? "warning" : "mistake", [key], message);
+    }
+    const range = sharedRanges.find(({ from, to }) => port >= from && port <= to);
+    if (range === undefined) return [];
+    const message = `${nameOf(key)} ${port} is among the ports of ${range.use} (${range.from} to ${range.to}), and may be taken: choose another port`;
+    return objection("warning", [key], message);
+  });
+}

@@ -1,0 +1,94 @@
+/** The options of `bramble run`, with their defaults. */
+import { type Command, Option } from "commander";
+import { type AuditLevel, auditLevels, defaultStaticPodPath, type LogLevel } from "./cli-actions.ts";
+import { defaultConfigurationPath } from "./configuration-file.ts";
+import {
+  durationValue,
+  intervalValue,
+  logLevelValue,
+  optionalPortValue,
+  revisionsValue,
+  webAddressValue,
+} from "./option-values.ts";
+import { dataDirOption } from "./shared-options.ts";
+import { addUpkeepOptions, type UpkeepFlags } from "./upkeep-options.ts";
+
+export interface RunSettings extends UpkeepFlags {
+  readonly config?: string;
+  readonly dataDir: string;
+  readonly logLevel: LogLevel;
+  readonly history: number;
+  readonly historyAge: number;
+  readonly auditLog?: string;
+  readonly auditLevel: AuditLevel;
+  readonly telemetryInterval?: number;
+  readonly metered: boolean;
+  readonly homeAssistant: boolean;
+  readonly serverName: readonly string[];
+  readonly ingressHttpPort: number;
+  readonly ingressHttpsPort: number;
+  readonly staticPodPath?: string;
+  readonly staticPodUrl?: string;
+}
+
+const telemetryIntervalValue = intervalValue("--telemetry-interval");
+const historyAgeValue = durationValue("--history-age");
+
+export function addRunOptions(command: Command): Command {
+  return addUpkeepOptions(command)
+    .addOption(
+      new Option(
+        "--config <file>",
+        `configuration file; flags take precedence (default: ${defaultConfigurationPath}, if there is one)`,
+      ).env("BRAMBLE_CONFIG"),
+    )
+    .addOption(dataDirOption())
+    .option("--log-level <level>", "debug, info, warn or error", logLevelValue, "info")
+    .option("--history <n>", "number of past changes from which watches can resume", revisionsValue("--history"), 5000)
+    .addOption(
+      new Option("--history-age <duration>", "maximum age of that history; the stricter limit applies")
+        .argParser(historyAgeValue)
+        .default(historyAgeValue("1h"), "1h"),
+    )
+    .option("--audit-log <file>", "file in which this voter logs API requests, at most 32 MB")
+    .addOption(
+      new Option("--audit-level <level>", "Request also logs submitted objects")
+        .choices(auditLevels)
+        .default("Metadata"),
+    )
+    .option(
+      "--telemetry-interval <duration>",
+      "interval between the board's measurements, 0 for none (default: 30s, metered 15m)",
+      telemetryIntervalValue,
+    )
+    .option("--metered", "reduce traffic; a lost board is noticed after 90 s instead of 6 s", false)
+    .option("--home-assistant", "on a voter: publish each board as a Home Assistant device", false)
+    .option(
+      "--server-name <name>",
+      "another host name under which browsers may reach this voter; may be repeated",
+      (name: string, names: readonly string[]) => [...names, name],
+      [],
+    )
+    .option(
+      "--ingress-http-port <port>",
+      "port for Ingresses, 0 for none",
+      optionalPortValue("--ingress-http-port"),
+      80,
+    )
+    .option(
+      "--ingress-https-port <port>",
+      "port for Ingresses by HTTPS, 0 for none",
+      optionalPortValue("--ingress-https-port"),
+      443,
+    )
+    .option(
+      "--static-pod-path <dir>",
+      "folder with manifests of pods that this board runs without the API",
+      defaultStaticPodPath,
+    )
+    .option(
+      "--static-pod-url <url>",
+      "address of such a manifest, read every 20 s",
+      webAddressValue("--static-pod-url"),
+    );
+}

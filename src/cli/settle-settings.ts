@@ -1,0 +1,50 @@
+/** Joins flags, environment, file and defaults to the settings of a board, and judges them: for `run` and `config check`. */
+import type { Command } from "commander";
+import type { CliActions } from "./cli-actions.ts";
+import { applyConfiguration, defaultConfigurationPath, readConfigurationFile } from "./configuration-file.ts";
+import { type JudgedSettings, judgeSettings, type Objection, type SettingKey } from "./judge-settings.ts";
+import type { RunSettings } from "./run-options.ts";
+
+export interface SettingsFinding extends Pick<Objection, "severity" | "message"> {
+  /** Absent if no line of the file is at fault. */
+  readonly line?: number;
+}
+
+/**
+ * `command` has parsed the options of `bramble run`, and has the file's settings afterwards. Throws `UsageError` if the
+ * file cannot be read.
+ */
+export async function settleSettings(
+  command: Command,
+  actions: Pick<CliActions, "settingsFacts">,
+): Promise<{ readonly path: string; readonly findings: readonly SettingsFinding[] }> {
+  const { config } = command.opts<RunSettings>();
+  const path = config ?? defaultConfigurationPath;
+  const read = await readConfigurationFile(config);
+  if (read.kind === "mistaken")
+    return { path, findings: read.mistakes.map((mistake) => ({ ...mistake, severity: "fatal" })) };
+  applyConfiguration(command, read.value);
+  const settings = command.opts<RunSettings>();
+  const names = settingNames(command, read.lines.size > 0);
+  const objections = judgeSettings({ settings, facts: await actions.settingsFacts(settings), ...names });
+  const findings = objections.map(({ keys, ...finding }): SettingsFinding => {
+    const line = read.lines.get(keys.find((key) => names.sourceOf(key) === "file") ?? "");
+    return { ...finding, ...(line !== undefined && { line }) };
+  });
+  return { path, findings: findings.toSorted((one, other) => (one.line ?? 0) - (other.line ?? 0)) };
+}
+
+export function findingText(path: string, { line, message }: Pick<SettingsFinding, "line" | "message">): string {
+  return line === undefined ? message : `${path}:${line}: ${message}`;
+}
+
+/** A default is named by its key for people who use the file, and by its flag for others. */
+function settingNames(command: Command, usesFile: boolean): Pick<JudgedSettings, "nameOf" | "sourceOf"> {
+  const sourceOf = (key: SettingKey) => {
+    const source = command.getOptionValueSource(key) ?? "default";
+    if (source === "default") return "default";
+    return source === "config" ? "file" : "command";
+  };
+  const flagOf = (key: SettingKey) => command.options.find((option) => option.attributeName() === key)?.long ?? key;
+  return { sourceOf, nameOf: (key) => (usesFile && sourceOf(key) !== "command" ? key : flagOf(key)) };
+}
