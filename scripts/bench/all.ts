@@ -26,7 +26,7 @@ const parts: readonly Part[] = [
   { bench: "pod-start", rows: ["pod-start"] },
   { bench: "memory", rows: ["memory"] },
 ];
-/** How long `memory` looks. */
+/** How long `memory` measures. */
 const seconds = 40;
 
 /** Where the figures are kept for the next run, unless `--out` names a file. */

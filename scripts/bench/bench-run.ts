@@ -3,7 +3,7 @@ import type { GoalRow } from "./goal-rows.ts";
 import type { GoalFigure } from "./goals.ts";
 
 export interface BenchRun {
-  /** Under a minute, for a look: too short for a figure to be quoted. */
+  /** A short run, of about a minute. Its figures are less exact. */
   readonly quick: boolean;
   readonly seconds: number;
   /** Only the one of hostile's inputs, of failover's losses, of network's parts or of api-server's rows that is called so. */

@@ -6,12 +6,14 @@
  * engines. The fleet is a voter that leads, a board, and a board on a metered link; the Swarm a manager and two workers.
  * The fleet carries Services with pods behind them, the Swarm nothing.
  */
+
 import { setTimeout as pause } from "node:timers/promises";
 import { type Lab, upLab } from "../../test/lab/lab.ts";
 import { removeLab } from "../../test/lab/remove-lab.ts";
 import { waitUntil } from "../../test/lab/wait-until.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { DeployedPods } from "./deployed-pods.ts";
+import { memoryGoals } from "./goals.ts";
 import { type BoardFigures, readBoard, since } from "./idle-figures.ts";
 import { leaves } from "./leftovers.ts";
 import { formSwarm } from "./swarm.ts";
@@ -22,7 +24,7 @@ const roles = ["leader", "board", "metered board"] as const;
 /** What the start left to do comes to rest within this. */
 const restMs = 60_000;
 const services = 50;
-const goals = { residentMb: 128, sentShare: 0.5, meteredShare: 1 / 20, cpuShare: 1 };
+const goals = { sentShare: 0.5, meteredShare: 1 / 20, cpuShare: 1 };
 
 type Figures = Readonly<Record<System, readonly BoardFigures[]>>;
 
@@ -119,7 +121,7 @@ function print({ bramble, swarm, engines }: Figures, seconds: number): void {
   const [ourCpu, theirCpu] = [ours, theirs].map((all) => all.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0));
   const written = bramble.reduce((sum, { processWrittenBytes }) => sum + processWrittenBytes, 0);
   console.log(`
-leader and agent in one: ${leader.residentMb.toFixed(0)} MB RSS (goal ≤ ${goals.residentMb})
+leader and agent in one: ${leader.residentMb.toFixed(0)} MB RSS (goal ≤ ${memoryGoals.leaderMb})
 written by bramble on all boards, with ${services} Services: ${written} bytes (goal 0)
 sent by a board: × ${(board.sentBytes / workerSent).toFixed(2)} of a worker (goal ≤ ${goals.sentShare}); on a metered link × ${(metered.sentBytes / workerSent).toFixed(3)} (goal ≤ ${goals.meteredShare}); by the leader × ${(leader.sentBytes / manager.sentBytes).toFixed(2)} of the manager
 processor time of all three boards beyond bare engines: × ${((ourCpu ?? 0) / (theirCpu ?? 0)).toFixed(2)} of Swarm's (goal ≤ ${goals.cpuShare})`);

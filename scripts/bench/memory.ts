@@ -1,14 +1,15 @@
 /** Resident memory of voters, one of them the leader, and of a plain board, all of them with a DaemonSet running. */
+
 import { readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { brambleProcess } from "../../test/lab/bramble-process.ts";
 import type { Lab } from "../../test/lab/lab.ts";
 import { leaderOf } from "../../test/lab/leader.ts";
 import type { BenchRun } from "./bench-run.ts";
+import { memoryGoals } from "./goals.ts";
 import { median } from "./statistics.ts";
 
 const samples = 8;
-const goals = { leaderMb: 110, plainMb: 70 };
 
 export async function memory(lab: Lab, { seconds, reached }: BenchRun): Promise<void> {
   const leader = await leaderOf(lab);
@@ -30,13 +31,13 @@ export async function memory(lab: Lab, { seconds, reached }: BenchRun): Promise<
     }
   }
   const [leaderMb, plainMb] = [median(resident.leader), median(resident.plain)];
-  reached({ row: "memory", name: "leader", value: leaderMb, goal: { atMost: goals.leaderMb } });
+  reached({ row: "memory", name: "leader", value: leaderMb, goal: { atMost: memoryGoals.leaderMb } });
   console.log(
-    `\n* leader, voter and agent in one: median ${leaderMb.toFixed(1)} MB RSS (goal at most ${goals.leaderMb} MB)`,
+    `\n* leader, voter and agent in one: median ${leaderMb.toFixed(1)} MB RSS (goal at most ${memoryGoals.leaderMb} MB)`,
   );
   if (Number.isNaN(plainMb)) return;
-  reached({ row: "memory", name: "plain board", value: plainMb, goal: { atMost: goals.plainMb } });
-  console.log(`plain board: median ${plainMb.toFixed(1)} MB RSS (goal at most ${goals.plainMb} MB)`);
+  reached({ row: "memory", name: "plain board", value: plainMb, goal: { atMost: memoryGoals.plainMb } });
+  console.log(`plain board: median ${plainMb.toFixed(1)} MB RSS (goal at most ${memoryGoals.plainMb} MB)`);
 }
 
 /** In MB of 10⁶ bytes. */

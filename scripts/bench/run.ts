@@ -87,13 +87,13 @@ if (values.help || bench === undefined || positionals.length !== 1 || !(seconds 
   console[
     values.help ? "log" : "error"
   ](`usage: npm run bench -- ${Object.keys(benches).join("|")} [--quick] [--out FILE] [--dir DIRECTORY]
-  --seconds N   how long memory, idle and idle-writes look, and each input of hostile lasts
+  --seconds N   how long memory, idle and idle-writes last, and each input of hostile lasts
   --only NAME   only this one of hostile's inputs, of api-server's rows, of failover's losses, or of network's parts:
                 boards, ingress, policies; of all, the rows that begin so: ${goalRowNames.join(",")}
   --boards N    how many boards join in boards (200), or are there in scheduler (100)
   --kubernetes D  folder or kubeconfig of a Kubernetes API server, for api-server and all to measure beside; if there is a
                 program kube-scheduler in the folder, schedulers are compared, too
-  --quick       a look in under a minute: too short to quote
+  --quick       a short run, in about a minute: less exact
   --out FILE    the raw data as JSON; of all, its figures, for the next run to compare with
   --dir D       on whose disk the others write
   --profile D   leaves profiles of time and memory there, with flame graphs; the figures are slower then`);

@@ -4,7 +4,7 @@ import { dirname, join, normalize } from "node:path";
 import { expect, it } from "vitest";
 
 const root = join(import.meta.dirname, "../..");
-const pages = globSync(["*.md", "{config,docs,firmware-images,test}/**/*.md"], { cwd: root });
+const pages = globSync(["*.md", "{config,docs,firmware-images,scripts,test}/**/*.md"], { cwd: root });
 
 const withoutCode = (page: string) => readFileSync(join(root, page), "utf8").replaceAll(/^( *)```.*?^\1```/gms, "");
 
