@@ -1,5 +1,5 @@
 # Scrapes the metrics of voters from their API, and those of boards through a voter. The token belongs to a ServiceAccount
-# with two roles: system:monitoring for voters, and one with `get` on nodes/proxy for boards. See docs/design/metrics.md.
+# with two roles: system:monitoring for voters, and one with `get` on nodes/proxy for boards. See docs/guides/monitoring.md.
 scrape_configs:
   - job_name: bramble-voters
     scheme: https
