@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import packageJson from "../../package.json" with { type: "json" };
 import { runTool } from "../../scripts/releasing/run-tool.ts";
 import { runCommand } from "../../src/platform/host/run-command.ts";
 import { type Lab, upLab } from "../lab/lab.ts";
@@ -31,7 +32,14 @@ describe("bramble from npm, on a board that has no checkout", () => {
   it("does its work from a package, with little beside Node", async () => {
     await runTool(["npm", "pack", "--pack-destination", scratch, repository]);
     const prefix = join(scratch, "global");
-    await runTool(["npm", "install", "--global", "--prefix", prefix, join(scratch, "bramble-0.1.0.tgz")]);
+    await runTool([
+      "npm",
+      "install",
+      "--global",
+      "--prefix",
+      prefix,
+      join(scratch, `bramble-${packageJson.version}.tgz`),
+    ]);
     const size = await runCommand(["du", "-sm", "--exclude=node", join(prefix, "lib/node_modules/bramble")]);
     expect(Number.parseInt(size, 10)).toBeLessThanOrEqual(megabytesMax);
     await expectToWork(join(prefix, "bin/bramble"));
