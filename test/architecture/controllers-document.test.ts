@@ -7,7 +7,7 @@ const read = (path: string) => readFileSync(join(root, path), "utf8");
 
 /** A declaration names its controller first. ReplicaSets and ReplicationControllers share one, which takes the name. */
 const declaredName = /(?:defineController\(context, \{|new Controller\(\{ \.\.\.context,)\s*name(?:: "([^"]+)")?,/g;
-const passedName = /\breplicatedController\(context, "([^"]+)"/g;
+const passedName = /\breplicaController\(context, \w+, "([^"]+)"/g;
 
 it("the table in docs/design/controllers.md lists every controller, and no other", () => {
   const source = globSync("src/{controllers,scheduler}/**/*.ts", { cwd: root })
