@@ -1,19 +1,35 @@
-/** `bramble doctor`: checks a board and prints the findings. */
+/** `bramble doctor`: checks a board, or with `--fleet` the whole fleet, and prints the findings. */
 import { type Command, Option } from "commander";
 import { stringify } from "yaml";
 import { defaultServiceCidr } from "../api/services/service-range.ts";
 import { counted, type DoctorReport, type Finding, type Severity } from "../doctor/finding.ts";
-import { type CliActions, type CliContext, defaultPodCidr } from "./cli-actions.ts";
+import { UsageError } from "../lib/errors.ts";
+import { type AdministratorFiles, type CliActions, type CliContext, defaultPodCidr } from "./cli-actions.ts";
 import { ExitCode } from "./objects/exit-code.ts";
-import { podCidrValue, serviceCidrValue } from "./option-values.ts";
-import { type BoardFlags, boardOf, boardOptions } from "./shared-options.ts";
+import { durationValue, podCidrValue, serviceCidrValue } from "./option-values.ts";
+import { type BoardFlags, boardOf, boardOptions, kubeconfigOptions } from "./shared-options.ts";
 
 /** Shells give the codes above to signals and to programs that could not be started. */
 const exitCodeMax = 125;
 const forms = ["text", "json", "yaml"] as const;
 const severities = ["error", "warning", "note"] as const satisfies readonly Severity[];
+const boardOnly = [
+  "fix",
+  "name",
+  "address",
+  "apiPort",
+  "mqttPort",
+  "wireguardPort",
+  "telemetryPort",
+  "podCidr",
+  "serviceCidr",
+];
+const fleetOnly = ["kubeconfig", "context", "timeout"];
+const timeoutValue = durationValue("--timeout");
 
-interface DoctorFlags extends BoardFlags {
+interface DoctorFlags extends BoardFlags, AdministratorFiles {
+  readonly fleet?: boolean;
+  readonly timeout: number;
   readonly fix: boolean;
   readonly podCidr: string;
   readonly serviceCidr: string;
@@ -21,20 +37,48 @@ interface DoctorFlags extends BoardFlags {
 }
 
 export function addDoctorCommand(program: Command, actions: CliActions, io: CliContext): void {
-  boardOptions(program.command("doctor").description("check this board for problems"))
+  const doctor = boardOptions(
+    program.command("doctor").description("check this board, or the whole fleet, for problems"),
+  )
     .option("--pod-cidr <range>", "address range of pods, if the board has no fleet yet", podCidrValue, defaultPodCidr)
     .option("--service-cidr <range>", "the same of Services", serviceCidrValue, defaultServiceCidr)
     .option("--fix", "apply safe fixes, show them, and check again", false)
     .addOption(new Option("-o, --output <form>", "output format").choices(forms).default("text"))
-    .action(async ({ fix, podCidr, serviceCidr, output, ...flags }: DoctorFlags) => {
-      const { address: _, ...board } = boardOf(flags);
-      const report = await actions.examine({ ...board, podCidr, serviceCidr, fix }, (line) =>
-        io.err(`fixing ${line}\n`),
-      );
-      io.out(output === "text" ? reportText(report) : reportData(report, output));
-      const left = counted(report.findings).length;
-      if (left > 0) throw new ExitCode(Math.min(left, exitCodeMax), summary(report.findings));
-    });
+    .addOption(
+      new Option("--fleet", "try the network, names and volumes of all boards, with small pods").conflicts(boardOnly),
+    )
+    .addOption(
+      new Option("--timeout <duration>", "with --fleet: how long a board may take to start a pod")
+        .argParser(timeoutValue)
+        .default(timeoutValue("60s"), "60s"),
+    );
+  kubeconfigOptions(doctor).action((flags: DoctorFlags) => {
+    if (flags.fleet === true) return checkFleet(actions, flags, io);
+    const misplaced = fleetOnly.find((option) => doctor.getOptionValueSource(option) === "cli");
+    if (misplaced !== undefined)
+      throw new UsageError(`--${misplaced} needs --fleet: without it, the doctor checks only this board`);
+    return checkBoard(actions, flags, io);
+  });
+}
+
+async function checkBoard(actions: CliActions, flags: DoctorFlags, io: CliContext): Promise<void> {
+  const { fix, podCidr, serviceCidr, output } = flags;
+  const { address: _, ...board } = boardOf(flags);
+  const report = await actions.examine({ ...board, podCidr, serviceCidr, fix }, (line) => io.err(`fixing ${line}\n`));
+  io.out(output === "text" ? reportText(report) : reportData(report, output));
+  const left = counted(report.findings).length;
+  if (left > 0) throw new ExitCode(Math.min(left, exitCodeMax), summary(report.findings));
+}
+
+async function checkFleet(actions: CliActions, flags: DoctorFlags, io: CliContext): Promise<void> {
+  // Late: no other command needs them.
+  const { examineFleet } = await import("./fleet-doctor/examine-fleet.ts");
+  const { fleetReportText } = await import("./fleet-doctor/fleet-report-text.ts");
+  const report = await examineFleet(await actions.connect(flags), flags.timeout, io);
+  io.out(flags.output === "text" ? fleetReportText(report) : dataText(report, flags.output));
+  const { length } = report.failures;
+  if (length > 0) throw new ExitCode(Math.min(length, exitCodeMax), `${length} failure${length === 1 ? "" : "s"}`);
+  if (report.leftovers.length > 0) throw new ExitCode(1, "some of the doctor's objects are not removed yet");
 }
 
 /** `1 error, 2 notes`: as many as are listed. */
@@ -52,7 +96,12 @@ function reportData({ findings, applied }: DoctorReport, form: "json" | "yaml"):
     applied,
     left: counted(findings).length,
   };
-  return form === "json" ? `${JSON.stringify(shown, undefined, 2)}\n` : stringify(shown, { lineWidth: 0 });
+  return dataText(shown, form);
+}
+
+function dataText(shown: object, form: "json" | "yaml"): string {
+  if (form === "json") return `${JSON.stringify(shown, undefined, 2)}\n`;
+  return stringify(shown, { lineWidth: 0, aliasDuplicateObjects: false });
 }
 
 function reportText({ findings, applied }: DoctorReport): string {

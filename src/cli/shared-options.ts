@@ -26,8 +26,12 @@ export function dataDirOption(): Option {
 }
 
 export function administratorOptions(command: Command): Command {
+  return kubeconfigOptions(command.addOption(dataDirOption()));
+}
+
+/** For a command that has `--data-dir` already. */
+export function kubeconfigOptions(command: Command): Command {
   return command
-    .addOption(dataDirOption())
     .addOption(
       new Option(
         "--kubeconfig <file>",

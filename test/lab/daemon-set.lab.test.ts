@@ -1,9 +1,11 @@
-/** Three boards run a DaemonSet that a person applies with kubectl. */
+/** Three boards run a DaemonSet that a person applies with kubectl, and the pods of `bramble doctor --fleet`. */
+import { spawnSync } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { askFromPod, containersOn, podsOf, podsOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";
+import { brambleProgram } from "./lab-board.ts";
 import { removeLab } from "./remove-lab.ts";
 import { waitUntil } from "./wait-until.ts";
 
@@ -72,5 +74,46 @@ describe("three boards, all of them voters", () => {
     });
     expect(await podsOf(lab, "hello")).toEqual([]);
     expect(await containersOn(lab, "b1")).toEqual([]);
+  });
+});
+
+describe("bramble doctor --fleet", () => {
+  /** The LAN's resolver, which knows no name. It ends with its board. */
+  const resolver = `
+import os, socket
+server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+server.bind(("", 53))
+if os.fork() == 0:
+    os.setsid()
+    os.closerange(0, 3)
+    while True:
+        query, client = server.recvfrom(1500)
+        server.sendto(query[:2] + bytes([0x81, 0x83]) + query[4:], client)`;
+
+  beforeAll(async () => {
+    await lab.on("b1")(["python3", "-c", resolver]);
+  });
+
+  function doctor() {
+    const args = ["doctor", "--fleet", "--kubeconfig", lab.kubeconfig];
+    return spawnSync(brambleProgram, args, { encoding: "utf8", timeout: 100_000 });
+  }
+
+  it("passes every check, also on a cordoned board, and leaves nothing behind", async () => {
+    await lab.kubectl(["cordon", "b2"]);
+    const { status, stdout, stderr } = doctor();
+    expect(status, stdout + stderr).toBe(0);
+    for (const board of boards) expect(stdout).toMatch(new RegExp(`^${board} +ready.*( +ok){7}$`, "m"));
+    expect(stdout).toMatch(/^b2 +ready, cordoned/m);
+    expect(await lab.kubectl(["get", "namespaces,storageclasses,pv", "-o", "name"])).not.toMatch(/doctor|pvc-/);
+    for (const board of boards) expect(await lab.docker(board, "ps", "--all", "--quiet")).toBe("");
+  });
+
+  it("names the board whose firewall drops WireGuard", async () => {
+    const rules = "table ip wall { chain in { type filter hook input priority 0; udp dport 51820 drop; }; }";
+    await lab.on("b3")(["nft", "-f", "-"], `${rules}\n`);
+    const { status, stdout, stderr } = doctor();
+    expect(status, stdout + stderr).toBe(1);
+    expect(stdout).toMatch(/^b3: connections to and from pods of other boards fail.*51820/ms);
   });
 });

@@ -15,6 +15,8 @@ export interface Trial {
   readonly nowMs?: number;
   /** What happens while it pauses. */
   readonly meanwhile?: (delayMs: number) => Promise<void>;
+  /** Aborts when the person presses Ctrl-C. */
+  readonly interruption?: AbortSignal;
 }
 
 const unexpected = () => Promise.reject(new Error("not expected to be called"));
@@ -64,7 +66,7 @@ export function programOfBramble(): Command {
 /** `words` are the arguments, or a line of them without quotes. */
 export async function brambleCommand(
   words: string | readonly string[],
-  { actions, debug = false, hasService = false, nowMs = 0, meanwhile }: Trial,
+  { actions, debug = false, hasService = false, nowMs = 0, meanwhile, interruption }: Trial,
 ) {
   const said = { out: "", err: "" };
   let time = nowMs;
@@ -77,6 +79,7 @@ export async function brambleCommand(
       hasService: () => hasService,
       random: seededRandom(3),
       nowMs: () => time,
+      ...(interruption && { interruptible: (action) => action(interruption) }),
       async pause(delayMs) {
         time += delayMs;
         await meanwhile?.(delayMs);

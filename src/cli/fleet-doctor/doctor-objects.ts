@@ -1,0 +1,128 @@
+/** The objects of one run of the doctor. All but the storage class are in a namespace of its own. Pure. */
+import { type Namespace, namespaceResource } from "../../api/kinds/namespace.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "../../api/kinds/pod.ts";
+import { type Service, serviceResource } from "../../api/kinds/service.ts";
+import { type StorageClass, storageClassResource } from "../../api/kinds/storage/storage-class.ts";
+import { localProvisioner } from "../../api/volume-names.ts";
+import { clientProgram, greetingPort, serverProgram, transferPort, volumeProgram } from "./pod-programs.ts";
+
+/** On the namespace and the storage class of a run, which have the same name. */
+export const doctorLabel = "bramble.io/doctor";
+export const runPrefix = "bramble-doctor-";
+/** The sandbox's image, the only one that every board has. The pods take their programs from the board. */
+export const podImage = "bramble/pause:1";
+/** An attempt gets two tries of this length. One is longer than the name server waits for a dead resolver among several. */
+export const trySeconds = 4;
+const resultsPath = "/dev/termination-log";
+const podLabel = "bramble.io/doctor-pod";
+const nobody = 65_534;
+
+/** A board in a run. */
+export interface Place {
+  readonly namespace: string;
+  readonly board: string;
+  /** Names the board's objects, because a board's own name may be too long for that. */
+  readonly index: number;
+  readonly architecture: string;
+  /** After this time a pod ends by itself, in case the command was killed. */
+  readonly lifeSeconds: number;
+}
+
+export function runNamespace(name: string): Namespace {
+  // Lower levels forbid hostPath volumes.
+  const labels = { [doctorLabel]: "true", "pod-security.kubernetes.io/enforce": "privileged" };
+  return namespaceResource.schema.parse({ apiVersion: "v1", kind: "Namespace", metadata: { name, labels } });
+}
+
+/** With a class of the fleet, a claim might take a volume that a person has made, or leave its own behind. */
+export function runStorageClass({ metadata: { name, uid } }: Namespace): StorageClass {
+  const ownerReferences = [{ apiVersion: "v1", kind: "Namespace", name, uid }];
+  return storageClassResource.schema.parse({
+    apiVersion: "storage.k8s.io/v1",
+    kind: "StorageClass",
+    metadata: { name, labels: { [doctorLabel]: "true" }, ownerReferences },
+    provisioner: localProvisioner,
+    reclaimPolicy: "Delete",
+    volumeBindingMode: "WaitForFirstConsumer",
+  });
+}
+
+export function objectName(role: "server" | "client" | "volume", { index }: Place): string {
+  return `${role}-${index}`;
+}
+
+export function serverPod(place: Place): Pod {
+  return perlPod(place, objectName("server", place), serverProgram, [place.board, greetingPort, transferPort]);
+}
+
+/** `attempts` as `clientProgram` takes them. */
+export function clientPod(place: Place, attempts: readonly string[]): Pod {
+  return perlPod(place, objectName("client", place), clientProgram, [resultsPath, trySeconds, ...attempts]);
+}
+
+/** A pod of its own, so that a broken disk does not hide the results of the network. */
+export function volumePod(place: Place): Pod {
+  const name = objectName("volume", place);
+  return perlPod(place, name, volumeProgram, ["/data"], name);
+}
+
+export function volumeClaim(place: Place): PersistentVolumeClaim {
+  const { namespace } = place;
+  return persistentVolumeClaimResource.schema.parse({
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: { name: objectName("volume", place), namespace },
+    spec: { accessModes: ["ReadWriteOnce"], storageClassName: namespace, resources: { requests: { storage: "1Mi" } } },
+  });
+}
+
+/** Its only pod is the board's server, so that the way of each connection is known. */
+export function serverService(place: Place): Service {
+  const name = objectName("server", place);
+  return serviceResource.schema.parse({
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name, namespace: place.namespace },
+    spec: { type: "NodePort", selector: { [podLabel]: name }, ports: [{ port: greetingPort }] },
+  });
+}
+
+function perlPod(place: Place, name: string, program: string, args: readonly (string | number)[], claim?: string): Pod {
+  // Of the three architectures, only x86-64 has its loader outside /lib.
+  const directories = ["usr", "lib", ...(place.architecture === "amd64" ? ["lib64"] : [])];
+  const container = {
+    name: "doctor",
+    image: podImage,
+    imagePullPolicy: "Never",
+    // In a container's command, `$$` stands for `$`.
+    command: ["/usr/bin/perl", "-e", program, "--", ...args].map((word) => `${word}`.replaceAll("$", () => "$$")),
+    terminationMessagePath: resultsPath,
+    terminationMessagePolicy: "FallbackToLogsOnError",
+    // Without a request, it also fits on a board whose memory is all promised. A client has up to 35 processes of 1 MB.
+    resources: { requests: { memory: "0" }, limits: { memory: "64Mi" } },
+    securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } },
+    volumeMounts: [
+      ...directories.map((directory) => ({ name: directory, mountPath: `/${directory}`, readOnly: true })),
+      ...(claim === undefined ? [] : [{ name: "data", mountPath: "/data" }]),
+    ],
+  };
+  const spec = {
+    // No scheduler is asked, so a cordon does not keep the pod away.
+    nodeName: place.board,
+    tolerations: [{ operator: "Exists" }],
+    restartPolicy: "Never",
+    activeDeadlineSeconds: place.lifeSeconds,
+    terminationGracePeriodSeconds: 2,
+    automountServiceAccountToken: false,
+    enableServiceLinks: false,
+    securityContext: { runAsUser: nobody, runAsGroup: nobody, fsGroup: nobody },
+    containers: [container],
+    volumes: [
+      ...directories.map((directory) => ({ name: directory, hostPath: { path: `/${directory}`, type: "Directory" } })),
+      ...(claim === undefined ? [] : [{ name: "data", persistentVolumeClaim: { claimName: claim } }]),
+    ],
+  };
+  const metadata = { name, namespace: place.namespace, labels: { [podLabel]: name } };
+  return podResource.schema.parse({ apiVersion: "v1", kind: "Pod", metadata, spec });
+}

@@ -1,0 +1,86 @@
+/** The requests of one run of the doctor. They outlast a change of leader, and show other runs that this one is alive. */
+import { ApiError } from "../../api/api-error.ts";
+import { namespaceResource } from "../../api/kinds/namespace.ts";
+import type { ApiObject } from "../../api/meta/object-meta.ts";
+import type { Resource } from "../../api/resource.ts";
+import type { ApiClient } from "../../client/api-client.ts";
+import { isAlreadyExists } from "../../client/refusal.ts";
+import { UsageError } from "../../lib/errors.ts";
+import type { CliContext } from "../cli-actions.ts";
+
+/** On the namespace of a run: a value that changes while the run is alive. No clocks are compared. */
+export const heartbeatAnnotation = "bramble.io/doctor-heartbeat";
+const heartbeatMs = 2_000;
+const retryMs = 500;
+const retryMsMax = 15_000;
+
+export interface RunContext {
+  readonly client: ApiClient;
+  readonly io: CliContext;
+}
+
+/** Whether the API has decided against the request, so that it is useless to repeat it. */
+export function isRefusal(thrown: unknown): thrown is ApiError {
+  return thrown instanceof ApiError && thrown.code < 500 && thrown.reason !== "TooManyRequests";
+}
+
+/** Repeats a request while no voter takes it, until `signal` aborts. */
+export async function retried<T>(io: CliContext, request: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  const deadlineMs = io.nowMs() + retryMsMax;
+  for (;;) {
+    signal?.throwIfAborted();
+    try {
+      return await request();
+    } catch (thrown) {
+      if (isRefusal(thrown) || io.nowMs() > deadlineMs) throw thrown;
+    }
+    await io.pause(retryMs);
+  }
+}
+
+export class DoctorRun {
+  readonly namespace: string;
+  readonly #context: RunContext;
+  readonly #signal: AbortSignal;
+  #beatMs: number;
+
+  constructor(context: RunContext, namespace: string, signal: AbortSignal) {
+    this.namespace = namespace;
+    this.#context = context;
+    this.#signal = signal;
+    this.#beatMs = context.io.nowMs();
+  }
+
+  /** An interruption lets the request finish: the object must not appear after the clean-up. */
+  create<T extends ApiObject>(resource: Resource<T>, object: T): Promise<T> {
+    const { client } = this.#context;
+    return this.#ask(() =>
+      client.create(resource, object).catch((thrown: unknown) => {
+        // The answer to an earlier try was lost.
+        if (isAlreadyExists(thrown)) return client.get(resource, object.metadata);
+        throw thrown;
+      }),
+    );
+  }
+
+  async list<T extends ApiObject>(resource: Resource<T>, namespace?: string): Promise<readonly T[]> {
+    const options = namespace === undefined ? {} : { namespace };
+    return (await this.#ask(() => this.#context.client.list(resource, options, this.#signal))).items;
+  }
+
+  /** Call it between requests, once the namespace exists. Throws `UsageError` if somebody has deleted the namespace. */
+  async showAlive(): Promise<void> {
+    const { client, io } = this.#context;
+    if (io.nowMs() - this.#beatMs < heartbeatMs) return;
+    this.#beatMs = io.nowMs();
+    const patch = { metadata: { annotations: { [heartbeatAnnotation]: `${this.#beatMs}` } } };
+    const name = this.namespace;
+    const { metadata } = await this.#ask(() => client.mergePatch(namespaceResource, { name }, patch, this.#signal));
+    if (metadata.deletionTimestamp !== undefined)
+      throw new UsageError(`somebody deleted the doctor's namespace ${name} during the run: run the doctor again`);
+  }
+
+  #ask<T>(request: () => Promise<T>): Promise<T> {
+    return retried(this.#context.io, request, this.#signal);
+  }
+}

@@ -1,0 +1,102 @@
+/** Removes the objects of the doctor's runs: its own, and those of runs that were killed. */
+import { type Namespace, namespaceResource } from "../../api/kinds/namespace.ts";
+import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
+import { type Pod, podResource } from "../../api/kinds/pod.ts";
+import { storageClassResource } from "../../api/kinds/storage/storage-class.ts";
+import { boardLabel } from "../../api/volume-names.ts";
+import { isConflict, isNotFound } from "../../client/refusal.ts";
+import { inParallel } from "../../lib/in-parallel.ts";
+import { doctorLabel, runPrefix } from "./doctor-objects.ts";
+import { heartbeatAnnotation, type RunContext, retried } from "./doctor-run.ts";
+
+/** A run whose heartbeat has not changed for this long was killed. */
+const silenceMs = 10_000;
+/** When nothing has gone for this long, the rest waits for a board that is offline or hangs. */
+const stallMs = 10_000;
+const pollMs = 250;
+
+/** The runs that existed at one time. */
+export interface SeenRuns {
+  readonly atMs: number;
+  readonly namespaces: readonly Namespace[];
+}
+
+export async function listRuns({ client, io }: RunContext): Promise<SeenRuns> {
+  const { items } = await retried(io, () => client.list(namespaceResource, { labelSelector: doctorLabel }));
+  // The label alone may have been copied to a namespace of a user.
+  return { atMs: io.nowMs(), namespaces: items.filter(({ metadata }) => metadata.name.startsWith(runPrefix)) };
+}
+
+/** The names of the runs in `before` that have shown no sign of life since. It waits only while that is uncertain. */
+export async function killedRuns(
+  context: RunContext,
+  before: SeenRuns,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const beatOf = ({ metadata }: Namespace) => `${metadata.name} ${metadata.annotations?.[heartbeatAnnotation]}`;
+  const beats = new Set(before.namespaces.map(beatOf));
+  while (beats.size > 0 && !signal.aborted) {
+    const { atMs, namespaces } = await listRuns(context);
+    const silent = namespaces.filter((namespace) => beats.has(beatOf(namespace)));
+    const isCertain = silent.every(({ metadata }) => metadata.deletionTimestamp !== undefined);
+    if (isCertain || atMs - before.atMs >= silenceMs) return silent.map(({ metadata }) => metadata.name);
+    await context.io.pause(4 * pollMs);
+  }
+  return [];
+}
+
+/** Deletes the runs with these names and waits until they are gone. Returns what is left: the fleet goes on removing it. */
+export async function removeRuns(context: RunContext, names: readonly string[]): Promise<readonly string[]> {
+  const { client, io } = context;
+  for (const name of names) {
+    for (const remove of [
+      () => client.delete(namespaceResource, { name }),
+      () => client.delete(storageClassResource, { name }),
+    ]) {
+      await retried(io, remove).catch((thrown: unknown) => {
+        // A namespace that is being deleted already answers with a conflict.
+        if (!isNotFound(thrown) && !isConflict(thrown)) throw thrown;
+      });
+    }
+  }
+  const { pods, others } = await waitWhileShrinking(context, names);
+  if (pods.length === 0) return others;
+  // A board removes the containers of deleted pods when it is back.
+  await inParallel(pods, 8, async (pod) => {
+    await retried(io, () => client.remove(podResource, pod, { gracePeriodSeconds: 0 }));
+  });
+  return (await waitWhileShrinking(context, names)).others;
+}
+
+interface Remains {
+  readonly pods: readonly Pod[];
+  /** Namespaces and volumes, as a person would name them. */
+  readonly others: readonly string[];
+}
+
+async function waitWhileShrinking(context: RunContext, names: readonly string[]): Promise<Remains> {
+  const { io } = context;
+  let fewest = { count: Number.POSITIVE_INFINITY, atMs: 0 };
+  for (;;) {
+    const remains = await retried(io, () => remainsOf(context, names));
+    const count = remains.pods.length + remains.others.length;
+    if (count < fewest.count) fewest = { count, atMs: io.nowMs() };
+    if (count === 0 || io.nowMs() - fewest.atMs >= stallMs) return remains;
+    await io.pause(Math.min(pollMs + 5 * count, 2_000));
+  }
+}
+
+async function remainsOf({ client }: RunContext, names: readonly string[]): Promise<Remains> {
+  const pods: Pod[] = [];
+  const others: string[] = [];
+  for (const name of names) {
+    if ((await client.find(namespaceResource, { name })) === undefined) continue;
+    others.push(`namespace ${name}`);
+    pods.push(...(await client.list(podResource, { namespace: name })).items);
+  }
+  for (const { metadata, spec } of (await client.list(persistentVolumeResource)).items) {
+    if (names.includes(spec.storageClassName ?? ""))
+      others.push(`persistentvolume ${metadata.name} on ${metadata.labels?.[boardLabel]}`);
+  }
+  return { pods, others };
+}

@@ -1,0 +1,34 @@
+/** Finds the boards that explain failed connections between boards: one broken board fails with every other. */
+import type { FleetBoard } from "./evidence.ts";
+
+export interface Path {
+  readonly from: string;
+  readonly to: string;
+  readonly error?: string;
+}
+
+export interface Blame {
+  /** Boards that have no working path, and are the cause of that. */
+  readonly cutOff: readonly FleetBoard[];
+  /** Failed paths that no single board explains. */
+  readonly rest: readonly Path[];
+}
+
+/** `paths` connect different boards. `isSuspect` decides where no path works at all, as in any broken fleet of two. */
+export function blamePaths(
+  boards: readonly FleetBoard[],
+  paths: readonly Path[],
+  isSuspect: (board: FleetBoard) => boolean,
+): Blame {
+  const failed = paths.filter(({ error }) => error !== undefined);
+  const failing = endsOf(failed);
+  const working = endsOf(paths.filter(({ error }) => error === undefined));
+  const withoutPath = boards.filter(({ name }) => failing.has(name) && !working.has(name));
+  const cutOff = working.size > 0 ? withoutPath : withoutPath.filter(isSuspect);
+  const names = new Set(cutOff.map(({ name }) => name));
+  return { cutOff, rest: failed.filter(({ from, to }) => !names.has(from) && !names.has(to)) };
+}
+
+export function endsOf(paths: readonly Path[]): ReadonlySet<string> {
+  return new Set(paths.flatMap(({ from, to }) => [from, to]));
+}

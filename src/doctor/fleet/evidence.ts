@@ -1,0 +1,49 @@
+/** What `bramble doctor --fleet` tries, and what it observes. Boards are given by name. */
+
+export interface FleetBoard {
+  readonly name: string;
+  /** Only a ready board gets pods. */
+  readonly state: "ready" | "not ready" | "offline";
+  /** The message of its condition `Ready`. */
+  readonly stateMessage: string;
+  /** `cordoned`, `tainted`, `degraded`, `network unavailable`: the board is tried all the same. */
+  readonly marks: readonly string[];
+  /** The board's own reports, with cause and remedy: the messages of `NetworkUnavailable` and `Degraded`. */
+  readonly networkReport?: string;
+  readonly degradedReport?: string;
+  /** IPv4, on its LAN. */
+  readonly address?: string;
+  readonly wireguardPort: string;
+  /** Whether it lacks a direct path to some boards. Then a similar address does not mean the same LAN. */
+  readonly isRelayed: boolean;
+}
+
+/** One attempt of the client pod on the board `from`. */
+export type Attempt = { readonly from: string } & (
+  | { readonly check: "pods" | "large"; readonly to: string }
+  /** `backend` is the board of the Service's only pod. */
+  | { readonly check: "service"; readonly backend: string }
+  | { readonly check: "nodePort"; readonly to: string; readonly backend: string }
+  | { readonly check: "name"; readonly backend: string }
+  | { readonly check: "outsideName" }
+);
+
+/** `error` is absent after a success: `timeout`, `SERVFAIL`, `Connection refused`. */
+export type Outcome = Attempt & { readonly error?: string };
+
+/** Why a pod gave no result. */
+export interface PodProblem {
+  /** The API refused the pod; its program could not be started; it did not end in time; it ended with an error. */
+  readonly kind: "refused" | "noProgram" | "late" | "failed";
+  readonly message: string;
+}
+
+export interface Evidence {
+  /** As they were at the end. */
+  readonly boards: readonly FleetBoard[];
+  readonly outcomes: readonly Outcome[];
+  /** Boards whose server or client pod gave no result. */
+  readonly podProblems: ReadonlyMap<string, PodProblem>;
+  /** Boards on which a volume was tried. */
+  readonly volumes: ReadonlyMap<string, PodProblem | "ok">;
+}

@@ -1,0 +1,229 @@
+/** Turns what the doctor's pods observed into a matrix and a list of failures. One fault is one failure. */
+import { blamePaths, endsOf, type Path } from "./blame-paths.ts";
+import { causes, type Explanation, notReadyCause, podCause, tunnelCause } from "./causes.ts";
+import type { Evidence, FleetBoard, Outcome } from "./evidence.ts";
+import {
+  errorsText,
+  type Failure,
+  type FleetCheck,
+  failureOf,
+  fleetChecks,
+  joinFailures,
+  shortList,
+} from "./failure.ts";
+
+export type Verdict = "ok" | "failed" | "untried";
+
+export interface BoardRow extends Pick<FleetBoard, "name" | "state" | "marks"> {
+  readonly checks: Readonly<Record<FleetCheck, Verdict>>;
+}
+
+export interface PairRow {
+  readonly from: string;
+  readonly to: string;
+  readonly pods: Verdict;
+  readonly large: Verdict;
+}
+
+export interface FleetReport {
+  readonly boards: readonly BoardRow[];
+  readonly pairs: readonly PairRow[];
+  /** Ordered pairs of different boards, among those whose pods gave results. */
+  readonly sample: { readonly pairsTried: number; readonly pairsPossible: number };
+  readonly failures: readonly Failure[];
+}
+
+export function judgeFleet(evidence: Evidence): FleetReport {
+  const outcomes = meaningful(evidence);
+  const byBoard = Map.groupBy(outcomes, subjectOf);
+  const of = (board: FleetBoard) => byBoard.get(board.name) ?? [];
+  const withoutBridge = evidence.boards.filter((board) => failed(of(board), "pods").some(isWithinBoard));
+  const others = evidence.boards.filter((board) => !withoutBridge.includes(board));
+  const failures = joinFailures([
+    ...evidence.boards.flatMap((board) => boardFailures(board, evidence)),
+    ...withoutBridge.map((board) => bridgeFailure(board, of(board))),
+    ...pathFailures(others, outcomes),
+    ...largeFailures(others, outcomes),
+    ...others.flatMap((board) => [...serviceFailures(board, of(board)), ...nameFailures(board, of(board))]),
+  ]);
+  const pairs = pairRows(outcomes);
+  const clients = new Set(pairs.map(({ from }) => from)).size;
+  return {
+    boards: evidence.boards.map((board) => boardRow(board, of(board), evidence, failures)),
+    pairs,
+    sample: { pairsTried: pairs.filter(({ from, to }) => from !== to).length, pairsPossible: clients * (clients - 1) },
+    failures,
+  };
+}
+
+/** Leaves out attempts that had to fail: those with a board that dropped out, or over a path that fails by itself. */
+function meaningful({ boards, outcomes, podProblems }: Evidence): readonly Outcome[] {
+  const usable = new Set(
+    boards.filter(({ name, state }) => state === "ready" && !podProblems.has(name)).map(({ name }) => name),
+  );
+  const plain = pathsOf(outcomes, "pods").filter(({ from, to }) => usable.has(from) && usable.has(to));
+  const working = new Set(plain.filter(({ error }) => error === undefined).map(({ from, to }) => `${from} ${to}`));
+  const works = (from: string, to: string) => working.has(`${from} ${to}`);
+  return outcomes.filter((outcome) => {
+    switch (outcome.check) {
+      case "pods":
+        return usable.has(outcome.from) && usable.has(outcome.to);
+      case "large":
+        return works(outcome.from, outcome.to);
+      case "service":
+        return works(outcome.from, outcome.backend);
+      case "nodePort":
+        return works(outcome.from, outcome.to) && works(outcome.to, outcome.backend);
+      default:
+        return usable.has(outcome.from);
+    }
+  });
+}
+
+/** The board in whose row an outcome counts. */
+function subjectOf(outcome: Outcome): string {
+  return outcome.check === "nodePort" ? outcome.to : outcome.from;
+}
+
+function failed(outcomes: readonly Outcome[], check: FleetCheck): readonly Outcome[] {
+  return outcomes.filter((outcome) => outcome.check === check && outcome.error !== undefined);
+}
+
+function isWithinBoard(outcome: Outcome): boolean {
+  return "to" in outcome ? outcome.to === outcome.from : "backend" in outcome && outcome.backend === outcome.from;
+}
+
+function pathsOf(outcomes: readonly Outcome[], check: "pods" | "large"): readonly Path[] {
+  return outcomes.flatMap((outcome) => (outcome.check === check && "to" in outcome ? [outcome] : []));
+}
+
+/** Failures apart from the network: the board is away, or its pods or its volume gave no result. */
+function boardFailures(board: FleetBoard, { podProblems, volumes }: Evidence): readonly Failure[] {
+  const untried = { boards: [board.name], checks: [] };
+  if (board.state === "offline") return [{ ...untried, what: "offline, so it was not checked", ...causes.offline }];
+  if (board.state === "not ready")
+    return [{ ...untried, what: "not ready, so it was not checked", ...notReadyCause(board) }];
+  const problem = podProblems.get(board.name);
+  const volume = volumes.get(board.name) ?? "ok";
+  if (problem !== undefined) {
+    const checks: FleetCheck[] = volume === "ok" ? ["pods"] : ["pods", "volume"];
+    const failure = failureOf([board], ["pods"], "the doctor's pods did not run", podCause(problem));
+    return [{ ...failure, checks }];
+  }
+  return volume === "ok" ? [] : [failureOf([board], ["volume"], "a pod cannot write to a new claim", podCause(volume))];
+}
+
+function bridgeFailure(board: FleetBoard, own: readonly Outcome[]): Failure {
+  const checks = fleetChecks.filter((check) => failed(own, check).length > 0);
+  const what = `pods on the same board do not reach each other${errorsText(failed(own, "pods").filter(isWithinBoard))}`;
+  return failureOf([board], checks, what, causes.bridge);
+}
+
+function pathFailures(boards: readonly FleetBoard[], outcomes: readonly Outcome[]): readonly Failure[] {
+  // A Service of the board's own pod needs forwarding, but no tunnel.
+  const notForwarding = new Set(
+    failed(outcomes, "service")
+      .filter(isWithinBoard)
+      .map(({ from }) => from),
+  );
+  const isSuspect = (board: FleetBoard) => notForwarding.has(board.name) || hasReport(board);
+  const explain = (blamed: readonly FleetBoard[]) =>
+    blamed.every(({ name }) => notForwarding.has(name)) ? causes.forwarding : tunnelCause(blamed);
+  return failuresBetween(boards, outcomes, { check: "pods", subject: "connections", isSuspect, explain });
+}
+
+function largeFailures(boards: readonly FleetBoard[], outcomes: readonly Outcome[]): readonly Failure[] {
+  const subject = "small packets pass, but large transfers";
+  const within = failed(outcomes, "large").filter(isWithinBoard);
+  return [
+    ...failuresBetween(boards, outcomes, { check: "large", subject, isSuspect: hasReport, explain: () => causes.mtu }),
+    ...boards
+      .filter(({ name }) => within.some(({ from }) => from === name))
+      .map((board) => failureOf([board], ["large"], `${subject} between pods of the same board fail`, causes.mtu)),
+  ];
+}
+
+function hasReport({ networkReport, degradedReport }: FleetBoard): boolean {
+  return networkReport !== undefined || degradedReport !== undefined;
+}
+
+interface PathCheck {
+  readonly check: "pods" | "large";
+  readonly subject: string;
+  isSuspect(board: FleetBoard): boolean;
+  explain(blamed: readonly FleetBoard[]): Explanation;
+}
+
+function failuresBetween(
+  boards: readonly FleetBoard[],
+  outcomes: readonly Outcome[],
+  { check, subject, isSuspect, explain }: PathCheck,
+): readonly Failure[] {
+  const names = new Set(boards.map(({ name }) => name));
+  const paths = pathsOf(outcomes, check).filter(({ from, to }) => from !== to && names.has(from) && names.has(to));
+  const { cutOff, rest } = blamePaths(boards, paths, isSuspect);
+  const failures = cutOff.map((board) => {
+    const errors = errorsText(paths.filter(({ from, to }) => from === board.name || to === board.name));
+    return failureOf([board], [check], `${subject} to and from pods of other boards fail${errors}`, explain([board]));
+  });
+  if (rest.length === 0) return failures;
+  const ends = endsOf(rest);
+  const involved = boards.filter(({ name }) => ends.has(name));
+  const pairs = shortList(rest.map(({ from, to }) => `${from} to ${to}`));
+  const what = `${subject} between pods fail from ${pairs}${errorsText(rest)}`;
+  return [...failures, failureOf(involved, [check], what, explain(involved))];
+}
+
+function serviceFailures(board: FleetBoard, own: readonly Outcome[]): readonly Failure[] {
+  const services = failed(own, "service");
+  const ports = failed(own, "nodePort");
+  if (services.length > 0) {
+    const checks: FleetCheck[] = ports.length > 0 ? ["service", "nodePort"] : ["service"];
+    const what = `pods do not reach a Service, although they reach its pod${errorsText(services)}`;
+    return [failureOf([board], checks, what, causes.serviceRules)];
+  }
+  if (ports.length === 0) return [];
+  const [what, explanation] = ports.some(isWithinBoard)
+    ? ["a NodePort does not answer", causes.nodePortRules]
+    : ["a NodePort answers the board's own pods, but not another board of its LAN", causes.nodePortFirewall];
+  return [failureOf([board], ["nodePort"], `${what}${errorsText(ports)}`, explanation)];
+}
+
+function nameFailures(board: FleetBoard, own: readonly Outcome[]): readonly Failure[] {
+  const names = failed(own, "name");
+  const outside = failed(own, "outsideName");
+  if (names.length > 0) {
+    const checks: FleetCheck[] = outside.length > 0 ? ["name", "outsideName"] : ["name"];
+    const isAnswered = names.some(({ error }) => /^(NXDOMAIN|SERVFAIL|REFUSED|wrong answer)$/.test(error ?? ""));
+    const what = `pods cannot resolve the name of a Service${errorsText(names)}`;
+    return [failureOf([board], checks, what, isAnswered ? causes.nameServerWrong : causes.nameServerSilent)];
+  }
+  const what = `pods get no answer for names outside the fleet${errorsText(outside)}`;
+  return outside.length === 0 ? [] : [failureOf([board], ["outsideName"], what, causes.resolver)];
+}
+
+/** A cell has failed only on the boards that a failure names, and not on all that tried to reach them. */
+function boardRow(
+  { name, state, marks }: FleetBoard,
+  own: readonly Outcome[],
+  { volumes }: Evidence,
+  failures: readonly Failure[],
+): BoardRow {
+  const verdict = (check: FleetCheck): Verdict => {
+    if (failures.some(({ boards, checks }) => checks.includes(check) && boards.includes(name))) return "failed";
+    if (check === "volume") return volumes.get(name) === "ok" ? "ok" : "untried";
+    return own.some((outcome) => outcome.check === check && outcome.error === undefined) ? "ok" : "untried";
+  };
+  const checks = Object.fromEntries(fleetChecks.map((check) => [check, verdict(check)]));
+  return { name, state, marks, checks: checks as BoardRow["checks"] };
+}
+
+function pairRows(outcomes: readonly Outcome[]): readonly PairRow[] {
+  const verdict = (path: Path | undefined) =>
+    path === undefined ? "untried" : path.error === undefined ? "ok" : "failed";
+  const large = new Map(pathsOf(outcomes, "large").map((path) => [`${path.from} ${path.to}`, path]));
+  return pathsOf(outcomes, "pods").map((path) => {
+    const { from, to } = path;
+    return { from, to, pods: verdict(path), large: verdict(large.get(`${from} ${to}`)) };
+  });
+}

@@ -1,0 +1,54 @@
+/** Chooses what each board tries. The work of one board is bounded, whatever the size of the fleet. */
+import type { Attempt, FleetBoard } from "./evidence.ts";
+
+/** Up to this many boards, every board tries every other. */
+export const allPairsBoardsMax = 12;
+const sampledPeers = 6;
+/** Several, so that a broken board leaves the others a Service to try. */
+const backendsMax = 3;
+
+/** The boards whose server pods get a Service. Boards that report no trouble come first. */
+export function chooseBackends(boards: readonly FleetBoard[]): readonly string[] {
+  const rank = ({ networkReport, degradedReport }: FleetBoard) => (networkReport ? 2 : degradedReport ? 1 : 0);
+  return boards
+    .toSorted((a, b) => rank(a) - rank(b))
+    .slice(0, backendsMax)
+    .map(({ name }) => name);
+}
+
+/** `boards` are those whose server pod runs, and `backends` those of them that have a Service. */
+export function planAttempts(boards: readonly FleetBoard[], backends: readonly string[]): readonly Attempt[] {
+  return boards.flatMap((board, index): Attempt[] => {
+    const from = board.name;
+    const peers = peerOffsets(boards.length).flatMap((offset) => boards[(index + offset) % boards.length]?.name ?? []);
+    const neighbour = nextOnLan(boards, board);
+    const portsOf = board.address === undefined ? [] : [from, ...(neighbour === undefined ? [] : [neighbour])];
+    // A Service or a NodePort is judged only where the plain path works, so that path is tried as well.
+    const plain = new Set([...peers, ...backends, ...portsOf]);
+    return [
+      ...Array.from(plain, (to): Attempt => ({ check: "pods", from, to })),
+      ...peers.map((to): Attempt => ({ check: "large", from, to })),
+      ...backends.map((backend): Attempt => ({ check: "service", from, backend })),
+      ...portsOf.flatMap((to) => backends.map((backend): Attempt => ({ check: "nodePort", from, to, backend }))),
+      ...backends.slice(0, 1).map((backend): Attempt => ({ check: "name", from, backend })),
+      { check: "outsideName", from },
+    ];
+  });
+}
+
+/** Offset 0 is the board itself. A sample has the next board, and others from all over the list, which may be other sites. */
+function peerOffsets(boards: number): readonly number[] {
+  if (boards <= allPairsBoardsMax) return Array.from({ length: boards }, (_, offset) => offset);
+  return [
+    0,
+    ...Array.from({ length: sampledPeers }, (_, step) => 1 + Math.floor((step * (boards - 1)) / sampledPeers)),
+  ];
+}
+
+/** The board whose NodePorts this one tries from outside. Nodes do not show their netmask, so a LAN is taken to be a /24. */
+function nextOnLan(boards: readonly FleetBoard[], board: FleetBoard): string | undefined {
+  const lanOf = ({ address, isRelayed }: FleetBoard) => (isRelayed ? undefined : address?.replace(/\d+$/, ""));
+  const lan = lanOf(board);
+  const members = lan === undefined ? [] : boards.filter((other) => lanOf(other) === lan);
+  return members.length < 2 ? undefined : members[(members.indexOf(board) + 1) % members.length]?.name;
+}
