@@ -7,6 +7,7 @@ import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.
 import type { DoctorReport } from "../doctor/finding.ts";
 import type { JoinToken } from "../lib/join-token.ts";
 import type { Random } from "../lib/random.ts";
+import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
 
 export interface BoardPorts {
   /** HTTPS. */
@@ -280,6 +281,10 @@ export interface CliActions {
   staticPodProblems(dataDir: string): Promise<readonly string[]>;
   /** Needs root, and no voter. */
   meshPeers(): Promise<readonly MeshPeerStatus[]>;
+  /** Needs root, and neither a voter nor a running bramble. */
+  localPods(dataDir: string, warn: (line: string) => void): Promise<LocalPods>;
+  /** Undefined unless this machine is a board of the fleet that `files` name. */
+  boardOfFleet(files: AdministratorFiles): Promise<BoardOfFleet | undefined>;
   connect(files: AdministratorFiles): Promise<FleetConnection>;
   /**
    * Writes the fleet's state to a file that only its owner can read. `progress` is called with the bytes written and

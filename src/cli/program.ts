@@ -13,6 +13,8 @@ import {
   addTokenCommands,
   addVoterCommands,
 } from "./fleet-commands.ts";
+import { addLocalCommands } from "./local/local-commands.ts";
+import { runNamingLocalCommands } from "./local/without-fleet.ts";
 import { addMeshCommands } from "./mesh-commands.ts";
 import { explainMistakes, refuseCommand } from "./mistyped-commands.ts";
 import { addObjectCommands } from "./objects/object-commands.ts";
@@ -20,7 +22,11 @@ import { addProgramCommands } from "./program-commands.ts";
 import { bareProgram } from "./run-command.ts";
 import { addTelemetryCommands } from "./telemetry-commands.ts";
 
-/** `run-cli.ts` runs it: parsing throws for every mistake, and nothing here ends the process. */
+/** Throws for every mistake; nothing here ends the process. */
+export function runProgram(args: readonly string[], actions: CliActions, io: CliContext): Promise<void> {
+  return runNamingLocalCommands(buildProgram(actions, io), args, actions);
+}
+
 export function buildProgram(actions: CliActions, io: CliContext): Command {
   const program = bareProgram(io);
   program.on("command:*", ([word = ""]: string[]) => refuseCommand(program, word));
@@ -29,6 +35,7 @@ export function buildProgram(actions: CliActions, io: CliContext): Command {
   addConfigCommand(program, actions, io);
   addDoctorCommand(program, actions, io);
   addMeshCommands(program, actions, io);
+  addLocalCommands(program, actions, io);
   program.commandsGroup("The fleet:");
   addTokenCommands(program, actions, io);
   addTelemetryCommands(program, actions, io);

@@ -10,9 +10,8 @@ import { buildRunProgram } from "./run-command.ts";
  */
 export async function runCli(args: readonly string[], actions: CliActions, io: CliContext): Promise<number> {
   try {
-    const program =
-      args[0] === "run" ? buildRunProgram(actions, io) : (await import("./program.ts")).buildProgram(actions, io);
-    await program.parseAsync(args, { from: "user" });
+    if (args[0] === "run") await buildRunProgram(actions, io).parseAsync(args, { from: "user" });
+    else await (await import("./program.ts")).runProgram(args, actions, io);
     return 0;
   } catch (error) {
     // Commander has already said what is wrong, or shown the help that was asked for.

@@ -40,6 +40,9 @@ const actions: CliActions = {
     return [...(await staticPodProblems(dataDir)), ...(await staticPodProblems(join(dataDir, "alone")))];
   },
   meshPeers: async () => (await import("./commands/mesh-peers.ts")).readMeshPeers(),
+  localPods: async (dataDir, warn) =>
+    (await import("./commands/local-pods/open-local-pods.ts")).openLocalPods(dataDir, warn),
+  boardOfFleet: async (files) => (await import("./commands/local-pods/board-of-fleet.ts")).findBoardOfFleet(files),
   saveSnapshot: async (files, path, progress) =>
     (await import("./commands/snapshot-files.ts")).saveSnapshot(files, path, progress),
   inspectSnapshot: async (path) => (await import("./commands/snapshot-files.ts")).inspectSnapshot(path),

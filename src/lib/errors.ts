@@ -11,6 +11,9 @@ export class UsageError extends Error {
   override readonly name = "UsageError";
 }
 
+/** No voter answers, or there is no kubeconfig with which to ask one. */
+export class FleetUnreachableError extends UsageError {}
+
 /** The message of any thrown value. */
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);

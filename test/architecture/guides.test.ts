@@ -20,7 +20,11 @@ const commands = texts.flatMap(({ text }) =>
 /** The command that the words name, and the options behind it; undefined if they name none. */
 function lookUp(line: string): { command: Command; options: string[] } | undefined {
   let command = programOfBramble();
-  let words = line.split(/\s+/).filter((word) => word !== "" && word !== "\\");
+  // What follows `--` is a command in a pod.
+  let words = line
+    .replace(/ -- .*/, "")
+    .split(/\s+/)
+    .filter((word) => word !== "" && word !== "\\");
   while (command.commands.length > 0) {
     const next = command.commands.find((each) => each.name() === words[0]);
     if (next === undefined) return undefined;

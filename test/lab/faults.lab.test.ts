@@ -39,6 +39,23 @@ beforeAll(async () => {
 });
 afterAll(() => removeLab(name));
 
+/** What a person can do at a board that is cut off, whose only pod is that of `hello`. */
+async function usePodsAt(board: string): Promise<void> {
+  const bramble = (line: string, input?: string) =>
+    lab.on(board)(["sh", "-c", `${brambleProgram} ${line} 2>&1; echo "exit $?"`], input);
+  const notice = `Showing this board only (${board}), not the whole fleet.\n`;
+  // These wait for the fleet first, so they run beside the others.
+  const [fallback, forScript] = [bramble("get pods"), bramble("get pods -o json")];
+  const pod = /hello-\w+/.exec(await bramble("local pods -l app=hello"))?.[0] ?? "";
+  const typed = await bramble(`local exec -i ${pod} -- sh -c 'tee /proc/1/fd/1; exit 3'`, "typed\n");
+  expect(typed).toBe(`${notice}typed\ncommand terminated with exit code 3\nexit 3\n`);
+  expect(await bramble(`local restart ${pod}`)).toContain(`Pod default/${pod} runs again.\nexit 0`);
+  expect(await bramble(`local logs ${pod} --previous`)).toContain("typed\n");
+  expect(await fallback).toContain(`${notice}NAME `);
+  expect(await fallback).toContain(`\n${pod} `);
+  expect(await forScript).toMatch(/^bramble: .*`bramble local pods`.*\nexit 1\n$/);
+}
+
 const configMaps = "/api/v1/namespaces/default/configmaps";
 const configMap = (of: string) => ({
   apiVersion: "v1",
@@ -216,6 +233,7 @@ describe("a fleet of three voters", () => {
       await pause(Math.random() * 2_000);
     }
     console.log(`pods were back after at most ${Math.max(...backSeconds).toFixed(1)} s, in ${powerCuts} power cuts`);
+    await usePodsAt(board);
     const alone = await containersOn(lab, board);
 
     await lab.plug(board);

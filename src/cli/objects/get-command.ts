@@ -2,6 +2,7 @@
 import { ApiError } from "../../api/api-error.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
+import { podNameOf } from "../local/local-session.ts";
 import { type ObjectSession, shownName, tableAccept } from "./object-session.ts";
 import { type OutputForm, printObjects } from "./output-form.ts";
 import { plainList, plainObject } from "./plain-object.ts";
@@ -54,6 +55,18 @@ export async function getObjects(session: ObjectSession, words: readonly string[
   }
   const [first] = targets;
   if (flags.watch && first !== undefined) await follow(session, first, tables[0]?.table ?? joined([]), flags);
+}
+
+/**
+ * The pods that `words` name, empty for all, if one board can answer in place of the fleet. Undefined for other kinds,
+ * and for the forms that scripts read, which would take one board for the whole fleet.
+ */
+export function podsForBoard(words: readonly string[], flags: GetFlags): readonly string[] | undefined {
+  const isForPeople = (flags.output ?? "wide") === "wide" && flags.headers && !flags.ignoreNotFound;
+  if (!isForPeople || flags.watch || flags.fieldSelector !== undefined) return undefined;
+  const [kind = "", ...names] = words;
+  if (/^(po|pods?)$/i.test(kind)) return names;
+  return words.every((word) => word.includes("/") && podNameOf(word) !== undefined) ? words : undefined;
 }
 
 async function objectsOf(session: ObjectSession, target: Target, flags: GetFlags) {

@@ -1,6 +1,7 @@
 /** `bramble logs`: prints the logs of containers. */
 import { z } from "zod";
 import { UsageError } from "../../lib/errors.ts";
+import type { CliContext } from "../cli-actions.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, plainList, plainObject } from "./plain-object.ts";
 import { parseTarget } from "./targets.ts";
@@ -31,32 +32,36 @@ const streamsMax = 20;
 /** As many lines as kubectl shows of several pods at once. */
 const tailOfMany = 10;
 
-export async function showLogs(session: ObjectSession, words: readonly string[], flags: LogsFlags): Promise<void> {
-  const pods = await podsMeant(session, words, flags);
-  const streams = pods.flatMap((pod) =>
-    containersOf(pod, flags).map((container) => ({
-      pod: pod.metadata.name ?? "",
-      namespace: pod.metadata.namespace ?? "",
-      container,
-    })),
+/** The log of one container, from the fleet or from this board. */
+export interface ContainerLog {
+  readonly pod: string;
+  readonly container: string;
+  read(flags: LogsFlags): AsyncIterable<Uint8Array>;
+}
+
+/** The logs in the fleet that the command asks for. Throws `UsageError` if there are none. */
+export async function findLogs(
+  session: ObjectSession,
+  words: readonly string[],
+  flags: LogsFlags,
+): Promise<readonly ContainerLog[]> {
+  const logs = (await podsMeant(session, words, flags)).flatMap((pod) =>
+    containersOf(pod, flags).map((container) => fleetLog(session, pod, container)),
   );
-  if (streams.length === 0) throw new UsageError("no pods match: see `bramble get pods`");
-  if (flags.follow && streams.length > streamsMax)
+  if (logs.length === 0) throw new UsageError("no pods match: see `bramble get pods`");
+  return logs;
+}
+
+export async function printLogs(logs: readonly ContainerLog[], flags: LogsFlags, io: CliContext): Promise<void> {
+  if (flags.follow && logs.length > streamsMax)
     throw new UsageError(
-      `${streams.length} containers are too many to follow at once: select fewer than ${streamsMax + 1}`,
+      `${logs.length} containers are too many to follow at once: select fewer than ${streamsMax + 1}`,
     );
-  const many = streams.length > 1;
-  const show = (stream: (typeof streams)[number]) => {
-    const prefix = flags.prefix ? `[pod/${stream.pod}/${stream.container}] ` : "";
-    return printLog(
-      session,
-      stream,
-      prefix,
-      many && flags.selector !== undefined ? { tail: tailOfMany, ...flags } : flags,
-    );
-  };
-  if (flags.follow) await Promise.all(streams.map(show));
-  else for (const stream of streams) await show(stream);
+  const options = logs.length > 1 && flags.selector !== undefined ? { tail: tailOfMany, ...flags } : flags;
+  const print = ({ pod, container, read }: ContainerLog) =>
+    printLog(read(options), flags.prefix ? `[pod/${pod}/${container}] ` : "", io);
+  if (flags.follow) await Promise.all(logs.map(print));
+  else for (const log of logs) await print(log);
 }
 
 async function podsMeant(
@@ -92,14 +97,14 @@ function containersOf(pod: PlainObject, { container, allContainers }: LogsFlags)
   return [pod.metadata.annotations?.["kubectl.kubernetes.io/default-container"] ?? names[0] ?? ""];
 }
 
-async function printLog(
-  { fleet, io }: ObjectSession,
-  { namespace, pod, container }: { readonly namespace: string; readonly pod: string; readonly container: string },
-  prefix: string,
-  flags: LogsFlags,
-): Promise<void> {
-  const query = {
-    container,
+function fleetLog({ fleet, io }: ObjectSession, { metadata }: PlainObject, container: string): ContainerLog {
+  const { namespace = "", name: pod = "" } = metadata;
+  const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/log`;
+  return { pod, container, read: (flags) => fleet.text(path, { container, ...queryOf(flags) }, io.signal) };
+}
+
+function queryOf(flags: LogsFlags): Record<string, string> {
+  return {
     ...(flags.follow && { follow: "true" }),
     ...(flags.previous && { previous: "true" }),
     ...(flags.timestamps && { timestamps: "true" }),
@@ -107,10 +112,12 @@ async function printLog(
     ...(flags.sinceMs !== undefined && { sinceSeconds: String(Math.ceil(flags.sinceMs / 1000)) }),
     ...(flags.limitBytes !== undefined && { limitBytes: String(flags.limitBytes) }),
   };
-  const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/log`;
+}
+
+async function printLog(chunks: AsyncIterable<Uint8Array>, prefix: string, io: CliContext): Promise<void> {
   const decoder = new TextDecoder();
   let line = "";
-  for await (const chunk of fleet.text(path, query, io.signal)) {
+  for await (const chunk of chunks) {
     const text = decoder.decode(chunk, { stream: true });
     if (prefix === "") io.out(text);
     else {

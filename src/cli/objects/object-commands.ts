@@ -1,6 +1,7 @@
 /** Registers the commands for the fleet's objects, named as in kubectl. */
 import type { Command } from "commander";
 import type { CliActions, CliContext } from "../cli-actions.ts";
+import { fallBackToBoard } from "../local/without-fleet.ts";
 import { addVolumeCommands } from "../volumes/volume-commands.ts";
 import { addChangingCommands, addRolloutCommands } from "./changing-commands.ts";
 import type { PlaceFlags } from "./object-options.ts";
@@ -11,11 +12,12 @@ import { addWorkloadCommands } from "./workload-commands.ts";
 
 export function addObjectCommands(program: Command, actions: CliActions, io: CliContext): void {
   const opened = async (flags: PlaceFlags) => ObjectSession.open(await actions.connect(flags), io, flags);
-  addReadingCommands(program, opened);
+  const fallBack = fallBackToBoard(actions, io);
+  addReadingCommands(program, opened, fallBack);
   addChangingCommands(program, opened);
   addRolloutCommands(program, opened);
   addWorkloadCommands(program, opened);
   addBoardMaintenanceCommands(program, opened);
-  addPodCommands(program, actions, opened);
+  addPodCommands(program, actions, opened, fallBack);
   addVolumeCommands(program, actions, io, opened);
 }

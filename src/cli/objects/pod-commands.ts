@@ -1,12 +1,14 @@
 /** Registers the commands for boards' maintenance and for pods. */
 import { type Command, Option } from "commander";
-import type { AdministratorFiles, CliActions, ExecRequest } from "../cli-actions.ts";
+import type { CliActions } from "../cli-actions.ts";
+import { podNameOf } from "../local/local-session.ts";
+import type { FallBack } from "../local/without-fleet.ts";
 import { durationValue } from "../option-values.ts";
 import { administratorOptions } from "../shared-options.ts";
 import { setSchedulable } from "./cordon-command.ts";
 import { type DrainFlags, drainBoard } from "./drain-command.ts";
 import { ExitCode } from "./exit-code.ts";
-import { showLogs } from "./logs-command.ts";
+import { findLogs, type LogsFlags, printLogs } from "./logs-command.ts";
 import { type Flags, graceOption, namespacedCommand, type Open, selectorOption } from "./object-options.ts";
 import { naturalValue, optionalDuration } from "./object-values.ts";
 
@@ -35,10 +37,48 @@ export function addBoardMaintenanceCommands(program: Command, open: Open): void 
     );
 }
 
-export function addPodCommands(program: Command, actions: CliActions, open: Open): void {
+export type GivenLogsFlags = LogsFlags & { readonly since?: number };
+
+export interface ExecFlags {
+  readonly container?: string;
+  readonly stdin: boolean;
+  readonly tty: boolean;
+}
+
+export function addPodCommands(program: Command, actions: CliActions, open: Open, fallBack: FallBack): void {
+  const logs = namespacedCommand(program.command("logs").description("show the logs of a pod"));
+  logsOptions(logs.argument("[pod]", "a pod, or KIND/NAME of a workload")).action(
+    (pod: string | undefined, flags: Flags & GivenLogsFlags) =>
+      showLogs(pod, { ...flags, ...logsFlagsOf(flags) }, open, fallBack),
+  );
+  execOptions(namespacedCommand(program.command("exec").description("run a command in a pod"))).action(
+    async (pod: string, command: string[], flags: Flags & ExecFlags) => {
+      const request = { ...flags, pod, command };
+      const onBoard = async (error: unknown) => (await fallBack(error, flags)).exec(pod, request);
+      requireSuccess(await actions.exec(flags, request).catch(onBoard));
+    },
+  );
+}
+
+/** Falls back to this board only before the first line is printed, so that no line is printed twice. */
+async function showLogs(pod: string | undefined, flags: Flags & LogsFlags, open: Open, fallBack: FallBack) {
+  let print: () => Promise<void>;
+  try {
+    const session = await open(flags);
+    const logs = await findLogs(session, pod === undefined ? [] : [pod], flags);
+    print = () => printLogs(logs, flags, session.io);
+  } catch (error) {
+    // A board does not have the workloads of its pods.
+    if (pod !== undefined && podNameOf(pod) === undefined) throw error;
+    const board = await fallBack(error, flags);
+    print = () => board.logs(pod, flags);
+  }
+  await print();
+}
+
+export function logsOptions(command: Command): Command {
   const sinceValue = durationValue("--since");
-  namespacedCommand(program.command("logs").description("show the logs of a pod"))
-    .argument("[pod]", "a pod, or KIND/NAME of a workload")
+  return command
     .option("-c, --container <name>", "logs of this container")
     .option("--all-containers", "logs of all containers", false)
     .option("-f, --follow", "keep showing new lines", false)
@@ -48,31 +88,23 @@ export function addPodCommands(program: Command, actions: CliActions, open: Open
     .addOption(new Option("--since <duration>", "show only lines newer than this, as in 10m").argParser(sinceValue))
     .addOption(new Option("--limit-bytes <bytes>", "stop after this many bytes").argParser(naturalValue))
     .addOption(selectorOption())
-    .option("--prefix", "begin each line with the pod's name", false)
-    .action(
-      async (pod: string | undefined, flags: Flags & Parameters<typeof showLogs>[2] & { readonly since?: number }) =>
-        showLogs(await open(flags), pod === undefined ? [] : [pod], {
-          ...flags,
-          ...(flags.since !== undefined && { sinceMs: flags.since }),
-        }),
-    );
-  namespacedCommand(program.command("exec").description("run a command in a pod"))
+    .option("--prefix", "begin each line with the pod's name", false);
+}
+
+export function logsFlagsOf(flags: GivenLogsFlags): LogsFlags {
+  return { ...flags, ...(flags.since !== undefined && { sinceMs: flags.since }) };
+}
+
+export function execOptions(command: Command): Command {
+  return command
     .argument("<pod>")
     .argument("<command...>", "the command and its arguments, after --")
     .option("-c, --container <name>", "run the command in this container")
     .option("-i, --stdin", "pass standard input to the command", false)
-    .option("-t, --tty", "run the command on a terminal", false)
-    .action(
-      async (
-        pod: string,
-        command: string[],
-        flags: Flags & { readonly container?: string; readonly stdin: boolean; readonly tty: boolean },
-      ) => executeInPod(actions, flags, { ...flags, pod, command }),
-    );
+    .option("-t, --tty", "run the command on a terminal", false);
 }
 
-/** Throws `ExitCode` where the command ended with another one than 0. */
-async function executeInPod(actions: CliActions, files: AdministratorFiles, request: ExecRequest): Promise<void> {
-  const code = await actions.exec(files, request);
+/** Throws `ExitCode` if a command in a pod ended with another code than 0. */
+export function requireSuccess(code: number): void {
   if (code !== 0) throw new ExitCode(code, `command terminated with exit code ${code}`);
 }

@@ -1,14 +1,15 @@
 /** Registers the commands that show objects. */
 import { type Command, Option } from "commander";
+import type { FallBack } from "../local/without-fleet.ts";
 import { textTable } from "../output.ts";
 import { administratorOptions } from "../shared-options.ts";
 import { describeObjects } from "./describe-command.ts";
 import { showEvents } from "./events-command.ts";
-import { getObjects } from "./get-command.ts";
+import { type GetFlags, getObjects, podsForBoard } from "./get-command.ts";
 import { type Flags, namespacedCommand, type Open, outputOption, selectorOption } from "./object-options.ts";
 import { topNodes, topPods } from "./top-command.ts";
 
-export function addReadingCommands(program: Command, open: Open): void {
+export function addReadingCommands(program: Command, open: Open, fallBack: FallBack): void {
   namespacedCommand(program.command("get").description("show objects"), true)
     .argument("<objects...>", "a kind, a kind and names, or KIND/NAME")
     .addOption(outputOption())
@@ -18,9 +19,15 @@ export function addReadingCommands(program: Command, open: Open): void {
     .option("--no-headers", "omit the column headings")
     .option("-w, --watch", "keep showing changes", false)
     .option("--ignore-not-found", "do not fail if an object does not exist", false)
-    .action(async (words: string[], flags: Flags & Parameters<typeof getObjects>[2]) =>
-      getObjects(await open(flags), words, flags),
-    );
+    .action(async (words: string[], flags: Flags & GetFlags) => {
+      try {
+        await getObjects(await open(flags), words, flags);
+      } catch (error) {
+        const pods = podsForBoard(words, flags);
+        if (pods === undefined) throw error;
+        (await fallBack(error, flags)).list(pods, flags);
+      }
+    });
   namespacedCommand(program.command("describe").description("show objects in detail, with their events"), true)
     .argument("<objects...>", "a kind, a kind and names, or KIND/NAME")
     .addOption(selectorOption())

@@ -34,6 +34,8 @@ const noActions: CliActions = {
   ownNode: unexpected,
   staticPodProblems: async () => [],
   meshPeers: unexpected,
+  localPods: unexpected,
+  boardOfFleet: async () => undefined,
   endPods: unexpected,
   connect: unexpected,
   exec: unexpected,

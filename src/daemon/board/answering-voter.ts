@@ -1,5 +1,5 @@
 import { type Clock, delay } from "../../lib/clock.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import { FleetUnreachableError, messageOf } from "../../lib/errors.ts";
 
 /** Voters that have not answered by then are given up. */
 const answerMsMax = 10_000;
@@ -8,7 +8,7 @@ const timeoutMs = 2_000;
 
 /**
  * Returns the first of `servers`, or another that answers if the first is silent. `ask` resolves with any answer.
- * Throws `UsageError` that names all of them.
+ * Throws `FleetUnreachableError` that names all of them.
  */
 export async function answeringVoter(
   servers: readonly [string, ...string[]],
@@ -30,7 +30,7 @@ export async function answeringVoter(
   } catch (cause) {
     const [first] = cause instanceof AggregateError ? cause.errors : [cause];
     const reason = first instanceof Error && first.cause !== undefined ? first.cause : first;
-    throw new UsageError(
+    throw new FleetUnreachableError(
       `no voter answers at ${servers.join(", ")} (${messageOf(reason)}): check that one runs and is reachable`,
       { cause },
     );

@@ -3,10 +3,14 @@ import { readFile } from "node:fs/promises";
 import { delimiter } from "node:path";
 import { textOfBytes } from "../../api-machinery/yaml/text-of-bytes.ts";
 import type { AdministratorFiles, ExecRequest, FleetConnection } from "../../cli/cli-actions.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import { FleetUnreachableError, messageOf, UsageError } from "../../lib/errors.ts";
 import { executeInPod } from "../../platform/host/clients/exec-client.ts";
 import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
-import { type KubeconfigFile, readKubeconfigs } from "../../platform/host/clients/read-kubeconfig.ts";
+import {
+  type KubeconfigFile,
+  type KubeconfigUser,
+  readKubeconfigs,
+} from "../../platform/host/clients/read-kubeconfig.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
@@ -18,10 +22,11 @@ export async function administratorKubeconfig({ dataDir, kubeconfig }: Administr
   try {
     return { path, text: textOfBytes(await readFile(path)) };
   } catch (cause) {
-    throw new UsageError(
+    const unreadable = new UsageError(
       `the administrator's kubeconfig cannot be read (${messageOf(cause)}): run this as root on a voter, or give --kubeconfig`,
       { cause },
     );
+    throw kubeconfig === undefined ? new FleetUnreachableError(unreadable.message, { cause }) : unreadable;
   }
 }
 
@@ -40,14 +45,20 @@ export async function connectAsAdministrator(files: AdministratorFiles): Promise
 
 /** Runs a program in a pod, joined to this process's terminal. Throws `ApiError` and `UsageError`. */
 export async function executeAsAdministrator(files: AdministratorFiles, request: ExecRequest): Promise<number> {
-  const { server, user } = await reachFleet(files);
+  // A failure of the session itself does not tell whether the program has run, so it must not count as unreachable.
+  const { server, user } = await reachFleet(files, { mustAnswer: true });
   const namespace = request.namespace ?? user.namespace ?? "default";
   return executeInPod({ ...user, server: `https://${server}` }, { ...request, namespace }, process);
 }
 
+/** The user and the fleet of the kubeconfig that is meant. Throws `UsageError`. */
+export async function kubeconfigUser(files: AdministratorFiles): Promise<KubeconfigUser> {
+  return readKubeconfigs(await kubeconfigsOf(files), files.context);
+}
+
 /** The voter that the kubeconfig names, or another one of the same fleet where that is silent. */
-async function reachFleet(files: AdministratorFiles) {
-  const user = readKubeconfigs(await kubeconfigsOf(files), files.context);
+async function reachFleet(files: AdministratorFiles, { mustAnswer = false } = {}) {
+  const user = await kubeconfigUser(files);
   const transports = new Map<string, HttpsTransport>();
   const at = (server: string) => {
     const transport = transports.get(server) ?? new HttpsTransport({ ...user, server });
@@ -57,7 +68,7 @@ async function reachFleet(files: AdministratorFiles) {
   const named = hostOf(user.server);
   const others = user.otherServers.map(hostOf);
   const isByVariable = files.kubeconfig === undefined && files.kubeconfigList !== undefined;
-  if (others.length === 0 && !isByVariable) return { server: named, at, user };
+  if (others.length === 0 && !isByVariable && !mustAnswer) return { server: named, at, user };
   const ask = (server: string, signal: AbortSignal) => at(server).request({ method: "GET", path: "/livez" }, signal);
   try {
     return { server: await answeringVoter([named, ...others], ask, systemClock), at, user };

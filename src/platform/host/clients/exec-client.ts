@@ -30,10 +30,9 @@ const bufferedBytesMax = 1024 * 1024;
 /**
  * Resolves with the program's exit code. Throws `ApiError` for a refusal, `UsageError` if the server does not answer.
  */
-export function executeInPod(user: KubeconfigUser, command: PodCommand, terminal: Terminal): Promise<number> {
+export async function executeInPod(user: KubeconfigUser, command: PodCommand, terminal: Terminal): Promise<number> {
   const { stdin, stdout, stderr } = terminal;
-  if (command.tty && stdin.isTTY !== true)
-    return Promise.reject(new UsageError("-t needs a terminal: omit it if the input is a file or a pipe"));
+  requireTerminal(command.tty, terminal);
   return new Promise((resolve, reject) => {
     const socket = openVoterSocket(user, pathOf(command), [protocol], reject);
     let restore = () => {};
@@ -68,6 +67,12 @@ export function executeInPod(user: KubeconfigUser, command: PodCommand, terminal
         );
     });
   });
+}
+
+/** Throws `UsageError` if `tty` is asked for without a terminal. */
+export function requireTerminal(tty: boolean, { stdin }: Terminal): void {
+  if (tty && stdin.isTTY !== true)
+    throw new UsageError("-t needs a terminal: omit it if the input is a file or a pipe");
 }
 
 function pathOf({ namespace, pod, container, command, stdin, tty }: PodCommand): string {

@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
 import { ApiError } from "../../../api/api-error.ts";
 import type { ApiReply, ApiRequest, ApiTransport, ApiWatchEvent } from "../../../api/exchange.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { FleetUnreachableError, messageOf } from "../../../lib/errors.ts";
 import { jsonLines } from "../../../protocol/json-lines.ts";
 import { identityOf } from "../../pki/peer-identity.ts";
 
@@ -125,7 +125,7 @@ export class HttpsTransport implements ApiTransport {
       return response;
     } catch (cause) {
       signal?.throwIfAborted();
-      throw new UsageError(
+      throw new FleetUnreachableError(
         `${this.#server} does not answer (${messageOf(cause)}): check that a voter runs there and is reachable`,
         { cause },
       );

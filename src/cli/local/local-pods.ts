@@ -1,0 +1,66 @@
+/** The port to the pods of this board, which needs neither a voter nor the running bramble. */
+
+export interface LocalPod {
+  readonly uid: string;
+  readonly namespace: string;
+  readonly name: string;
+  /** `Running`, `CrashLoopBackOff`, `Completed` */
+  readonly status: string;
+  /** Containers that run. Only the running bramble has the results of probes, so readiness is unknown. */
+  readonly running: number;
+  /** Containers that should run. */
+  readonly desired: number;
+  readonly restarts: number;
+  /** RFC 3339. */
+  readonly createdAt: string | undefined;
+  /** Undefined on the host network, and while the pod has no sandbox. */
+  readonly address: string | undefined;
+  /** Undefined if the pod's specification cannot be read. */
+  readonly labels: Readonly<Record<string, string>> | undefined;
+  /** Names of all containers, init containers first. */
+  readonly containers: readonly string[];
+  readonly defaultContainer: string;
+}
+
+export interface LocalLogOptions {
+  readonly follow: boolean;
+  readonly previous: boolean;
+  readonly timestamps: boolean;
+  readonly tail?: number;
+  /** The age of the oldest line. */
+  readonly sinceMs?: number;
+  readonly limitBytes?: number;
+}
+
+export interface RestartOptions {
+  /** By default all application containers. */
+  readonly container?: string;
+  /** Accepts that work is lost, or that the pod stays stopped for minutes. */
+  readonly force: boolean;
+}
+
+export interface LocalCommand {
+  readonly command: readonly string[];
+  readonly stdin: boolean;
+  readonly tty: boolean;
+}
+
+/** Each method throws an error for people, also if the container engine does not answer within seconds. */
+export interface LocalPods {
+  /** The board's name. */
+  readonly node: string;
+  /** Sorted by namespace and name; of two pods with one name, the newer comes first. */
+  list(): Promise<readonly LocalPod[]>;
+  log(pod: LocalPod, container: string, options: LocalLogOptions, signal: AbortSignal): AsyncIterable<Uint8Array>;
+  /** Connects the command to the terminal of this process. Resolves with its exit code; kills it if `signal` aborts. */
+  exec(pod: LocalPod, container: string, command: LocalCommand, signal: AbortSignal): Promise<number>;
+  /** Resolves when the containers run again. Stops nothing unless they will. */
+  restart(pod: LocalPod, options: RestartOptions, progress: (line: string) => void): Promise<void>;
+}
+
+/** This machine as a board of the fleet that a command has tried to reach. */
+export interface BoardOfFleet {
+  /** The default namespace of that command. */
+  readonly namespace: string;
+  readonly isRoot: boolean;
+}

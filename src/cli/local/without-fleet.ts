@@ -1,0 +1,55 @@
+/** What commands do on a board that cannot ask its fleet: use the board's own pods, or name the commands that do. */
+import type { Command } from "commander";
+import { ApiError } from "../../api/api-error.ts";
+import { FleetUnreachableError, messageOf, UsageError } from "../../lib/errors.ts";
+import type { CliActions, CliContext } from "../cli-actions.ts";
+import type { PlaceFlags } from "../objects/object-options.ts";
+import { LocalSession } from "./local-session.ts";
+
+/**
+ * The refusals of a voter that has no majority or has not started yet. Their status codes are not enough: a board or an
+ * aggregated API that does not answer has the same ones.
+ */
+const votersMissing = /no leader|majority|no answer from the fleet|voter is still starting/;
+
+function isFleetUnreachable(error: unknown): boolean {
+  if (error instanceof ApiError) return [503, 504].includes(error.code) && votersMissing.test(error.message);
+  return error instanceof FleetUnreachableError || (error instanceof Error && isFleetUnreachable(error.cause));
+}
+
+/**
+ * Opens this board's pods in place of the fleet's, after a command has failed with `error`. Throws `error` again unless
+ * the fleet is unreachable, this machine is one of its boards, and the user is root.
+ */
+export type FallBack = (error: unknown, flags: PlaceFlags) => Promise<LocalSession>;
+
+export function fallBackToBoard(actions: CliActions, io: CliContext): FallBack {
+  return async (error, flags) => {
+    const board = isFleetUnreachable(error) ? await actions.boardOfFleet(flags) : undefined;
+    if (board?.isRoot !== true) throw error;
+    io.err(`warning: ${messageOf(error)}\n`);
+    const namespace = flags.allNamespaces === true ? undefined : (flags.namespace ?? board.namespace);
+    return LocalSession.open(actions, { dataDir: flags.dataDir, namespace }, io);
+  };
+}
+
+/** Runs the command in `args`. If it fails on a board because the fleet is unreachable, its error names `bramble local`. */
+export async function runNamingLocalCommands(
+  program: Command,
+  args: readonly string[],
+  actions: CliActions,
+): Promise<void> {
+  let flags: PlaceFlags | undefined;
+  program.hook("preAction", (_, command) => {
+    if (command.options.some(({ long }) => long === "--kubeconfig")) flags = command.opts<PlaceFlags>();
+  });
+  try {
+    await program.parseAsync(args, { from: "user" });
+  } catch (cause) {
+    const board = flags !== undefined && isFleetUnreachable(cause) ? await actions.boardOfFleet(flags) : undefined;
+    if (board === undefined) throw cause;
+    const command = `${board.isRoot ? "" : "sudo "}bramble local pods`;
+    const hint = `for the pods of this board only, use \`${command}\` (also: logs, exec, restart)`;
+    throw new UsageError(`${messageOf(cause)}; ${hint}`, { cause });
+  }
+}

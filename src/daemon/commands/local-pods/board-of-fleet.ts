@@ -1,0 +1,34 @@
+/** Finds out whether this machine is a board of the fleet that a command has tried to reach. */
+import { existsSync, statSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
+import type { BoardOfFleet } from "../../../cli/local/local-pods.ts";
+import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
+import { kubeconfigUser } from "../administrator.ts";
+
+/** The directory with the board's identity, which is `alone` for static pods without a fleet; undefined on other machines. */
+export function boardDataDir(dataDir: string): string | undefined {
+  return [dataDir, join(dataDir, "alone")].find((directory) => existsSync(join(directory, "identity.json")));
+}
+
+/** Undefined also if a kubeconfig was named for another fleet: its pods may have the same names as this board's. */
+export async function findBoardOfFleet(files: AdministratorFiles): Promise<BoardOfFleet | undefined> {
+  const isRoot = process.geteuid?.() === 0;
+  const directory = boardDataDir(files.dataDir);
+  if (directory === undefined) return !isRoot && isOfRoot(files.dataDir) ? { isRoot, namespace: "default" } : undefined;
+  const isNamed = (files.kubeconfig ?? files.kubeconfigList ?? files.context) !== undefined;
+  try {
+    const { caPem, namespace = "default" } = await kubeconfigUser(files);
+    const ownCaPem = await readFile(join(directory, "pki", "ca.crt"), "utf8");
+    return certificateSha256(caPem) === certificateSha256(ownCaPem) ? { isRoot, namespace } : undefined;
+  } catch {
+    // The command has its own error to report. Only voters have a kubeconfig of their own.
+    return isNamed ? undefined : { isRoot, namespace: "default" };
+  }
+}
+
+/** Other users cannot look into a board's data directory. */
+function isOfRoot(dataDir: string): boolean {
+  return existsSync(dataDir) && statSync(dataDir).uid === 0;
+}

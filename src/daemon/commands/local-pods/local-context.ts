@@ -1,0 +1,50 @@
+/** What the local commands use of a board, and their questions to its engine, each with a timeout. */
+import { label, observePod } from "../../../agent/pod/observed-pod.ts";
+import type { Runtime } from "../../../agent/ports.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { DeadlineError, withDeadline } from "../../../apiserver/storage/with-deadline.ts";
+import type { Clock } from "../../../lib/clock.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import type { Terminal } from "../../../platform/host/clients/exec-client.ts";
+import { type BoardPod, boardPod } from "./board-pod.ts";
+
+export interface LocalContext {
+  readonly node: string;
+  readonly runtime: Runtime;
+  /** The specifications on the board's disk. */
+  readonly stored: readonly Pod[];
+  readonly clock: Clock;
+  readonly terminal: Terminal;
+  /** Whether the bramble process runs. Never resolves if it is frozen. */
+  isBrambleRunning(): Promise<boolean>;
+  /** Sends SIGKILL to a container's first process. */
+  kill(pid: number): void;
+}
+
+/** Enough for a slow board to inspect all of its containers. */
+export const engineTimeoutMs = 15_000;
+
+/** Throws `UsageError` with `problem` if `answer` takes longer than `timeoutMs`. */
+export async function answerWithin<T>(
+  clock: Clock,
+  timeoutMs: number,
+  answer: Promise<T>,
+  problem: string,
+): Promise<T> {
+  try {
+    return await withDeadline(clock, timeoutMs, undefined, () => answer);
+  } catch (cause) {
+    throw cause instanceof DeadlineError ? new UsageError(problem, { cause }) : cause;
+  }
+}
+
+/** A frozen engine accepts connections and never answers. */
+export function engineAnswer<T>(clock: Clock, answer: Promise<T>, timeoutMs = engineTimeoutMs): Promise<T> {
+  const problem = `the Docker engine has not answered within ${timeoutMs / 1_000} s: it is frozen or overloaded; try again, or restart it with \`systemctl restart docker\``;
+  return answerWithin(clock, timeoutMs, answer, problem);
+}
+
+/** The pod as it is now. */
+export async function observe({ runtime, stored, clock }: LocalContext, uid: string): Promise<BoardPod> {
+  return boardPod(observePod(uid, await engineAnswer(clock, runtime.list(`${label.uid}=${uid}`))), stored);
+}

@@ -1,0 +1,66 @@
+/** Connects `bramble local` to this machine: its data directory, its engine, and the bramble that may run here. */
+import { existsSync } from "node:fs";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import type { LocalPods } from "../../../cli/local/local-pods.ts";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { dockerRuntime, dockerSocketPath, requireDocker } from "../../../platform/docker/docker-runtime.ts";
+import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
+import { sendLocalCommand } from "../../../platform/host/local-commands.ts";
+import { systemClock as clock } from "../../../platform/host/system-clock.ts";
+// The bundler would otherwise cut the agent's files that this command shares into further parts, which every running
+// board would load (`docs/decisions/program-parts.md`).
+import "../../run.ts";
+import { boardDataDir } from "./board-of-fleet.ts";
+import { enginePods } from "./engine-pods.ts";
+import { engineAnswer } from "./local-context.ts";
+import { readSlicePods, readStaticPods } from "./stored-pods.ts";
+
+const pingTimeoutMs = 5_000;
+/** In memory, so it is writable although the card is full or read-only. */
+const scratchDir = "/run";
+
+/** Throws `UsageError`. Damaged files of the board only cause a warning, because the engine alone is enough for most. */
+export async function openLocalPods(dataDir: string, warn: (line: string) => void): Promise<LocalPods> {
+  if (process.geteuid?.() !== 0) throw new UsageError("only root may use the pods of this board: run this with sudo");
+  const directory = boardDataDir(dataDir);
+  if (directory === undefined)
+    throw new UsageError(`${dataDir} belongs to no fleet: run this on a board, or name its --data-dir`);
+  const socketPath = dockerSocketPath(process.env);
+  await engineAnswer(clock, requireDocker(socketPath), pingTimeoutMs);
+
+  const node = await new FleetDirectory(directory).readIdentity().then(
+    (identity) => identity.node,
+    (error: unknown) => {
+      warn(messageOf(error));
+      return hostname();
+    },
+  );
+  const orNone = (reading: Promise<readonly Pod[]>) =>
+    reading.catch((error: unknown) => {
+      warn(`cannot read the specifications of pods (${messageOf(error)}), so pods without containers are missing`);
+      return [];
+    });
+  const hasSlice = existsSync(join(directory, "slice"));
+  const stored = [
+    ...(hasSlice ? await orNone(readSlicePods(directory, node, scratchDir)) : []),
+    ...(await orNone(readStaticPods(directory, node))),
+  ];
+  const runtime = dockerRuntime(socketPath);
+  return enginePods({ node, runtime, stored, clock, terminal: process, isBrambleRunning, kill });
+}
+
+/** The refusal of an unknown command is an answer, too, and every release gives it. */
+function isBrambleRunning(): Promise<boolean> {
+  return sendLocalCommand("ping").catch(() => true);
+}
+
+function kill(pid: number): void {
+  try {
+    if (pid > 0) process.kill(pid, "SIGKILL");
+  } catch (error) {
+    const hasEnded = error instanceof Error && "code" in error && error.code === "ESRCH";
+    if (!hasEnded) throw error;
+  }
+}

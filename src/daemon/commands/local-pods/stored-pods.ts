@@ -1,0 +1,74 @@
+/**
+ * Reads the specifications of this board's pods from its disk. The containers' labels lack a pod's own labels and its
+ * restart policy, and a pod that cannot start has no containers at all.
+ */
+import { copyFile, mkdir, mkdtemp, readdir, rm, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { viewSlice } from "../../../agent/slice/slice-view.ts";
+import { readKeptManifests } from "../../../agent/static-pods/kept-manifests.ts";
+import { manifestPods } from "../../../agent/static-pods/manifest-pods.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { silentLogger } from "../../../lib/logger.ts";
+import { LevelSliceStore } from "../../../platform/level/level-slice-store.ts";
+import { ensureNativePart } from "../../../platform/level/native-part.ts";
+import type { SecretCipher } from "../../../platform/level/slice-record.ts";
+import { type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
+
+const copyAttemptsMax = 3;
+/** Secrets are not needed, so they stay encrypted and are skipped. */
+const withoutKey: SecretCipher = { encrypt: () => "", decrypt: () => undefined };
+
+/**
+ * The pods of the slice. LevelDB admits one process, and opening writes to it, so this opens a copy in `scratchDir` and
+ * removes it afterwards.
+ */
+export async function readSlicePods(dataDir: string, node: string, scratchDir: string): Promise<readonly Pod[]> {
+  ensureNativePart(dataDir);
+  const scratch = await mkdtemp(join(scratchDir, "bramble-slice-"));
+  try {
+    const objects = await loadSlice(await copyDatabase(join(dataDir, "slice"), scratch));
+    // An invalid pod is in the log of the running bramble, which does not start it.
+    const view = viewSlice(new Map(objects.map((object) => [sliceKey(object), object])), node, () => {});
+    return [...view.pods.values()];
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
+}
+
+/** The pods of the board's own manifests. */
+export async function readStaticPods(dataDir: string, node: string): Promise<readonly Pod[]> {
+  const { manifests } = await readKeptManifests(dataDir);
+  return manifests.flatMap(({ place, documents }) =>
+    manifestPods(documents, { node, type: place.startsWith("/") ? "file" : "http" }),
+  );
+}
+
+async function loadSlice(directory: string): Promise<readonly SliceObject[]> {
+  const store = await LevelSliceStore.open(directory, withoutKey, silentLogger);
+  try {
+    return (await store.load()) ?? [];
+  } finally {
+    await store.close();
+  }
+}
+
+/** Returns the directory of a copy during which no file has changed. */
+async function copyDatabase(directory: string, scratch: string): Promise<string> {
+  for (let attempt = 1; ; attempt += 1) {
+    const copy = join(scratch, String(attempt));
+    try {
+      await mkdir(copy);
+      const before = await sizesIn(directory);
+      for (const [name] of before) await copyFile(join(directory, name), join(copy, name));
+      if (String(await sizesIn(directory)) === String(before)) return copy;
+      throw new Error(`${directory} keeps changing`);
+    } catch (error) {
+      if (attempt === copyAttemptsMax) throw error;
+    }
+  }
+}
+
+async function sizesIn(directory: string): Promise<readonly (readonly [string, number])[]> {
+  const names = (await readdir(directory)).sort();
+  return Promise.all(names.map(async (name) => [name, (await stat(join(directory, name))).size] as const));
+}
