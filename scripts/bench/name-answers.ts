@@ -1,8 +1,9 @@
 /** How fast a board's name server answers for its Services: one client that waits for each answer, and many at once. */
+
 import { createSocket, type Socket } from "node:dgram";
 import { join } from "node:path";
 import { encode, RECURSION_DESIRED } from "dns-packet";
-import { silentLogger } from "../../src/lib/logger.ts";
+import { partContext } from "../../src/lib/testing/part-context.ts";
 import { systemClock } from "../../src/platform/host/system-clock.ts";
 import { askNameServer } from "../../src/platform/names/ask-name-server.ts";
 import { removeNames, startNames } from "../../src/platform/names/start-names.ts";
@@ -23,8 +24,7 @@ export async function nameAnswers({ quick, directory }: BenchRun) {
   let server: NameServerAddress | undefined;
   const names = await startNames({
     prefixes: ["10.42.0.0/16", "10.43.0.0/16"],
-    clock: systemClock,
-    log: silentLogger,
+    ...partContext(systemClock),
     onServer: (next) => {
       server = next;
     },

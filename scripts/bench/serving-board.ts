@@ -1,11 +1,12 @@
 /** A board of this machine with so many Services, a pod to ask from and one that answers for the first of them. */
+
 import { publicKeyAnnotation } from "../../src/api/mesh-annotations.ts";
 import type { BoardService } from "../../src/api/services/board-service.ts";
-import { silentLogger } from "../../src/lib/logger.ts";
 import { startNetwork } from "../../src/platform/host/network/start-network.ts";
 import type { RunCommand } from "../../src/platform/host/run-command.ts";
 import { systemClock } from "../../src/platform/host/system-clock.ts";
 import { inSandbox, startBareBoard } from "../../src/platform/host/testing/bare-board.ts";
+import { bareBoardContext } from "../../src/platform/host/testing/bare-board-context.ts";
 import { answerIn } from "../../src/platform/host/testing/traffic.ts";
 import { waitUntil } from "../../test/lab/wait-until.ts";
 import { manyServices } from "./many-services.ts";
@@ -32,8 +33,7 @@ export async function startServingBoard(serviceCount: number): Promise<ServingBo
     dataDir: board.directory,
     listenPort: 51820,
     keptPorts: [22],
-    clock: systemClock,
-    log: silentLogger,
+    ...bareBoardContext(board, systemClock),
     run: changes.run,
     ownNet: board.ownNet,
   });

@@ -1,8 +1,8 @@
 /** Boards without containers, for a real fleet: real certificates, real links and real agents over a simulated engine. */
 import { join } from "node:path";
-import { startAgent } from "../../src/agent/start-agent.ts";
 import { MeasurementSender } from "../../src/agent/telemetry/send-measurements.ts";
 import { SimulatedRuntime } from "../../src/agent/testing/simulated-runtime.ts";
+import { startTestAgent } from "../../src/agent/testing/start-test-agent.ts";
 import { TestMounts, TestSliceStore } from "../../src/agent/testing/test-board.ts";
 import { defaultPorts } from "../../src/cli/shared-options.ts";
 import { joinFleet } from "../../src/daemon/commands/join.ts";
@@ -51,23 +51,18 @@ export async function runSimulatedBoards(boards: SimulatedBoards, signal: AbortS
       credentials: () => credentials,
       keepAliveSeconds,
     });
-    await startAgent(
-      {
-        ...environment,
-        node: name,
-        dataDir,
-        version: "v1.32.0+bramble.simulated",
-        runtime: new SimulatedRuntime({ clock: systemClock, images: [boards.image] }),
-        network: { attach: async () => [], detach: async () => {} },
-        mounts: new TestMounts(),
-        link,
-        sliceStore: new TestSliceStore(),
-        boardFacts: facts,
-        address,
-        annotations: {},
-      },
-      signal,
-    );
+    const agent = await startTestAgent({
+      ...environment,
+      node: name,
+      dataDir,
+      runtime: new SimulatedRuntime({ clock: systemClock, images: [boards.image] }),
+      mounts: new TestMounts(),
+      link,
+      sliceStore: new TestSliceStore(),
+      facts,
+      address,
+    });
+    signal.addEventListener("abort", () => void agent[Symbol.asyncDispose](), { once: true });
     const measuring = new MeasurementSender(
       {
         ...environment,

@@ -1,28 +1,23 @@
-/** The agent of one board: runs a worker for each pod in the slice or in the engine, and reports the board's Node. */
+/** Runs a worker for each pod in the board's slice or in its engine. */
 import type { Node } from "../api/kinds/node.ts";
-import type { NodeCondition } from "../api/kinds/node-status.ts";
 import type { Pod } from "../api/kinds/pod.ts";
 import { containersOf, isPodFinished } from "../api/kinds/pod-state.ts";
-import { isConditionTrue } from "../api/meta/condition.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
-import { sameJson } from "../lib/same-json.ts";
-import type { SliceObject } from "../protocol/board-link.ts";
+import type { Latest } from "../lib/feed.ts";
 import { planResize, type Refusal } from "./admission/plan.ts";
 import { PodAdmission } from "./admission/pod-admission.ts";
 import type { AgentContext } from "./agent-context.ts";
-import type { SliceHolder } from "./link/slice-holder.ts";
-import { type BoardNode, boardNode } from "./node/board-node.ts";
-import type { NodeImages } from "./node/image-list.ts";
+import type { DesiredState } from "./desired-state.ts";
+import { EngineStop } from "./engine/engine-stop.ts";
+import type { NodeReporter } from "./node/node-reporter.ts";
 import type { Eviction } from "./pod/eviction.ts";
-import { settledWithin } from "./pod/leave-services.ts";
 import { type ObservedPod, observePods } from "./pod/observed-pod.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
 import { PodWorker } from "./pod/pod-worker.ts";
 import type { PolicyPublisher } from "./policies/policy-publisher.ts";
 import type { BoardFacts, ContainerChange, RuntimeContainer } from "./ports.ts";
-import type { Pressure } from "./pressure/relieve-pressure.ts";
 import type { ServicePublisher } from "./services/service-publisher.ts";
-import { type SliceView, viewSlice } from "./slice/slice-view.ts";
+import type { SliceView } from "./slice/slice-view.ts";
 import { type MirrorPods, withStaticPods } from "./static-pods/mirror-pods.ts";
 import type { StaticPods } from "./static-pods/static-pods.ts";
 import { VolumeReclaimer } from "./volumes/reclaim.ts";
@@ -31,26 +26,18 @@ import { VolumeReclaimer } from "./volumes/reclaim.ts";
 const resyncMs = 300_000;
 /** How long the rules of an earlier process stay while no voter sends the current Services. */
 const fleetTimeoutMs = 15_000;
-/** An engine that was to stop and still answers after this time runs on, and so do its pods. */
-const engineStopMsMax = 30_000;
-/** What an engine may need in addition to a pod's grace period. */
-const engineSlackMs = 10_000;
 /** On pods of StatefulSets: the name that no other pod may have at the same time. */
 const exclusiveNameLabel = "statefulset.kubernetes.io/pod-name";
 
 export interface BoardAgentOptions {
-  readonly slice: SliceHolder;
+  readonly desired: Pick<DesiredState, "slice" | "isInStep">;
+  readonly ownNode: Pick<NodeReporter, "reported">;
   readonly facts: BoardFacts;
   readonly address: string | undefined;
   /** See `PodPlace`. */
-  readonly apiAddress?: string | undefined;
-  readonly version: string;
+  readonly apiAddress: string | undefined;
   readonly upkeep: UpkeepSettings;
-  readonly annotations: Readonly<Record<string, string>>;
-  readonly firstLabels: Readonly<Record<string, string>> | undefined;
-  /** Until `setNameResolution` is called. */
-  readonly nameResolution: NameResolution;
-  readonly onSlice: ((objects: readonly SliceObject[]) => void) | undefined;
+  readonly nameResolution: Pick<Latest<NameResolution>, "value">;
   readonly services: ServicePublisher;
   readonly policies: PolicyPublisher;
   readonly staticPods: Pick<StaticPods, "pods">;
@@ -81,17 +68,8 @@ export class BoardAgent {
   readonly #admission: PodAdmission;
   readonly #reclaimer: VolumeReclaimer;
   readonly #workers = new Map<string, PodWorker>();
-  #nameResolution: NameResolution;
+  readonly #engineStop: EngineStop;
   #view: SliceView;
-  #node: BoardNode | undefined;
-  #podCidr: string | undefined;
-  #annotations: Readonly<Record<string, string>>;
-  #engine: string | undefined;
-  #engineAnswers = true;
-  #diskPressure: string | undefined;
-  #pressures: ReadonlySet<Pressure> | undefined;
-  #isConnected = false;
-  #images: NodeImages | undefined;
   #adopted = false;
   /** Pods that the engine had when the agent connected to it, until each has a worker. */
   #found: ReadonlyMap<string, ObservedPod> = new Map();
@@ -101,21 +79,18 @@ export class BoardAgent {
   #cancelFleetTimeout = () => {};
   /** A voter has confirmed the slice since the agent started, or none was heard for a while. */
   #isSliceConfirmed = false;
-  /** The board is connected to a voter that has confirmed the slice. */
-  #isInStep = false;
   #cancelConfirmation = () => {};
-  /** Pods are ending because the engine is about to stop. */
-  #endingBeforeEngine: Promise<void> | undefined;
-  /** They have ended, and wait for the engine to be back. */
-  #isEngineAwaited = false;
-  #cancelReturn = () => {};
 
   constructor(options: BoardAgentOptions, shared: SharedContext) {
     this.#options = options;
-    this.#nameResolution = options.nameResolution;
-    this.#annotations = options.annotations;
     this.#uidsWithFiles = options.uidsWithFiles;
-    this.#view = this.#readSlice(shared);
+    this.#view = this.#readSlice();
+    this.#engineStop = new EngineStop({
+      ...shared,
+      graceMsMax: () => this.graceMsMax,
+      endPods: () => Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.endBeforeEngine())),
+      startPods: () => this.#compareAll(),
+    });
     this.#context = {
       ...shared,
       slice: () => this.#view,
@@ -125,15 +100,15 @@ export class BoardAgent {
         memoryBytes: options.facts.memoryBytes,
         bootId: options.facts.bootId,
         logFileBytesMax: options.upkeep.containerLog.fileBytesMax,
-        allocatable: this.#node?.status.allocatable ?? {},
-        ...this.#nameResolution,
+        allocatable: options.ownNode.reported?.status.allocatable ?? {},
+        ...options.nameResolution.value,
       }),
       services: () => options.services.services,
       leavesServices: (uid) => options.services.leavesServices(uid),
       isNameTaken: (uid, namespace, name) => this.#isNameTaken(uid, namespace, name),
       isVolumeUsed: (volume, exceptPod) => this.isVolumeUsed(volume, exceptPod),
       mayBeReplaced: ({ metadata }) => !this.#isSliceConfirmed && metadata.labels?.[exclusiveNameLabel] !== undefined,
-      isEngineStopping: () => this.#endingBeforeEngine !== undefined || this.#isEngineAwaited,
+      isEngineStopping: () => this.#engineStop.isUnderWay,
       resizeRefusal: (pod) => this.#resizeRefusal(pod),
       onPodGone: (uid) => this.#onPodGone(uid),
       onPodSeen: (uid, status) => options.services.podSeen(uid, status),
@@ -143,12 +118,13 @@ export class BoardAgent {
     this.#reclaimer = new VolumeReclaimer(this.#context);
   }
 
-  #readSlice({ log, node }: Pick<AgentContext, "log" | "node">): SliceView {
-    const { slice, staticPods } = this.#options;
-    const view = viewSlice(slice.objects, node, (key, error) =>
-      log.error("the slice contains an invalid object, ignoring it", { object: key, error: error.message }),
-    );
-    return withStaticPods(view, staticPods.pods);
+  #readSlice(): SliceView {
+    const { desired, staticPods } = this.#options;
+    return withStaticPods(desired.slice.value.view, staticPods.pods);
+  }
+
+  get #isSliceKnown(): boolean {
+    return this.#options.desired.slice.value.isKnown;
   }
 
   get slice(): SliceView {
@@ -158,15 +134,9 @@ export class BoardAgent {
   /** The slice or the static pods were loaded or have changed. */
   sliceChanged(): void {
     if (this.#ended) return;
-    this.#view = this.#readSlice(this.#context);
+    this.#view = this.#readSlice();
     this.#options.services.podsWanted(this.#view.pods);
     this.#options.policies.sliceChanged(this.#view);
-    if (this.#options.slice.known) this.#options.onSlice?.([...this.#options.slice.objects.values()]);
-    // If a person deletes the Node of a connected board, the board creates it again.
-    const registered = this.#view.node(this.#context.node);
-    if (this.#options.slice.known && registered === undefined) this.#node = undefined;
-    this.#podCidr = registered?.spec.podCIDR;
-    this.#reportNode();
     if (!this.#adopted) return;
     this.#ensureWorkers();
     for (const [uid, worker] of this.#workers) {
@@ -179,9 +149,7 @@ export class BoardAgent {
 
   /** A voter has confirmed that the slice is current. */
   sliceConfirmed(): void {
-    const isFirst = !this.#isInStep;
-    this.#isInStep = true;
-    if (isFirst) this.#reclaimVolumes();
+    this.#reclaimVolumes();
     this.#startWaitingPods();
   }
 
@@ -194,20 +162,17 @@ export class BoardAgent {
   }
 
   /** The engine answers and has these containers of Bramble. Running ones are adopted as they are. */
-  engineReady(engine: string, containers: readonly RuntimeContainer[]): void {
+  engineReady(containers: readonly RuntimeContainer[]): void {
     if (this.#ended) return;
     if (!this.#adopted)
       this.#cancelConfirmation = this.#context.clock.after(fleetTimeoutMs, () => this.#startWaitingPods());
     this.#adopted = true;
-    this.#engine = engine;
-    this.#engineAnswers = true;
-    this.#reportNode();
     this.#found = observePods(containers);
     for (const pod of this.#found.values()) this.#context.addresses.note(pod);
     this.#options.policies.engineWasRead();
     this.#ensureWorkers();
     this.#beginServices(containers.some(({ state }) => state === "running"));
-    if (this.#isEngineAwaited) this.#startPodsAgain();
+    this.#engineStop.engineIsBack();
     this.#compareAll();
     this.#reclaimVolumes();
     this.#resyncLater();
@@ -225,38 +190,20 @@ export class BoardAgent {
       this.#cancelFleetTimeout = this.#context.clock.after(fleetTimeoutMs, () => services.fleetIsCurrent());
   }
 
-  engineDown(): void {
-    this.#engineAnswers = false;
-    this.#reportNode();
+  /** Starts evicted pods again: the pressure is over, and without a voter nobody replaces them. */
+  undoEvictions(): void {
+    for (const worker of this.#workers.values()) worker.undoEviction();
   }
 
-  /** Why a disk is too full; undefined if none is. */
-  setDiskPressure(reason: string | undefined): void {
-    this.#diskPressure = reason ?? "";
-    this.#reportNode();
+  /** Reports the status of each pod again, because another machine has overwritten it. */
+  reportAgain(): void {
+    for (const worker of this.#workers.values()) worker.reportAgain();
   }
 
-  /** What the board is short of, or was until a short time ago. */
-  setPressures(pressures: ReadonlySet<Pressure>): void {
-    this.#pressures = pressures;
-    this.#reportNode();
-    // Without a voter, nobody replaces evicted pods.
-    if (pressures.size === 0 && !this.#isConnected) for (const worker of this.#workers.values()) worker.undoEviction();
-  }
-
-  setImages(images: NodeImages): void {
-    this.#images = images;
-    this.#reportNode();
-  }
-
-  setAnnotations(annotations: Readonly<Record<string, string>>): void {
-    this.#annotations = { ...this.#annotations, ...annotations };
-    this.#reportNode();
-  }
-
-  /** Whether the Node has this condition, as it was last reported. */
-  isPressed(pressure: Pressure): boolean {
-    return isConditionTrue(this.#recordedConditions(), pressure);
+  /** The workers of pods whose link to the board's bridge is broken. */
+  get disconnected(): readonly PodWorker[] {
+    const { network } = this.#context;
+    return Array.from(this.#workers.values()).filter(({ uid, isAttached }) => isAttached && !network.isAttached(uid));
   }
 
   /** Whether a pod uses the PersistentVolume that has not ended yet, also one that is no longer in the slice. */
@@ -275,17 +222,10 @@ export class BoardAgent {
 
   /** Images of all pods in the slice that have not ended; undefined while the slice is unknown. */
   get neededImages(): readonly string[] | undefined {
-    if (!this.#options.slice.known) return undefined;
+    if (!this.#isSliceKnown) return undefined;
     return Array.from(this.#view.pods.values())
       .filter((pod) => !isPodFinished(pod))
       .flatMap(imagesOf);
-  }
-
-  /** Whether the board is connected to a voter. */
-  setConnected(isConnected: boolean): void {
-    this.#isConnected = isConnected;
-    if (isConnected) this.voterIsBack();
-    else this.#isInStep = false;
   }
 
   /** Retries the tokens that pods still need. */
@@ -295,10 +235,8 @@ export class BoardAgent {
     for (const [uid, worker] of this.#workers) if (tokens.isRenewalDue(uid)) worker.wake();
   }
 
-  /** Also updates `/etc/resolv.conf` in running pods. */
-  setNameResolution(next: NameResolution): void {
-    if (sameJson(next, this.#nameResolution)) return;
-    this.#nameResolution = next;
+  /** Updates `/etc/resolv.conf` in running pods. */
+  namesChanged(): void {
     for (const worker of this.#workers.values()) worker.namesChanged();
   }
 
@@ -323,32 +261,9 @@ export class BoardAgent {
     await Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.shutDown()));
   }
 
-  /**
-   * Ends all pods as if they were deleted, because the engine is about to stop: alone, it would neither run hooks nor keep
-   * the order of containers. Resolves after the longest grace period at the latest. The pods start again once the engine is
-   * back, or if it does not stop.
-   */
+  /** See `EngineStop`. */
   async endBeforeEngine(): Promise<void> {
-    if (this.#ended) return;
-    // Whoever asks again must wait, too.
-    this.#endingBeforeEngine ??= this.#endWorkersBeforeEngine();
-    await this.#endingBeforeEngine;
-  }
-
-  async #endWorkersBeforeEngine(): Promise<void> {
-    const { clock } = this.#context;
-    this.#cancelReturn();
-    const ends = Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.endBeforeEngine()));
-    await settledWithin(this.graceMsMax + engineSlackMs, ends, clock);
-    this.#endingBeforeEngine = undefined;
-    this.#isEngineAwaited = true;
-    this.#cancelReturn = clock.after(engineStopMsMax, () => this.#startPodsAgain());
-  }
-
-  #startPodsAgain(): void {
-    this.#cancelReturn();
-    this.#isEngineAwaited = false;
-    this.#compareAll();
+    if (!this.#ended) await this.#engineStop.endPods();
   }
 
   /** Leaves all pods running. Resolves when no step is in progress any more. */
@@ -357,7 +272,7 @@ export class BoardAgent {
     this.#cancelResync();
     this.#cancelFleetTimeout();
     this.#cancelConfirmation();
-    this.#cancelReturn();
+    this.#engineStop.cancel();
     this.#admission.end();
     await Promise.all(Array.from(this.#workers.values(), (worker) => worker.end()));
     await this.#reclaimer.settled();
@@ -369,7 +284,7 @@ export class BoardAgent {
       this.#workers.has(uid) || this.#found.has(uid) || this.#uidsWithFiles.includes(uid);
     this.#admission.consider(this.#view.pods, this.#ownNode(), isOnBoard);
     // Without a slice it is unknown which pods may be removed.
-    if (this.#options.slice.known) {
+    if (this.#isSliceKnown) {
       for (const pod of this.#found.values()) this.#ensureWorker(pod.uid, pod);
       this.#found = new Map();
       // A power failure may have left the files of a pod whose containers are gone and which is no longer in the slice.
@@ -432,24 +347,21 @@ export class BoardAgent {
   }
 
   #reclaimVolumes(): void {
-    if (!this.#options.slice.known || !this.#adopted) return;
+    if (!this.#isSliceKnown || !this.#adopted) return;
     for (const [uid, pod] of this.#view.pods) {
       if (this.#workers.get(uid)?.isGone !== true) this.#reclaimer.note(pod, this.#view);
     }
     // A pod that was not in the slice since this process started may use any volume.
     const isClear = [...this.#workers.values()].every(({ isGone, wasNeverInSlice }) => isGone || !wasNeverInSlice);
-    if (isClear) this.#reclaimer.check(this.#view, this.#isInStep);
-  }
-
-  #recordedConditions(): readonly NodeCondition[] {
-    return this.#node?.status.conditions ?? this.#view.node(this.#context.node)?.status.conditions ?? [];
+    if (isClear) this.#reclaimer.check(this.#view, this.#options.desired.isInStep.value);
   }
 
   /** The Node as it is registered, with the board's own resources. */
   #ownNode(): Node | undefined {
     const registered = this.#view.node(this.#context.node);
-    if (registered === undefined || this.#node === undefined) return undefined;
-    const { capacity, allocatable } = this.#node.status;
+    const { reported } = this.#options.ownNode;
+    if (registered === undefined || reported === undefined) return undefined;
+    const { capacity, allocatable } = reported.status;
     const { status } = registered;
     return {
       ...registered,
@@ -459,29 +371,6 @@ export class BoardAgent {
         allocatable: { ...status.allocatable, ...allocatable },
       },
     };
-  }
-
-  #reportNode(): void {
-    const { facts, address, version, firstLabels } = this.#options;
-    const { node, clock, report } = this.#context;
-    const state = {
-      node,
-      facts,
-      address,
-      podCidr: this.#podCidr,
-      version,
-      annotations: this.#annotations,
-      engine: this.#engine,
-      engineAnswers: this.#engineAnswers,
-      diskPressure: this.#diskPressure,
-      pressures: this.#pressures,
-      upkeep: this.#options.upkeep,
-      images: this.#images ?? this.#view.node(node)?.status.images,
-    };
-    const next = boardNode(state, this.#recordedConditions(), clock.nowMs());
-    if (this.#engine === undefined || sameJson(next, this.#node)) return;
-    this.#node = next;
-    report({ type: "node", node: { ...next }, ...(firstLabels !== undefined && { firstLabels }) });
   }
 }
 

@@ -59,7 +59,7 @@ beforeEach(async () => {
   });
   board = await TestBoard.make(engine, clock);
   const processes = { total: 4_000, free: 3_800 };
-  board.room = {
+  board.options = {
     boardCapacity: async () => ({ memory: { total: memoryBytes, free: freeMemory() }, processes }),
     dataSpace: () => engine.imageSpace(),
   };

@@ -20,7 +20,7 @@ let board: TestBoard;
 
 beforeEach(async () => {
   board = await TestBoard.make(runtime, systemClock, boardMounts);
-  board.room = { archiver: tarArchiver };
+  board.options = { archiver: tarArchiver };
   await board.startAgent();
   board.voter.connect();
 });

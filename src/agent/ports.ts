@@ -15,6 +15,8 @@ export interface PodNetwork {
     readonly address: string;
     readonly hostPorts: readonly HostPort[];
   }): Promise<readonly number[]>;
+  /** False if the pod's link is gone, down or off the bridge. Cheap enough for a probe. */
+  isAttached(podUid: string): boolean;
   /** Removes what `attach` made. Does nothing if it is gone already. */
   detach(podUid: string): Promise<void>;
 }
@@ -169,6 +171,10 @@ export interface RuntimeSessionOptions {
 export interface Runtime {
   /** `docker`, `20.10.24`; `problem` says what to do if that is too old. Called first at each connection. */
   version(): Promise<{ readonly name: string; readonly version: string; readonly problem?: string | undefined }>;
+  /** The cheapest request. It stays unanswered while the engine is frozen, until `signal` aborts. */
+  ping(signal: AbortSignal): Promise<void>;
+  /** Tries to get an engine going that has left pings unanswered for `silentMs`. Never throws. */
+  revive(silentMs: number): void;
   /** False where the kernel has no memory cgroup: containers then run without their memory limits. */
   limitsMemory(): Promise<boolean>;
   /** Whether containers run on while the engine itself is stopped. */

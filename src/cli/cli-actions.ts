@@ -2,10 +2,12 @@
  * The actions behind the commands, as ports that the daemon implements, so that the command line can be tested without
  * a board.
  */
+
 import type { ApiTransport } from "../api/exchange.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
 import type { DoctorReport } from "../doctor/finding.ts";
 import type { JoinToken } from "../lib/join-token.ts";
+import type { HealthRow } from "../lib/parts/fault.ts";
 import type { Random } from "../lib/random.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
 
@@ -277,6 +279,8 @@ export interface CliActions {
   uninstall(options: UninstallOptions, progress: (line: string) => void): Promise<void>;
   /** Throws where no voter answers. */
   ownNode(dataDir: string): Promise<OwnNode>;
+  /** The health table of the bramble that runs here, which needs no voter; undefined if none runs. */
+  ownHealth(dataDir: string): Promise<readonly HealthRow[] | undefined>;
   /** Problems with the manifests of this board's static pods; needs no voter. */
   staticPodProblems(dataDir: string): Promise<readonly string[]>;
   /** Needs root, and no voter. */

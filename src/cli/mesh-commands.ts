@@ -7,19 +7,24 @@ import { publicKeyAnnotation } from "../api/mesh-annotations.ts";
 import { age } from "../api/printing.ts";
 import { successBody } from "../client/reply.ts";
 import { UsageError } from "../lib/errors.ts";
+import { describeRow } from "../lib/parts/fault.ts";
 import type { AdministratorFiles, CliActions, CliContext, MeshPeerStatus } from "./cli-actions.ts";
 import { type OutputFormat, outputValue, textTable } from "./output.ts";
-import { administratorOptions } from "./shared-options.ts";
+import { administratorOptions, dataDirOption } from "./shared-options.ts";
 
 export function addMeshCommands(program: Command, actions: CliActions, io: CliContext): void {
   const mesh = program.command("mesh").description("show and secure the WireGuard connections between boards");
   mesh
     .command("status")
     .description("show the other boards, the path to each, and its last handshake; needs no voter")
+    .addOption(dataDirOption())
     .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
-    .action(async ({ output }: { output: OutputFormat }) => {
+    .action(async ({ output, dataDir }: { output: OutputFormat; dataDir: string }) => {
       const peers = await actions.meshPeers();
       io.out(output === "json" ? `${JSON.stringify({ peers }, undefined, 2)}\n` : peerTable(peers, io.nowMs()));
+      // A path stays "direct" while it carries nothing.
+      for (const row of (await actions.ownHealth(dataDir)) ?? [])
+        if (["mesh", "tunnel", "firewall"].includes(row.part)) io.err(`${describeRow(row)}\n`);
     });
   administratorOptions(mesh.command("rotate-key").description("replace the WireGuard keys of boards"))
     .argument("<board...>", "names of the boards, which change their keys one after the other")

@@ -28,6 +28,25 @@ describe("bramble status", () => {
     expect(code).toBe(1);
   });
 
+  it.each([
+    ["NetworkUnavailable", 0],
+    ["Ready", 1],
+  ] as const)("shows a fault of the condition %s with its remedy, and ends with %i", async (condition, status) => {
+    const row = {
+      part: "mesh",
+      reason: "Down",
+      message: "it is down",
+      remedy: "set it up",
+      condition,
+      since: "2026-01-01T00:00:00Z",
+    };
+    const { code, out } = await brambleCommand("status", {
+      actions: { ownNode: answering(own), ownHealth: async () => [row] },
+    });
+    expect(out).toContain("mesh, since 2026-01-01T00:00:00Z [Down]\n    why: it is down\n    fix: set it up\n");
+    expect([code, out.includes("and Ready")]).toEqual([status, status === 0]);
+  });
+
   it("names manifests of static pods that have a problem", async () => {
     const staticPodProblems = async () => ["/etc/bramble/pods/web.yaml: metadata.name is missing"];
     const { code, err } = await brambleCommand("status", { actions: { ownNode: answering(own), staticPodProblems } });

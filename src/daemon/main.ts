@@ -34,6 +34,7 @@ const actions: CliActions = {
   leave: async (options, progress) => (await import("./commands/leave.ts")).leaveFleet(options, progress),
   uninstall: async (options, progress) => (await import("./commands/uninstall.ts")).uninstallBramble(options, progress),
   ownNode: async (dataDir) => (await import("./commands/own-node.ts")).readOwnNode(dataDir),
+  ownHealth: async (dataDir) => (await import("./commands/own-node.ts")).readOwnHealth(dataDir),
   staticPodProblems: async (dataDir) => {
     const { staticPodProblems } = await import("../agent/static-pods/kept-manifests.ts");
     // The second is that of a board without a fleet.

@@ -4,6 +4,7 @@ import { checkClock } from "./checks/clock.ts";
 import { checkEngine } from "./checks/engine.ts";
 import { checkFirewall } from "./checks/firewall.ts";
 import { checkHardware } from "./checks/hardware.ts";
+import { checkHealth } from "./checks/health.ts";
 import { checkIdentity } from "./checks/identity.ts";
 import { checkKernel } from "./checks/kernel.ts";
 import { checkNetwork } from "./checks/network.ts";
@@ -31,6 +32,7 @@ export function examine(facts: HostFacts): readonly Finding[] {
     checkAddress,
     checkHardware,
     checkIdentity,
+    checkHealth,
   ];
   return [...requirements, ...rest.flatMap((check) => check(facts))].toSorted(
     (one, other) => rank[one.severity] - rank[other.severity],

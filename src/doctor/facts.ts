@@ -1,4 +1,5 @@
 /** The facts about a board that the doctor's checks use. Facts that the board does not provide are undefined. */
+import type { HealthRow } from "../lib/parts/fault.ts";
 import type { FilterTable } from "./packet-filter.ts";
 
 /** What `run` cannot do without. */
@@ -35,6 +36,8 @@ export interface HostFacts {
   readonly firewall: readonly FilterTable[];
   readonly power: PowerFacts;
   readonly fleet: FleetFacts;
+  /** The health table of the bramble that runs here. */
+  readonly health: readonly HealthRow[];
   /** Absent where the board is no voter, or its fleet meets at a shared broker. */
   readonly membership?: MembershipFacts;
 }

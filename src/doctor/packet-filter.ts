@@ -35,7 +35,7 @@ export interface FilterMatch {
 export type PacketField = "family" | "in" | "out" | "protocol" | "port" | "source" | "destination" | "state";
 
 /** A field that is left out may have any value. `state` has the connection's states, such as `new` and `dnat`. */
-export type Packet = { readonly hook: "input" | "forward" } & {
+export type Packet = { readonly hook: "input" | "forward" | "output" } & {
   readonly [Field in PacketField]?: readonly string[];
 };
 

@@ -27,6 +27,30 @@ export function delay(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
   });
 }
 
+/**
+ * Like `Clock.after`, for a time limit. After this process has stood still, timers run before answers that have arrived
+ * meanwhile are read. So the second half of the time begins only when the process runs again.
+ */
+export function deadline(clock: Clock, limitMs: number, action: () => void): () => void {
+  let isCancelled = false;
+  const secondHalf = () => {
+    if (!isCancelled) cancel = clock.after(limitMs / 2, action);
+  };
+  let cancel = clock.after(limitMs / 2, () => void Promise.resolve().then(secondHalf));
+  return () => {
+    isCancelled = true;
+    cancel();
+  };
+}
+
+/** Whether `work` resolves within the limit. Rejects if it does. */
+export function endsWithin(clock: Clock, limitMs: number, work: Promise<unknown>): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    const cancel = deadline(clock, limitMs, () => resolve(false));
+    work.then(() => resolve(true), reject).finally(cancel);
+  });
+}
+
 /** The shortest interval at which parts of an idle board look at something. Longer ones are multiples of it. */
 export const pulseMs = 2_000 / 3;
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { silentLogger } from "../lib/logger.ts";
 import { eventually } from "../lib/testing/eventually.ts";
+import { partContext } from "../lib/testing/part-context.ts";
 import { VirtualClock } from "../lib/testing/virtual-clock.ts";
 import { ApiServerSelector } from "./api-server-selector.ts";
 import type { Endpoint } from "./render/rule-table.ts";
@@ -13,8 +13,7 @@ function doorTo(alive: Set<string>) {
   const door = new ApiServerSelector({
     answers: async ({ address }) => alive.has(address),
     onVoter: ({ address }) => chosen.push(address),
-    clock,
-    log: silentLogger,
+    ...partContext(clock),
   });
   return { clock, chosen, door };
 }
@@ -27,7 +26,7 @@ describe("a board's way to the API", () => {
     await eventually("a voter is chosen", () => chosen.length === 1);
     expect(chosen).toEqual(["10.99.0.2"]);
     alive.delete("10.99.0.2");
-    door.look();
+    door.check();
     await eventually("another is chosen", () => chosen.length === 2);
     expect(chosen).toEqual(["10.99.0.2", "10.99.0.3"]);
     await door.stop();

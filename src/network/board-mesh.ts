@@ -1,28 +1,40 @@
 /** Keeps the board's tunnel, bridge, routes and rules up to date with the fleet's Nodes. */
 
-import type { Clock } from "../lib/clock.ts";
 import { messageOf } from "../lib/errors.ts";
-import type { Logger } from "../lib/logger.ts";
+import { type Fault, FaultError } from "../lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "../lib/parts/part-loop.ts";
 import { sameJson } from "../lib/same-json.ts";
-import { type ReportRefusal, RulesRefused } from "./kernel-support/ports.ts";
+import { type ReportRefusal, RulesRefused, refusalFaults } from "./kernel-support/ports.ts";
 import { KeyRotation } from "./key-rotation.ts";
-import type { ForwardFilter, Links, PeerRecord, RuleTable, Tunnel, TunnelPeer, TunnelTraffic } from "./ports.ts";
+import {
+  bridgeName,
+  type ForwardFilter,
+  type Links,
+  mtuBytes,
+  type NetworkProbes,
+  type PeerRecord,
+  type RuleTable,
+  rulesProbeMs,
+  stepMsMax,
+  type Tunnel,
+  type TunnelPeer,
+  type TunnelTraffic,
+  tunnelName,
+} from "./ports.ts";
 import { PathWatch } from "./reachability/path-watch.ts";
-import { reconcileMesh } from "./reconcile-mesh.ts";
+import { reconcileBridge, reconcileTunnel } from "./reconcile-mesh.ts";
 import { type Mesh, type MeshNode, type MeshPeer, meshFacts, planMesh } from "./render/mesh.ts";
 import { renderGreetings } from "./render/peer-changes.ts";
 import { readPathReport, writePathReport } from "./render/relays.ts";
-import { type Routes, readRoutes } from "./render/rule-table.ts";
-import { RetryingLoop } from "./retrying-loop.ts";
+import { type Routes, readRoutes, renderRuleTable } from "./render/rule-table.ts";
 
-export interface BoardMeshPorts {
+export interface BoardMeshPorts extends PartContext {
   readonly tunnel: Tunnel;
   readonly peerRecord: PeerRecord;
   readonly links: Links;
   readonly ruleTable: RuleTable;
   readonly forwardFilter: ForwardFilter;
-  readonly clock: Clock;
-  readonly log: Logger;
+  readonly probes: NetworkProbes;
 }
 
 export interface BoardMeshOptions {
@@ -46,16 +58,25 @@ export interface NodeTraffic extends Omit<TunnelTraffic, "publicKey"> {
   readonly podCidr: string;
   /** The board that forwards packets to this one; undefined if they go there directly. */
   readonly via: string | undefined;
+  /** Of the route there. */
+  readonly mtu: number;
 }
 
-const retryMs = 2_000;
+const meshFailed: Fault = {
+  reason: "PodNetworkFailed",
+  message: "the bridge, routes or rules of the pod network cannot be set up",
+  remedy: "see bramble doctor on the board",
+  condition: "NetworkUnavailable",
+};
+
 /**
- * Interval of checks for changes by others: a flushed rule set, a deleted link, or a Docker engine that was installed
+ * Interval of checks for changes that the probe does not see: a changed rule or peer, or a Docker engine that was installed
  * later.
  */
 const checkMs = 60_000;
 /** Interval of checks while a new peer has made no handshake. */
 const newPeerCheckMs = 5_000;
+const probesPerTunnelProbe = 3;
 
 export class BoardMesh {
   readonly #ports: BoardMeshPorts;
@@ -63,7 +84,7 @@ export class BoardMesh {
   readonly #onChecked: (podCidr: string) => void;
   readonly #rotation: KeyRotation;
   readonly #paths: PathWatch;
-  readonly #loop: RetryingLoop;
+  readonly #loop: PartLoop;
   /** The peers' endpoints by public key, as their Nodes had them at the last check. */
   readonly #declared = new Map<string, string>();
   #publicKey: string;
@@ -75,8 +96,12 @@ export class BoardMesh {
   #peersByKey: ReadonlyMap<string, MeshPeer> = new Map();
   #loggedRejections = "";
   #refusal: RulesRefused | undefined;
-  #filterRefusal: string | undefined;
-  #cancelCheck = () => {};
+  #probes = 0;
+  /** The tunnel had fewer peers than it should when its counters were read last. */
+  #lacksPeers = false;
+  #areSessionsLost = false;
+  readonly #mtuLimits = new Map<string, number>();
+  #mtus: ReadonlyMap<string, number> = new Map();
 
   private constructor(
     ports: BoardMeshPorts,
@@ -91,16 +116,11 @@ export class BoardMesh {
     this.#routes = found.routes;
     this.#rotation = new KeyRotation(ports.tunnel);
     this.#paths = new PathWatch(options.node, options.keepaliveSeconds);
-    this.#loop = new RetryingLoop({
-      attempt: () => this.#attempt(),
-      onFailure: (error) => {
-        this.#refusal = error instanceof RulesRefused ? error : undefined;
-        if (this.#refusal !== undefined) options.onRefusal?.({ kind: "Node" }, this.#refusal.message);
-      },
-      logCause: (cause) => ports.log.warn("cannot update the board's network, will retry", { cause }),
-      retryMs,
-      clock: ports.clock,
-    });
+    const probe = { everyMs: rulesProbeMs, run: () => this.#probe() };
+    this.#loop = new PartLoop(
+      { name: "mesh", failure: meshFailed, reconcileMsMax: stepMsMax, reconcile: () => this.#reconcile(), probe },
+      ports,
+    );
   }
 
   /**
@@ -112,7 +132,9 @@ export class BoardMesh {
     options: BoardMeshOptions,
     onChecked: (podCidr: string) => void,
   ): Promise<BoardMesh> {
-    const publicKey = await ports.tunnel.open();
+    const publicKey = await ports.tunnel.publicKey();
+    // The first check tries again, and reports the cause. Pods of this board run meanwhile.
+    await ports.tunnel.open().catch(() => {});
     // Rules of an earlier process stay until they are replaced.
     const routes = readRoutes((await ports.ruleTable.read()) ?? "");
     return new BoardMesh(ports, options, { publicKey, routes }, onChecked);
@@ -130,12 +152,12 @@ export class BoardMesh {
     this.#knownFacts = facts;
     this.#nodes = nodes;
     this.#voters = voters;
-    this.#loop.kick();
+    this.#loop.wake();
   }
 
   setUnreachable(nodes: ReadonlySet<string>): void {
     this.#paths.setUnreachable(nodes);
-    this.#loop.kick();
+    this.#loop.wake();
   }
 
   async greetPeers(): Promise<void> {
@@ -147,18 +169,41 @@ export class BoardMesh {
   }
 
   async traffic(): Promise<readonly NodeTraffic[]> {
-    return (await this.#ports.tunnel.traffic()).flatMap(({ publicKey, ...traffic }) => {
+    const counters = await this.#ports.tunnel.traffic();
+    this.#lacksPeers = counters.length < this.#peersByKey.size;
+    return counters.flatMap(({ publicKey, ...traffic }) => {
       const peer = this.#peersByKey.get(publicKey);
-      return peer === undefined ? [] : [{ node: peer.node, podCidr: peer.podCidr, via: peer.via, ...traffic }];
+      if (peer === undefined) return [];
+      const { node, podCidr, via } = peer;
+      return [{ node, podCidr, via, mtu: this.#mtus.get(node) ?? mtuBytes, ...traffic }];
     });
   }
 
-  /** Changes where the API's address and the name server's address lead. */
-  lead(change: Partial<Routes>): void {
+  /** Checks everything now, because another program may have changed it. */
+  check(): void {
+    this.#loop.wake();
+  }
+
+  renewSessions(): void {
+    this.#areSessionsLost = true;
+    this.#loop.wake();
+  }
+
+  /** See `PathMtuOptions.limit`. */
+  async limitMtu(node: string, mtu: number | undefined): Promise<number> {
+    if (mtu === undefined) this.#mtuLimits.delete(node);
+    else this.#mtuLimits.set(node, mtu);
+    this.#loop.wake();
+    await this.#loop.whenIdle();
+    return this.#mtus.get(node) ?? mtuBytes;
+  }
+
+  /** Changes where the API's address and the name server's address are routed. */
+  route(change: Partial<Routes>): void {
     const routes = { ...this.#routes, ...change };
     if (sameJson(routes, this.#routes)) return;
     this.#routes = routes;
-    this.#loop.kick();
+    this.#loop.wake();
   }
 
   /** The board's pod prefix, once there is a bridge for it. Throws `RulesRefused` if the kernel cannot run pods' networks. */
@@ -173,59 +218,104 @@ export class BoardMesh {
     return Array.from(this.#peersByKey.values()).find((peer) => peer.node === node)?.podCidr;
   }
 
-  async stop(): Promise<void> {
-    await this.#loop.stop();
-    this.#cancelCheck();
+  stop(): Promise<void> {
+    return this.#loop.stop();
   }
 
-  async #attempt(): Promise<void> {
-    this.#cancelCheck();
-    if (this.#nodes === undefined) return;
-    const nextMs = await this.#check(this.#nodes);
-    this.#cancelCheck = this.#ports.clock.after(nextMs, () => this.#loop.kick());
+  async #probe(): Promise<string | undefined> {
+    if (this.#podCidr === undefined) return undefined;
+    const { probes } = this.#ports;
+    const routes = probes.routeCounts();
+    // One route to the board's pods, and one to Services.
+    if ((routes.get(bridgeName) ?? 0) < 2) return `the bridge ${bridgeName} was down or gone, or had lost a route`;
+    if ((routes.get(tunnelName) ?? 0) < this.#peersByKey.size)
+      return `the tunnel ${tunnelName} was down or gone, or had lost a route`;
+    if (!probes.forwardsPackets()) return "another program switched off net.ipv4.ip_forward";
+    if (!(await probes.hasRules("mesh"))) return "another program removed the rules of the pod network";
+    this.#probes += 1;
+    if (this.#probes % probesPerTunnelProbe !== 0) return undefined;
+    if (await probes.isTunnelFrozen()) return "wireguard-go was frozen";
+    // The list may have been read in the middle of a change.
+    if (!this.#lacksPeers) return undefined;
+    await this.traffic();
+    return this.#lacksPeers ? `another program removed peers from ${tunnelName}` : undefined;
   }
 
-  /** Returns the time until the next check. */
-  async #check(nodes: readonly MeshNode[]): Promise<number> {
+  async #reconcile(): Promise<Outcome> {
+    const nodes = this.#nodes;
+    if (nodes === undefined) return {};
     const { node: self, podCidrFleet: fleetCidr } = this.#options;
     const mesh = planMesh({ self, ownPublicKey: this.#publicKey, fleetCidr, nodes });
     this.#logRejections(mesh);
     const podCidr = mesh.ownCidr;
-    if (podCidr === undefined) return checkMs;
+    if (podCidr === undefined) return {};
+    const { tunnel, links } = this.#ports;
+    if (this.#areSessionsLost && this.#peersByKey.size > 0) {
+      this.#areSessionsLost = false;
+      // They are added again below.
+      await tunnel.set([...this.#peersByKey.keys()].flatMap((key) => ["peer", key, "remove"]));
+    }
+    // Rules first: a link that cannot be set up must not keep a flushed table away.
+    const [ofRules] = await Promise.allSettled([this.#writeRules(podCidr)]);
+    const addresses = await reconcileBridge(links, { ...this.#options, podCidr });
     const isLost = (node: string) => this.#paths.isLost(node, this.#ports.clock.monotonicMs());
-    const routes = { podCidr, ...this.#routes };
-    const peersBefore = await reconcileMesh(this.#ports, this.#options, mesh, routes, {
-      declared: this.#declared,
-      isLost,
-    });
-    await this.#openFilter(nodes);
+    const { keepaliveSeconds } = this.#options;
+    const known = { declared: this.#declared, mtuLimits: this.#mtuLimits, isLost, keepaliveSeconds };
+    const [ofTunnel] = await Promise.allSettled([
+      reconcileTunnel(tunnel, links, { ...known, ...mesh, podCidr, addresses }),
+    ]);
+    await links.forwardPackets();
+    if (ofRules.status === "rejected") throw ofRules.reason;
+    const faults = await this.#openFilter(nodes);
     this.#onChecked(podCidr);
     this.#podCidr = podCidr;
+    if (ofTunnel.status === "rejected") throw this.#tunnelFailure(mesh, ofTunnel.reason);
+    this.#mtus = ofTunnel.value.mtus;
     this.#peersByKey = new Map(mesh.peers.map((peer) => [peer.publicKey, peer]));
     await this.#ports.peerRecord.write(mesh.peers);
-    const areAllHeard = await this.#checkPaths(mesh, nodes, peersBefore);
+    const areAllHeard = await this.#checkPaths(mesh, nodes, ofTunnel.value.peers);
     const isKeySettled = await this.#rotateKey(nodes);
-    return areAllHeard && isKeySettled ? checkMs : newPeerCheckMs;
+    return { faults, againMs: areAllHeard && isKeySettled ? checkMs : newPeerCheckMs };
+  }
+
+  async #writeRules(podCidr: string): Promise<void> {
+    const flatCidrs = [this.#options.podCidrFleet, this.#options.serviceCidr];
+    this.#refusal = undefined;
+    await this.#ports.ruleTable
+      .ensure(renderRuleTable({ podCidr, flatCidrs, ...this.#routes }))
+      .catch((error: unknown) => {
+        if (error instanceof RulesRefused) this.#refusal = error;
+        throw error;
+      });
+  }
+
+  /** A tunnel that cannot be changed still carries the packets of the peers that it has. */
+  #tunnelFailure({ peers }: Mesh, cause: unknown): FaultError {
+    const isCutOff = peers.length > 0 && !this.#ports.probes.routeCounts().has(tunnelName);
+    const effect = isCutOff ? "pods cannot reach other boards" : "pods cannot reach boards that join or move";
+    return new FaultError({
+      reason: "TunnelFailed",
+      message: `${effect}, because the WireGuard tunnel cannot be set up: ${messageOf(cause)}`,
+      remedy: "see bramble doctor on the board",
+      condition: isCutOff ? "NetworkUnavailable" : "Degraded",
+    });
   }
 
   /** A failure holds up nothing else: on many boards Docker's filter drops no packets. */
-  async #openFilter(nodes: readonly MeshNode[]): Promise<void> {
+  async #openFilter(nodes: readonly MeshNode[]): Promise<readonly Fault[]> {
     const relays = nodes.some(({ metadata }) => readPathReport(metadata.annotations).relayed.length > 0);
     try {
       await this.#ports.forwardFilter.accept({ relays });
-      this.#filterRefusal = undefined;
+      return [];
     } catch (error) {
-      const cause = `Docker's packet filter may drop the packets of pods: ${messageOf(error)}`;
-      if (cause !== this.#filterRefusal) this.#ports.log.warn("cannot open Docker's filter", { cause });
-      this.#filterRefusal = cause;
-      this.#options.onRefusal?.({ kind: "Node" }, cause);
+      return refusalFaults([`Docker's packet filter may drop the packets of pods: ${messageOf(error)}`]);
     }
   }
 
   /** Publishes changed paths. Returns whether every new peer has been heard. */
   async #checkPaths(mesh: Mesh, nodes: readonly MeshNode[], tunnelPeers: readonly TunnelPeer[]): Promise<boolean> {
     const nowMs = this.#ports.clock.monotonicMs();
-    const { report, awaited } = this.#paths.look({ mesh, nodes, voters: this.#voters, tunnelPeers, nowMs });
+    const { report, awaited } = this.#paths.check({ mesh, nodes, voters: this.#voters, tunnelPeers, nowMs });
     if (awaited.length > 0) await this.#ports.tunnel.set(renderGreetings(awaited, this.#options.keepaliveSeconds));
     if (report !== undefined) this.#options.onAnnotations?.(writePathReport(report));
     return awaited.length === 0;

@@ -1,6 +1,7 @@
 /** The whole network of a board: the mesh, the rules of Services and NetworkPolicies, and the pods' links. */
 import type { BoardPolicyChange } from "../api/rules/network-policy/board-policies.ts";
 import type { BoardServiceChange } from "../api/services/board-service.ts";
+import type { PartContext } from "../lib/parts/part-loop.ts";
 import { BoardMesh, type BoardMeshOptions, type BoardMeshPorts, type NodeTraffic } from "./board-mesh.ts";
 import { lanAddressLink } from "./lan-addresses/ports.ts";
 import { createPodNetwork, type PodNetwork } from "./pod-network.ts";
@@ -12,11 +13,14 @@ import { forwardingRules } from "./services/forwarding-rules.ts";
 import type { Connections, ServiceTable } from "./services/ports.ts";
 import { ServiceRules } from "./services/service-rules.ts";
 
-export interface BoardNetworkPorts extends BoardMeshPorts, Omit<PolicyRulesOptions, "onRefusal"> {
+export interface BoardNetworkPorts extends BoardMeshPorts, Omit<PolicyRulesOptions, "onRefusal" | "probes"> {
   readonly serviceTable: ServiceTable;
   readonly connections: Connections;
   readonly podLinks: PodLinks;
 }
+
+/** The ports that change the board. */
+export type BoardTools = Omit<BoardNetworkPorts, keyof PartContext | "probes">;
 
 export interface BoardNetworkOptions extends BoardMeshOptions {
   /** Ports that the board keeps on its own addresses, even if a Service or a pod asks for them. */
@@ -35,14 +39,20 @@ export interface BoardNetwork {
   greetPeers(): Promise<void>;
   /** Takes the boards that do not answer packets. */
   setUnreachable(nodes: ReadonlySet<string>): void;
-  /** Sets the voter that the API's address leads to. Never throws: failures are retried. */
+  /** Routes the API's address to this voter. Never throws: failures are retried. */
   routeApiTo(route: ApiRoute): void;
-  /** Leads port 53 of the fleet's name server to the one on this board. Never throws: failures are retried. */
+  /** Routes port 53 of the fleet's name server to the one on this board. Never throws: failures are retried. */
   routeDnsTo(route: DnsRoute): void;
   /** Takes changes of the Services on this board. The first change contains all of them. Never throws. */
   updateServices(change: BoardServiceChange): void;
   /** Takes changes of the NetworkPolicies for this board's pods. Never throws: failures are retried. */
   updatePolicies(change: BoardPolicyChange): void;
+  /** Checks everything now, because another program may have changed it. */
+  check(): void;
+  /** Makes new handshakes with all peers, whose sessions a machine with the same key has taken over. */
+  renewSessions(): void;
+  /** Lowers the MTU of the route to a board; undefined lifts the limit. Resolves with the route's MTU. */
+  limitMtu(node: string, mtu: number | undefined): Promise<number>;
   readonly podNetwork: PodNetwork;
   /** Closes the connections of Services to a board that has been unreachable for a long time. */
   giveUp(node: string): Promise<void>;
@@ -56,9 +66,9 @@ export interface BoardNetwork {
 
 /** Creates the tunnel. The rest follows with the first `update` that contains the board's pod prefix. */
 export async function openBoardNetwork(ports: BoardNetworkPorts, options: BoardNetworkOptions): Promise<BoardNetwork> {
-  const leading = forwardingRules(options.serviceCidr, options.keptPorts);
+  const forwarding = forwardingRules(options.serviceCidr, options.keptPorts);
   const { onRefusal = () => {} } = options;
-  const services = new ServiceRules({ ...ports, ...leading, table: ports.serviceTable, onRefusal });
+  const services = new ServiceRules({ ...ports, ...forwarding, table: ports.serviceTable, onRefusal });
   /** The pod that was given each address last. Policies know pods by their address alone. */
   const podAt = new Map<string, string>();
   const policies = new PolicyRules({
@@ -92,10 +102,13 @@ export async function openBoardNetwork(ports: BoardNetworkPorts, options: BoardN
     update: (nodes, voters = []) => mesh.update(nodes, voters),
     greetPeers: () => mesh.greetPeers(),
     setUnreachable: (nodes) => mesh.setUnreachable(nodes),
-    routeApiTo: (api) => mesh.lead({ api }),
-    routeDnsTo: (dns) => mesh.lead({ dns }),
+    routeApiTo: (api) => mesh.route({ api }),
+    routeDnsTo: (dns) => mesh.route({ dns }),
     updateServices: (change) => services.update(change),
     updatePolicies: (change) => policies.update(change),
+    check: () => mesh.check(),
+    renewSessions: () => mesh.renewSessions(),
+    limitMtu: (node, mtu) => mesh.limitMtu(node, mtu),
     podNetwork,
     async giveUp(node) {
       const podCidr = mesh.podCidrOf(node);
@@ -111,11 +124,13 @@ export async function openBoardNetwork(ports: BoardNetworkPorts, options: BoardN
 }
 
 /** Removes the whole network from the board, even if this process has not opened it. */
-export async function tearDownBoardNetwork(ports: Omit<BoardNetworkPorts, "clock" | "log">): Promise<void> {
+export async function tearDownBoardNetwork(ports: BoardTools): Promise<void> {
   const { tunnel, peerRecord, links, ruleTable, serviceTable, forwardFilter, podLinks } = ports;
   await forwardFilter.withdraw();
   await serviceTable.remove();
   await removePolicyTables(ports);
+  // A kernel without routing rules has none to remove.
+  await ports.cutoff.set([]).catch(() => {});
   await ruleTable.remove();
   await createPodNetwork(
     podLinks,

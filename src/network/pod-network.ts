@@ -1,6 +1,6 @@
 import type { HostPort } from "../api/kinds/host-ports.ts";
 import type { PodLinks } from "./ports.ts";
-import { planPodLink, podLinkName, podLinkPrefix } from "./render/pod-link.ts";
+import { planPodLink, podLinkName, podLinkPrefix, renderBridgePort } from "./render/pod-link.ts";
 
 export interface AttachedPod {
   readonly uid: string;
@@ -17,6 +17,8 @@ export interface PodNetwork {
    * Idempotent. Resolves with the ports that the board keeps for itself.
    */
   attach(pod: AttachedPod): Promise<readonly number[]>;
+  /** False if the pod's link is gone, down or off the bridge. */
+  isAttached(podUid: string): boolean;
   /** Removes what `attach` made. Does nothing if it is gone already. */
   detach(podUid: string): Promise<void>;
   /** Disconnects all pods of the board. */
@@ -41,9 +43,12 @@ export function createPodNetwork(
       const state = await links.state(hostLink, sandboxPid);
       const { outside, inside } = planPodLink({ hostLink, sandboxPid, address, podCidr }, state);
       if (outside.length > 0) await links.batch(outside);
+      else if (!links.isOnBridge(hostLink)) await links.batch(renderBridgePort(hostLink));
       if (inside.length > 0) await links.batchInside(sandboxPid, inside);
       return forwardHostPorts(uid, address, hostPorts);
     },
+
+    isAttached: (podUid) => links.isOnBridge(podLinkName(podUid)),
 
     async detach(podUid) {
       forwardHostPorts(podUid, "", []);

@@ -1,4 +1,6 @@
 /** The interfaces through which the network changes its board; implemented in `platform`. */
+import { pulseMs } from "../lib/clock.ts";
+import type { Canary } from "./render/canary.ts";
 import type { MeshPeer } from "./render/mesh.ts";
 
 /** Interface names: Linux allows 15 characters. */
@@ -7,6 +9,11 @@ export const tunnelName = "bramble-wg";
 export const tableName = "bramble";
 /** Of the bridge, the tunnel and pods: 1500 bytes of Ethernet minus WireGuard's 60 to 80. Routes may have a smaller one. */
 export const mtuBytes = 1420;
+
+/** A step takes a few commands. One that hangs is reported before its own time limit ends it. */
+export const stepMsMax = 18_000;
+/** Rules that another program has removed are back within 2 s. */
+export const rulesProbeMs = 2 * pulseMs;
 
 /** A WireGuard peer as the interface has it. */
 export interface TunnelPeer {
@@ -36,16 +43,18 @@ export interface TunnelTraffic {
 
 /** The board's WireGuard interface. */
 export interface Tunnel {
+  /** The public part of the board's own key, which is made if there is none. */
+  publicKey(): Promise<string>;
   /**
-   * Creates the interface with the board's own key, or adopts that of an earlier process. Returns the public key.
-   * Throws `UsageError` if neither the kernel nor `wireguard-go` can create it.
+   * Creates the interface with the board's key, or adopts that of an earlier process, and sets it up. Throws `UsageError` if
+   * neither the kernel nor `wireguard-go` can create it, or if its port is taken.
    */
-  open(): Promise<string>;
+  open(): Promise<void>;
   /** The public part of the key that is to replace the current one. If there is none, it is made if `isWanted`. */
   nextKey(options: { readonly isWanted: boolean }): Promise<string | undefined>;
   /** Replaces the board's key by the next one, and returns its public part. Sessions with all peers begin anew. */
   adoptNextKey(): Promise<string>;
-  /** The current peers; undefined if there is no interface. */
+  /** The current peers; undefined if there is no interface, or if it is not as `open` left it. */
   peers(): Promise<readonly TunnelPeer[] | undefined>;
   /** The counters of all peers since the interface was created. */
   traffic(): Promise<readonly TunnelTraffic[]>;
@@ -116,6 +125,17 @@ export interface ForwardFilter {
   withdraw(): Promise<void>;
 }
 
+/** Questions to the kernel that start no process, and so can be asked every second. */
+export interface NetworkProbes {
+  /** False if the table was flushed or deleted. */
+  hasRules(canary: Canary): Promise<boolean>;
+  /** The number of routes by link. A link that is down has none. */
+  routeCounts(): ReadonlyMap<string, number>;
+  forwardsPackets(): boolean;
+  /** Only a tunnel that is a program can be. */
+  isTunnelFrozen(): Promise<boolean>;
+}
+
 /** The state of both ends of a pod's link, for `PodLinks.state`. */
 export interface PodLinkState {
   readonly hostLinkExists: boolean;
@@ -126,6 +146,8 @@ export interface PodLinkState {
 /** Links between the bridge and the network namespaces of sandboxes. */
 export interface PodLinks {
   state(hostLink: string, sandboxPid: number): Promise<PodLinkState>;
+  /** Whether the link is a port of the bridge, and both of its ends are up. Starts no process. */
+  isOnBridge(hostLink: string): boolean;
   /** Runs lines of `ip -batch` on the board. */
   batch(lines: readonly string[]): Promise<void>;
   /** Runs lines of `ip -batch` in the sandbox's network namespace. */

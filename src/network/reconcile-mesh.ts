@@ -1,49 +1,65 @@
-/** Changes the kernel's tunnel, links, routes and rules where they differ from the planned mesh. */
-import type { BoardMeshOptions, BoardMeshPorts } from "./board-mesh.ts";
-import { bridgeName, type TunnelPeer, tunnelName } from "./ports.ts";
-import { renderBridge, renderRoutes, renderServiceRoute } from "./render/links.ts";
-import type { Mesh } from "./render/mesh.ts";
+/** Changes the kernel's bridge, tunnel, routes and rules where they differ from the planned mesh. */
+import { bridgeName, type InterfaceAddress, type Links, type Tunnel, type TunnelPeer, tunnelName } from "./ports.ts";
+import { renderBridge, renderBridgeUp, renderRoutes, renderServiceRoute } from "./render/links.ts";
+import type { MeshPeer } from "./render/mesh.ts";
 import { pathMtu } from "./render/path-mtu.ts";
 import { renderPeerChanges } from "./render/peer-changes.ts";
-import { type RuleTableRequest, renderRuleTable } from "./render/rule-table.ts";
 
-/** Returns the tunnel's peers as they were before. */
-export async function reconcileMesh(
-  { tunnel, links, ruleTable, log }: BoardMeshPorts,
-  { podCidrFleet, serviceCidr, keepaliveSeconds }: BoardMeshOptions,
-  { peers }: Mesh,
-  { podCidr, api, dns }: Omit<RuleTableRequest, "flatCidrs">,
-  { declared, isLost }: { readonly declared: Map<string, string>; readonly isLost: (node: string) => boolean },
-): Promise<readonly TunnelPeer[]> {
-  let actualPeers = await tunnel.peers();
-  if (actualPeers === undefined) {
-    log.warn("the WireGuard interface is gone, recreating it", { interface: tunnelName });
-    await tunnel.open();
-    declared.clear();
-    actualPeers = (await tunnel.peers()) ?? [];
-  }
-  const peerChanges = renderPeerChanges(actualPeers, peers, { declared, isLost, keepaliveSeconds });
-  if (peerChanges.length > 0) await tunnel.set(peerChanges);
-  declared.clear();
-  for (const { publicKey, endpoint } of peers) if (endpoint !== undefined) declared.set(publicKey, endpoint);
-
+/** Returns the board's addresses. */
+export async function reconcileBridge(
+  links: Links,
+  { podCidr, serviceCidr }: { readonly podCidr: string; readonly serviceCidr: string },
+): Promise<readonly InterfaceAddress[]> {
   const addresses = await links.addresses();
   const ofBridge = addresses.filter(({ link }) => link === bridgeName).map(({ address, bits }) => `${address}/${bits}`);
   const bridgeChanges = renderBridge(ofBridge.length > 0 ? ofBridge : await links.addressesOf(bridgeName), podCidr);
   if (bridgeChanges.length > 0) await links.batch(bridgeChanges);
-  // After the bridge, because a route's source must be an address of the board.
+  const routes = await links.routesVia(bridgeName);
+  const routeChanges = [...renderBridgeUp(routes, podCidr), ...renderServiceRoute(routes, serviceCidr, podCidr)];
+  if (routeChanges.length > 0) await links.batch(routeChanges);
+  return addresses;
+}
+
+export interface TunnelRequest {
+  readonly podCidr: string;
+  readonly peers: readonly MeshPeer[];
+  readonly addresses: readonly InterfaceAddress[];
+  readonly keepaliveSeconds: number | undefined;
+  /** The peers' endpoints by public key, as their Nodes had them at the last check. It is brought up to date. */
+  readonly declared: Map<string, string>;
+  readonly isLost: (node: string) => boolean;
+  /** By node, where the path was found to carry less than it should. */
+  readonly mtuLimits: ReadonlyMap<string, number>;
+}
+
+export interface TunnelState {
+  /** As they were before. */
+  readonly peers: readonly TunnelPeer[];
+  /** Of the routes, by node. */
+  readonly mtus: ReadonlyMap<string, number>;
+}
+
+/** After the bridge, because a route's source must be an address of the board. */
+export async function reconcileTunnel(tunnel: Tunnel, links: Links, request: TunnelRequest): Promise<TunnelState> {
+  const { podCidr, peers, addresses, declared, mtuLimits } = request;
+  let actualPeers = await tunnel.peers();
+  const routes = actualPeers === undefined ? [] : await links.routesVia(tunnelName);
+  // An interface that is down has no routes.
+  if (actualPeers === undefined || (routes.length === 0 && peers.length > 0)) await tunnel.open();
+  if (actualPeers === undefined) declared.clear();
+  actualPeers ??= (await tunnel.peers()) ?? [];
+  const peerChanges = renderPeerChanges(actualPeers, peers, request);
+  if (peerChanges.length > 0) await tunnel.set(peerChanges);
+  declared.clear();
+  for (const { publicKey, endpoint } of peers) if (endpoint !== undefined) declared.set(publicKey, endpoint);
+
   const endpoints = new Map(actualPeers.map(({ publicKey, endpoint }) => [publicKey, endpoint]));
   const sized = peers.map((peer) => {
     const endpoint = peer.via === undefined ? (endpoints.get(peer.publicKey) ?? peer.endpoint) : undefined;
-    return { ...peer, mtu: pathMtu(endpoint, addresses) };
+    const expected = pathMtu(endpoint, addresses);
+    return { ...peer, mtu: Math.min(expected, mtuLimits.get(peer.node) ?? expected) };
   });
-  const routeChanges = renderRoutes(await links.routesVia(tunnelName), sized, podCidr);
+  const routeChanges = renderRoutes(routes, sized, podCidr);
   if (routeChanges.length > 0) await links.batch(routeChanges);
-
-  const serviceRoute = renderServiceRoute(await links.routesVia(bridgeName), serviceCidr, podCidr);
-  if (serviceRoute.length > 0) await links.batch(serviceRoute);
-
-  await ruleTable.ensure(renderRuleTable({ podCidr, flatCidrs: [podCidrFleet, serviceCidr], api, dns }));
-  await links.forwardPackets();
-  return actualPeers;
+  return { peers: actualPeers, mtus: new Map(sized.map(({ node, mtu }) => [node, mtu])) };
 }

@@ -9,6 +9,7 @@ import { Controller } from "../../src/client/controller.ts";
 import { registerTelemetryMetrics } from "../../src/daemon/voter/voter-telemetry.ts";
 import { silentLogger } from "../../src/lib/logger.ts";
 import { MetricRegistry } from "../../src/lib/metrics.ts";
+import { HealthTable } from "../../src/lib/parts/health-table.ts";
 import { seededRandom } from "../../src/lib/random.ts";
 import { renderMetrics } from "../../src/lib/render-metrics.ts";
 import { VirtualClock } from "../../src/lib/testing/virtual-clock.ts";
@@ -29,7 +30,11 @@ async function shownNames(): Promise<ReadonlySet<string>> {
   registerTelemetryMetrics(registry, { readerCount: 0, messagesSent: 0 }, { connected: new Set() });
   const environment = { clock, random: seededRandom(1), log: silentLogger, metrics: registry };
   new Controller({ ...environment, name: "test", reconcile: async () => ({ kind: "done" }) });
-  const board = await boardMetrics(boardGauge("/tmp"), { pods: () => 0, isConnected: () => true })();
+  const board = await boardMetrics(boardGauge("/tmp"), {
+    pods: () => 0,
+    isConnected: () => true,
+    health: new HealthTable(clock),
+  })();
   const voter = await openMeteredVoter(registry);
   const text = `${renderMetrics(registry.families)}${board}`;
   await voter.close();

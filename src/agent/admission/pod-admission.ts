@@ -15,7 +15,7 @@ import { type BoardAbilities, planAdmission, type Refusal } from "./plan.ts";
  * A pod that does not fit is considered again after this time. A label, or the end of the pod that had the port, may
  * reach the board after the pod.
  */
-const secondLookMs = 1000;
+const secondCheckMs = 1000;
 
 export class PodAdmission {
   readonly #context: Pick<AgentContext, "clock" | "events" | "report">;
@@ -71,7 +71,7 @@ export class PodAdmission {
     const uid = uidOf(pod);
     const nowMs = this.#context.clock.monotonicMs();
     const sinceMs = this.#doubtedMs.get(uid) ?? nowMs;
-    if (refusal !== undefined && nowMs - sinceMs < secondLookMs) {
+    if (refusal !== undefined && nowMs - sinceMs < secondCheckMs) {
       this.#doubtedMs.set(uid, sinceMs);
       return;
     }
@@ -101,7 +101,7 @@ export class PodAdmission {
     this.#cancelSecondCheck();
     if (this.#doubtedMs.size === 0) return;
     const { clock } = this.#context;
-    const dueMs = Math.min(...this.#doubtedMs.values()) + secondLookMs;
+    const dueMs = Math.min(...this.#doubtedMs.values()) + secondCheckMs;
     this.#cancelSecondCheck = clock.after(Math.max(0, dueMs - clock.monotonicMs()), this.#onSecondCheck);
   }
 }

@@ -42,7 +42,7 @@ export function diskPressure(
       ? [`less than ${dataMarks.percentMin} % of the disk with the board's data was free`]
       : []),
   ];
-  return reasons.length === 0 ? undefined : `${reasons.join("; ")}: see \`bramble doctor\` on the board`;
+  return reasons.length === 0 ? undefined : reasons.join("; ");
 }
 
 /**

@@ -1,20 +1,17 @@
 /** Evicts pods that write more to the board's disk than their own limits allow. Measures only pods with such limits. */
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import { type Clock, delay } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
+import type { Part } from "../../lib/parts/part-loop.ts";
+import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import type { Eviction } from "../pod/eviction.ts";
 import { label, observePods } from "../pod/observed-pod.ts";
-import { type DiskUse, type Runtime, RuntimeUnavailableError } from "../ports.ts";
+import type { DiskUse, Runtime } from "../ports.ts";
 import { diskExcess, emptyDirsOnDisk, limitedParts } from "./disk-limits.ts";
 
 const checkMs = 30_000;
 
 export interface DiskLimitsOptions {
   readonly runtime: Pick<Runtime, "list" | "diskUse">;
-  readonly clock: Clock;
-  readonly log: Logger;
   /** The pods that the board is to run, by uid. */
   readonly pods: () => ReadonlyMap<string, Pod>;
   /** What a volume in the pod's own directory takes. */
@@ -22,22 +19,26 @@ export interface DiskLimitsOptions {
   readonly evict: (podUid: string, eviction: Eviction) => void;
 }
 
-/** Resolves when `signal` aborts. */
-export async function keepDiskLimits(options: DiskLimitsOptions, signal: AbortSignal): Promise<void> {
-  const { clock, log } = options;
-  while (!signal.aborted) {
-    await delay(clock, checkMs, signal).catch(() => {});
-    try {
-      if (!signal.aborted) await look(options);
-    } catch (thrown) {
-      // `engine-watch` reports that the engine is down.
-      const isKnown = thrown instanceof RuntimeUnavailableError || signal.aborted;
-      if (!isKnown) log.warn("cannot measure what pods have written, will retry", { error: messageOf(thrown) });
-    }
-  }
+export function diskLimitsPart(options: DiskLimitsOptions): Part {
+  return {
+    name: "disk-limits",
+    failure: {
+      reason: "DiskLimitsNotKept",
+      message: "what pods have written cannot be measured, so their limits for ephemeral storage have no effect",
+      remedy: "see bramble doctor on the board",
+      condition: "Degraded",
+    },
+    isReportedElsewhere: isEngineAway,
+    reconcileMsMax: slowDiskMs,
+    retryMsMax: checkMs,
+    async reconcile() {
+      await evictExcess(options);
+      return { againMs: checkMs };
+    },
+  };
 }
 
-async function look({ runtime, pods, volumeUse, evict }: DiskLimitsOptions): Promise<void> {
+async function evictExcess({ runtime, pods, volumeUse, evict }: DiskLimitsOptions): Promise<void> {
   const limited = Array.from(pods()).filter(
     ([, pod]) => !isPodFinished(pod) && !isTerminating(pod) && limitedParts(pod).emptyDirs,
   );

@@ -7,7 +7,7 @@ import { label } from "../pod/observed-pod.ts";
 import type { StoredImage } from "../ports.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "../testing/test-board.ts";
-import { removable, watchDiskSpace } from "./watch-disk-space.ts";
+import { diskSpacePart, removable } from "./watch-disk-space.ts";
 
 /** On the simulated engine each image takes a tenth of the disk. */
 describe("a disk that images fill", () => {
@@ -21,22 +21,16 @@ describe("a disk that images fill", () => {
 
   const look = async (images: readonly string[], needed: readonly string[] | undefined) => {
     const runtime = new SimulatedRuntime({ clock, images });
-    const abort = new AbortController();
-    const done = watchDiskSpace(
-      {
-        runtime,
-        clock,
-        log: silentLogger,
-        dataSpace: undefined,
-        neededImages: () => needed,
-        isPressed: () => pressures.at(-1) !== undefined,
-        onCheck: (pressure) => pressures.push(pressure),
-      },
-      abort.signal,
-    );
-    await eventually("the disk was looked at", () => pressures.length > 0);
-    abort.abort();
-    await done;
+    const part = diskSpacePart({
+      runtime,
+      clock,
+      log: silentLogger,
+      dataSpace: undefined,
+      neededImages: () => needed,
+      isPressed: () => pressures.at(-1) !== undefined,
+    });
+    const outcome = await part.reconcile(undefined, new AbortController().signal);
+    pressures.push(outcome?.faults?.[0]?.message);
     return (await runtime.images()).flatMap(({ names }) => names);
   };
   const old = Array.from({ length: 5 }, (_, index) => `old:${index}`);

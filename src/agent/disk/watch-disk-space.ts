@@ -1,11 +1,12 @@
 /** Removes unused images when the disk fills up, and reports disk pressure if that does not help. */
 import { fullImageName } from "../../api/rules/scheduling/image-name.ts";
-import { type Clock, delay } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
+import type { Clock } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
+import type { Part } from "../../lib/parts/part-loop.ts";
+import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import { label } from "../pod/observed-pod.ts";
-import { type DiskSpace, type Runtime, RuntimeUnavailableError, type StoredImage } from "../ports.ts";
+import type { DiskSpace, Runtime, StoredImage } from "../ports.ts";
 import { diskPressure, type Marks, needsSpace } from "./disk-pressure.ts";
 
 const checkMs = 60_000;
@@ -32,37 +33,46 @@ export interface DiskSpaceOptions {
   readonly hasEnded?: (uid: string) => boolean;
   /** When unused images are removed; a kubelet's values unless given. */
   readonly marks?: Marks;
-  /** The condition `DiskPressure` of the board's Node. */
+  /** Whether the Node has the condition `DiskPressure`. */
   readonly isPressed: () => boolean;
   /** Called after images were removed. */
   readonly onRemoved?: () => void;
-  /** Called after every check, with the reason if a disk is too full. */
-  readonly onCheck: (pressure: string | undefined) => void;
 }
 
-/** Resolves when `signal` aborts. */
-export async function watchDiskSpace(options: DiskSpaceOptions, signal: AbortSignal): Promise<void> {
-  const { clock, log, dataSpace, isPressed, onCheck, marks, history } = options;
+export function diskSpacePart(options: DiskSpaceOptions): Part {
+  const { dataSpace, isPressed, marks, history } = options;
   // The most that was free since the images were last listed.
   let freeBytesMax = 0;
-  while (!signal.aborted) {
-    try {
+  return {
+    name: "disk",
+    failure: {
+      reason: "DiskNotChecked",
+      message: "the free space of the board's disks cannot be checked, so they may fill up",
+      remedy: "see bramble doctor on the board",
+      condition: "Degraded",
+    },
+    isReportedElsewhere: isEngineAway,
+    reconcileMsMax: slowDiskMs,
+    retryMsMax: checkMs,
+    async reconcile(_, signal) {
       const images = await makeSpace(options, signal, { keepsLogs: true });
       if (freeBytesMax - images.freeBytes > images.sizeBytes * arrivalShare) {
         await history?.images();
         freeBytesMax = 0;
       }
       freeBytesMax = Math.max(freeBytesMax, images.freeBytes);
-      const rooms = { images, data: await dataSpace?.() };
-      if (!signal.aborted) onCheck(diskPressure(rooms, isPressed(), marks));
-    } catch (thrown) {
-      // `engine-watch` reports that the engine is down.
-      const isKnown = thrown instanceof RuntimeUnavailableError || signal.aborted;
-      if (!isKnown) log.warn("cannot check the board's disks, will retry", { error: messageOf(thrown) });
-    }
-    await delay(clock, checkMs, signal).catch(() => {});
-  }
+      const message = diskPressure({ images, data: await dataSpace?.() }, isPressed(), marks);
+      return { faults: message === undefined ? [] : [{ ...diskFull, message }], againMs: checkMs };
+    },
+  };
 }
+
+const diskFull = {
+  reason: "DiskFull",
+  remedy: "see `bramble doctor` on the board",
+  condition: "DiskPressure",
+  isSteady: true,
+} as const;
 
 /**
  * Removes unused images if the disk is filling up, and then the containers of ended pods with their images. Returns the

@@ -33,7 +33,7 @@ const helloAgain = { delayMsMin: 1_000, delayMsMax: 60_000 };
 
 export interface SessionOptions {
   readonly link: AgentLink;
-  readonly slice: SliceHolder;
+  readonly slice: Pick<SliceHolder, "digest" | "take">;
   readonly version: string;
   readonly clock: Clock;
   readonly random: Random;
@@ -61,6 +61,8 @@ export class AgentSession {
   readonly #parts = new PartCollector();
   #cancelPartTimer = () => {};
   #cancelTimer = () => {};
+  /** Apart from the timer of answers, because reports go on while a new session is due. */
+  #cancelHello = () => {};
   #pending: Promise<void> = Promise.resolve();
   #ended = false;
 
@@ -82,12 +84,14 @@ export class AgentSession {
 
   end(): void {
     this.#ended = true;
+    this.#cancelHello();
     this.#cancelTimer();
     this.#forgetParts();
   }
 
   #onConnection(connected: boolean): void {
     this.#connected = connected;
+    this.#cancelHello();
     this.#cancelTimer();
     this.#forgetParts();
     if (!connected) return;
@@ -121,7 +125,8 @@ export class AgentSession {
     log.info("starting a new session with the voter", { why });
     const delayMs = this.#failures === 0 ? 0 : backoffMs(helloAgain, this.#failures - 1, random);
     this.#failures += 1;
-    this.#cancelTimer = clock.after(delayMs, () => this.#begin());
+    this.#cancelHello();
+    this.#cancelHello = clock.after(delayMs, () => this.#begin());
   }
 
   #expectAnswer(): void {
@@ -142,6 +147,8 @@ export class AgentSession {
       } catch (thrown) {
         this.#options.log.error("cannot process a message from the voter", { kind, error: messageOf(thrown) });
         this.#beginLater("unreadable message");
+        // A board that cannot store its slice must still be able to say so.
+        this.#sendReport();
       }
     });
   }

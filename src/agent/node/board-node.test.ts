@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import { testFacts } from "../testing/test-board.ts";
 import { boardNode } from "./board-node.ts";
 
@@ -9,8 +10,8 @@ const state = {
   podCidr: undefined,
   version: "test",
   engine: undefined,
-  engineAnswers: true,
-  diskPressure: undefined,
+  health: [],
+  upkeep: defaultUpkeep,
   images: undefined,
   annotations: {},
 };
@@ -39,7 +40,7 @@ it("a board is found by the former names of its labels, too, as older manifests 
 
 it("a condition has the time of its last change, so that nothing is written while nothing changes", () => {
   const { conditions: first = [] } = boardNode(state, [], 0).status;
-  expect(first).toHaveLength(4);
+  expect(first).toHaveLength(5);
   for (const { lastHeartbeatTime } of first) expect(lastHeartbeatTime).toBe("1970-01-01T00:00:00Z");
   expect(boardNode(state, first, 3_600_000).status.conditions).toEqual(first);
 });

@@ -1,11 +1,11 @@
 /** Creates the board's Node object from the board's own facts. Pure. */
 import type { NodeCondition, NodeStatus } from "../../api/kinds/node-status.ts";
-import { findCondition, withCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import { defaultUpkeep, thresholdOf, type UpkeepSettings } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import { healthConditions } from "../../api/rules/board-health.ts";
+import { thresholdOf, type UpkeepSettings } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import type { HealthRow } from "../../lib/parts/fault.ts";
 import { addressCount } from "../pod/address-book.ts";
 import type { BoardFacts } from "../ports.ts";
-import type { Pressure } from "../pressure/relieve-pressure.ts";
 
 const podsMax = 110;
 
@@ -19,15 +19,9 @@ export interface BoardState {
   readonly version: string;
   /** `docker://20.10.24`; undefined until the engine has answered once. */
   readonly engine: string | undefined;
-  readonly engineAnswers: boolean;
-  /**
-   * Why a disk is too full, or empty if none is. Undefined before the first check: then the recorded condition stays.
-   */
-  readonly diskPressure: string | undefined;
-  /** For lack of which the board evicts pods. Undefined before the first check. */
-  readonly pressures?: ReadonlySet<Pressure> | undefined;
+  readonly health: readonly HealthRow[];
   /** What the board keeps for its own programs. */
-  readonly upkeep?: UpkeepSettings;
+  readonly upkeep: UpkeepSettings;
   /** Undefined while the engine has not listed them. */
   readonly images: NodeStatus["images"];
   readonly annotations: Readonly<Record<string, string>>;
@@ -53,7 +47,7 @@ export function boardNode(state: BoardState, previous: readonly NodeCondition[],
     "ephemeral-storage": `${Math.floor(facts.storageBytes / 1024)}Ki`,
     pods: `${podCidr === undefined ? podsMax : Math.min(podsMax, addressCount(podCidr))}`,
   };
-  const allocatable = allocatableBytes(facts, state.upkeep ?? defaultUpkeep);
+  const allocatable = allocatableBytes(facts, state.upkeep);
   return {
     apiVersion: "v1",
     kind: "Node",
@@ -65,7 +59,10 @@ export function boardNode(state: BoardState, previous: readonly NodeCondition[],
         memory: `${Math.floor(allocatable.memory / 1024)}Ki`,
         "ephemeral-storage": `${Math.floor(allocatable.storage / 1024)}Ki`,
       },
-      conditions: conditions(state, previous, formatTime(nowMs)),
+      conditions: healthConditions(state.health, previous, {
+        hasPodCidr: podCidr !== undefined,
+        now: formatTime(nowMs),
+      }),
       addresses: [
         ...(address === undefined ? [] : [{ type: "InternalIP", address }]),
         { type: "Hostname", address: node },
@@ -122,55 +119,4 @@ function labelValue(text: string): string {
     .replace(/^[^a-z0-9]+/, "")
     .slice(0, 63)
     .replace(/[^a-z0-9]+$/, "");
-}
-
-function conditions(state: BoardState, previous: readonly NodeCondition[], now: string): NodeCondition[] {
-  const ready: NodeCondition = state.engineAnswers
-    ? { type: "Ready", status: "True", reason: "AgentReady", message: "the agent and its container engine are running" }
-    : {
-        type: "Ready",
-        status: "False",
-        reason: "ContainerEngineDown",
-        message: "the container engine does not answer: see `systemctl status docker` on the board",
-      };
-  let all = previous.filter(({ type }) => ownConditions.has(type));
-  const { pressures } = state;
-  const disk = pressures?.has("DiskPressure") ? shortOf("DiskPressure") : diskCondition(state.diskPressure, previous);
-  const [memory, processes] = (["MemoryPressure", "PIDPressure"] as const).map((type) =>
-    pressures === undefined
-      ? (findCondition(previous, type) ?? none(type))
-      : pressures.has(type)
-        ? shortOf(type)
-        : none(type),
-  );
-  for (const next of [memory ?? none("MemoryPressure"), disk, processes ?? none("PIDPressure"), ready]) {
-    all = withCondition(all, next, now);
-  }
-  // `kubectl describe node` would show the year 1. A later time would be written at every heartbeat.
-  return all.map((condition) => ({ ...condition, lastHeartbeatTime: condition.lastTransitionTime }));
-}
-
-const ownConditions = new Set(["MemoryPressure", "DiskPressure", "PIDPressure", "Ready"]);
-
-function diskCondition(pressure: string | undefined, previous: readonly NodeCondition[]): NodeCondition {
-  if (pressure === undefined) return findCondition(previous, "DiskPressure") ?? none("DiskPressure");
-  if (pressure === "") return none("DiskPressure");
-  return { type: "DiskPressure", status: "True", reason: "DiskFull", message: pressure };
-}
-
-const shortReasons: Readonly<Record<Pressure, readonly [reason: string, what: string]>> = {
-  MemoryPressure: ["InsufficientMemory", "memory"],
-  DiskPressure: ["DiskFull", "disk space or inodes"],
-  PIDPressure: ["InsufficientPIDs", "processes"],
-};
-
-/** The text has no measured values, because they would change with every look. */
-function shortOf(type: Pressure): NodeCondition {
-  const [reason, what] = shortReasons[type];
-  const message = `the board was short of ${what} in the last 5 minutes: see \`kubectl get events\`, and \`bramble doctor\` on the board`;
-  return { type, status: "True", reason, message };
-}
-
-function none(type: string): NodeCondition {
-  return { type, status: "False", reason: "NoPressure", message: "" };
 }

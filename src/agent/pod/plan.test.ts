@@ -150,6 +150,18 @@ describe("planPod", () => {
     });
   });
 
+  it("replaces a sandbox that a person has restarted, and stops an old container that was started again", () => {
+    const app = aContainer("app");
+    const restarted = aContainer("sandbox", { finishedAtMs: 1 });
+    expect(plan(aPod(), observe([restarted], [app]))).toMatchObject({ type: "stop", why: "sandboxLost" });
+    expect(plan(aPod(), observe([restarted], []))).toMatchObject({ type: "removeSandbox" });
+    const newer = aContainer("app", { id: "newer", attempt: 1 });
+    expect(plan(aPod(), observe([aContainer("sandbox")], [newer, app]))).toMatchObject({
+      type: "stop",
+      containers: [app],
+    });
+  });
+
   it("stops what is unhealthy or has another image, and nothing else", () => {
     expect(plan(aPod(), observe([sandbox], [app]), { unhealthy: new Set(["app"]) })).toMatchObject({
       type: "stop",

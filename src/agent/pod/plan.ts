@@ -150,7 +150,10 @@ function planEviction({ observed, memory }: PodView, pod: Pod, { freesDisk }: Ev
 /** Removes containers and sandboxes that an interrupted start, a lost sandbox or a newer attempt has left. */
 function planLeftovers(observed: ObservedPod, pod: Pod): PodPlan | undefined {
   const live = liveSandbox(observed);
-  const orphans = observed.containers.filter(({ state, sandboxId }) => state === "running" && sandboxId !== live?.id);
+  const orphans = observed.containers.filter(
+    (container) =>
+      container.state === "running" && (container.sandboxId !== live?.id || isReplaced(container, observed)),
+  );
   if (orphans.length > 0) {
     const graceSeconds = pod.spec.terminationGracePeriodSeconds;
     return { type: "stop", containers: orphans, graceSeconds, why: "sandboxLost" };
@@ -169,8 +172,14 @@ function isForgotten(container: PodContainer, observed: ObservedPod): boolean {
   return newest !== undefined && container.attempt < newest.attempt - 1;
 }
 
+/** A person may start an ended container again, while the next one of its name runs already. */
+function isReplaced(container: PodContainer, observed: ObservedPod): boolean {
+  return container !== latest(observed, container.role, container.name);
+}
+
+/** A sandbox that has ended before was restarted by a person. It has new namespaces, which its containers may not share. */
 function liveSandbox(observed: ObservedPod): PodContainer | undefined {
-  return observed.sandboxes.find(({ state }) => state === "running");
+  return observed.sandboxes.find(({ state, finishedAtMs }) => state === "running" && finishedAtMs === undefined);
 }
 
 function planSandbox({ observed, memory, nowMs }: PodView, pod: Pod): PodPlan | undefined {

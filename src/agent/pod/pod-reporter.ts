@@ -25,6 +25,12 @@ export class PodReporter {
     this.#last = undefined;
   }
 
+  /** Reports the last status once more. */
+  repeat(pod: Pod): void {
+    const { namespace = "default", name, uid = "" } = pod.metadata;
+    this.#context.report({ type: "podStatus", namespace, name, uid, status: this.#last ?? pod.status });
+  }
+
   /** When the pod came to this board: the `startTime` in its status. */
   startMs(pod: Pod): number {
     return Date.parse(this.#last?.startTime ?? pod.status.startTime ?? "") || this.#firstSeenMs;

@@ -138,6 +138,21 @@ export class PodWorker {
     return isEnding(this.pod);
   }
 
+  /** Whether the pod has been connected to the board's bridge, and no step is changing that. */
+  get isAttached(): boolean {
+    return this.#attachedSandbox !== undefined && this.#running === undefined && !this.isEnding;
+  }
+
+  /** Connects the pod again, with the sandbox that the engine shows now. */
+  attachAgain(): void {
+    this.#attachedSandbox = undefined;
+    this.compare();
+  }
+
+  reportAgain(): void {
+    if (this.pod !== undefined) this.#reporter.repeat(this.pod);
+  }
+
   /** The slice has changed. Wakes the worker only if this concerns the pod. */
   sliceChanged(): void {
     const { slice, node } = this.#context;

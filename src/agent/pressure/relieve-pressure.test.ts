@@ -1,14 +1,14 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { podResource } from "../../api/kinds/pod.ts";
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
-import { silentLogger } from "../../lib/logger.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
+import { partContext } from "../../lib/testing/part-context.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
 import { plainContainer } from "../testing/plain-container.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "../testing/test-board.ts";
-import { relievePressure } from "./relieve-pressure.ts";
+import { pressurePart } from "./relieve-pressure.ts";
 
 const mebibyte = 1024 ** 2;
 const uses = () => ({ memoryBytes: 20 * mebibyte, diskBytes: 0 });
@@ -26,7 +26,7 @@ describe("a board that is short of memory", () => {
     engine = new SimulatedRuntime({ clock, images: ["busybox:test"], uses });
     board = await TestBoard.make(engine, clock);
     const processes = { total: 1_000, free: 900 };
-    board.room = { boardCapacity: async () => ({ memory: { total: 512 * mebibyte, free }, processes }) };
+    board.options = { boardCapacity: async () => ({ memory: { total: 512 * mebibyte, free }, processes }) };
     board.voter.put(nodeObject, podObject("web"));
     await board.startAgent();
     board.voter.connect();
@@ -87,7 +87,7 @@ it("a board whose disk a pod fills evicts that pod, and keeps nothing of it but 
     reads += 1;
     return engine.imageSpace();
   };
-  board.room = { dataSpace };
+  board.options = { dataSpace };
   const containers = [{ name: "greedy", image: "busybox:test" }];
   board.voter.put(nodeObject, podObject("modest"), podObject("greedy", { containers }));
   await board.startAgent();
@@ -130,44 +130,35 @@ it("a board whose card is full of other data keeps its pods, and does not count 
   await engine.create({ ...plainContainer, name: "photos", image: "busybox:test", labels });
   let counts = 0;
   const evicted: string[] = [];
-  const ending = new AbortController();
-  const ended = relievePressure(
-    {
-      runtime: engine,
-      clock,
-      log: silentLogger,
-      thresholds: defaultUpkeep.evictionHard,
-      boardCapacity: undefined,
-      dataSpace: () => engine.imageSpace(),
-      volumesOf: async () => {
-        counts += 1;
-        return { bytes: 0, inodes: 0 };
-      },
-      freeDisk: async () => {},
-      pods: () => new Map([["uid-photos", pod]]),
-      evict: (uid) => evicted.push(uid),
-      isPressed: () => false,
-      onPressure: () => {},
+  const part = pressurePart({
+    runtime: engine,
+    ...partContext(clock),
+    thresholds: defaultUpkeep.evictionHard,
+    boardCapacity: undefined,
+    dataSpace: () => engine.imageSpace(),
+    volumesOf: async () => {
+      counts += 1;
+      return { bytes: 0, inodes: 0 };
     },
-    ending.signal,
-  );
-  // A look has ended when the timer of the next one is set.
-  const lookEnds = () => eventually("the look ends", () => clock.pending === 1);
-  const look = () => {
+    freeDisk: async () => {},
+    pods: () => new Map([["uid-photos", pod]]),
+    evict: (uid) => evicted.push(uid),
+    isPressed: () => false,
+    onCalm: () => {},
+  });
+  const check = () => {
     clock.advance(checkMs);
-    return lookEnds();
+    return part.reconcile(undefined, new AbortController().signal);
   };
-  await lookEnds();
+  await check();
   const bothThresholds = 2;
   expect(counts).toBe(bothThresholds);
-  for (let looks = 0; looks < 5; looks += 1) await look();
+  for (let checks = 0; checks < 5; checks += 1) await check();
   expect(counts).toBe(bothThresholds);
   otherBytes += 8 * mebibyte;
-  await look();
+  await check();
   expect(counts).toBe(2 * bothThresholds);
   expect(evicted).toEqual([]);
-  ending.abort();
-  await ended;
 });
 
 it("a board that counts the files of its pods can stop at once", async () => {
@@ -184,7 +175,7 @@ it("a board that counts the files of its pods can stop at once", async () => {
     isCounting = true;
     return new Promise<never>(() => {});
   };
-  board.room = { dataSpace: () => engine.imageSpace(), directoryUse };
+  board.options = { dataSpace: () => engine.imageSpace(), directoryUse };
   board.voter.put(nodeObject, podObject("web"));
   await board.startAgent();
   board.voter.connect();

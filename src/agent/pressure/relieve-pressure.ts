@@ -4,12 +4,13 @@
  */
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { EvictionThresholds } from "../../api/rules/node-pressure/upkeep-settings.ts";
-import { type Clock, delay, untilNext } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
+import { untilNext } from "../../lib/clock.ts";
+import type { Fault } from "../../lib/parts/fault.ts";
+import type { Part, PartContext } from "../../lib/parts/part-loop.ts";
+import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import type { Eviction } from "../pod/eviction.ts";
 import { label, observePods } from "../pod/observed-pod.ts";
-import { type BoardCapacity, type DiskSpace, type Runtime, RuntimeUnavailableError } from "../ports.ts";
+import type { BoardCapacity, DiskSpace, Runtime } from "../ports.ts";
 import { measurePods, type PodMeter } from "./measure-pods.ts";
 import { evictionMessage, evictionOrder, worthShareMin } from "./rank-pods.ts";
 import { type Capacities, isOfDisk, type PressureResource, type Shortage, shortagesOf } from "./shortages.ts";
@@ -29,10 +30,8 @@ const pressureOf: Readonly<Record<PressureResource, Pressure>> = {
   pids: "PIDPressure",
 };
 
-export interface PressureOptions {
+export interface PressureOptions extends PartContext {
   readonly runtime: Pick<Runtime, "list" | "imageSpace"> & PodMeter["runtime"];
-  readonly clock: Clock;
-  readonly log: Logger;
   readonly thresholds: EvictionThresholds;
   readonly boardCapacity: (() => Promise<BoardCapacity>) | undefined;
   readonly dataSpace: (() => Promise<DiskSpace>) | undefined;
@@ -44,30 +43,56 @@ export interface PressureOptions {
   readonly evict: (uid: string, eviction: Eviction) => void;
   /** Whether the Node has the condition, as it was last reported. */
   readonly isPressed: (pressure: Pressure) => boolean;
-  readonly onPressure: (pressures: ReadonlySet<Pressure>) => void;
+  /** Called after each check that finds no pressure. */
+  readonly onCalm: () => void;
 }
 
-/** Resolves when `signal` aborts. */
-export async function relievePressure(options: PressureOptions, signal: AbortSignal): Promise<void> {
-  const { clock, log, isPressed, onPressure } = options;
+export function pressurePart(options: PressureOptions): Part {
+  const { clock, health, isPressed, onCalm } = options;
+  const name = "pressure";
   const lastMs = new Map<Pressure, number>();
-  const vain: VainLooks = new Map();
+  const vain: VainChecks = new Map();
   for (const pressure of pressures) if (isPressed(pressure)) lastMs.set(pressure, clock.monotonicMs());
-  while (!signal.aborted) {
-    try {
+  return {
+    name,
+    failure: {
+      reason: "PressureNotChecked",
+      message: "the board's free memory and disk space cannot be read, so no pod is evicted when they run out",
+      remedy: "see bramble doctor on the board",
+      condition: "Degraded",
+    },
+    isReportedElsewhere: isEngineAway,
+    reconcileMsMax: slowDiskMs,
+    async reconcile(_, signal) {
       const short = await findShortages(options);
       for (const { resource } of short) lastMs.set(pressureOf[resource], clock.monotonicMs());
-      if (signal.aborted) return;
-      onPressure(new Set(pressures.filter((one) => clock.monotonicMs() - (lastMs.get(one) ?? -calmMs) < calmMs)));
+      signal.throwIfAborted();
+      const isPresent = (one: Pressure) => clock.monotonicMs() - (lastMs.get(one) ?? -calmMs) < calmMs;
+      const faults = pressures.filter(isPresent).map(pressureFault);
+      if (faults.length === 0) onCalm();
+      // Now, so that no new pods come during the eviction, which may count the files of all pods.
+      health.set(name, faults);
       await evictFor(short, options, vain);
-    } catch (thrown) {
-      // `engine-watch` reports that the engine is down.
-      const isKnown = thrown instanceof RuntimeUnavailableError || signal.aborted;
-      if (!isKnown)
-        log.warn("cannot read the board's free memory and disk space, will retry", { error: messageOf(thrown) });
-    }
-    await delay(clock, untilNext(clock, checkMs), signal).catch(() => {});
-  }
+      return { faults, againMs: untilNext(clock, checkMs) };
+    },
+  };
+}
+
+const shortReasons: Readonly<Record<Pressure, readonly [reason: string, what: string]>> = {
+  MemoryPressure: ["InsufficientMemory", "memory"],
+  DiskPressure: ["DiskFull", "disk space or inodes"],
+  PIDPressure: ["InsufficientPIDs", "processes"],
+};
+
+function pressureFault(condition: Pressure): Fault {
+  const [reason, what] = shortReasons[condition];
+  return {
+    reason,
+    message: `the board was short of ${what} in the last 5 minutes`,
+    remedy: "see `kubectl get events`, and `bramble doctor` on the board",
+    condition,
+    isSteady: true,
+  };
 }
 
 async function findShortages(options: PressureOptions): Promise<readonly Shortage[]> {
@@ -82,10 +107,10 @@ async function readCapacities({ runtime, boardCapacity, dataSpace }: PressureOpt
 }
 
 /** When no pod was worth evicting for a disk, and how much the disk had left then. */
-type VainLooks = Map<Shortage["signal"], { readonly atMs: number; readonly available: number }>;
+type VainChecks = Map<Shortage["signal"], { readonly atMs: number; readonly available: number }>;
 
 /** Evicts one pod: the next look shows whether that was enough. */
-async function evictFor(short: readonly Shortage[], options: PressureOptions, vain: VainLooks): Promise<void> {
+async function evictFor(short: readonly Shortage[], options: PressureOptions, vain: VainChecks): Promise<void> {
   if (short.length === 0) return;
   const { runtime, clock, log, pods, evict, volumesOf } = options;
   const observed = observePods(await runtime.list(label.uid));
@@ -117,7 +142,7 @@ async function evictFor(short: readonly Shortage[], options: PressureOptions, va
 }
 
 /** Counting files reads much of a card. It is of no use again until a pod can have written enough to be worth it. */
-function isStillVain({ signal, available, threshold }: Shortage, vain: VainLooks, nowMs: number): boolean {
+function isStillVain({ signal, available, threshold }: Shortage, vain: VainChecks, nowMs: number): boolean {
   const last = vain.get(signal);
   return last !== undefined && nowMs - last.atMs < calmMs && last.available - available < worthShareMin * threshold;
 }

@@ -35,7 +35,7 @@ export class PodProbes {
    * counted as not ready, every restart of the agent would remove them from their Services.
    */
   readonly undecided = new Set<string>();
-  #hasLooked = false;
+  #hasChecked = false;
 
   constructor(options: PodProbesOptions) {
     this.#options = options;
@@ -53,7 +53,7 @@ export class PodProbes {
     for (const [id, [container, spec]] of running) {
       if (!this.#ends.has(id)) this.#watch(container, spec, reportedReady(pod, id));
     }
-    this.#hasLooked ||= pod !== undefined;
+    this.#hasChecked ||= pod !== undefined;
   }
 
   stop(): void {
@@ -67,7 +67,7 @@ export class PodProbes {
     if (spec.readinessProbe !== undefined && !wasReady) this.unready.add(id);
     const first = spec.startupProbe ?? spec.readinessProbe;
     const isAsked = first !== undefined && this.#ranMs(container) >= (first.initialDelaySeconds ?? 0) * 1000;
-    if (!this.#hasLooked && !wasReady && isAsked) this.undecided.add(id);
+    if (!this.#hasChecked && !wasReady && isAsked) this.undecided.add(id);
     if (spec.startupProbe === undefined || wasReady) {
       this.#watchStarted(container, spec);
       return;

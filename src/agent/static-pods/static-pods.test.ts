@@ -9,12 +9,10 @@ import { podResource } from "../../api/kinds/pod.ts";
 import { BoardCable } from "../../boards/testing/board-cable.ts";
 import { SmallFleet } from "../../boards/testing/small-fleet.ts";
 import { makePod } from "../../client/testing/objects.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { seededRandom } from "../../lib/random.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { manifestFolder } from "../../platform/manifests/manifest-folder.ts";
-import { startAgent } from "../start-agent.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
+import { startTestAgent } from "../testing/start-test-agent.ts";
 import { TestMounts, TestSliceStore, testFacts } from "../testing/test-board.ts";
 import { readKeptManifests } from "./kept-manifests.ts";
 
@@ -51,30 +49,18 @@ describe("static pods", { timeout: 4 * timeoutMs }, () => {
   });
 
   async function start(): Promise<void> {
-    const abort = new AbortController();
-    const agent = await startAgent(
-      {
-        node: "b2",
-        dataDir: directory,
-        version: "v1.32.0+bramble.test",
-        runtime: engine,
-        network: { attach: async () => [], detach: async () => {} },
-        mounts: new TestMounts(),
-        link: cable,
-        sliceStore: store,
-        boardFacts: { ...testFacts, hostname: "b2" },
-        manifests: [manifestFolder(folder)],
-        clock: fleet.test.clock,
-        random: seededRandom(1),
-        log: silentLogger,
-        annotations: {},
-      },
-      abort.signal,
-    );
-    stopAgent = async () => {
-      abort.abort(new Error("stopped"));
-      await agent.stopped;
-    };
+    const agent = await startTestAgent({
+      node: "b2",
+      dataDir: directory,
+      runtime: engine,
+      mounts: new TestMounts(),
+      link: cable,
+      sliceStore: store,
+      facts: { ...testFacts, hostname: "b2" },
+      manifests: [manifestFolder(folder)],
+      clock: fleet.test.clock,
+    });
+    stopAgent = async () => agent[Symbol.asyncDispose]();
   }
 
   /** Files take real time, and everything else virtual time. */

@@ -3,9 +3,10 @@
  * does not affect others, and its last good version stays in force.
  */
 import type { Pod } from "../../api/kinds/pod.ts";
-import { type Clock, delay, untilNext } from "../../lib/clock.ts";
+import { type Clock, untilNext } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
+import type { Part } from "../../lib/parts/part-loop.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { Manifest, ManifestSource } from "../ports.ts";
 import { type ChosenPods, choosePods, type ManifestWithPods } from "./choose-pods.ts";
@@ -66,19 +67,27 @@ export class StaticPods {
     if (sources.length === 0 && this.#kept.manifests.length > 0) await this.#keep();
   }
 
-  /** Reads each source again and again until `signal` aborts. To be called after `load`. */
-  async follow(signal: AbortSignal): Promise<void> {
+  /** One for each source, which it reads again and again. To be run after `load`. */
+  get parts(): readonly Part[] {
     const { clock, sources, onChange } = this.#options;
-    await Promise.all(
-      sources.map(async (source) => {
-        // The folders have just been read.
-        let isDue = source.type === "http";
-        for (; !signal.aborted; isDue = true) {
+    return sources.map((source) => {
+      // The folders have just been read.
+      let isDue = source.type === "http";
+      return {
+        name: `static-pods-${source.type}`,
+        failure: {
+          reason: "StaticPodsFailed",
+          message: `changes of the manifests in ${source.place} do not take effect`,
+          remedy: "see journalctl -u bramble on the board",
+          condition: "Degraded",
+        },
+        reconcile: async (_, signal) => {
           if (isDue && (await this.#read(source, signal))) onChange();
-          await delay(clock, untilNext(clock, source.intervalMs), signal).catch(() => {});
-        }
-      }),
-    );
+          isDue = true;
+          return { againMs: untilNext(clock, source.intervalMs) };
+        },
+      };
+    });
   }
 
   /** Returns whether other pods are wanted now. Never throws. */

@@ -3,7 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { silentLogger } from "../../lib/logger.ts";
+import { runPart } from "../../lib/parts/part-loop.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
+import { partContext } from "../../lib/testing/part-context.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import type { ManifestSource } from "../ports.ts";
 import { readKeptManifests } from "./kept-manifests.ts";
@@ -31,7 +33,7 @@ it("a server that cannot be reached is reported once, whatever the network says 
   });
   const abort = new AbortController();
   await pods.load(abort.signal);
-  const following = pods.follow(abort.signal);
+  const following = Promise.all(pods.parts.map((part) => runPart(part, partContext(clock), abort.signal)));
   await eventually("several tries", () => {
     clock.advance(20_000);
     return tries >= 4;

@@ -124,6 +124,21 @@ export class SimulatedRuntime implements Runtime {
     return Array.from(this.#containers.values(), ({ seen }) => seen);
   }
 
+  /** Set by a test: the engine keeps its connections open and answers no ping. */
+  isFrozen = false;
+
+  async ping(): Promise<void> {
+    this.#check();
+    if (this.isFrozen) await new Promise(() => {});
+  }
+
+  /** For how long it had been silent at each attempt to revive it. */
+  readonly revivals: number[] = [];
+
+  revive(silentMs: number): void {
+    this.revivals.push(silentMs);
+  }
+
   async version() {
     this.#check();
     return { name: "simulated", version: "1" };

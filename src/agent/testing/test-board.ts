@@ -8,14 +8,12 @@ import { join } from "node:path";
 import type { HostPort } from "../../api/kinds/host-ports.ts";
 import type { BoardServiceChange } from "../../api/services/board-service.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { seededRandom } from "../../lib/random.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
 import { sliceKey } from "../../protocol/board-link.ts";
 import type { FleetChange } from "../../protocol/fleet-part.ts";
 import type { NameResolution } from "../pod/pod-files.ts";
 import type { BoardFacts, Mounts, NfsShare, PodNetwork, Runtime, SliceStore } from "../ports.ts";
-import { type Agent, type AgentOptions, startAgent } from "../start-agent.ts";
+import { startTestAgent, type TestAgent, type TestAgentOptions } from "./start-test-agent.ts";
 import { TestVoter } from "./test-voter.ts";
 
 export const testFacts: BoardFacts = {
@@ -91,6 +89,10 @@ class TestNetwork implements PodNetwork {
     return hostPorts.map(({ port }) => port).filter((port) => port === sshPort);
   }
 
+  isAttached(podUid: string): boolean {
+    return this.attached.has(podUid);
+  }
+
   async detach(podUid: string): Promise<void> {
     this.attached.delete(podUid);
   }
@@ -153,11 +155,11 @@ export class TestBoard {
   readonly services: BoardServiceChange[] = [];
   readonly dataDir: string;
   facts = testFacts;
-  /** What is left of the board, for agents that start from now on. */
-  room: Pick<AgentOptions, "boardCapacity" | "dataSpace" | "directoryUse" | "cloneRepository" | "archiver"> = {};
+  /** For agents that start from now on. */
+  options: Partial<TestAgentOptions> = {};
   readonly #runtime: Runtime;
   readonly #clock: Clock;
-  #running: { readonly agent: Agent; readonly abort: AbortController } | undefined;
+  #agent: TestAgent | undefined;
 
   private constructor(dataDir: string, runtime: Runtime, clock: Clock, mounts: Mounts) {
     this.mounts = mounts;
@@ -171,46 +173,32 @@ export class TestBoard {
   }
 
   async startAgent(): Promise<void> {
-    const abort = new AbortController();
-    const agent = await startAgent(
-      {
-        node: "b1",
-        dataDir: this.dataDir,
-        version: "v1.32.0+bramble.test",
-        runtime: this.#runtime,
-        network: this.network,
-        mounts: this.mounts,
-        link: this.voter,
-        sliceStore: this.store,
-        boardFacts: this.facts,
-        clock: this.#clock,
-        random: seededRandom(1),
-        log: silentLogger,
-        annotations: { "bramble.io/wireguard-public-key": "key" },
-        onServices: (change) => this.services.push(change),
-        ...this.room,
+    const { dataDir, network, mounts, facts } = this;
+    const own = { node: "b1", dataDir, network, mounts, facts, link: this.voter, sliceStore: this.store };
+    this.#agent = await startTestAgent(
+      { ...own, runtime: this.#runtime, clock: this.#clock, ...this.options },
+      (context) => {
+        context.reporter.node.annotate({ "bramble.io/wireguard-public-key": "key" });
+        context.desired.services.subscribe((change) => this.services.push(change));
       },
-      abort.signal,
     );
-    this.#running = { agent, abort };
   }
 
   setNameResolution(resolution: NameResolution): void {
-    this.#running?.agent.setNameResolution(resolution);
+    this.#agent?.nameResolution.send(resolution);
   }
 
   async shutDownPods(): Promise<void> {
-    await this.#running?.agent.shutDownPods(async () => {});
+    await this.#agent?.shutDownPods(async () => {});
   }
 
   async endPodsBeforeEngine(): Promise<void> {
-    await this.#running?.agent.endPodsBeforeEngine();
+    await this.#agent?.endPodsBeforeEngine();
   }
 
   async stopAgent(): Promise<void> {
-    this.#running?.abort.abort(new Error("stopped"));
-    await this.#running?.agent.stopped;
-    this.#running = undefined;
+    await this.#agent?.[Symbol.asyncDispose]();
+    this.#agent = undefined;
   }
 
   async remove(): Promise<void> {

@@ -13,7 +13,7 @@ it("neither a pod nor its board waits for a silent Git server to end", async () 
     clones += 1;
     return new Promise((_resolve, reject) => signal?.addEventListener("abort", () => reject(new Error("interrupted"))));
   };
-  board.room = { cloneRepository };
+  board.options = { cloneRepository };
   const volumes = [{ name: "site", gitRepo: { repository: "https://example.com/site.git" } }];
   board.voter.put(nodeObject, podObject("deleted", { volumes }), podObject("kept", { volumes }));
   await board.startAgent();

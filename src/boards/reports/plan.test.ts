@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { nodeSchema } from "../../api/kinds/node.ts";
 import { makeNode, makePod, makeVolume } from "../../client/testing/objects.ts";
 import {
   planEventReport,
@@ -25,6 +26,18 @@ const recycled = (phase: string) =>
     spec: { persistentVolumeReclaimPolicy: "Recycle" },
     status: { phase },
   });
+
+it("Ready stays the last condition of a Node that gets further ones", () => {
+  const withConditions = (...types: string[]) =>
+    nodeSchema.parse({
+      apiVersion: "v1",
+      kind: "Node",
+      metadata: { name: "b1" },
+      status: { conditions: types.map((type) => ({ type, status: "True" })) },
+    });
+  const decision = planNodeReport("b1", withConditions("Degraded", "Ready"), withConditions("Ready"));
+  expect(decision).toMatchObject({ status: { conditions: [{ type: "Degraded" }, { type: "Ready" }] } });
+});
 
 describe("what a board may say", () => {
   it.each([

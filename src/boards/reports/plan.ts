@@ -53,7 +53,10 @@ export function planNodeReport(
   const labels = { ...current.metadata.labels, ...metadata.labels };
   const annotations = { ...current.metadata.annotations, ...metadata.annotations };
   const nextMetadata = { ...current.metadata, labels, annotations };
-  const conditions = mergedConditions(current.status.conditions, status.conditions);
+  // Many scripts take the last condition for Ready.
+  const conditions = mergedConditions(current.status.conditions, status.conditions)?.toSorted(
+    (one, other) => Number(one.type === "Ready") - Number(other.type === "Ready"),
+  );
   const nextStatus = {
     ...current.status,
     ...withAdvertised(status, current.status.capacity),

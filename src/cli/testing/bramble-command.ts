@@ -32,6 +32,7 @@ const noActions: CliActions = {
   leave: unexpected,
   uninstall: unexpected,
   ownNode: unexpected,
+  ownHealth: async () => undefined,
   staticPodProblems: async () => [],
   meshPeers: unexpected,
   localPods: unexpected,

@@ -20,6 +20,7 @@ import {
 } from "../../api/rules/ingress/ingress-routes.ts";
 import { orderedCertificates } from "../../api/rules/ingress/ordered-certificates.ts";
 import { externalServer, findServicePort } from "../../api/rules/ingress/service-port.ts";
+import { lacksNetwork } from "../../api/rules/scheduling/board-taints.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
 import { parseAddress } from "../../lib/ipv4.ts";
 import { sameJson } from "../../lib/same-json.ts";
@@ -84,11 +85,12 @@ function classProblem(ingress: Ingress, { classes }: IngressWorld): readonly Ing
   return [{ ingress, reason: "IngressClassNotFound", message }];
 }
 
-/** Those whose proxies listen for Ingresses of this class. */
+/** Those whose proxies listen for Ingresses of this class, and can reach pods. */
 export function boardsServing(ingressClass: IngressClass, nodes: Iterable<Node>): readonly Node[] {
-  return Array.from(nodes).filter(({ metadata: { labels, annotations } }) => {
+  return Array.from(nodes).filter((node) => {
+    const { labels, annotations } = node.metadata;
     const isListening = (annotations?.[ingressPortsAnnotation] ?? "") !== "";
-    return isListening && servesClass(labels, ingressClass);
+    return isListening && !lacksNetwork(node) && servesClass(labels, ingressClass);
   });
 }
 

@@ -2,7 +2,7 @@
 import type { Node } from "../../api/kinds/node.ts";
 import type { NodeCondition } from "../../api/kinds/node-status.ts";
 import { findCondition } from "../../api/meta/condition.ts";
-import { networkUnavailable } from "../../api/rules/scheduling/board-taints.ts";
+import { networkUnavailable, noPodAddresses } from "../../api/rules/scheduling/board-taints.ts";
 import { AddressMap } from "../../lib/address-map.ts";
 import { formatPrefix, type Prefix, parsePrefix } from "../../lib/ipv4.ts";
 
@@ -22,8 +22,6 @@ export interface IpamPlan {
   /** New conditions of boards for which no range is left, and of boards that have one again. */
   readonly conditions: readonly ConditionChange[];
 }
-
-const noAddresses = "CIDRNotAvailable";
 
 /**
  * The size of a board's range depends on how much of the fleet's network is in use. In a /16, 256 boards get as many
@@ -61,7 +59,8 @@ export function planNodeIpam(fleet: Prefix, nodes: readonly Node[]): IpamPlan {
     map.take(range);
     assign.push({ node, podCIDR: formatPrefix(range) });
   }
-  const isMarked = ({ status }: Node) => findCondition(status.conditions, networkUnavailable)?.reason === noAddresses;
+  const isMarked = ({ status }: Node) =>
+    findCondition(status.conditions, networkUnavailable)?.reason === noPodAddresses;
   const served = nodes.filter((node) => node.spec.podCIDR !== undefined && isMarked(node));
   const unmarked = exhausted.filter((node) => !isMarked(node));
   return { assign, conditions: [...unmarked.map((node) => without(node, fleet)), ...served.map(withRange)] };
@@ -79,7 +78,7 @@ function without(node: Node, fleet: Prefix): ConditionChange {
   const message =
     `the fleet has no pod addresses left in ${formatPrefix(fleet)}: delete the Nodes of boards that are gone, ` +
     "or drain a board that has a /24 and delete its Node, which then returns with a smaller range";
-  return { node, condition: { type: networkUnavailable, status: "True", reason: noAddresses, message } };
+  return { node, condition: { type: networkUnavailable, status: "True", reason: noPodAddresses, message } };
 }
 
 function withRange(node: Node): ConditionChange {

@@ -4,7 +4,7 @@ import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { makeNode, makePod, readyConditions } from "../../client/testing/objects.ts";
-import { type BoardState, type PodsOfLostBoard, planNodeLifecycle } from "./plan.ts";
+import { type BoardState, isUsable, type PodsOfLostBoard, planNodeLifecycle } from "./plan.ts";
 
 const now = "2026-01-02T00:00:00Z";
 
@@ -123,6 +123,22 @@ describe("planNodeLifecycle", () => {
     const { world } = apply({ node: makeNode("b1", { status: { conditions } }), pods: [] }, "present");
     expect(show(world)).toBe("True network-unavailable:NoSchedule");
   });
+
+  it.each([
+    ["TunnelBlocked", true, ["network-unavailable"]],
+    ["TunnelBlocked", false, []],
+    ["CIDRNotAvailable", false, ["network-unavailable"]],
+  ])(
+    "a network that is broken by %s, while another board is usable (%s), gets the taints %j",
+    (reason, hasUsableBoard, keys) => {
+      const node = makeNode("b1", {
+        status: { conditions: [...readyConditions, { type: "NetworkUnavailable", status: "True", reason }] },
+      });
+      const { taints = [] } = planNodeLifecycle(node, [], "present", now, { hasUsableBoard });
+      expect(taints.map(({ key }) => key.split("/")[1])).toEqual(keys);
+      expect(isUsable(node)).toBe(false);
+    },
+  );
 
   it("tells people once", () => {
     const first = apply(start("True"), "lost");

@@ -13,6 +13,7 @@ import {
   memoryPressureTaint,
   networkUnavailable,
   networkUnavailableTaint,
+  noPodAddresses,
   notReadyTaint,
   pidPressureTaint,
   unreachableTaint,
@@ -49,13 +50,27 @@ export interface PodsOfLostBoard {
   readonly stayReady?: boolean;
 }
 
+interface RestOfFleet {
+  /** Whether any board `isUsable`. If none is, a broken network keeps no pods away: they could run nowhere else. */
+  readonly hasUsableBoard?: boolean;
+}
+
+/** Whether the board has a working network and takes ordinary pods. */
+export function isUsable({ spec, status }: Node): boolean {
+  const isTainted = spec.taints?.some(
+    ({ key, effect }) => key !== networkUnavailableTaint && effect !== "PreferNoSchedule",
+  );
+  const isWell = isConditionTrue(status.conditions, "Ready") && !isConditionTrue(status.conditions, networkUnavailable);
+  return isWell && !isTainted && spec.unschedulable !== true;
+}
+
 /** `now` is RFC 3339. */
 export function planNodeLifecycle(
   node: Node,
   pods: readonly Pod[],
   state: BoardState,
   now: string,
-  { stayBound = false, stayReady = false }: PodsOfLostBoard = {},
+  { stayBound = false, stayReady = false, hasUsableBoard = true }: PodsOfLostBoard & RestOfFleet = {},
 ): NodeLifecyclePlan {
   const ready = nextReady(node, state);
   const current = findCondition(node.status.conditions, "Ready");
@@ -66,7 +81,7 @@ export function planNodeLifecycle(
   const taints =
     state === "missing"
       ? node.spec.taints
-      : withShortages(node, nextTaints(node, ready.status, lost && stayBound, now), now);
+      : withShortages(node, nextTaints(node, ready.status, lost && stayBound, now), hasUsableBoard, now);
   return {
     conditions,
     taints: sameJson(taints ?? [], node.spec.taints ?? []) ? undefined : taints,
@@ -114,8 +129,12 @@ const shortages = [
 ];
 
 /** A board that is short of something gets only pods that tolerate this. */
-function withShortages({ status }: Node, taints: Taint[], now: string): Taint[] {
-  const present = shortages.filter(({ condition }) => isConditionTrue(status.conditions, condition));
+function withShortages({ status }: Node, taints: Taint[], hasUsableBoard: boolean, now: string): Taint[] {
+  const isExcused = !hasUsableBoard && findCondition(status.conditions, networkUnavailable)?.reason !== noPodAddresses;
+  const present = shortages.filter(
+    ({ condition }) =>
+      isConditionTrue(status.conditions, condition) && !(condition === networkUnavailable && isExcused),
+  );
   const isOver = (key: string) =>
     shortages.some(({ taint }) => taint === key) && !present.some(({ taint }) => taint === key);
   const missing = present.filter(({ taint }) => !taints.some(({ key }) => key === taint));

@@ -12,7 +12,7 @@ import { isNotFound } from "../../client/refusal.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import { byNodeName } from "../indexes.ts";
 import { isMostLost, RecentLosses } from "./eviction-hold.ts";
-import { type BoardState, type NodeLifecyclePlan, planNodeLifecycle } from "./plan.ts";
+import { type BoardState, isUsable, type NodeLifecyclePlan, planNodeLifecycle } from "./plan.ts";
 
 /** The leader's view of which boards are connected to any voter. */
 export interface PresenceSource {
@@ -37,6 +37,7 @@ export function nodeLifecycleController(context: ControllerContext, presence: Pr
 
   const losses = new RecentLosses();
   const lost = new Set<string>();
+  const usable = new Set<string>();
   let isMostAway = false;
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
@@ -46,7 +47,7 @@ export function nodeLifecycleController(context: ControllerContext, presence: Pr
     const nowMs = clock.monotonicMs();
     const holdMs = state === "lost" ? losses.waitMs(name, nowMs) : 0;
     const restartMs = state === "lost" && !presence.isSilent(name) ? losses.restartMs(name, nowMs) : 0;
-    const kept = { stayBound: isMostAway || holdMs > 0, stayReady: restartMs > 0 };
+    const kept = { stayBound: isMostAway || holdMs > 0, stayReady: restartMs > 0, hasUsableBoard: usable.size > 0 };
     const plan = planNodeLifecycle(node, podsByNode.get(name), state, formatTime(clock.nowMs()), kept);
     // Pods before taints: endpoints depend on the readiness of pods.
     const known = await writeConditions(node, plan, signal);
@@ -127,12 +128,23 @@ export function nodeLifecycleController(context: ControllerContext, presence: Pr
     });
   };
 
+  /** Wakes all nodes when the last usable board goes, or the first one comes. */
+  const watchUsable: Watch = (wake) => {
+    nodes.onChange(({ type, key, object }) => {
+      const before = usable.size > 0;
+      if (type !== "deleted" && isUsable(object)) usable.add(key);
+      else usable.delete(key);
+      if (before !== usable.size > 0) for (const node of nodes.cache.values()) wake(node.metadata.name);
+    });
+  };
+
   return defineController(context, {
     name: "node-lifecycle",
     concurrency: 8,
     for: nodeResource,
     watches: [
       watchLosses,
+      watchUsable,
       // A pod may be bound to a board, or become ready, at the moment when the board is lost.
       watch(pods, ({ type, object: { spec } }) =>
         type !== "deleted" && spec.nodeName !== undefined && presence.state(spec.nodeName) === "lost"

@@ -1,6 +1,7 @@
-/** Computes the addresses of LoadBalancer Services: one of the LAN for each, or those of every board that is Ready. */
+/** Computes the addresses of LoadBalancer Services: one of the LAN for each, or those of every board that can serve. */
 import { isNodeReady, type Node } from "../../api/kinds/node.ts";
 import type { Service } from "../../api/kinds/service.ts";
+import { lacksNetwork } from "../../api/rules/scheduling/board-taints.ts";
 import { conditionsWith } from "../../api/services/lan-address.ts";
 import { classOfService } from "../ingress-address/plan.ts";
 import type { Assignment } from "./assign-addresses.ts";
@@ -11,7 +12,7 @@ const excludedLabel = "node.kubernetes.io/exclude-from-external-load-balancers";
 /** The addresses of the boards, sorted. */
 export function balancerAddresses(nodes: Iterable<Node>): readonly string[] {
   const serving = Array.from(nodes).filter(
-    (node) => isNodeReady(node) && node.metadata.labels?.[excludedLabel] === undefined,
+    (node) => isNodeReady(node) && !lacksNetwork(node) && node.metadata.labels?.[excludedLabel] === undefined,
   );
   const addresses = serving.flatMap(({ status }) =>
     (status.addresses ?? []).filter(({ type }) => type === "InternalIP").map(({ address }) => address),

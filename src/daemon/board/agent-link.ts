@@ -15,7 +15,7 @@ export function openAgentLink(board: Board): AgentLink & HomeStreamCarrier & Hom
   const { identity, credentials, environment, telemetry } = board;
   const { fleet, node, address, ports, voterId } = identity;
   const { clock, random, log } = environment;
-  const parts = {
+  const options = {
     fleet,
     node,
     ...(voterId !== undefined && { ownVoter: `${address}:${ports.mqtt}` }),
@@ -25,6 +25,6 @@ export function openAgentLink(board: Board): AgentLink & HomeStreamCarrier & Hom
     logger: log.with({ room: "link" }),
   };
   const shared = sharedBrokerOf(board);
-  if (shared === undefined) return new MqttAgentLink({ ...parts, credentials: () => credentials.current });
-  return new SharedAgentLink({ ...parts, start: randomHex(16), ...shared });
+  if (shared === undefined) return new MqttAgentLink({ ...options, credentials: () => credentials.current });
+  return new SharedAgentLink({ ...options, start: randomHex(16), ...shared });
 }

@@ -13,9 +13,9 @@ import type { Board } from "./board.ts";
 
 /** Resolves when the signal aborts; never rejects. */
 export async function answerOnLan(board: Board, signal: AbortSignal): Promise<void> {
-  const parts = partsOf(board);
+  const options = lanOptions(board);
   const { address, ports } = board.identity;
-  if (parts !== undefined) await answerBoards({ ...parts, voter: `${address}:${ports.mqtt}` }, signal);
+  if (options !== undefined) await answerBoards({ ...options, voter: `${address}:${ports.mqtt}` }, signal);
 }
 
 /** Likewise. `onFound` hears of control brokers that may be voters'. */
@@ -24,8 +24,8 @@ export async function seekOnLan(
   search: { readonly isLost: () => boolean; readonly onFound: (brokers: readonly string[]) => void },
   signal: AbortSignal,
 ): Promise<void> {
-  const parts = partsOf(board);
-  if (parts !== undefined) await seekVoters({ ...parts, ...search, isMetered: board.telemetry.metered }, signal);
+  const options = lanOptions(board);
+  if (options !== undefined) await seekVoters({ ...options, ...search, isMetered: board.telemetry.metered }, signal);
 }
 
 /**
@@ -43,7 +43,7 @@ export async function serversOnLan(address: string, fleet: FleetKey, port: numbe
   return brokers.map((broker) => `${hostOf(broker)}:${port}`);
 }
 
-function partsOf({ identity, credentials, environment }: Board) {
+function lanOptions({ identity, credentials, environment }: Board) {
   const { fleet, address, sharedBroker } = identity;
   if (sharedBroker !== undefined) return undefined;
   const { clock, random, log } = environment;

@@ -1,5 +1,5 @@
 /**
- * Reads nodes, voters and pods from a board's slice, for the network, the link and measurements. Objects that do not
+ * Reads nodes and voters from a board's slice, for the network, the link and measurements. Objects that do not
  * parse are ignored.
  */
 import { z } from "zod";
@@ -7,10 +7,8 @@ import type { MeshGauge } from "../../agent/telemetry/ports.ts";
 import type { BoardNetwork } from "../../network/board-network.ts";
 import type { LanBoard } from "../../network/lan-addresses/plan.ts";
 import type { MeshNode } from "../../network/render/mesh.ts";
+import type { BoardIdentity } from "../../platform/host/board-identity.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
-
-/** Kubernetes' label for nodes that do not serve load balancers. */
-const excludedLabel = "node.kubernetes.io/exclude-from-external-load-balancers";
 
 const meshNodeSchema = z.object({
   kind: z.literal("Node"),
@@ -43,38 +41,24 @@ export function votersOfSlice(objects: readonly SliceObject[]): readonly SliceVo
   return objects.flatMap((object) => fleetSchema.safeParse(object).data?.spec.voters ?? []);
 }
 
+/** This board's own control broker; undefined if it is no voter. */
+export function ownVoterOf({ voterId, address, ports }: BoardIdentity): string | undefined {
+  return voterId === undefined ? undefined : `${address}:${ports.mqtt}`;
+}
+
 const boardSchema = z.object({
   kind: z.literal("Node"),
-  metadata: z.object({ name: z.string(), labels: z.record(z.string(), z.string()).optional() }),
+  metadata: z.object({ name: z.string() }),
   status: z.object({ addresses: z.array(z.object({ type: z.string(), address: z.string() })).default([]) }),
 });
 
-/** All boards with an address, and whether the board `node` is excluded from serving load balancers. */
-export function boardsOfSlice(
-  objects: readonly SliceObject[],
-  node: string,
-): { readonly boards: readonly LanBoard[]; readonly isExcluded: boolean } {
-  const nodes = objects.flatMap((object) => boardSchema.safeParse(object).data ?? []);
-  const own = nodes.find(({ metadata }) => metadata.name === node);
-  return {
-    isExcluded: own?.metadata.labels?.[excludedLabel] !== undefined,
-    boards: nodes.flatMap(({ metadata: { name }, status }) =>
+/** All boards with an address. */
+export function boardsOfSlice(objects: readonly SliceObject[]): readonly LanBoard[] {
+  return objects
+    .flatMap((object) => boardSchema.safeParse(object).data ?? [])
+    .flatMap(({ metadata: { name }, status }) =>
       status.addresses.flatMap(({ type, address }) => (type === "InternalIP" ? [{ node: name, address }] : [])),
-    ),
-  };
-}
-
-const podSchema = z.object({
-  kind: z.literal("Pod"),
-  status: z.object({ phase: z.string().optional() }).optional(),
-});
-
-/** How many pods there are that have not ended. */
-export function podsOfSlice(objects: readonly SliceObject[]): number {
-  return objects.filter((object) => {
-    const pod = podSchema.safeParse(object).data;
-    return pod !== undefined && pod.status?.phase !== "Succeeded" && pod.status?.phase !== "Failed";
-  }).length;
+    );
 }
 
 /** The mesh as measuring asks for it. */

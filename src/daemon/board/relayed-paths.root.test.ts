@@ -7,12 +7,12 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
 import { endpointAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
-import { silentLogger } from "../../lib/logger.ts";
 import type { BoardNetwork } from "../../network/board-network.ts";
 import { type MeshNode, rotationAnnotation } from "../../network/render/mesh.ts";
 import { startNetwork } from "../../platform/host/network/start-network.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
 import { type BareBoard, inSandbox, startBareBoard } from "../../platform/host/testing/bare-board.ts";
+import { bareBoardContext } from "../../platform/host/testing/bare-board-context.ts";
 import { networkState } from "../../platform/host/testing/network-state.ts";
 import { homeGateway, startHome, TestLan } from "../../platform/host/testing/test-lan.ts";
 import { readMeshPeers } from "../commands/mesh-peers.ts";
@@ -52,8 +52,7 @@ class TestFleet {
       dataDir: board.directory,
       listenPort: 51820,
       keptPorts: [],
-      clock: systemClock,
-      log: silentLogger,
+      ...bareBoardContext(board, systemClock),
       run: board.run,
       ownNet: board.ownNet,
       onAnnotations: (annotations) => this.annotate(index, annotations),

@@ -7,8 +7,16 @@ import { readKubeconfig, votersOfKubeconfig } from "../../platform/host/clients/
 import { homeOrder } from "../../platform/mqtt/home-order.ts";
 import { csrOfKey } from "../../platform/pki/board-key.ts";
 import { renewAnswerSchema, renewPath } from "../../protocol/operations-exchange.ts";
+import type { VoterMembership } from "../voter/voter-membership.ts";
 import { askVoters } from "./ask-voters.ts";
-import type { CertificateOptions } from "./keep-certificates.ts";
+import type { Board } from "./board.ts";
+
+export interface CertificateOptions {
+  readonly board: Pick<Board, "credentials" | "directory" | "environment">;
+  readonly membership: Pick<VoterMembership, "identity" | "authority" | "members">;
+  /** Control brokers of the voters. */
+  readonly voters: () => readonly string[];
+}
 
 /** Signed by this board where it can, otherwise by a voter that it asks; without the CA's. */
 export async function nextCertificate(

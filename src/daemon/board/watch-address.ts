@@ -1,5 +1,6 @@
 /** Notices a change of the board's address, such as by a new DHCP lease. */
 import { networkInterfaces, uptime } from "node:os";
+import { doublingMs } from "../../lib/backoff.ts";
 import { type Clock, delay, pulseMs, untilNext } from "../../lib/clock.ts";
 import { isPrivate } from "../../lib/ipv4.ts";
 import type { BoardIdentity } from "../../platform/host/board-identity.ts";
@@ -60,7 +61,10 @@ export async function nextAddress(
       if (seen?.address !== address) seen = { address, sinceMs: clock.monotonicMs() };
       if (clock.monotonicMs() - seen.sinceMs < steadyMsMin) onSeen();
       const isBooting = source.uptimeSeconds() < bootSeconds;
-      const steadyMs = Math.min(steadyMsMax, (isBooting ? steadyMsAfterBoot : steadyMsMin) * 2 ** changes());
+      const steadyMs = doublingMs(
+        { delayMsMin: isBooting ? steadyMsAfterBoot : steadyMsMin, delayMsMax: steadyMsMax },
+        changes(),
+      );
       if (clock.monotonicMs() - seen.sinceMs >= steadyMs) return address;
     }
     await delay(clock, untilNext(clock, checkEveryMs), signal).catch(() => {});
@@ -69,7 +73,7 @@ export async function nextAddress(
 }
 
 /**
- * Whether a router or a provider leads the board's public address to its private one: then the board never had the former
+ * Whether a router or a provider routes the board's public address to its private one: then the board never had the former
  * address itself. A voter with a broker of its own must have it.
  */
 function isForwarded({ address, voterId, sharedBroker }: AddressQuestion["identity"], present: string): boolean {

@@ -7,7 +7,7 @@ const shellWith =
   (before: string): RunCommand =>
   ([, , script = "", ...args]) =>
     runCommandBehind("env", "PATH=/nowhere")(["/bin/sh", "-c", `${before}\n${script}`, ...args]);
-const failing = (words: string) => `wg() { echo "${words}" >&2; return 1; }`;
+const failing = (words: string) => `timeout() { shift; "$@"; }; wg() { echo "${words}" >&2; return 1; }`;
 
 it.each([
   ["", /wg is missing; install it with: apt-get install wireguard-tools/],

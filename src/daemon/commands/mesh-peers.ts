@@ -2,13 +2,10 @@
 import type { MeshPeerStatus } from "../../cli/cli-actions.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { tunnelName } from "../../network/ports.ts";
-import { CommandError, missingProgram, type RunCommand, runCommand } from "../../platform/host/run-command.ts";
+import { CommandError, type RunCommand, runCommand } from "../../platform/host/run-command.ts";
 import { parseTraffic } from "../../platform/wireguard/parse-dump.ts";
 import { peerRecordPath, readPeerRecord } from "../../platform/wireguard/peer-record.ts";
-import { runWg } from "../../platform/wireguard/run-wg.ts";
-
-/** The status of a shell that did not find its command. */
-const notFoundStatus = 127;
+import { runWg, timeoutStatus } from "../../platform/wireguard/run-wg.ts";
 
 /** Sorted by name. Throws `UsageError` if `wg` is missing or fails, the board has no mesh, or only root may see it. */
 export async function readMeshPeers(
@@ -37,13 +34,12 @@ async function readDump(run: RunCommand): Promise<string> {
     return await runWg(run, ["show", tunnelName, "dump"]);
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
-    if (error.status === notFoundStatus) throw missingProgram("wg");
     if (/not permitted|Permission denied/.test(error.stderr)) {
       throw new UsageError("only root may read the WireGuard interface: run this with sudo", { cause: error });
     }
     // The second is the answer of a kernel without WireGuard, while wireguard-go does not run.
     if (!/No such (device|file)|not supported/.test(error.stderr)) {
-      const why = error.isKilled ? "it did not answer in time" : error.stderr.trim();
+      const why = error.status === timeoutStatus ? "it did not answer in time" : error.stderr.trim();
       throw new UsageError(`wg cannot read ${tunnelName} (${why}): run \`bramble doctor\``, { cause: error });
     }
     throw new UsageError(

@@ -4,8 +4,11 @@ import { ApiError } from "../../api/api-error.ts";
 import type { OwnNode } from "../../cli/cli-actions.ts";
 import { hostOf } from "../../lib/endpoint.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
+import type { HealthRow } from "../../lib/parts/fault.ts";
 import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
+import { directoryRoot } from "../../platform/host/doctor/directory-root.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
+import { readHealthRecord } from "../../platform/host/health-record.ts";
 import { isFinal } from "../board/ask-voters.ts";
 import { serversOnLan } from "../board/lan-discovery.ts";
 
@@ -18,6 +21,12 @@ const nodeSchema = z.object({
     })
     .default({ conditions: [] }),
 });
+
+/** The health table of the bramble that runs here; undefined if none does, or if the board has no fleet. */
+export async function readOwnHealth(dataDir: string): Promise<readonly HealthRow[] | undefined> {
+  const identity = await new FleetDirectory(dataDir).readIdentity().catch(() => undefined);
+  return identity && readHealthRecord(directoryRoot("/"), identity.node);
+}
 
 /** Asks one voter after the other. Throws `UsageError` where the board has no fleet, or no voter of it answers. */
 export async function readOwnNode(dataDir: string): Promise<OwnNode> {
@@ -37,35 +46,23 @@ export async function readOwnNode(dataDir: string): Promise<OwnNode> {
     const transport = new HttpsTransport({ server, ...pki });
     try {
       const reply = await transport.request({ method: "GET", path: `/api/v1/nodes/${node}` });
-      if (reply.status === 404)
-        return {
-          fleet,
-          node,
-          voter: voterId !== undefined,
-          server,
-          ready: false,
-          reason: "it has not registered with the fleet yet",
-        };
+      const own = { fleet, node, voter: voterId !== undefined, server };
+      if (reply.status === 404) return { ...own, ready: false, reason: "it has not registered with the fleet yet" };
       if (reply.status >= 400) throw ApiError.fromReply(reply.status, reply.body);
       const ready = nodeSchema.parse(reply.body).status.conditions.find(({ type }) => type === "Ready");
-      return {
-        fleet,
-        node,
-        voter: voterId !== undefined,
-        server,
-        ready: ready?.status === "True",
-        reason: ready?.message ?? "",
-      };
+      return { ...own, ready: ready?.status === "True", reason: ready?.message ?? "" };
     } catch (error) {
       // Every voter would say the same: the board was removed.
       if (isFinal(error)) throw new UsageError(messageOf(error), { cause: error });
-      refusal = error;
+      // An answer says more than a voter that is away, and may name the voters that are missing.
+      if (!(refusal instanceof ApiError)) refusal = error;
     } finally {
       transport.close();
     }
   }
-  throw new UsageError(
-    `no voter of the fleet ${fleet} answers (${messageOf(refusal)}): check that bramble runs here and that the network is up`,
-    { cause: refusal },
-  );
+  const problem =
+    refusal instanceof ApiError
+      ? `the fleet ${fleet} cannot answer: ${refusal.message}`
+      : `no voter of the fleet ${fleet} answers (${messageOf(refusal)}): check that bramble runs here and that the network is up`;
+  throw new UsageError(`${problem}; \`bramble local pods\` lists the pods of this board`, { cause: refusal });
 }

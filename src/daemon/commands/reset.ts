@@ -15,7 +15,7 @@ import { removeIngressProxy } from "../../platform/ingress/ingress-proxy.ts";
 import { boardCipher } from "../../platform/level/board-cipher.ts";
 import { LevelSliceStore } from "../../platform/level/level-slice-store.ts";
 import { removeNames } from "../../platform/names/start-names.ts";
-import { ingressDirectory } from "../board/board-ingress.ts";
+import { ingressDirectory } from "../board/parts/ingress.ts";
 import { removeData } from "./remove-data.ts";
 
 /** Throws `UsageError`, having changed nothing, where there is no fleet, where it runs, or where no engine answers. */
@@ -24,10 +24,15 @@ export async function resetBoard({ dataDir, keepsData = false, keepsPods = false
   const { ports } = await directory.readIdentity();
   await requireStopped(directory);
   if (!keepsPods) await removePods();
+  await removeServers(dataDir, ports.wireguard);
+  await removeData({ dataDir, keepsData, keepsPods }, boardMounts);
+}
+
+/** Ends all that runs for pods without bramble: the proxy, the name server and the network. */
+export async function removeServers(dataDir: string, listenPort: number): Promise<void> {
   await removeIngressProxy(ingressDirectory);
   await removeNames();
-  await removeNetwork({ dataDir, listenPort: ports.wireguard, clock: systemClock, log: silentLogger });
-  await removeData({ dataDir, keepsData, keepsPods }, boardMounts);
+  await removeNetwork({ dataDir, listenPort, clock: systemClock, log: silentLogger });
 }
 
 /** Throws `UsageError` while `bramble run` uses the directory: a running board holds its slice. */

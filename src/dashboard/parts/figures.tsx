@@ -59,6 +59,7 @@ export function PodBadge({ pod, isLastKnown }: { readonly pod: PodState; readonl
 
 const boardTones: Readonly<Record<BoardStatus, Tone>> = {
   ready: "good",
+  degraded: "warning",
   "not ready": "bad",
   silent: "warning",
   offline: "bad",

@@ -19,6 +19,24 @@ const board = (rest: Partial<BoardState> = {}): BoardState => ({
 describe("a board stands", () => {
   it.each<[string, BoardState, Moment]>([
     ["ready", board(), connected],
+    [
+      "degraded",
+      board({
+        status: sampleStatus({
+          health: [
+            {
+              part: "hardware",
+              reason: "Hot",
+              message: "hot",
+              remedy: "cool it",
+              condition: "Degraded",
+              since: "2026-01-01T00:00:00Z",
+            },
+          ],
+        }),
+      }),
+      connected,
+    ],
     ["not ready", board({ status: sampleStatus({ ready: false, reason: "the engine does not answer" }) }), connected],
     ["offline", board({ availability: "offline" }), connected],
     ["offline", board({ status: sampleStatus({ state: "offline" }) }), connected],

@@ -4,6 +4,8 @@ import type { BoardState } from "./fleet-state.ts";
 export type BoardStatus =
   /** Connected and able to run pods. */
   | "ready"
+  /** Runs pods, but a part of it has a fault. */
+  | "degraded"
   /** Connected but unable to run pods, with a reason. */
   | "not ready"
   /** Should be connected, but its measurements are overdue. */
@@ -33,7 +35,8 @@ export function boardStatusOf(board: BoardState, moment: Moment): BoardStatus {
   if (availability === undefined && status === undefined) return "unknown";
   if (isSilent(board, moment)) return "silent";
   if (status === undefined) return "unknown";
-  return status.ready ? "ready" : "not ready";
+  if (!status.ready) return "not ready";
+  return status.health === undefined ? "ready" : "degraded";
 }
 
 /** While this page is disconnected, no node counts as silent. */
@@ -49,7 +52,7 @@ function isSilent({ lastMessageMs, rhythmMs, metrics }: BoardState, { nowMs, con
 export function isCurrent(board: BoardState, moment: Moment): boolean {
   if (moment.connectedSinceMs === undefined) return false;
   const boardStatus = boardStatusOf(board, moment);
-  return boardStatus === "ready" || boardStatus === "not ready";
+  return boardStatus === "ready" || boardStatus === "degraded" || boardStatus === "not ready";
 }
 
 /**

@@ -49,6 +49,17 @@ export function BoardView({ node }: { readonly node: string }) {
         </span>
       </p>
       {status?.reason !== undefined && <p class="notice tone-warning">{status.reason}</p>}
+      {status?.health?.map(
+        ({ part, reason, message, remedy, condition, isCritical }) =>
+          condition !== "Ready" && (
+            <p
+              key={`${part} ${reason} ${condition}`}
+              class={`notice ${isCritical || condition === "NetworkUnavailable" ? "tone-bad" : "tone-warning"}`}
+            >
+              <strong>{part}:</strong> {message}. <strong>Remedy:</strong> {remedy}
+            </p>
+          ),
+      )}
       {(isDrainOpen.value || isDraining(node)) && (
         <BoardDrain node={node} onClose={() => (isDrainOpen.value = false)} />
       )}

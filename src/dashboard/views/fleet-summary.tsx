@@ -5,6 +5,7 @@ import { attention, podsByName, summary } from "../store.ts";
 
 export function FleetSummary({ boardStatuses }: { readonly boardStatuses: ReadonlyMap<string, BoardStatus> }) {
   const troubled = Array.from(boardStatuses).flatMap(([node, boardStatus]) => (boardStatus === "ready" ? [] : [node]));
+  const ready = Array.from(boardStatuses.values()).filter((status) => status === "ready" || status === "degraded");
   const fleet = summary.value;
   const running = podsByName.value.filter(({ phase }) => phase === "Running").length;
   const asking = attention.value.size;
@@ -12,7 +13,7 @@ export function FleetSummary({ boardStatuses }: { readonly boardStatuses: Readon
     <ul class="summary" aria-label="Summary">
       <Figure
         name="Nodes ready"
-        value={`${boardStatuses.size - troubled.length}`}
+        value={`${ready.length}`}
         of={`${boardStatuses.size}`}
         isBad={troubled.length > 0}
         to={troubled[0] === undefined ? undefined : { view: "board", node: troubled[0] }}

@@ -1,5 +1,7 @@
 /** All nodes with their status, load and the time they were last seen. A small fleet also shows its workloads here. */
+
 import { useSignal } from "@preact/signals";
+import { hotCelsius } from "../../lib/parts/hardware-faults.ts";
 import { Age, Badge, BoardBadge, Meter, Spark } from "../parts/figures.tsx";
 import { LongTable } from "../parts/long-table.tsx";
 import { memo } from "../parts/memo.tsx";
@@ -186,8 +188,6 @@ const BoardRow = memo(({ board, boardStatus, current }: BoardRowProps) => {
     </tr>
   );
 });
-
-const hotCelsius = 75;
 
 function Temperature({ metrics }: { readonly metrics: BoardState["metrics"] }) {
   const { temperatureCelsius, underVoltage = false, throttled = false } = metrics ?? {};

@@ -1,14 +1,15 @@
 /** Whether a firewall on the board drops packets that Bramble needs, and the commands that let them pass. */
 import { addressAt, parsePrefix } from "../../lib/ipv4.ts";
-import type { HostFacts } from "../facts.ts";
-import type { Finding, Severity } from "../finding.ts";
+import type { Fault } from "../../lib/parts/fault.ts";
+import type { HostFacts, Wanted } from "../facts.ts";
+import type { Finding, FixStep, Severity } from "../finding.ts";
 import { droppingChains, type FilterChain, type FilterTable, type Packet } from "../packet-filter.ts";
 
 const bridge = "bramble0";
 const tunnel = "bramble-wg";
 
 type Opening =
-  | { readonly kind: "port"; readonly protocol: "tcp" | "udp"; readonly port: number }
+  | { readonly kind: "port"; readonly protocol: "tcp" | "udp"; readonly port: number; readonly isOutgoing?: boolean }
   /** Packets from the link to the board, packets from it that are forwarded, and packets that are forwarded to it. */
   | { readonly kind: "input" | "from" | "to"; readonly link: string };
 
@@ -17,51 +18,96 @@ interface Need {
   readonly packet: Packet;
   readonly use: string;
   readonly severity: Severity;
+  /** Without it, pods resolve no names or cannot be reached by others. */
+  readonly isVital?: boolean;
 }
 
 interface Blocked extends Need {
   readonly chain: FilterChain;
 }
 
+/** What decides which packets a board needs. */
+export interface FirewallBoard extends Pick<Wanted, "ports" | "podCidr"> {
+  /** Undefined if it has no fleet yet. */
+  readonly isVoter: boolean | undefined;
+  readonly lanLinks: readonly string[];
+  /** Of Ingresses. */
+  readonly webPorts: readonly number[];
+}
+
 export function checkFirewall(facts: HostFacts): readonly Finding[] {
-  const needs = [...linkNeeds(facts), ...portNeeds(facts)];
-  return facts.firewall.flatMap((table) => {
+  const proxied = facts.network.listeners.filter(({ program, address }) => {
+    return program === "haproxy" && ["0.0.0.0", "::"].includes(address);
+  });
+  const webPorts = proxied.length === 0 ? [80, 443] : distinct(proxied.map(({ port }) => port));
+  const board = { ...facts.wanted, isVoter: facts.fleet.identity?.isVoter, lanLinks: lanLinks(facts), webPorts };
+  return blockingTables(facts.firewall, [...linkNeeds(board), ...portNeeds(board)]).map(
+    ({ table, name, fix, blocked, uses }) => {
+      // A port that the board can do without may be closed on purpose.
+      const needed = blocked.filter(({ severity }) => severity !== "note");
+      const commands = needed.length === 0 ? undefined : adviceFor(table, needed).commands;
+      return {
+        check: "firewall",
+        severity: blocked[0]?.severity ?? "note",
+        what: `the firewall (${name}) drops packets that bramble needs`,
+        why: `it blocks ${uses}`,
+        fix,
+        ...(commands !== undefined && { steps: commands.map((command): FixStep => ({ kind: "run", command })) }),
+      };
+    },
+  );
+}
+
+/** For the health table of a running board: only what it needs now. `needsPorts`: other boards must connect to it. */
+export function firewallFaults(
+  firewall: readonly FilterTable[],
+  board: FirewallBoard,
+  { hasPeers, needsPorts }: { readonly hasPeers: boolean; readonly needsPorts: boolean },
+): readonly Fault[] {
+  const ofLinks = linkNeeds(board).filter(({ opening }) => hasPeers || !("link" in opening && opening.link === tunnel));
+  const ofPorts = portNeeds(board).filter(({ severity }) => needsPorts && severity !== "note");
+  // The next table shows once this one is open.
+  return blockingTables(firewall, [...ofLinks, ...ofPorts])
+    .slice(0, 1)
+    .map(({ name, fix, blocked, uses }) => ({
+      reason: "FirewallDrops",
+      message: `the board's firewall (${name}) blocks ${uses}`,
+      remedy: `on the board, run: ${fix}`,
+      condition: blocked.some(({ isVital }) => isVital) ? "NetworkUnavailable" : "Degraded",
+      isSteady: true,
+    }));
+}
+
+function blockingTables(firewall: readonly FilterTable[], needs: readonly Need[]) {
+  return firewall.flatMap((table) => {
     const blocked = needs.flatMap((need) => droppingChains(table, need.packet).map((chain) => ({ ...need, chain })));
-    const [gravest] = blocked;
-    if (gravest === undefined) return [];
-    const { name, fix } = adviceFor(table, blocked);
-    return {
-      check: "firewall",
-      severity: gravest.severity,
-      what: `the firewall (${name}) drops packets that bramble needs`,
-      why: `it blocks ${distinct(blocked.map(({ use }) => use)).join("; ")}`,
-      fix,
-    };
+    const uses = distinct(blocked.map(({ use }) => use)).join("; ");
+    return blocked.length === 0 ? [] : [{ ...adviceFor(table, blocked), table, blocked, uses }];
   });
 }
 
 /** The gravest first, as in `portNeeds`. */
-function linkNeeds(facts: HostFacts): readonly Need[] {
-  const pods = parsePrefix(facts.wanted.podCidr);
+function linkNeeds({ podCidr, lanLinks: lan }: FirewallBoard): readonly Need[] {
+  const pods = parsePrefix(podCidr);
   const pod = pods === undefined ? {} : { source: [addressAt(pods, 2)] };
   const toPod = pods === undefined ? {} : { destination: [addressAt(pods, 1)] };
-  const lan = lanLinks(facts);
   const first = { family: ["ipv4"], protocol: ["tcp"], port: ["10053"], state: ["new"] };
   const need = (kind: "input" | "from" | "to", link: string, use: string, packet: Omit<Packet, "hook">): Need => ({
     opening: { kind, link },
     packet: { hook: kind === "input" ? "input" : "forward", ...first, ...packet },
     use,
     severity: "error",
+    isVital: (kind === "input" && link === bridge) || (kind === "from" && link === tunnel),
   });
   const fromOutside = { ...toPod, in: lan, state: ["new", "dnat"] };
   return [
-    need("input", bridge, "the name server and this board, for its pods", {
+    need("input", bridge, "queries of pods to the name server", {
       ...pod,
       ...toPod,
       in: [bridge],
       protocol: ["udp"],
     }),
-    need("input", tunnel, "this board, for pods of other boards", { ...pod, ...toPod, in: [tunnel] }),
+    need("input", tunnel, "packets from other boards' pods to this board", { ...pod, ...toPod, in: [tunnel] }),
     need("from", bridge, "connections of pods", { ...pod, in: [bridge], out: lan }),
     need("from", tunnel, "connections of pods", { ...pod, ...toPod, in: [tunnel], out: [bridge] }),
     need("to", bridge, "NodePorts and load balancers", { ...fromOutside, out: [bridge] }),
@@ -69,24 +115,25 @@ function linkNeeds(facts: HostFacts): readonly Need[] {
   ];
 }
 
-function portNeeds(facts: HostFacts): readonly Need[] {
-  const { api, mqtt, telemetry, wireguard } = facts.wanted.ports;
+function portNeeds({ ports, isVoter, lanLinks: lan, webPorts }: FirewallBoard): readonly Need[] {
+  const { api, mqtt, telemetry, wireguard } = ports;
   const need = (protocol: "tcp" | "udp", port: number, use: string, severity: Severity): Need => ({
     opening: { kind: "port", protocol, port },
     packet: {
-      ...{ hook: "input", family: ["ipv4"], in: lanLinks(facts), state: ["new"] },
+      ...{ hook: "input", family: ["ipv4"], in: lan, state: ["new"] },
       ...{ protocol: [protocol], port: [`${port}`] },
     },
     use: `${use} (${port}/${protocol})`,
     severity,
   });
-  const ofVoters = facts.fleet.identity?.isVoter === false ? "note" : "warning";
-  const proxied = facts.network.listeners.filter(({ program, address }) => {
-    return program === "haproxy" && ["0.0.0.0", "::"].includes(address);
-  });
-  const webPorts = proxied.length === 0 ? [80, 443] : distinct(proxied.map(({ port }) => port));
+  const ofVoters = isVoter === false ? "note" : "warning";
   return [
     need("udp", wireguard, "WireGuard", "warning"),
+    {
+      ...need("udp", wireguard, "outgoing packets of WireGuard", "warning"),
+      opening: { kind: "port", protocol: "udp", port: wireguard, isOutgoing: true },
+      packet: { hook: "output", family: ["ipv4"], out: lan, state: ["new"], protocol: ["udp"], port: [`${wireguard}`] },
+    },
     need("tcp", api, "a voter's API and joining", ofVoters),
     need("tcp", mqtt, "a voter's control broker", ofVoters),
     need("tcp", telemetry, "a voter's public topics", "note"),
@@ -103,12 +150,28 @@ function lanLinks({ network: { routes } }: HostFacts): readonly string[] {
   return distinct(links.filter((link) => !/^(bramble|docker|br-)/.test(link)));
 }
 
-function adviceFor(table: FilterTable, blocked: readonly Blocked[]): { readonly name: string; readonly fix: string } {
+interface Advice {
+  readonly name: string;
+  readonly fix: string;
+  /** For firewalls that keep a change by themselves. */
+  readonly commands?: readonly (readonly [string, ...string[]])[];
+}
+
+/** No word of these commands has a space. */
+function runnable(name: string, fix: string): Advice {
+  const commands = fix.split(" && ").map((line) => {
+    const [program = "", ...args] = line.split(" ");
+    return [program, ...args] as const;
+  });
+  return { name, fix, commands };
+}
+
+function adviceFor(table: FilterTable, blocked: readonly Blocked[]): Advice {
   const commands = (command: (each: Blocked) => string) => distinct(blocked.map(command)).join(" && ");
   const hasChain = (start: string) => table.chains.some(({ name }) => name.startsWith(start));
-  if (hasChain("ufw-")) return { name: "ufw", fix: commands(ufwCommand) };
+  if (hasChain("ufw-")) return runnable("ufw", commands(ufwCommand));
   if (table.name === "inet firewalld" || hasChain("INPUT_ZONES")) {
-    return { name: "firewalld", fix: `${commands(firewalldCommand)} && firewall-cmd --reload` };
+    return runnable("firewalld", `${commands(firewalldCommand)} && firewall-cmd --reload`);
   }
   if (table.program === "iptables") {
     const fix = `${commands(iptablesCommand)} # to keep these rules after a reboot: netfilter-persistent save`;
@@ -122,7 +185,8 @@ function adviceFor(table: FilterTable, blocked: readonly Blocked[]): { readonly 
 }
 
 function ufwCommand({ opening }: Need): string {
-  if (opening.kind === "port") return `ufw allow ${opening.port}/${opening.protocol}`;
+  if (opening.kind === "port")
+    return `ufw allow ${opening.isOutgoing ? "out " : ""}${opening.port}/${opening.protocol}`;
   if (opening.kind === "input") return `ufw allow in on ${opening.link}`;
   return `ufw route allow ${opening.kind === "from" ? "in" : "out"} on ${opening.link}`;
 }

@@ -1,11 +1,11 @@
 /** Power supply, temperature, memory and entropy. */
+import { hotCelsius } from "../../lib/parts/hardware-faults.ts";
 import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 
 /** Raspberry Pi's firmware: what is so now; 16 bits higher, what has been so since the boot. */
 const throttledFlags = { underVoltage: 0x1, frequencyCapped: 0x2, throttled: 0x4, softLimit: 0x8 };
 const sinceBootShift = 16;
-const hotC = 80;
 const mebibyte = 1_024 * 1_024;
 /** What is left of 512 MB after the firmware's share. */
 const memoryBytesMin = 384 * mebibyte;
@@ -39,7 +39,7 @@ function checkHeat({ power: { throttled = 0, temperatureC } }: HostFacts): reado
   const slowed = throttledFlags.frequencyCapped | throttledFlags.throttled | throttledFlags.softLimit;
   // Too little voltage slows it down too, and is said already.
   const isThrottled = (throttled & slowed) !== 0 && !has(throttled, throttledFlags.underVoltage);
-  const isHot = temperatureC !== undefined && temperatureC >= hotC;
+  const isHot = temperatureC !== undefined && temperatureC >= hotCelsius;
   if (!isThrottled && !isHot) return [];
   const degrees = temperatureC === undefined ? "" : ` (${Math.round(temperatureC)} °C)`;
   return [

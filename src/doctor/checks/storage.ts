@@ -1,4 +1,5 @@
 /** Whether there is enough space, on durable media. */
+import { wornPercent } from "../../lib/parts/hardware-faults.ts";
 import type { HostFacts, Medium, StorageFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 
@@ -7,7 +8,6 @@ const mebibyte = 1_024 * 1_024;
 const dataFreeBytesMin = 256 * mebibyte;
 /** A few images. */
 const imagesFreeBytesMin = 1_024 * mebibyte;
-const lifeUsedPercentMax = 80;
 
 export function checkStorage({ storage, swaps }: HostFacts): readonly Finding[] {
   const [data] = storage;
@@ -66,7 +66,7 @@ function checkSpace({ path, purpose, freeBytes }: StorageFacts): readonly Findin
 }
 
 function checkMedium({ path, purpose, medium, fileSystem, device, lifeUsedPercent }: StorageFacts): readonly Finding[] {
-  if (lifeUsedPercent !== undefined && lifeUsedPercent > lifeUsedPercentMax) {
+  if (lifeUsedPercent !== undefined && lifeUsedPercent >= wornPercent) {
     return [
       {
         check: "worn-flash",

@@ -92,6 +92,7 @@ export const healthyBoard: HostFacts = {
     upstreamServers: [],
     waitService: undefined,
   },
+  health: [],
   firewall: [],
   power: { throttled: 0, isUnderVoltage: false, wasUnderVoltage: false, temperatureC: 48 },
   fleet: {

@@ -52,3 +52,14 @@ export interface ElementTable {
 export class TableMismatch extends Error {
   override readonly name = "TableMismatch";
 }
+
+/** Resolves with false if the change fails with `TableMismatch`. */
+export async function unlessMismatch(change: Promise<void>): Promise<boolean> {
+  try {
+    await change;
+    return true;
+  } catch (error) {
+    if (error instanceof TableMismatch) return false;
+    throw error;
+  }
+}

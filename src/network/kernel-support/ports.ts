@@ -1,4 +1,5 @@
 /** How the network finds out which rules the kernel accepts, and how it reports those that are refused. */
+import { type Fault, FaultError } from "../../lib/parts/fault.ts";
 
 /**
  * Gives a ruleset to the kernel without keeping it. Resolves with undefined if it is accepted, and otherwise with the
@@ -9,16 +10,24 @@ export type CheckRules = (ruleset: string) => Promise<string | undefined>;
 /** The name of tables that are only tried, so that a trial never touches one that is in use. */
 export const trialTableName = "bramble-trial";
 
-/** An object that does not work as declared on this board. `Node` is the board's own. */
+/** An object that does not work as declared on this board. */
 export type RefusalSubject =
   | { readonly kind: "Service"; readonly namespace: string; readonly name: string; readonly uid: string }
-  | { readonly kind: "Pod"; readonly uid: string }
-  | { readonly kind: "Node" };
+  | { readonly kind: "Pod"; readonly uid: string };
 
 /** Called again about once a minute while the refusal lasts. */
 export type ReportRefusal = (subject: RefusalSubject, message: string) => void;
 
+const refused = { reason: "RulesRefused", remedy: "the board tries again every minute" };
+
 /** The kernel refuses rules that all pods need. The message has the cause and the remedy. */
-export class RulesRefused extends Error {
-  override readonly name = "RulesRefused";
+export class RulesRefused extends FaultError {
+  constructor(message: string, options?: ErrorOptions) {
+    super({ ...refused, message, condition: "NetworkUnavailable" }, options);
+  }
+}
+
+/** For rules that only some objects need. Each message has the effect, the cause and the remedy. */
+export function refusalFaults(messages: readonly string[]): readonly Fault[] {
+  return messages.length === 0 ? [] : [{ ...refused, message: messages.join("; "), condition: "Degraded" }];
 }

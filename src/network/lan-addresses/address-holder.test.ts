@@ -1,9 +1,10 @@
 /** Boards on a LAN in virtual time: how long nobody answers for a Service's address, and how long two boards do. */
+
 import { setImmediate } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import type { Clock } from "../../lib/clock.ts";
-import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
+import { partContext } from "../../lib/testing/part-context.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { AddressHolder } from "./address-holder.ts";
 import type { LanAddress } from "./plan.ts";
@@ -89,8 +90,7 @@ class TestLan {
     };
     const opened = await AddressHolder.open({
       node: board.node,
-      clock: own,
-      log: silentLogger,
+      ...partContext(own),
       advertisements: { send: (to, advertisement) => this.#send(board, to, advertisement) },
       onHeld: () => events.push(`${board.node} holds`),
       onTaken: (_, { isBoard }) => events.push(`${board.node} finds ${isBoard ? "a board" : "a stranger"}`),

@@ -3,14 +3,14 @@
  * boards of the LAN every second. When it falls silent, the next board checks by ARP that the address is free, and
  * takes it. Nothing of this is stored, and no voter is needed.
  */
-import type { Clock } from "../../lib/clock.ts";
+
 import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
+import type { PartContext } from "../../lib/parts/part-loop.ts";
 import { AnsweredAddresses } from "./answered-addresses.ts";
 import { advertiseEveryMs, isStronger, type LanAddress, type LanBoard, silentMsMin, turnOf } from "./plan.ts";
 import type { Advertisement, Advertisements, Answerer, LanAnswers } from "./ports.ts";
 
-export interface AddressHolderOptions {
+export interface AddressHolderOptions extends PartContext {
   /** The name of the board's own Node. */
   readonly node: string;
   readonly lan: LanAnswers;
@@ -19,8 +19,6 @@ export interface AddressHolderOptions {
   readonly onHeld: (address: LanAddress) => void;
   /** Another machine answers for the address, and does not advertise it. */
   readonly onTaken: (address: LanAddress, by: Answerer) => void;
-  readonly clock: Clock;
-  readonly log: Logger;
 }
 
 interface Contest {

@@ -1,37 +1,36 @@
-import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import { RetryingLoop } from "../retrying-loop.ts";
+import type { Fault } from "../../lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
 import type { LanAddress } from "./plan.ts";
 import type { LanAnswers } from "./ports.ts";
 
-export interface AnsweredAddressesOptions {
+export interface AnsweredAddressesOptions extends PartContext {
   readonly lan: LanAnswers;
-  readonly clock: Clock;
-  readonly log: Logger;
 }
 
 const renewEveryMs = 30_000;
-const retryMs = 1_000;
 
 /** The addresses for which this board's kernel answers on the LAN. Renews them, because the kernel forgets them otherwise. */
 export class AnsweredAddresses {
   readonly #options: AnsweredAddressesOptions;
-  readonly #loop: RetryingLoop;
+  readonly #loop: PartLoop;
   readonly #answered: Set<string>;
   #wanted: readonly LanAddress[] = [];
   #renewAtMs = 0;
-  #cancelRenewal = () => {};
 
   private constructor(options: AnsweredAddressesOptions, answered: readonly string[]) {
     this.#options = options;
     this.#answered = new Set(answered);
-    this.#loop = new RetryingLoop({
-      attempt: () => this.#attempt(),
-      logCause: (cause) => options.log.warn("cannot change this board's LAN addresses, will retry", { cause }),
-      retryMs,
-      clock: options.clock,
-    });
+    const failure: Fault = {
+      reason: "AddressNotAnswered",
+      message: "the board cannot change the LAN addresses for which it answers",
+      remedy: "see bramble doctor on the board",
+      condition: "Degraded",
+    };
+    this.#loop = new PartLoop(
+      { name: "lan-answers", failure, retryMsMax: 4_000, reconcile: () => this.#reconcile() },
+      options,
+    );
   }
 
   /** Begins with the addresses of an earlier process. */
@@ -46,7 +45,7 @@ export class AnsweredAddresses {
   /** Answers for exactly these addresses from now on. Never throws: failures are retried. */
   want(addresses: readonly LanAddress[]): void {
     this.#wanted = addresses;
-    this.#loop.kick();
+    this.#loop.wake();
   }
 
   /** Tells the machines on the LAN that the address is here. */
@@ -60,14 +59,12 @@ export class AnsweredAddresses {
   }
 
   /** Leaves the addresses in place. */
-  async stop(): Promise<void> {
-    await this.#loop.stop();
-    this.#cancelRenewal();
+  stop(): Promise<void> {
+    return this.#loop.stop();
   }
 
-  async #attempt(): Promise<void> {
+  async #reconcile(): Promise<Outcome> {
     const { lan, clock } = this.#options;
-    this.#cancelRenewal();
     const wanted = this.#wanted;
     const names = new Set(wanted.map(({ address }) => address));
     const extra = Array.from(this.#answered.difference(names));
@@ -82,7 +79,6 @@ export class AnsweredAddresses {
       this.#answered.add(one.address);
       this.announce(one);
     }
-    if (this.#answered.size === 0) return;
-    this.#cancelRenewal = clock.after(this.#renewAtMs - clock.monotonicMs(), () => this.#loop.kick());
+    return { againMs: this.#answered.size === 0 ? undefined : this.#renewAtMs - clock.monotonicMs() };
   }
 }

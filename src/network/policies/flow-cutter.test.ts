@@ -1,5 +1,4 @@
 import { expect, it } from "vitest";
-import { silentLogger } from "../../lib/logger.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { FlowCutter } from "./flow-cutter.ts";
 import type { Flow } from "./ports.ts";
@@ -14,8 +13,12 @@ it("a flow that cannot be cut does not keep those behind it alive", async () => 
     if (protocol === "50") throw new Error("conntrack ended with 2");
     ended.push(protocol);
   };
-  const cutter = new FlowCutter({ list: async () => [flow("50"), flow("tcp")], cut }, new VirtualClock(), silentLogger);
+  const failures: unknown[] = [];
+  const cutter = new FlowCutter({ list: async () => [flow("50"), flow("tcp")], cut }, new VirtualClock(), (failure) =>
+    failures.push(failure),
+  );
   cutter.cut(() => ({ pods: [{ address: "10.42.1.2", ingress: [], egress: undefined }], held: new Map() }));
   await cutter.stop();
   expect(ended).toEqual(["tcp"]);
+  expect(failures).toEqual(["conntrack ended with 2"]);
 });

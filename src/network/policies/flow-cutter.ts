@@ -1,7 +1,6 @@
 import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
 import type { Elements } from "../element-table/ports.ts";
 import { forbiddenFlows } from "./forbidden-flows.ts";
 import type { Flows } from "./ports.ts";
@@ -19,16 +18,17 @@ const pauseMs = 1_000;
 export class FlowCutter {
   readonly #flows: Flows;
   readonly #clock: Clock;
-  readonly #log: Logger;
+  readonly #onPass: (failure: string | undefined) => void;
   #policies: (() => EnforcedPolicies) | undefined;
   #running: Promise<void> | undefined;
   /** Set in the pause after a pass. */
   #cancelPause: (() => void) | undefined;
 
-  constructor(flows: Flows, clock: Clock, log: Logger) {
+  /** `onPass` is called after each pass, with the cause if it has failed. */
+  constructor(flows: Flows, clock: Clock, onPass: (failure: string | undefined) => void) {
     this.#flows = flows;
     this.#clock = clock;
-    this.#log = log;
+    this.#onPass = onPass;
   }
 
   /** Goes through all connections, now or within a second. */
@@ -70,8 +70,9 @@ export class FlowCutter {
         await this.#flows.cut(flow).catch((error: unknown) => failures.push(error));
       }
       if (failures.length > 0) throw failures[0];
+      this.#onPass(undefined);
     } catch (error) {
-      this.#log.warn("cannot end connections that a NetworkPolicy forbids", { cause: messageOf(error) });
+      this.#onPass(messageOf(error));
     }
   }
 }

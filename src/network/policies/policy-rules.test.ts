@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { BoardPolicyChange, IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
-import { silentLogger } from "../../lib/logger.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
+import { partContext } from "../../lib/testing/part-context.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { FakeElementTable } from "../element-table/testing/fake-element-table.ts";
 import { PolicyRules } from "./policy-rules.ts";
@@ -13,7 +13,9 @@ class Board {
   readonly clock = new VirtualClock();
   readonly cut: Flow[] = [];
   readonly rules: PolicyRules;
+  readonly refusals: string[] = [];
   flows: readonly Flow[] = [];
+  cutOff: readonly string[] = [];
 
   constructor(table = new FakeElementTable()) {
     this.table = table;
@@ -21,15 +23,20 @@ class Board {
       policyTable: table,
       policyBridgeTable: this.bridge,
       checkRules: async () => undefined,
-      onRefusal() {},
+      onRefusal: (address, message) => this.refusals.push(`${address}: ${message}`),
+      cutoff: {
+        set: async (pods) => {
+          this.cutOff = pods.map(({ address }) => address);
+        },
+      },
+      probes: { hasRules: async () => (await table.read()) !== undefined },
       flows: {
         list: async () => this.flows,
         cut: async (flow) => {
           this.cut.push(flow);
         },
       },
-      clock: this.clock,
-      log: silentLogger,
+      ...partContext(this.clock),
     });
   }
 

@@ -4,28 +4,36 @@
  */
 import type { BoardPolicyChange, IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
 import type { PolicyPeer } from "../../api/rules/network-policy/policy-peers.ts";
-import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
+import type { Fault } from "../../lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
 import { type Difference, ElementLedger } from "../element-table/element-ledger.ts";
-import { type Elements, type TableMap, TableMismatch, type TableShape } from "../element-table/ports.ts";
-import { RetryingLoop } from "../retrying-loop.ts";
+import { type Elements, type TableMap, type TableShape, unlessMismatch } from "../element-table/ports.ts";
+import { refusalFaults } from "../kernel-support/ports.ts";
+import { type NetworkProbes, rulesProbeMs, stepMsMax } from "../ports.ts";
 import { FlowCutter } from "./flow-cutter.ts";
 import { PolicyChains } from "./policy-chains.ts";
 import { peerElements, podElements, setsOf } from "./policy-elements.ts";
-import type { Flows } from "./ports.ts";
+import type { Flows, PodCutoff } from "./ports.ts";
 import { policyTableShape } from "./table-shape.ts";
+import { UnprotectedPods } from "./unprotected-pods.ts";
 import { type PolicyTables, type WrittenPolicies, writePolicyTables } from "./write-policy-tables.ts";
 
-export interface PolicyRulesOptions extends PolicyTables {
+export interface PolicyRulesOptions extends PolicyTables, PartContext {
   /** Called for each isolated pod about once a minute, while the kernel refuses a part of the rules. */
   readonly onRefusal: (podAddress: string, message: string) => void;
   readonly flows: Flows;
-  readonly clock: Clock;
-  readonly log: Logger;
+  readonly cutoff: PodCutoff;
+  readonly probes: Pick<NetworkProbes, "hasRules">;
 }
 
-const retryMs = 2_000;
+const notEnforced: Fault = {
+  reason: "PoliciesNotEnforced",
+  message: "changes of NetworkPolicies do not take effect, so the pods that they select are cut off, and new ones wait",
+  remedy: "see bramble doctor on the board",
+  condition: "Degraded",
+};
+
 /** Changes that follow each other more closely are applied together: each time costs a process. */
 const applyEveryMs = 100;
 /**
@@ -43,7 +51,8 @@ interface Waiter {
 
 export class PolicyRules {
   readonly #options: PolicyRulesOptions;
-  readonly #loop: RetryingLoop;
+  readonly #loop: PartLoop;
+  readonly #unprotected: UnprotectedPods;
   readonly #cutter: FlowCutter;
   readonly #ledger = new ElementLedger();
   readonly #chains = new PolicyChains();
@@ -64,6 +73,11 @@ export class PolicyRules {
   /** The elements of this board's pods, by address. */
   readonly #podElements = new Map<string, Elements>();
   #isCheckDue = false;
+  #hasFailed = false;
+  /** The table needs another form. */
+  #isOutdated = false;
+  /** Why forbidden connections cannot be ended; undefined if they can. */
+  #cutFailure: string | undefined;
   /** The number of changes so far, and of those that the kernel has. */
   #changes = 0;
   #applied = 0;
@@ -73,20 +87,25 @@ export class PolicyRules {
 
   constructor(options: PolicyRulesOptions) {
     this.#options = options;
-    this.#cutter = new FlowCutter(options.flows, options.clock, options.log);
-    this.#loop = new RetryingLoop({
-      attempt: () => this.#attempt(),
-      onFailure: (error) => {
-        this.#table = "unknown";
-        this.#refuseWaiters(error);
+    const hasTable = () => options.probes.hasRules("policies");
+    this.#cutter = new FlowCutter(options.flows, options.clock, (failure) => this.#flowsWereCut(failure));
+    this.#unprotected = new UnprotectedPods({ ...options, hasTable });
+    const removed = "another program removed the rules of NetworkPolicies";
+    this.#loop = new PartLoop(
+      {
+        name: "policies",
+        failure: notEnforced,
+        retryMsMax: 4_000,
+        reconcileMsMax: stepMsMax,
+        reconcile: (damage) => this.#reconcile(damage),
+        probe: {
+          everyMs: rulesProbeMs,
+          isNeeded: () => this.#table === "written",
+          run: async () => (this.#table !== "written" || (await hasTable()) ? undefined : removed),
+        },
       },
-      logCause: (cause) =>
-        options.log.warn("cannot apply NetworkPolicies, will retry; new pods that they select wait for this", {
-          cause,
-        }),
-      retryMs,
-      clock: options.clock,
-    });
+      options,
+    );
   }
 
   /** Until the first change the rules of an earlier process stay. Never throws. */
@@ -128,7 +147,8 @@ export class PolicyRules {
     if (this.#applied === this.#changes) return Promise.resolve();
     return new Promise((resolve, reject) => {
       this.#waiters = [...this.#waiters, { change: this.#changes, resolve, reject }];
-      if (this.#cancelApply !== undefined) this.#apply();
+      // A pod does not wait for the end of a back-off.
+      if (this.#cancelApply !== undefined || this.#hasFailed) this.#apply();
     });
   }
 
@@ -136,7 +156,9 @@ export class PolicyRules {
   check(): void {
     if (this.#pods.length === 0) return;
     this.#isCheckDue = true;
-    this.#loop.kick();
+    // The program may have been installed meanwhile.
+    if (this.#cutFailure !== undefined) this.#cutForbidden();
+    this.#loop.wake();
   }
 
   /** Stops updating the rules and leaves them in place. */
@@ -150,7 +172,7 @@ export class PolicyRules {
   #apply(): void {
     this.#cancelApply?.();
     this.#cancelApply = undefined;
-    this.#loop.kick();
+    this.#loop.wake();
   }
 
   #setPods(pods: readonly IsolatedPod[]): void {
@@ -183,28 +205,52 @@ export class PolicyRules {
     this.#ledger.want("earlier process", new Map(used));
   }
 
-  async #attempt(): Promise<void> {
-    const change = this.#changes;
-    if (change === 0) return;
-    if (this.#pods.length === 0) await this.#remove();
-    else if (this.#table !== "written" || this.#outcome.form === "closed") await this.#replace();
-    // A module may have been installed meanwhile.
-    else if (this.#isCheckDue && this.#outcome.refusals.length > 0) await this.#replace();
-    else {
-      try {
-        if (this.#isCheckDue) await this.#probe();
-        await this.#change();
-      } catch (error) {
-        if (!(error instanceof TableMismatch)) throw error;
-        const cause = error.message;
-        this.#options.log.info("another program changed the rules of NetworkPolicies, repairing them", { cause });
-        await this.#replace();
-      }
+  async #reconcile(damage: string | undefined): Promise<Outcome> {
+    if (this.#changes === 0) return {};
+    if (damage !== undefined) this.#table = "unknown";
+    const [change, pods] = [this.#changes, this.#pods];
+    this.#hasFailed = false;
+    try {
+      await this.#write();
+      await this.#unprotected.written(pods);
+    } catch (error) {
+      this.#table = "unknown";
+      await this.#unprotected.refused(this.#pods, messageOf(error));
+      this.#hasFailed = true;
+      this.#refuseWaiters(error);
+      throw error;
     }
     this.#applied = change;
     this.#appliedMs = this.#options.clock.monotonicMs();
     for (const waiter of this.#waiters) if (waiter.change <= change) waiter.resolve();
     this.#waiters = this.#waiters.filter((waiter) => waiter.change > change);
+    if (pods.length === 0) return {};
+    return {
+      faults: [
+        ...refusalFaults(this.#outcome.refusals),
+        ...(this.#cutFailure === undefined ? [] : [notCut(this.#cutFailure)]),
+      ],
+    };
+  }
+
+  async #write(): Promise<void> {
+    if (this.#pods.length === 0) await this.#remove();
+    else if (this.#table !== "written" || this.#outcome.form === "closed" || this.#isOutdated) await this.#replace();
+    // A module may have been installed meanwhile.
+    else if (this.#isCheckDue && this.#outcome.refusals.length > 0) await this.#replace();
+    else if (this.#isCheckDue && !(await unlessMismatch(this.#probe()))) {
+      await this.#replace();
+      this.#options.health.repaired("policies", "another program changed the rules of NetworkPolicies");
+    } else if (!(await unlessMismatch(this.#change()))) await this.#replace();
+  }
+
+  /** While connections cannot be ended, the rules judge every packet instead. */
+  #flowsWereCut(failure: string | undefined): void {
+    const isSame = (failure === undefined) === (this.#cutFailure === undefined);
+    this.#cutFailure = failure;
+    if (isSame) return;
+    this.#isOutdated = true;
+    this.#loop.wake();
   }
 
   async #remove(): Promise<void> {
@@ -223,16 +269,13 @@ export class PolicyRules {
       this.#setEarlierPeers(new Map(Array.from(held ?? []).filter(([id]) => isOfPeer(id))));
     }
     this.#table = "unknown";
+    this.#isOutdated = false;
     this.#ledger.hold(new Map());
     const { adds } = this.#ledger.takeDifference();
     this.#chains.keep(adds.values());
     const shape = this.#shape({ resets: true });
     const wanted = { pods: this.#pods, elements: adds, shape, silentShape: this.#shape({ resets: false }) };
-    const known = this.#outcome.refusals;
     this.#outcome = await writePolicyTables(this.#options, wanted);
-    for (const cause of this.#outcome.refusals) {
-      if (!known.includes(cause)) log.warn("the kernel refuses rules of NetworkPolicies", { cause });
-    }
     this.#report(this.#pods);
     this.#written = namesIn(shape);
     this.#writtenCharacters = charactersIn(shape);
@@ -271,7 +314,7 @@ export class PolicyRules {
   }
 
   #shape(options = { resets: this.#outcome.form === "whole" }): TableShape {
-    const { maps, chains } = policyTableShape(options);
+    const { maps, chains } = policyTableShape({ ...options, rechecks: this.#cutFailure !== undefined });
     return { maps: [...maps, ...this.#sets.values()], chains: [...chains, ...this.#chains.all] };
   }
 
@@ -292,6 +335,15 @@ export async function removePolicyTables({
 }: Pick<PolicyRulesOptions, "policyTable" | "policyBridgeTable">): Promise<void> {
   await policyTable.remove();
   await policyBridgeTable.remove();
+}
+
+function notCut(cause: string): Fault {
+  return {
+    reason: "ConnectionsNotEnded",
+    message: `connections that a new NetworkPolicy forbids hang instead of ending: ${cause}`,
+    remedy: "see bramble doctor on the board",
+    condition: "Degraded",
+  };
 }
 
 function namesIn({ maps, chains }: TableShape): ReadonlySet<string> {

@@ -1,4 +1,5 @@
-/** The interface through which connections end that a NetworkPolicy forbids; implemented in `platform/nftables`. */
+/** The interfaces through which connections end that a NetworkPolicy forbids; implemented in `platform`. */
+import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
 
 /** A connection that the kernel tracks. */
 export interface Flow {
@@ -19,4 +20,10 @@ export interface Flows {
   list(): Promise<readonly Flow[]>;
   /** Deletes the kernel's state of a connection, so that its next packet is judged by the rules. */
   cut(flow: Flow): Promise<void>;
+}
+
+/** Cuts pods off from other pods without nftables. The board itself still reaches them. */
+export interface PodCutoff {
+  /** Exactly these pods are cut off afterwards, also if an earlier process has cut off others. */
+  set(pods: readonly Pick<IsolatedPod, "address" | "egress">[]): Promise<void>;
 }

@@ -2,6 +2,7 @@
 import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
 import type { TableMap, TableShape } from "../element-table/ports.ts";
 import { bridgeName } from "../ports.ts";
+import { canaryChain } from "../render/canary.ts";
 import { podLinkPrefix } from "../render/pod-link.ts";
 
 export const policyTableName = "ip bramble-policies";
@@ -29,20 +30,30 @@ const markAsSeen = `iifname "${bridgeName}" oifname "${bridgeName}" meta mark se
 const forwardHook = "type filter hook forward priority 0";
 const isMidstream = "ct state new tcp flags & (fin | syn | rst | ack) != syn";
 
+export interface PolicyTableForm {
+  /** False for a kernel that cannot reset connections. */
+  readonly resets: boolean;
+  /** Judges every packet of a client, and not only the first: for a board that cannot end connections. */
+  readonly rechecks?: boolean;
+}
+
 /**
  * All packets of pods pass the hook `forward`, also those between two pods of this board, because the board is their
  * gateway. Services have replaced their addresses by then. Packets of the board itself do not pass it.
  */
-export const policyTableShape = ({ resets }: { readonly resets: boolean }): TableShape => ({
+export const policyTableShape = ({ resets, rechecks = false }: PolicyTableForm): TableShape => ({
   maps,
   chains: [
+    canaryChain("policies"),
     { name: "refuse", rules: [resets ? "reject with tcp reset" : "drop"] },
     {
       name: "forward",
       hook: forwardHook,
       rules: [
         markAsSeen,
-        "ct state established,related accept",
+        ...(rechecks
+          ? ["ct state related accept", "ct direction reply accept"]
+          : ["ct state established,related accept"]),
         // A pod that reaches itself through a Service.
         "ip saddr . ip daddr @selves accept",
         // The kernel's state of this connection was deleted because a policy forbids it. Without this rule, the next
@@ -63,7 +74,7 @@ export function closedTableShape(pods: readonly IsolatedPod[]): TableShape {
     ...(ingress === undefined ? [] : [`ip daddr ${address} drop`]),
   ]);
   const rules = [markAsSeen, "ct state established,related accept", ...drops];
-  return { maps: [], chains: [{ name: "forward", hook: forwardHook, rules }] };
+  return { maps: [], chains: [canaryChain("policies"), { name: "forward", hook: forwardHook, rules }] };
 }
 
 /**

@@ -80,7 +80,7 @@ class TestFleet {
       for (const [board, watch] of this.#watches.entries()) {
         if (this.on[board] !== true) continue;
         watch.setUnreachable(new Set(unreachable.map((each) => `b${each}`)));
-        const { report, awaited } = watch.look({
+        const { report, awaited } = watch.check({
           mesh: this.mesh(board),
           nodes: this.nodes,
           voters: this.#voters,

@@ -12,7 +12,7 @@ export interface PathCheck {
   readonly nodes: readonly MeshNode[];
   /** Names of the boards that may forward the packets of others. */
   readonly voters: readonly string[];
-  /** Before this look's changes. */
+  /** Before this check's changes. */
   readonly tunnelPeers: readonly TunnelPeer[];
   readonly nowMs: number;
 }
@@ -20,7 +20,7 @@ export interface PathCheck {
 export interface PathFindings {
   /** Undefined if the board has published the same already. */
   readonly report: PathReport | undefined;
-  /** Keys of new peers that have not been heard. They should get a packet, and the next look should come soon. */
+  /** Keys of new peers that have not been heard. They should get a packet, and the next check should come soon. */
   readonly awaited: readonly string[];
 }
 
@@ -39,7 +39,7 @@ export class PathWatch {
     this.#unreachable = nodes;
   }
 
-  look({ mesh, nodes, voters, tunnelPeers, nowMs }: PathCheck): PathFindings {
+  check({ mesh, nodes, voters, tunnelPeers, nowMs }: PathCheck): PathFindings {
     const byKey = new Map(tunnelPeers.map((peer) => [peer.publicKey, peer]));
     const ownNode = nodes.find(({ metadata }) => metadata.name === this.#self);
     const ownEndpoint = ownNode?.metadata.annotations?.[endpointAnnotation];
@@ -64,7 +64,7 @@ export class PathWatch {
     };
   }
 
-  /** Whether nothing has come from the board for a while, as of the last look. */
+  /** Whether nothing has come from the board for a while, as of the last check. */
   isLost(node: string, nowMs: number): boolean {
     return isLost(this.#paths.get(node), nowMs);
   }

@@ -1,11 +1,14 @@
 /** A board's neighbours as its tunnel counts them, under a clock that the test moves. */
+
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { delay } from "../../lib/clock.ts";
 import { silentLogger } from "../../lib/logger.ts";
+import { runPart } from "../../lib/parts/part-loop.ts";
+import { partContext } from "../../lib/testing/part-context.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { judgePeers, type PeerCount, type PeerStates } from "./judge-peers.ts";
-import { watchPeers } from "./watch-peers.ts";
+import { peersPart } from "./watch-peers.ts";
 
 /** Two neighbours: `near` and `far`. What is sent is answered by whoever is alive. */
 class Neighbours {
@@ -30,8 +33,8 @@ class Neighbours {
   readonly #watching: Promise<void>;
 
   constructor() {
-    this.#watching = watchPeers(
-      {
+    this.#watching = runPart(
+      peersPart({
         packetsSent: () => this.#packets,
         count: async () => {
           this.looks += 1;
@@ -50,7 +53,8 @@ class Neighbours {
         onGivenUp: (node) => this.givenUp.push(node),
         clock: this.clock,
         log: silentLogger,
-      },
+      }),
+      partContext(this.clock),
       this.#stopping.signal,
     );
   }
@@ -62,6 +66,11 @@ class Neighbours {
     this.#packets += 1;
     count.sentBytes += 100;
     if (answers) count.receivedBytes += 100;
+  }
+
+  /** A packet that enters the tunnel, and that the board's own firewall does not let out. */
+  refuse(): void {
+    this.#packets += 1;
   }
 
   /** A packet that needs no answer, and that only the tunnel counts. */
@@ -87,6 +96,15 @@ class Neighbours {
 }
 
 describe("a board's neighbours", () => {
+  it("are out of reach while no packet leaves the tunnel, although no counter shows that", async () => {
+    const neighbours = new Neighbours();
+    await neighbours.pass(3_000, () => ["near", "far"].forEach((node) => void neighbours.send(node)));
+    for (const node of ["near", "far"]) neighbours.mute.add(node);
+    await neighbours.pass(6_000, () => neighbours.refuse());
+    expect(neighbours.seen).toEqual(["near,far"]);
+    await neighbours.stop();
+  });
+
   it("are found out of reach within 2.5 s of their death by a board that speaks to them, and in reach at once", async () => {
     const neighbours = new Neighbours();
     const traffic = () => ["near", "far"].forEach((node) => void neighbours.send(node));

@@ -2,9 +2,10 @@
  * Reads the tunnel's counters while packets are sent through it, and reports which boards are unreachable. On an idle
  * board it only reads one file from time to time.
  */
-import { type Clock, delay, pulseMs, untilNext } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
+import { type Clock, pulseMs, untilNext } from "../../lib/clock.ts";
+import { UsageError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
+import type { Part } from "../../lib/parts/part-loop.ts";
 import { checkAgainMs, chooseProbes, judgePeers, type PeerCount, type PeerStates } from "./judge-peers.ts";
 
 export interface WatchPeersOptions {
@@ -25,13 +26,14 @@ export interface WatchPeersOptions {
 
 const pauseMsMin = 100;
 
-/** Runs until the signal aborts, and resolves when it has ended. */
-export async function watchPeers(options: WatchPeersOptions, signal: AbortSignal): Promise<void> {
+export function peersPart(options: WatchPeersOptions): Part {
   const { clock, log } = options;
   let peers: PeerStates = new Map();
   let sent = -1;
   let dueMs = 0;
   let unreachable: ReadonlySet<string> = new Set();
+
+  const withUnsent = unsentCounter();
 
   const ask = async (node: string) => {
     if (!(await options.answers(node))) return;
@@ -39,12 +41,12 @@ export async function watchPeers(options: WatchPeersOptions, signal: AbortSignal
     if (peer !== undefined) peers = new Map(peers).set(node, { ...peer, answers: true });
   };
 
-  const look = async () => {
+  const check = async () => {
     const nowMs = clock.monotonicMs();
     const packets = options.packetsSent();
     if (packets === sent && nowMs < dueMs) return;
+    const counts = withUnsent(await options.count(), packets !== sent);
     sent = packets;
-    const counts = await options.count();
     // Not earlier: a probe may have been answered meanwhile.
     const before = peers;
     const choice = chooseProbes(judgePeers(before, counts, nowMs), nowMs, options.probeIntervalMsMax);
@@ -67,11 +69,42 @@ export async function watchPeers(options: WatchPeersOptions, signal: AbortSignal
     options.onUnreachable(now);
   };
 
-  while (!signal.aborted) {
-    await look().catch((error: unknown) =>
-      log.warn("cannot check which boards are reachable, will retry", { cause: messageOf(error) }),
-    );
-    const pauseMs = Math.min(untilNext(clock, pulseMs), Math.max(pauseMsMin, dueMs - clock.monotonicMs()));
-    await delay(clock, pauseMs, signal).catch(() => {});
-  }
+  return {
+    name: "peers",
+    failure: {
+      reason: "PeersNotWatched",
+      message:
+        "Services go on sending connections to boards that are lost, because the tunnel's counters cannot be read",
+      remedy: "see bramble doctor on the board",
+      condition: "Degraded",
+    },
+    // A missing program has a row of its own.
+    isReportedElsewhere: (error) => error instanceof UsageError,
+    // Its one command has a time limit.
+    reconcileMsMax: Number.POSITIVE_INFINITY,
+    async reconcile() {
+      await check();
+      return { againMs: Math.min(untilNext(clock, pulseMs), Math.max(pauseMsMin, dueMs - clock.monotonicMs())) };
+    },
+  };
+}
+
+/** The kernel itself sends a stray packet now and then, which belongs to no peer. */
+const unsentChecksMin = 3;
+const unsentPacketBytes = 100;
+
+/**
+ * wireguard-go does not count a packet that the board's own firewall or routes refuse. If packets keep entering the tunnel and
+ * none leaves it, they count for every peer: then all are probed, and those that do not answer are unreachable.
+ */
+function unsentCounter(): (counts: readonly PeerCount[], hasNewPackets: boolean) => readonly PeerCount[] {
+  let [before, checks, unsentBytes] = [-1, 0, 0];
+  return (counts, hasNewPackets) => {
+    const total = counts.reduce((sum, { sentBytes }) => sum + sentBytes, 0);
+    if (total !== before) checks = 0;
+    else if (hasNewPackets) checks += 1;
+    before = total;
+    if (hasNewPackets && checks >= unsentChecksMin) unsentBytes += unsentPacketBytes;
+    return counts.map((count) => ({ ...count, sentBytes: count.sentBytes + unsentBytes }));
+  };
 }

@@ -185,6 +185,10 @@ it("the rule table hides pods from the outside only", () => {
     		type filter hook output priority raw; policy accept;
     		oifname "bramble0" icmp type redirect drop
     	}
+    	chain canary {
+    		type filter hook output priority -300; policy accept;
+    		ip daddr 127.66.0.1 drop
+    	}
     }
     "
   `);
@@ -208,6 +212,10 @@ it("the rule table leads the API's address to one voter", () => {
     	chain redirects {
     		type filter hook output priority raw; policy accept;
     		oifname "bramble0" icmp type redirect drop
+    	}
+    	chain canary {
+    		type filter hook output priority -300; policy accept;
+    		ip daddr 127.66.0.1 drop
     	}
     	chain prerouting {
     		type nat hook prerouting priority dstnat; policy accept;
@@ -240,6 +248,10 @@ it("the rule table leads the name server's address to what answers on the board"
     	chain redirects {
     		type filter hook output priority raw; policy accept;
     		oifname "bramble0" icmp type redirect drop
+    	}
+    	chain canary {
+    		type filter hook output priority -300; policy accept;
+    		ip daddr 127.66.0.1 drop
     	}
     	chain prerouting {
     		type nat hook prerouting priority dstnat; policy accept;

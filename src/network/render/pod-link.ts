@@ -25,6 +25,16 @@ export interface PodLinkPlan {
   readonly inside: readonly string[];
 }
 
+/** Puts the board's end on the bridge. */
+export function renderBridgePort(hostLink: string): readonly string[] {
+  return [
+    `link set ${hostLink} master ${bridgeName} up`,
+    // Hairpin mode: if the board applies its rules to bridged packets, a pod that reaches itself through its own
+    // Service needs its packet back through the same port.
+    `link set ${hostLink} type bridge_slave hairpin on`,
+  ];
+}
+
 /**
  * The remaining commands; two empty lists if the link is complete. An incomplete link is deleted and created again.
  */
@@ -40,10 +50,7 @@ export function planPodLink(request: PodLinkRequest, state: PodLinkState): PodLi
       ...(state.hostLinkExists ? [`link del ${hostLink}`] : []),
       `link add ${hostLink} mtu ${mtuBytes} type veth ` +
         `peer name eth0 address ${hardwareAddress(address)} mtu ${mtuBytes} netns ${sandboxPid}`,
-      `link set ${hostLink} master ${bridgeName} up`,
-      // Hairpin mode: if the board applies its rules to bridged packets, a pod that reaches itself through its own
-      // Service needs its packet back through the same port.
-      `link set ${hostLink} type bridge_slave hairpin on`,
+      ...renderBridgePort(hostLink),
     ],
     // The gateway is the pod's only neighbour, so that packets to other pods of this board pass the board's rules.
     // Replies to clients of a Service get the Service's address there.

@@ -1,4 +1,5 @@
 import { bridgeName, tableName, tunnelName } from "../ports.ts";
+import { canaryChain } from "./canary.ts";
 
 export interface RuleTableRequest {
   readonly podCidr: string;
@@ -41,6 +42,7 @@ export interface Endpoint {
  * there is none.
  */
 export function renderRuleTable({ podCidr, flatCidrs, api, dns }: RuleTableRequest, name = tableName): string {
+  const canary = canaryChain("mesh");
   return `table ip ${name} {
 }
 delete table ip ${name}
@@ -56,6 +58,10 @@ table ip ${name} {
 	chain redirects {
 		type filter hook output priority raw; policy accept;
 		oifname "${bridgeName}" icmp type redirect drop
+	}
+	chain ${canary.name} {
+		${canary.hook}; policy accept;
+		${canary.rules.join("; ")}
 	}
 ${renderRoutes([...(api === undefined ? [] : [apiRule(api)]), ...(dns === undefined ? [] : [dnsRule(dns)])])}}
 `;

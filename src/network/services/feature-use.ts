@@ -53,6 +53,11 @@ export class FeatureUse {
     return active.difference(this.#refused);
   }
 
+  /** Why features that are in use are left out. */
+  get refusals(): readonly string[] {
+    return [...this.#refused.values()];
+  }
+
   /** `user` is undefined if the owner is gone. */
   set(owner: string, user: FeatureUser | undefined): void {
     if (user !== undefined && (user.features.size > 0 || user.isExposed)) this.#users.set(owner, user);
@@ -112,7 +117,6 @@ export class FeatureUse {
 
   #renew(): void {
     for (const [owner, user] of this.#users) this.set(owner, user);
-    this.#reportTo({ subject: { kind: "Node" }, features: commonFeatures });
   }
 
   #reportTo({ subject, features }: Pick<FeatureUser, "subject" | "features">): void {

@@ -4,7 +4,7 @@ import { addressAt, includesAddress, parsePrefix } from "../../lib/ipv4.ts";
 export interface ForwardingRules {
   readonly isClusterAddress: (address: string) => boolean;
   /** Cluster addresses with rules of their own: those of the API and of the name server. */
-  readonly ledElsewhere: ReadonlySet<string>;
+  readonly routedElsewhere: ReadonlySet<string>;
   /**
    * Ports that a board keeps on its own addresses even if a load balancer asks for them: those of its fleet, and SSH.
    */
@@ -17,7 +17,7 @@ export function forwardingRules(serviceCidr: string, keptPorts: Iterable<number>
   if (services === undefined) throw new Error(`not a prefix: ${serviceCidr}`);
   return {
     isClusterAddress: (address) => includesAddress(services, address),
-    ledElsewhere: new Set([1, 10].map((index) => addressAt(services, index))),
+    routedElsewhere: new Set([1, 10].map((index) => addressAt(services, index))),
     keptPorts: new Set(keptPorts),
   };
 }

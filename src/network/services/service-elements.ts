@@ -12,11 +12,11 @@ import { connectionMark, hostPortMark, markedPortsMax } from "./connection-mark.
 import type { ForwardingRules } from "./forwarding-rules.ts";
 
 /** Empty for Services without addresses: headless ones and those of the type ExternalName. */
-export function serviceElements(service: BoardService, { ledElsewhere, keptPorts }: ForwardingRules): Elements {
+export function serviceElements(service: BoardService, { routedElsewhere, keptPorts }: ForwardingRules): Elements {
   const { clusterIP, type } = service;
   const clusterAddress = clusterIP === undefined ? undefined : parseAddress(clusterIP);
   if (clusterIP === undefined || clusterAddress === undefined || type === "ExternalName") return new Map();
-  if (ledElsewhere.has(clusterIP)) return new Map();
+  if (routedElsewhere.has(clusterIP)) return new Map();
   const sources = admittedSources(service.sourceRanges);
   const elements = new Map<string, string>();
   const counts = { udp: 0, other: 0 };

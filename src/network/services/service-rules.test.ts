@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { BoardService } from "../../api/services/board-service.ts";
-import { silentLogger } from "../../lib/logger.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
+import { partContext } from "../../lib/testing/part-context.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { forwardingRules } from "./forwarding-rules.ts";
 import type { StaleFlow } from "./ports.ts";
@@ -30,8 +30,9 @@ function boardWith(table: FakeServiceTable, mayCut: () => Promise<void> = async 
     checkRules: async () => undefined,
     forwardFilter: { acceptExposed: async () => {} },
     onRefusal() {},
+    probes: { hasRules: async () => (await table.read()) !== undefined },
   };
-  const rules = new ServiceRules({ ...leading, ...kernel, table, connections, clock, log: silentLogger });
+  const rules = new ServiceRules({ ...leading, ...kernel, table, connections, ...partContext(clock) });
   return { clock, cut, rules };
 }
 

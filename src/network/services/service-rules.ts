@@ -4,12 +4,13 @@
  */
 import type { HostPort } from "../../api/kinds/host-ports.ts";
 import type { BoardServiceChange } from "../../api/services/board-service.ts";
-import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
+import type { Fault } from "../../lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
 import { type Difference, ElementLedger } from "../element-table/element-ledger.ts";
-import { type Elements, TableMismatch } from "../element-table/ports.ts";
-import { RulesRefused } from "../kernel-support/ports.ts";
-import { RetryingLoop } from "../retrying-loop.ts";
+import { type Elements, TableMismatch, unlessMismatch } from "../element-table/ports.ts";
+import { RulesRefused, refusalFaults } from "../kernel-support/ports.ts";
+import { type NetworkProbes, rulesProbeMs, stepMsMax } from "../ports.ts";
 import { hostPortsMax } from "./connection-mark.ts";
 import { FeatureUse, type FeatureUseOptions } from "./feature-use.ts";
 import { hostPortUser, serviceUser } from "./feature-users.ts";
@@ -19,14 +20,18 @@ import type { ServiceFeatures } from "./service-features.ts";
 import { goneEndpoints, staleFlows } from "./stale-flows.ts";
 import { chainsFor, declareChains, type ShapeRequest, wholeShape } from "./table-shape.ts";
 
-export interface ServiceRulesOptions extends ForwardingRules, FeatureUseOptions {
+export interface ServiceRulesOptions extends ForwardingRules, FeatureUseOptions, PartContext {
   readonly table: ServiceTable;
   readonly connections: Connections;
-  readonly clock: Clock;
+  readonly probes: Pick<NetworkProbes, "hasRules">;
 }
 
-const retryMs = 2_000;
-const notUpdated = "changes of Services do not take effect: nft refuses them; see journalctl -u bramble on the board";
+const notUpdated: Fault = {
+  reason: "ServicesNotUpdated",
+  message: "changes of Services do not take effect",
+  remedy: "see bramble doctor on the board",
+  condition: "NetworkUnavailable",
+};
 /** They have elements as soon as there is a Service with an endpoint. */
 const mapsInUse = ["addresses", "pools", "endpoint-0"];
 
@@ -43,28 +48,30 @@ export class ServiceRules {
   #declared: ServiceFeatures = new Set();
   #ranges: ShapeRequest | undefined;
   /** Set while the kernel refuses even the table without features. That is tried again at the next check. */
-  #isRefused = false;
+  #refusal: RulesRefused | undefined;
   #isKnown = false;
   /** Whether the table should be in the state that this process has written. */
   #isCompared = false;
   #isCheckDue = false;
-  readonly #loop: RetryingLoop;
+  readonly #loop: PartLoop;
 
   constructor(options: ServiceRulesOptions) {
     this.#options = options;
     this.#features = new FeatureUse(options, (owner, elements) => this.#ledger.want(owner, elements));
-    this.#loop = new RetryingLoop({
-      attempt: () => this.#attempt(),
-      onFailure: (error) => {
-        this.#isCompared = false;
-        this.#isRefused = error instanceof RulesRefused;
-        if (error instanceof RulesRefused) options.onRefusal({ kind: "Node" }, error.message);
-        else if (error instanceof TableMismatch) options.onRefusal({ kind: "Node" }, notUpdated);
+    const removed = "another program removed the rules of Services";
+    this.#loop = new PartLoop(
+      {
+        name: "services",
+        failure: notUpdated,
+        reconcileMsMax: stepMsMax,
+        reconcile: (damage) => this.#reconcile(damage),
+        probe: {
+          everyMs: rulesProbeMs,
+          run: async () => (!this.#isCompared || (await options.probes.hasRules("services")) ? undefined : removed),
+        },
       },
-      logCause: (cause) => options.log.warn("cannot update the rules of Services, will retry", { cause }),
-      retryMs,
-      clock: options.clock,
-    });
+      options,
+    );
   }
 
   /** The first change contains all Services; until then the rules of an earlier process stay. Never throws. */
@@ -78,30 +85,30 @@ export class ServiceRules {
       }
     }
     this.#isKnown = true;
-    this.#loop.kick();
+    this.#loop.wake();
   }
 
   /**
-   * Leads these host ports to a pod of this board, and replaces the pod's earlier ones. Never throws. Returns the ports
+   * Routes these host ports to a pod of this board, and replaces the pod's earlier ones. Never throws. Returns the ports
    * that the board keeps for itself: a pod on one of them could cut the board off from its fleet or its owner.
    */
   forwardHostPorts(podUid: string, podAddress: string, ports: readonly HostPort[]): readonly number[] {
     const owner = `pod ${podUid}`;
-    const led = ports.filter(({ port }) => !this.#options.keptPorts.has(port)).slice(0, hostPortsMax);
-    this.#features.set(owner, hostPortUser(podUid, podAddress, led));
+    const routed = ports.filter(({ port }) => !this.#options.keptPorts.has(port)).slice(0, hostPortsMax);
+    this.#features.set(owner, hostPortUser(podUid, podAddress, routed));
     for (const [element, holder] of this.#ledger.conflicts(owner)) {
       this.#options.log.warn("two pods ask for the same host port", { pod: podUid, holder, element });
     }
-    this.#loop.kick();
-    return ports.filter((port) => !led.includes(port)).map(({ port }) => port);
+    this.#loop.wake();
+    return ports.filter((port) => !routed.includes(port)).map(({ port }) => port);
   }
 
   /** Repairs changes by other programs. To be called once a minute, and when the board's ranges change. */
   check(ranges: ShapeRequest): void {
     this.#ranges = ranges;
-    this.#isRefused = false;
+    this.#refusal = undefined;
     this.#isCheckDue = true;
-    this.#loop.kick();
+    this.#loop.wake();
   }
 
   /** Stops updating the rules and leaves them in place. */
@@ -110,25 +117,30 @@ export class ServiceRules {
     await this.#cutting;
   }
 
-  async #attempt(): Promise<void> {
-    if (this.#ranges === undefined || !this.#isKnown || this.#isRefused) return;
+  async #reconcile(damage: string | undefined): Promise<Outcome> {
+    if (this.#ranges === undefined || !this.#isKnown) return {};
+    if (this.#refusal !== undefined) throw this.#refusal;
+    if (damage !== undefined) this.#isCompared = false;
     const isCheck = this.#isCheckDue;
     this.#isCheckDue = false;
-    if (isCheck) await this.#features.retryRefused();
-    await this.#features.updateFilter();
-    await this.#advance(this.#ranges, isCheck);
+    try {
+      if (isCheck) await this.#features.retryRefused();
+      await this.#features.updateFilter();
+      await this.#advance(this.#ranges, isCheck);
+    } catch (error) {
+      this.#isCompared = false;
+      if (error instanceof RulesRefused) this.#refusal = error;
+      throw error;
+    }
+    return { faults: refusalFaults(this.#features.refusals) };
   }
 
   async #advance(ranges: ShapeRequest, isCheck: boolean): Promise<void> {
-    try {
-      if (this.#isCompared && isCheck) await this.#probe(ranges);
-      const hasSameFeatures = this.#features.active.symmetricDifference(this.#declared).size === 0;
-      if (this.#isCompared && hasSameFeatures) return await this.#change();
-    } catch (error) {
-      if (!(error instanceof TableMismatch)) throw error;
-      this.#options.log.info("another program changed the rules of Services, repairing them", { cause: error.message });
-    }
+    const isDamaged = this.#isCompared && isCheck && !(await unlessMismatch(this.#probe(ranges)));
+    const hasSameFeatures = this.#features.active.symmetricDifference(this.#declared).size === 0;
+    if (this.#isCompared && hasSameFeatures && !isDamaged && (await unlessMismatch(this.#change()))) return;
     await this.#compare(ranges);
+    if (isDamaged) this.#options.health.repaired("services", "another program changed the rules of Services");
   }
 
   /** Replaces one element of each map with itself. This changes nothing, but fails if the map was emptied. */

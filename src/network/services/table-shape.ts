@@ -2,6 +2,7 @@
 
 import type { TableChain, TableMap, TableShape } from "../element-table/ports.ts";
 import { bridgeName, tunnelName } from "../ports.ts";
+import { canaryChain } from "../render/canary.ts";
 import { gatewayOf } from "../render/links.ts";
 import { serviceMark } from "./connection-mark.ts";
 import type { ServiceFeature, ServiceFeatures } from "./service-features.ts";
@@ -54,7 +55,12 @@ export function wholeShape(request: ShapeRequest, features: ServiceFeatures, cha
   const chosen = declareChains(chains, features);
   return {
     maps: [...maps.filter(({ needs }) => needs.every((feature) => features.has(feature))), ...chosen.maps],
-    chains: [...lookupChains(request, features), ...sourceChains(request, features), ...chosen.chains],
+    chains: [
+      ...lookupChains(request, features),
+      ...sourceChains(request, features),
+      ...chosen.chains,
+      canaryChain("services"),
+    ],
   };
 }
 

@@ -22,6 +22,7 @@ import { findImage, removeStoredImage, storedImages } from "./docker-images.ts";
 import { openLogs } from "./docker-logs.ts";
 import { attach, openExec } from "./docker-session.ts";
 import { containersDiskUse, imageDirectory } from "./engine-disk.ts";
+import { EnginePulse } from "./engine-pulse.ts";
 import {
   canMountImages,
   copyingRuncBytesMin,
@@ -65,6 +66,7 @@ export async function removeImage(socketPath: string, reference: string): Promis
 export function dockerRuntime(socketPath: string): Runtime {
   const docker = loadDockerode(socketPath);
   const traits = new EngineTraits(docker);
+  const pulse = new EnginePulse(socketPath);
   const abilities = { isProtective: mayProtectFromOom(), hasIpv6: existsSync("/proc/sys/net/ipv6") };
 
   const inspect = (id: string): Promise<RuntimeContainer | undefined> =>
@@ -88,6 +90,10 @@ export function dockerRuntime(socketPath: string): Runtime {
         const version = await traits.connect();
         return { name: "docker", version: version.Version, problem: versionProblem(version) };
       }),
+
+    ping: (signal) => asking(() => pulse.ping(signal)),
+
+    revive: (silentMs) => pulse.revive(silentMs),
 
     keepsContainers: () => asking(async () => (await traits.currentInfo()).LiveRestoreEnabled),
 

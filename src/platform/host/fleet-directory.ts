@@ -40,6 +40,11 @@ export class FleetDirectory {
     this.#identityPath = join(path, "identity.json");
   }
 
+  /** Exists on a board that was found to be a copy, and has the address of the original. */
+  get copyMarkPath(): string {
+    return join(this.path, "copy-of");
+  }
+
   get adminKubeconfigPath(): string {
     return join(this.path, "admin.kubeconfig");
   }

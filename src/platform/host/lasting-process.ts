@@ -1,5 +1,8 @@
-/** Recognises and ends processes that may outlive this one, such as the name server. */
+/** Starts, recognises and ends processes that may outlive this one, such as the name server. */
+import { type ChildProcess, spawn } from "node:child_process";
+import { signalProcess } from "./frozen-process.ts";
 import { kernelText } from "./measurements/kernel-text.ts";
+import { searchPath } from "./run-command.ts";
 
 /** A process is its number together with its start: numbers are used again. */
 export interface LastingProcess {
@@ -21,11 +24,17 @@ export function isRunning({ pid, startedAt }: LastingProcess): boolean {
   return identifyProcess(pid)?.startedAt === startedAt;
 }
 
-export function endProcess(known: LastingProcess): void {
-  if (!isRunning(known)) return;
-  try {
-    process.kill(known.pid, "SIGTERM");
-  } catch {
-    // It ended in between.
-  }
+export function endProcess(known: LastingProcess, signal: NodeJS.Signals = "SIGTERM"): void {
+  if (isRunning(known)) signalProcess(known.pid, signal);
+}
+
+/** Starts a server in a session of its own, so that it stays when this process ends. `errors`: where its standard error goes. */
+export function spawnLasting(
+  [program, ...args]: readonly [string, ...string[]],
+  errors: "pipe" | number,
+): ChildProcess {
+  const env = { PATH: searchPath(), LC_ALL: "C", MALLOC_ARENA_MAX: "1" };
+  const child = spawn(program, args, { detached: true, cwd: "/", stdio: ["ignore", "ignore", errors], env });
+  child.unref();
+  return child;
 }

@@ -1,4 +1,6 @@
 import { spawn } from "node:child_process";
+import { statSync } from "node:fs";
+import { join } from "node:path";
 import { debianPackageOf } from "../../doctor/programs.ts";
 import { UsageError } from "../../lib/errors.ts";
 
@@ -76,8 +78,19 @@ function runIn(
  * service's or a user's path may lack them.
  */
 export function commandEnvironment(): NodeJS.ProcessEnv {
-  const { PATH: path = "" } = process.env;
-  return { ...process.env, LC_ALL: "C", PATH: `${path}:/usr/sbin:/sbin:/usr/bin:/bin` };
+  return { ...process.env, LC_ALL: "C", PATH: searchPath() };
+}
+
+export function searchPath(): string {
+  return `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin:/usr/bin:/bin`;
+}
+
+export function isInstalled(program: string): boolean {
+  const directories = searchPath().split(":");
+  return directories.some((directory) => {
+    const found = directory === "" ? undefined : statSync(join(directory, program), { throwIfNoEntry: false });
+    return found?.isFile() === true && (found.mode & 0o111) !== 0;
+  });
 }
 
 /** The one line for a program that is not installed. */

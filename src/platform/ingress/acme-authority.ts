@@ -17,8 +17,9 @@ import {
 import { type Clock, delay } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
+import { isInstalled, searchPath } from "../host/run-command.ts";
 import { readCertificate } from "./certificates.ts";
-import { installProgram, isInstalled } from "./install-program.ts";
+import { installProgram } from "./install-program.ts";
 import { orderFailure } from "./order-failure.ts";
 
 const program = "lego";
@@ -48,7 +49,7 @@ export function acmeAuthority({ directory, clock, log }: AcmeAuthorityOptions): 
       return read.kind === "usable" ? factsIn(read.pem) : undefined;
     },
     async order(order, signal) {
-      if (!(await isInstalled(program))) {
+      if (!isInstalled(program)) {
         log.info("installing lego, which the first ordered certificate needs");
         await installProgram(program).catch((error) => {
           throw new OrderError(messageOf(error));
@@ -126,7 +127,7 @@ function run(
   signal: AbortSignal,
 ): Promise<{ readonly status: number | null; readonly output: string }> {
   return new Promise((resolve, reject) => {
-    const path = `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin:/usr/bin:/bin`;
+    const path = searchPath();
     const child = spawn(program, options, {
       stdio: ["ignore", "pipe", "pipe"],
       env: { PATH: path, LC_ALL: "C", ...env },

@@ -6,24 +6,46 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { SecretData, WantedProxy } from "../../ingress/ingress-view.ts";
 import { assignSlots, type ServerSlots, slotCommands } from "../../ingress/server-slots.ts";
-import type { Clock } from "../../lib/clock.ts";
+import { doublingMs } from "../../lib/backoff.ts";
+import { pulseMs } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
+import type { Fault } from "../../lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
+import { childrenOf, Silence } from "../host/frozen-process.ts";
 import { endProcess, isRunning } from "../host/lasting-process.ts";
+import { isInstalled } from "../host/run-command.ts";
 import { readCertificate } from "./certificates.ts";
 import { isPortFree } from "./free-ports.ts";
-import { installProxy, isInstalled } from "./install-program.ts";
+import { installProxy } from "./install-program.ts";
 import { contentDigest, type ProxyContent, useFiles, writeFiles, writeServers } from "./proxy-files.ts";
-import { proxyFailure, proxyPaths, proxyVersion, reloadProxy, startProxy, untilEnded } from "./proxy-process.ts";
+import {
+  endFrozenProxy,
+  proxyFailure,
+  proxyPaths,
+  proxyVersion,
+  reloadProxy,
+  startProxy,
+  untilEnded,
+} from "./proxy-process.ts";
 import { type ProxyRecord, readProxyRecord, writeProxyRecord } from "./proxy-record.ts";
-import { changeServers } from "./proxy-socket.ts";
+import { changeServers, workerOf } from "./proxy-socket.ts";
 import { refusedIngresses } from "./refused-ingresses.ts";
 
-const checkMs = 1_000;
 /** Several Ingresses often change together, and every reload costs a process. */
 const gatherMs = 200;
-const problemCheckMs = 30_000;
-const longestRetryMs = 10 * 60_000;
+const problemCheckMs = 10_000;
+/** Most probes only check that the process exists. */
+const probesPerQuestion = 3;
+const probeAnswerMs = 2_000;
+/** Each attempt may download the lists of all packages. */
+const installAgain = { delayMsMin: 4_000, delayMsMax: 600_000 };
+
+const proxyFailed: Fault = {
+  reason: "ProxyFailed",
+  message: "the board does not serve Ingresses as they are declared",
+  remedy: "see kubectl describe ingress",
+  condition: "Degraded",
+};
 
 export interface ProxyState {
   /** On which the board serves Ingresses. */
@@ -43,7 +65,7 @@ export interface ProxyProblem {
   readonly message: string;
 }
 
-export interface IngressProxyOptions {
+export interface IngressProxyOptions extends PartContext {
   /** In memory, since private keys are there: `/run/bramble/ingress`. */
   readonly directory: string;
   /** The address to listen on; all of the board's by default. */
@@ -53,8 +75,6 @@ export interface IngressProxyOptions {
   /** Undefined where the board serves none. */
   readonly httpPort: number | undefined;
   readonly httpsPort: number | undefined;
-  readonly clock: Clock;
-  readonly log: Logger;
   readonly onState: (state: ProxyState) => void;
 }
 
@@ -67,20 +87,33 @@ export class IngressProxy {
   /** `digest`: of the content with all Ingresses. While that stays, they need not be searched again. */
   #refused: { readonly digest: string; readonly ingresses: ReadonlyMap<string, string> } | undefined;
   #refusedCertificates: ReadonlyMap<string, string> = new Map();
-  #failures = 0;
-  #running: Promise<void> | undefined;
-  #isStopped = false;
-  #cancelCheck = () => {};
+  readonly #loop: PartLoop;
+  readonly #silence = new Silence();
+  #probes = 0;
+  #installFailure: { readonly error: unknown; readonly count: number; readonly againMs: number } | undefined;
+  #cancelGather: (() => void) | undefined;
 
   private constructor(options: IngressProxyOptions, record: ProxyRecord | undefined) {
     this.#options = options;
     this.#record = record;
+    this.#loop = new PartLoop(
+      {
+        name: "ingress",
+        failure: proxyFailed,
+        retryMsMax: 30_000,
+        // The first Ingress installs HAProxy.
+        reconcileMsMax: 3_600_000,
+        reconcile: (damage) => this.#reconcile(damage),
+        probe: { everyMs: 2 * pulseMs, isNeeded: () => this.#record !== undefined, run: () => this.#probe() },
+      },
+      options,
+    );
   }
 
   /** Finds the proxy of an earlier process. */
   static async open(options: IngressProxyOptions): Promise<IngressProxy> {
     const record = await readProxyRecord(options.directory);
-    return new IngressProxy(options, record !== undefined && (await isRunning(record)) ? record : undefined);
+    return new IngressProxy(options, record !== undefined && isRunning(record) ? record : undefined);
   }
 
   /** Of the running proxy. */
@@ -97,48 +130,62 @@ export class IngressProxy {
   want(proxy: WantedProxy | undefined): void {
     if (proxy === undefined && this.#wanted !== undefined && this.#wanted.proxy === undefined) return;
     this.#wanted = { proxy };
-    this.#failures = 0;
-    this.#checkIn(gatherMs);
-  }
-
-  /** Leaves the proxy running. */
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#cancelCheck();
-    await this.#running;
-  }
-
-  #checkIn(delayMs: number): void {
-    if (this.#isStopped || this.#running !== undefined) return;
-    this.#cancelCheck();
-    this.#cancelCheck = this.#options.clock.after(delayMs, () => {
-      const wanted = this.#wanted;
-      this.#running = this.#keep(wanted?.proxy).then((nextMs) => {
-        this.#running = undefined;
-        if (wanted !== this.#wanted) this.#checkIn(gatherMs);
-        else if (nextMs !== undefined) this.#checkIn(nextMs);
-      });
+    this.#cancelGather ??= this.#options.clock.after(gatherMs, () => {
+      this.#cancelGather = undefined;
+      this.#loop.wake();
     });
   }
 
-  /** Returns when to look again; undefined if only a change can make that necessary. */
-  async #keep(wanted: WantedProxy | undefined): Promise<number | undefined> {
-    if (this.#record !== undefined && !(await isRunning(this.#record))) this.#record = undefined;
-    if (this.#record !== undefined && wanted !== undefined && wanted === this.#served) return checkMs;
+  /** Leaves the proxy running. */
+  stop(): Promise<void> {
+    this.#cancelGather?.();
+    return this.#loop.stop();
+  }
+
+  async #probe(): Promise<string | undefined> {
+    const { directory, clock } = this.#options;
+    const proxy = this.#record;
+    if (proxy === undefined) return undefined;
+    if (!isRunning(proxy)) return "haproxy had ended";
+    this.#probes += 1;
+    if (this.#probes % probesPerQuestion !== 0 && !this.#silence.isSuspect) return undefined;
+    const askedMs = clock.monotonicMs();
+    if ((await workerOf(join(directory, proxyPaths.socket), probeAnswerMs)) !== undefined) this.#silence.end();
+    else if (this.#silence.miss([proxy.pid, ...childrenOf(proxy.pid)], askedMs, clock.monotonicMs()))
+      return "haproxy was frozen";
+    return undefined;
+  }
+
+  async #reconcile(damage: string | undefined): Promise<Outcome> {
+    const wanted = this.#wanted?.proxy;
+    if (damage !== undefined && this.#record !== undefined) await endFrozenProxy(this.#record, this.#options.clock);
+    if (damage !== undefined) this.#silence.end();
+    if (this.#record !== undefined && !isRunning(this.#record)) this.#record = undefined;
+    if (this.#record !== undefined && wanted !== undefined && wanted === this.#served) return {};
     this.#served = undefined;
-    try {
-      const problem = wanted === undefined ? await this.#end() : await this.#serve(wanted);
-      this.#failures = 0;
-      this.#report(problem);
-      if (wanted === undefined) return undefined;
-      if (problem !== undefined) return problemCheckMs;
-      this.#served = wanted;
-      return checkMs;
-    } catch (error) {
-      this.#failures += 1;
-      this.#report({ reason: "ProxyFailed", message: messageOf(error) });
-      return Math.min(checkMs * 2 ** this.#failures, longestRetryMs);
-    }
+    const taken = await (wanted === undefined ? this.#end() : this.#serve(wanted)).catch((error: unknown) => {
+      this.#report({ reason: proxyFailed.reason, message: messageOf(error) });
+      throw error;
+    });
+    this.#report(taken && { reason: taken.reason, message: `${taken.message}: ${taken.remedy}` });
+    if (taken !== undefined) return { faults: [taken], againMs: problemCheckMs };
+    this.#served = wanted;
+    return {};
+  }
+
+  async #install(): Promise<void> {
+    const { clock, log } = this.#options;
+    const { error: before, count = 0, againMs = 0 } = this.#installFailure ?? {};
+    if (clock.monotonicMs() < againMs) throw before;
+    log.info("installing haproxy, which the first Ingress needs");
+    await installProxy().catch((error: unknown) => {
+      this.#installFailure = {
+        error,
+        count: count + 1,
+        againMs: clock.monotonicMs() + doublingMs(installAgain, count),
+      };
+      throw error;
+    });
   }
 
   #report(problem: ProxyProblem | undefined): void {
@@ -159,12 +206,9 @@ export class IngressProxy {
     this.#record = undefined;
   }
 
-  async #serve({ ingresses, planWithout, certificates, forwarded }: WantedProxy): Promise<ProxyProblem | undefined> {
-    const { directory, address, nameServer, httpPort, httpsPort, log } = this.#options;
-    if (!(await isInstalled("haproxy"))) {
-      log.info("installing haproxy, which the first Ingress needs");
-      await installProxy();
-    }
+  async #serve({ ingresses, planWithout, certificates, forwarded }: WantedProxy): Promise<Fault | undefined> {
+    const { directory, address, nameServer, httpPort, httpsPort } = this.#options;
+    if (!isInstalled("haproxy")) await this.#install();
     const taken = await this.#takenPorts(forwarded);
     const free = (port: number | undefined) => (port === undefined || taken.has(port) ? undefined : port);
     const settings = {
@@ -291,7 +335,7 @@ export class IngressProxy {
 /** Ends the proxy of a board that serves no Ingress any more, and removes its files. */
 export async function removeIngressProxy(directory: string): Promise<void> {
   const record = await readProxyRecord(directory);
-  if (record !== undefined) await endProcess(record);
+  if (record !== undefined) endProcess(record);
   await rm(directory, { recursive: true, force: true });
 }
 
@@ -304,10 +348,15 @@ function usableCertificates(certificates: ReadonlyMap<string, SecretData>): Read
   );
 }
 
-function portsTaken(taken: ReadonlyMap<number, string>): ProxyProblem {
+function portsTaken(taken: ReadonlyMap<number, string>): Fault {
   const uses = Array.from(taken, ([port, holder]) => `${holder} uses port ${port}`).join(", and ");
-  const message = `${uses} of this board: free it, or choose other ports for Ingresses in /etc/bramble/config.yaml (ingressHttpPort, ingressHttpsPort)`;
-  return { reason: "PortTaken", message };
+  return {
+    reason: "PortTaken",
+    message: `${uses} of this board`,
+    remedy:
+      "free it, or choose other ports for Ingresses in /etc/bramble/config.yaml (ingressHttpPort, ingressHttpsPort)",
+    condition: "Degraded",
+  };
 }
 
 function slotsOf(record: ProxyRecord | undefined): ServerSlots {

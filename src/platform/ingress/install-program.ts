@@ -1,35 +1,21 @@
 /** Installs programs from Debian's packages when the first Ingress needs them. */
 import { spawn } from "node:child_process";
-import { constants } from "node:fs";
 import { access, chmod, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { UsageError } from "../../lib/errors.ts";
+import { isInstalled, searchPath } from "../host/run-command.ts";
 
-const searchPath = `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin:/usr/bin:/bin`;
 const timeoutMs = 15 * 60_000;
 const unitDirectory = "/etc/systemd/system";
 
-export async function isInstalled(program: string): Promise<boolean> {
-  for (const directory of searchPath.split(":")) {
-    if (directory === "") continue;
-    const isThere = await access(join(directory, program), constants.X_OK).then(
-      () => true,
-      () => false,
-    );
-    if (isThere) return true;
-  }
-  return false;
-}
-
 export async function installProxy(): Promise<void> {
-  if (await isInstalled("apt-get")) await keepServiceOff();
+  if (isInstalled("apt-get")) await keepServiceOff();
   await installProgram("haproxy", "haproxy openssl");
 }
 
 /** Throws `UsageError`, which says what to do, where it cannot be installed. `packages`: the names of Debian's packages. */
 export async function installProgram(program: string, packages = program): Promise<void> {
-  if (!(await isInstalled("apt-get")))
-    throw new UsageError(`The program ${program} is missing: install it on this board`);
+  if (!isInstalled("apt-get")) throw new UsageError(`The program ${program} is missing: install it on this board`);
   const install = `install -y --no-install-recommends ${packages}`;
   const first = await apt(install);
   if (first === undefined) return;
@@ -48,7 +34,7 @@ function apt(command: string): Promise<string | undefined> {
   const child = spawn("sh", ["-c", `umask 022; exec apt-get ${options} ${command}`], {
     stdio: ["ignore", "ignore", "pipe"],
     timeout: timeoutMs,
-    env: { PATH: searchPath, LC_ALL: "C", DEBIAN_FRONTEND: "noninteractive" },
+    env: { PATH: searchPath(), LC_ALL: "C", DEBIAN_FRONTEND: "noninteractive" },
   });
   let said = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => {

@@ -1,10 +1,10 @@
 /** Starts and reloads HAProxy, which may outlive this process. */
-import { spawn } from "node:child_process";
 import { open, readFile, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { type Clock, delay } from "../../lib/clock.ts";
 import { UsageError } from "../../lib/errors.ts";
-import { identifyProcess, isRunning, type LastingProcess } from "../host/lasting-process.ts";
+import { activityOf, childrenOf } from "../host/frozen-process.ts";
+import { identifyProcess, isRunning, type LastingProcess, spawnLasting } from "../host/lasting-process.ts";
 import { programVersion } from "../host/program-version.ts";
 import { CommandError, runCommand } from "../host/run-command.ts";
 import { workerOf } from "./proxy-socket.ts";
@@ -50,17 +50,11 @@ export async function startProxy(directory: string, clock: Clock): Promise<Lasti
   const log = await open(join(directory, proxyPaths.log), "a", 0o600);
   try {
     const before = await stateBefore(directory);
-    const child = spawn(program, ["-W", "-f", join(directory, proxyPaths.config)], {
-      detached: true,
-      cwd: "/",
-      stdio: ["ignore", "ignore", log.fd],
-      env: { PATH: `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin:/usr/bin:/bin`, LC_ALL: "C", MALLOC_ARENA_MAX: "1" },
-    });
+    const child = spawnLasting([program, "-W", "-f", join(directory, proxyPaths.config)], log.fd);
     const failed = new Promise<never>((_, reject) => {
       child.on("error", (cause) => reject(new UsageError(`${program} cannot be started: ${cause.message}`, { cause })));
     });
     failed.catch(() => {});
-    child.unref();
     const started = child.pid === undefined ? await failed : await identifyProcess(child.pid);
     if (started === undefined) throw await proxyFailure(`ended (${reasonIn(await readLog(directory, before))})`);
     try {
@@ -92,7 +86,8 @@ export async function reloadProxy(proxy: LastingProcess, directory: string, cloc
   try {
     await untilLoaded(proxy, directory, before, clock);
   } catch (error) {
-    if ((await workerOf(join(directory, proxyPaths.socket))) === undefined) killProxy(proxy);
+    const isSilent = (await workerOf(join(directory, proxyPaths.socket))) === undefined;
+    if (isSilent || activityOf(proxy.pid) === "stopped") killProxy(proxy);
     throw error;
   } finally {
     cancel();
@@ -103,6 +98,13 @@ export async function reloadProxy(proxy: LastingProcess, directory: string, cloc
 export async function untilEnded(proxy: LastingProcess, clock: Clock): Promise<void> {
   const deadlineMs = clock.monotonicMs() + endsWithinMs;
   while (isRunning(proxy) && clock.monotonicMs() < deadlineMs) await delay(clock, pauseMs);
+}
+
+/** Resolves when its ports are free. */
+export async function endFrozenProxy(proxy: LastingProcess, clock: Clock): Promise<void> {
+  const workers = childrenOf(proxy.pid).flatMap((pid) => identifyProcess(pid) ?? []);
+  killProxy(proxy);
+  for (const each of [proxy, ...workers]) await untilEnded(each, clock);
 }
 
 /** With its workers, which would keep the ports. */

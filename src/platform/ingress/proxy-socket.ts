@@ -7,8 +7,8 @@ const answersWithinMs = 5_000;
 const inMaintenance = 1;
 
 /** The process that serves requests; undefined if none answers. Each load of a configuration starts another one. */
-export async function workerOf(socket: string): Promise<string | undefined> {
-  return /^Pid: (\d+)$/m.exec(await ask(socket, "show info").catch(() => ""))?.[1];
+export async function workerOf(socket: string, timeoutMs = answersWithinMs): Promise<string | undefined> {
+  return /^Pid: (\d+)$/m.exec(await ask(socket, "show info", timeoutMs).catch(() => ""))?.[1];
 }
 
 /** Sends the commands, and rejects unless the servers then are those of `expected`. */
@@ -38,11 +38,11 @@ function servingServers(listing: string): ReadonlyMap<string, string> {
   return serving;
 }
 
-function ask(path: string, command: string): Promise<string> {
+function ask(path: string, command: string, timeoutMs = answersWithinMs): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = createConnection(path);
     let answer = "";
-    socket.setEncoding("utf8").setTimeout(answersWithinMs, () => socket.destroy(new Error("haproxy does not answer")));
+    socket.setEncoding("utf8").setTimeout(timeoutMs, () => socket.destroy(new Error("haproxy does not answer")));
     socket.on("data", (text: string) => {
       answer += text;
     });

@@ -11,7 +11,7 @@ export function askNameServer(
   timeoutMs: number,
 ): Promise<DecodedPacket | undefined> {
   return new Promise((resolve) => {
-    const socket = createSocket("udp4");
+    const socket = createSocket(address.includes(":") ? "udp6" : "udp4");
     const settle = (answer: DecodedPacket | undefined) => {
       clearTimeout(timer);
       socket.removeAllListeners("message").close();
@@ -19,7 +19,7 @@ export function askNameServer(
     };
     const timer = setTimeout(settle, timeoutMs, undefined);
     socket.once("error", () => settle(undefined));
-    socket.once("message", (bytes) => settle(decode(bytes)));
+    socket.once("message", (bytes) => settle(decoded(bytes)));
     // Connected, so that nobody else can answer, and so that a closed port is an error.
     socket.connect(port, address, (error?: Error) => {
       // An address that cannot be reached, such as that of a bridge that is not up yet, is no `error` event.
@@ -27,4 +27,13 @@ export function askNameServer(
       socket.send(encode({ type: "query", id: 1, flags: RECURSION_DESIRED, questions: [{ name, type }] }));
     });
   });
+}
+
+/** A router's answer may be malformed. */
+function decoded(bytes: Buffer): DecodedPacket | undefined {
+  try {
+    return decode(bytes);
+  } catch {
+    return undefined;
+  }
 }

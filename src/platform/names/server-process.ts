@@ -1,30 +1,17 @@
 /** Starts the process of the board's name server, which may outlive this process. */
-import { spawn } from "node:child_process";
-import { constants } from "node:fs";
-import { access } from "node:fs/promises";
-import { join } from "node:path";
 import { UsageError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import { type NewerSetting, newerSettings } from "../../names/server-config.ts";
-import { identifyProcess, type LastingProcess } from "../host/lasting-process.ts";
+import { identifyProcess, type LastingProcess, spawnLasting } from "../host/lasting-process.ts";
 import { programVersion } from "../host/program-version.ts";
-import { runCommand } from "../host/run-command.ts";
+import { isInstalled, runCommand } from "../host/run-command.ts";
 
 const program = "unbound";
 const oldestVersion = "1.13";
-/** A service's path may lack the sbin directories. */
-const searchPath = `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin:/usr/bin:/bin`;
 const logLineLengthMax = 500;
 
-export async function hasServerProgram(): Promise<boolean> {
-  for (const directory of searchPath.split(":")) {
-    const isThere = access(join(directory, program), constants.X_OK).then(
-      () => true,
-      () => false,
-    );
-    if (directory !== "" && (await isThere)) return true;
-  }
-  return false;
+export function hasServerProgram(): boolean {
+  return isInstalled(program);
 }
 
 /** Those of the newer settings that this unbound takes; none where its own examiner is missing. */
@@ -49,24 +36,18 @@ export interface StartedServer extends LastingProcess {
  * file of ours, and there is none that could be left over. Throws `UsageError` where the program is missing.
  */
 export async function startServer(config: string, log: Logger): Promise<StartedServer> {
-  if (!(await hasServerProgram()))
+  if (!hasServerProgram())
     throw new UsageError(`The program ${program} is missing; install it with: apt-get install ${program}`);
   const script = `exec ${program} -d -c /dev/stdin <<'END'\n${config}END\n`;
-  const child = spawn("sh", ["-c", script], {
-    detached: true,
-    cwd: "/",
-    stdio: ["ignore", "ignore", "pipe"],
-    env: { PATH: searchPath, LC_ALL: "C", MALLOC_ARENA_MAX: "1" },
-  });
+  const child = spawnLasting(["sh", "-c", script], "pipe");
   child.on("error", (error) => log.warn("cannot start the name server", { cause: error.message }));
   let output = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+  child.stderr?.setEncoding("utf8").on("data", (text: string) => {
     output = (output + text).slice(-logLineLengthMax);
     for (const line of text.trim().split("\n"))
       log.debug("output of the name server", { line: line.slice(0, logLineLengthMax) });
   });
-  // Neither it nor what it says keeps this process from ending.
-  child.unref();
+  // Its output must not keep this process from ending.
   (child.stderr as unknown as { unref(): void }).unref();
   const { pid } = child;
   const started = pid === undefined ? undefined : identifyProcess(pid);

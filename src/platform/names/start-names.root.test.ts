@@ -7,7 +7,7 @@ import { decode, encode, type Packet, type RecordType } from "dns-packet";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { loopbackNetwork } from "../../../test/support/loopback-network.ts";
 import type { BoardService } from "../../api/services/board-service.ts";
-import { silentLogger } from "../../lib/logger.ts";
+import { partContext } from "../../lib/testing/part-context.ts";
 import { anEndpoint, aService } from "../../names/testing/services.ts";
 import { isRunning } from "../host/lasting-process.ts";
 import { systemClock } from "../host/system-clock.ts";
@@ -48,8 +48,7 @@ const settings = (forwarders: readonly string[]) => ({ address, clients: "127.0.
 const start = () =>
   startNames({
     prefixes: ["10.42.0.0/16", "10.43.0.0/16"],
-    clock: systemClock,
-    log: silentLogger,
+    ...partContext(systemClock),
     onServer: (next) => {
       server = next;
     },

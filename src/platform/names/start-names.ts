@@ -2,8 +2,7 @@
 import type { BoardServiceChange } from "../../api/services/board-service.ts";
 import { clusterDomain } from "../../api/services/cluster-dns.ts";
 import { defaultServiceRange } from "../../api/services/service-range.ts";
-import type { Clock } from "../../lib/clock.ts";
-import type { Logger } from "../../lib/logger.ts";
+import type { PartContext } from "../../lib/parts/part-loop.ts";
 import { podZone } from "../../names/answer-query.ts";
 import { FleetZones } from "../../names/fleet-zones.ts";
 import { endProcess, isRunning } from "../host/lasting-process.ts";
@@ -16,14 +15,12 @@ const defaultRecordPath = "/run/bramble/name-server.json";
 /** Only root may listen there, so that no other program can answer queries while this process is not running. */
 const primaryPorts = [653, 654, 655, 656] as const;
 
-export interface NamesOptions {
+export interface NamesOptions extends PartContext {
   /** Prefixes whose addresses have names: of pods and of Services. */
   readonly prefixes: readonly string[];
   /** At which pods find the name server; that of `defaultServiceRange` unless given. */
   readonly address?: string;
-  readonly clock: Clock;
-  readonly log: Logger;
-  /** Where the board's rules should lead questions to `address`. */
+  /** Where the board's rules should route queries to `address`. */
   readonly onServer: (server: NameServerAddress) => void;
   /** Whether pods may rely on the board's name server; said at the start and whenever it changes. */
   readonly onTrust: (isTrusted: boolean) => void;
@@ -37,6 +34,10 @@ export interface Names {
   /** The first change holds everything; the server of an earlier process goes on answering until it comes. */
   update(change: BoardServiceChange): void;
   setSettings(settings: NamesSettings): void;
+  /** The resolvers for names outside the fleet. */
+  readonly forwarders: readonly string[];
+  /** Whether a query of a pod waits for one of them now. */
+  isWaiting(): boolean;
   /** Leaves the name server running. */
   stop(): Promise<void>;
 }
@@ -47,7 +48,6 @@ export async function startNames(options: NamesOptions): Promise<Names> {
     prefixes,
     address = defaultServiceRange.dnsAddress,
     clock,
-    log,
     onServer,
     onTrust,
     recordPath = defaultRecordPath,
@@ -58,7 +58,7 @@ export async function startNames(options: NamesOptions): Promise<Names> {
   const zones = () => (isComplete ? book.zones : []);
   const primary = await openPrimary(record?.primaryPort, { zones, domain: clusterDomain, clock });
   let answering: NameServerAddress | undefined;
-  const lead = (server: NameServerAddress) => {
+  const routeTo = (server: NameServerAddress) => {
     answering = server;
     onServer(server);
     primary.tell(server);
@@ -66,10 +66,10 @@ export async function startNames(options: NamesOptions): Promise<Names> {
   const [adopted] = record?.servers ?? [];
   if (adopted !== undefined && isRunning(adopted)) {
     for (const zone of book.zones) zone.raiseSerialAbove((await serialOf(adopted, zone.name)) ?? 0);
-    lead(adopted);
+    routeTo(adopted);
   }
-  onTrust(await hasServerProgram());
-  const server = new NameServer(record?.servers ?? [], { recordPath, clock, log, onTrust, onAnswering: lead });
+  onTrust(hasServerProgram());
+  const server = new NameServer(record?.servers ?? [], { ...options, recordPath, onAnswering: routeTo });
   let settings: NamesSettings | undefined;
   const wantServer = () => {
     if (!isComplete || settings === undefined) return;
@@ -92,6 +92,10 @@ export async function startNames(options: NamesOptions): Promise<Names> {
       settings = next;
       wantServer();
     },
+    get forwarders() {
+      return settings?.forwarders ?? [];
+    },
+    isWaiting: () => server.isWaiting(),
     async stop() {
       await server.stop();
       await primary.close();
@@ -101,7 +105,7 @@ export async function startNames(options: NamesOptions): Promise<Names> {
 
 /** Ends the name servers of a board on which bramble does not run any more. */
 export async function removeNames(recordPath = defaultRecordPath): Promise<void> {
-  for (const server of (await readServerRecord(recordPath))?.servers ?? []) endProcess(server);
+  for (const server of (await readServerRecord(recordPath))?.servers ?? []) endProcess(server, "SIGKILL");
   await removeServerRecord(recordPath);
 }
 

@@ -1,7 +1,6 @@
 /** Ends tracked connections with `conntrack`, which nftables itself cannot do. */
 import { UsageError } from "../../lib/errors.ts";
 import { includesAddress, parsePrefix } from "../../lib/ipv4.ts";
-import type { Logger } from "../../lib/logger.ts";
 import { serviceMark } from "../../network/services/connection-mark.ts";
 import type { Connections, StaleFlow } from "../../network/services/ports.ts";
 import { CommandError, type RunCommand } from "../host/run-command.ts";
@@ -9,10 +8,14 @@ import { CommandError, type RunCommand } from "../host/run-command.ts";
 const ofServices = ["--mark", `${serviceMark.value}/${serviceMark.mask}`];
 
 /** Without the program flows end by themselves, which takes UDP clients half a minute of silence. */
-export function createConnections(run: RunCommand, log: Logger): Connections {
-  const conntrack = conntrackCommand(run, (cause) =>
-    log.warn("cannot end connections of Services to deleted pods", { cause }),
-  );
+export function createConnections(run: RunCommand): Connections {
+  const command = conntrackCommand(run);
+  const conntrack = (...args: readonly string[]) =>
+    command(...args).catch((error: unknown) => {
+      // The board's health table shows a missing program.
+      if (error instanceof UsageError) return "";
+      throw error;
+    });
 
   return {
     async cut(flows) {
@@ -54,12 +57,8 @@ function endpointsIn(listed: string, prefix: string): ReadonlySet<string> {
   return new Set(addresses.filter((address) => range !== undefined && includesAddress(range, address)));
 }
 
-/** Runs `conntrack`. Without the program it calls `onMissing` once, and then does nothing. */
-export function conntrackCommand(
-  run: RunCommand,
-  onMissing: (cause: string) => void,
-): (...args: readonly string[]) => Promise<string> {
-  let isMissing = false;
+/** Runs `conntrack`. Throws `UsageError` without the program. */
+export function conntrackCommand(run: RunCommand): (...args: readonly string[]) => Promise<string> {
   let isWorking = false;
   /** A deletion ends with 1 if it finds no flow, but also if it cannot ask the kernel. A listing fails only then. */
   const foundNone = async (error: unknown, [action, ...filter]: readonly string[]) => {
@@ -69,14 +68,10 @@ export function conntrackCommand(
     return true;
   };
   return async (...args) => {
-    if (isMissing) return "";
     try {
       return await run(["conntrack", ...args]);
     } catch (error) {
-      if (error instanceof UsageError) {
-        isMissing = true;
-        onMissing(error.message);
-      } else if (!(await foundNone(error, args))) throw error;
+      if (!(await foundNone(error, args))) throw error;
       return "";
     }
   };

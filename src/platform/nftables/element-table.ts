@@ -20,7 +20,7 @@ export function createElementTable(run: RunCommand, name: string, onUnreadable?:
       try {
         await run(["nft", "-f", "-"], renderChange(name, change));
       } catch (error) {
-        if (error instanceof CommandError) throw new TableMismatch(error.message, { cause: error });
+        if (error instanceof CommandError && !error.isKilled) throw new TableMismatch(error.message, { cause: error });
         throw error;
       }
     },

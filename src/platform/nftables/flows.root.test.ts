@@ -1,5 +1,4 @@
 import { expect, it, onTestFinished } from "vitest";
-import { silentLogger } from "../../lib/logger.ts";
 import { startBareBoard } from "../host/testing/bare-board.ts";
 import { createFlows } from "./flows.ts";
 
@@ -12,7 +11,7 @@ it("flows of all protocols are listed and cut, also of those that conntrack has 
     ...["udp --sport 4000 --dport 53", "tcp --sport 4000 --dport 80 --state ESTABLISHED"],
   ];
   await board.run(["sh", "-ec", protocols.map(insert).join("\n")]);
-  const flows = createFlows(board.run, silentLogger);
+  const flows = createFlows(board.run);
   const listed = await flows.list();
   expect(listed.map(({ protocol }) => protocol).sort()).toEqual(["1", "4", "50", "tcp", "udp"]);
   // The second time there is nothing to cut, which is no failure.

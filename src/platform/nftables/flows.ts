@@ -1,6 +1,5 @@
 /** Lists and ends single connections with `conntrack`. */
 
-import type { Logger } from "../../lib/logger.ts";
 import type { Flow, Flows } from "../../network/policies/ports.ts";
 import { createLinkCommands } from "../host/network/link-commands.ts";
 import type { RunCommand } from "../host/run-command.ts";
@@ -8,11 +7,8 @@ import { conntrackCommand } from "./connections.ts";
 
 const protocolNames: Readonly<Record<string, string>> = { "6": "tcp", "17": "udp", "132": "sctp" };
 
-/** Without the program, connections that exist when a policy forbids them go on. */
-export function createFlows(run: RunCommand, log: Logger): Flows {
-  const conntrack = conntrackCommand(run, (cause) =>
-    log.warn("cannot end connections that a NetworkPolicy forbids", { cause }),
-  );
+export function createFlows(run: RunCommand): Flows {
+  const conntrack = conntrackCommand(run);
   return {
     async list() {
       const flows = (await conntrack("--dump", "--family", "ipv4"))

@@ -42,7 +42,8 @@ afterEach(() => {
 it("gives wg its key where it may read no file of ours", async () => {
   const keyPath = join(directory, "wireguard.key");
   const options = { run: runCommand, keyPath, listenPort: 51820, clock: systemClock, log: silentLogger };
-  const publicKey = await createWireguardTunnel(options).open();
-  expect(publicKey).toBe(`${"0".repeat(42)}8=`);
+  const tunnel = createWireguardTunnel(options);
+  await tunnel.open();
+  expect(await tunnel.publicKey()).toBe(`${"0".repeat(42)}8=`);
   expect(readFileSync(join(directory, "seen"), "utf8")).toBe(readFileSync(keyPath, "utf8"));
 });

@@ -12,7 +12,8 @@ import { hasLink } from "../host/network/link-commands.ts";
 import { CommandError, type RunCommand } from "../host/run-command.ts";
 import { parseDump, parseTraffic } from "./parse-dump.ts";
 import { ensurePrivateKey, readPrivateKey, replacePrivateKey } from "./private-key.ts";
-import { inputPath, runWg } from "./run-wg.ts";
+import { answerSeconds, inputPath, runWg, timeoutStatus } from "./run-wg.ts";
+import { endFrozenTunnel } from "./userspace-tunnel.ts";
 
 export interface WireguardTunnelOptions {
   readonly run: RunCommand;
@@ -33,8 +34,11 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
     try {
       return await runWg(run, ["show", tunnelName, "dump"]);
     } catch (error) {
-      if (error instanceof CommandError) return undefined;
-      throw error;
+      if (!(error instanceof CommandError)) throw error;
+      if (error.status !== timeoutStatus) return undefined;
+      if (!endFrozenTunnel(answerSeconds * 1_000)) throw new Error("wg does not answer", { cause: error });
+      log.warn("wireguard-go was frozen, and is restarted");
+      return undefined;
     }
   };
 
@@ -85,8 +89,10 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
       return publicKey;
     },
 
+    publicKey: async () => (await ensurePrivateKey(keyPath, run)).publicKey,
+
     async open() {
-      const { privateKey, publicKey } = await ensurePrivateKey(keyPath, run);
+      const { privateKey } = await ensurePrivateKey(keyPath, run);
       if ((await dump()) === undefined) await make();
       try {
         const settings = ["private-key", inputPath, "listen-port", String(listenPort)];
@@ -97,12 +103,13 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
         if (!inUse) throw error;
         throw new UsageError(`UDP port ${listenPort} is in use by another program; free it for WireGuard`);
       }
-      return publicKey;
     },
 
     async peers() {
       const text = await dump();
-      return text === undefined ? undefined : parseDump(text);
+      // The first line has the interface's private key, public key and port.
+      const [privateKey, , port] = text?.split("\t", 3) ?? [];
+      return text === undefined || privateKey === "(none)" || Number(port) !== listenPort ? undefined : parseDump(text);
     },
 
     async traffic() {

@@ -1,5 +1,6 @@
 /** The topics of one board: availability, status, measurements, and the boards that it reaches. */
 import { z } from "zod";
+import { healthRowSchema } from "../../api/rules/health-row.ts";
 
 /** Plain text, not JSON, so that the simplest tool can use it. */
 export const availabilitySchema = z.enum(["online", "offline"]);
@@ -13,6 +14,10 @@ export const nodeStatusSchema = z.object({
     .meta({ description: "The time of the last change of `state`, by the voters' clock." }),
   ready: z.boolean().meta({ description: "Whether the Node is Ready: the board is online and its engine responds." }),
   reason: z.string().optional().meta({ description: "Why the board is not ready, in a sentence." }),
+  health: z.array(healthRowSchema).optional().meta({
+    description:
+      "The faults of the board's parts, the oldest first. Absent while there are none, and while it is offline.",
+  }),
   cordoned: z.boolean().meta({ description: "Whether the board gets no new pods." }),
   voter: z.boolean(),
   leader: z.boolean(),

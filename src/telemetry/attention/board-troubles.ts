@@ -2,6 +2,10 @@
 import type { Node } from "../../api/kinds/node.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { parseTime } from "../../api/meta/time.ts";
+import { healthOf } from "../../api/rules/board-health.ts";
+import { ownValue } from "../../lib/own-value.ts";
+import type { Fault } from "../../lib/parts/fault.ts";
+import { hardwareFaults } from "../../lib/parts/hardware-faults.ts";
 import type { NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
 import type { BoardPresence } from "../topics/fleet-view.ts";
 import type { Trouble } from "./trouble.ts";
@@ -31,24 +35,16 @@ export interface BoardUnderView {
 const voterAwayMs = 5 * 60_000;
 /** An engine that restarts is back by then. */
 const notReadyMs = 60_000;
-/** A Raspberry Pi slows down at 80 °C, and more so at 85. */
-const hotCelsius = 80;
-const tooHotCelsius = 85;
-const cooledCelsius = 75;
-const fullShare = 0.9;
-const nearlyNoneLeftShare = 0.97;
-const freedShare = 0.87;
-/** Of the life that the disk's maker expects; the doctor warns at the same mark. */
-const wornPercent = 81;
 /** Beyond it, tokens and certificates are judged wrongly. */
 const skewMsMax = 60_000;
 
 export function boardTroubles(view: BoardUnderView): BoardFindings {
   const away = awayTrouble(view);
   const troubles = [...away.troubles];
-  // Measurements from before the board went offline are outdated.
-  if (view.presence.state === "online" && view.metrics !== undefined) {
-    troubles.push(...measuredTroubles(view, view.metrics));
+  // Reports from before the board went offline are outdated.
+  if (view.presence.state === "online") {
+    troubles.push(...faultsOf(view).map((fault) => faultTrouble(view, fault)));
+    if (view.metrics !== undefined) troubles.push(...clockTroubles(view.node.metadata.name, view.metrics));
   }
   return { troubles, recheckMs: away.recheckMs };
 }
@@ -88,40 +84,56 @@ function awayTrouble({ node, presence, isVoter, nowMs }: BoardUnderView): BoardF
   return { troubles: [["not-ready", trouble]], recheckMs: undefined };
 }
 
-function* measuredTroubles(
-  { node, lasts }: BoardUnderView,
-  { metrics, heardMs }: HeardMetrics,
-): Iterable<readonly [string, Trouble]> {
-  const { name } = node.metadata;
-  const { underVoltage, temperatureCelsius, disk, diskLifeUsedPercent, measured } = metrics;
-  if (underVoltage === true) {
-    const advice = "Use the power supply that the manufacturer recommends, and a short, thick cable.";
-    yield [
-      "under-voltage",
-      { severity: "critical", title: `The supply voltage of ${name} is too low`, advice, node: name },
-    ];
-  }
-  if (temperatureCelsius !== undefined && temperatureCelsius >= (lasts("hot") ? cooledCelsius : hotCelsius)) {
-    const severity = temperatureCelsius >= tooHotCelsius ? "critical" : "warning";
-    const advice = "Add a heat sink or a fan, and let air circulate; the board slows down to protect itself.";
-    yield ["hot", { severity, title: `${name} is at ${Math.round(temperatureCelsius)} °C`, advice, node: name }];
-  }
-  const used = disk.totalBytes === 0 ? 0 : disk.usedBytes / disk.totalBytes;
-  if (used >= (lasts("disk") ? freedShare : fullShare)) {
-    const severity = used >= nearlyNoneLeftShare ? "critical" : "warning";
-    const advice = "Remove unused images and volumes: docker system df shows what uses the space.";
-    yield ["disk", { severity, title: `The disk of ${name} is ${Math.floor(used * 100)} % full`, advice, node: name }];
-  }
-  if (diskLifeUsedPercent !== undefined && diskLifeUsedPercent >= wornPercent) {
-    const severity = diskLifeUsedPercent > 100 ? "critical" : "warning";
-    const advice =
-      "Move the board to a new disk before this one fails, and take a snapshot first: bramble snapshot save";
-    const title = `The disk of ${name} has used ${Math.round(diskLifeUsedPercent)} % of its life`;
-    yield ["worn", { severity, title, advice, node: name }];
-  }
-  const measuredMs = parseTime(measured);
-  if (measuredMs !== undefined && Math.abs(measuredMs - heardMs) > skewMsMax) {
-    const advice = "Connect it to a time server (timedatectl), or add a clock with a battery.";
-    yield ["clock", { severity: "warning", title: `The clock of ${name} is wrong`, advice, node: name }];
-  }
+/** The kinds that had topics before boards had a health table, with their titles. */
+const hardwareKinds: Readonly<
+  Record<string, readonly [kind: string, title: (node: string, metrics?: NodeMetrics) => string]>
+> = {
+  UnderVoltage: ["under-voltage", (node) => `The supply voltage of ${node} is too low`],
+  Hot: [
+    "hot",
+    (node, metrics) =>
+      metrics?.temperatureCelsius === undefined
+        ? `${node} is too hot`
+        : `${node} is at ${Math.round(metrics.temperatureCelsius)} °C`,
+  ],
+  DiskNearlyFull: [
+    "disk",
+    (node, metrics) =>
+      `The disk of ${node} is ${metrics === undefined ? "nearly" : `${Math.floor((100 * metrics.disk.usedBytes) / metrics.disk.totalBytes)} %`} full`,
+  ],
+  DiskWorn: [
+    "worn",
+    (node, metrics) =>
+      `The disk of ${node} has used ${metrics?.diskLifeUsedPercent === undefined ? "most" : `${Math.round(metrics.diskLifeUsedPercent)} %`} of its life`,
+  ],
+};
+
+type BoardFault = Fault & { readonly part?: string };
+
+/** The rows of the board's health table. A board of an earlier release has none, and its measurements are judged here. */
+function faultsOf({ node, metrics, lasts }: BoardUnderView): readonly BoardFault[] {
+  if (findCondition(node.status.conditions, "Degraded") !== undefined)
+    return healthOf(node).filter(({ condition }) => condition !== "Ready");
+  return hardwareFaults(metrics?.metrics ?? {}, (reason) => lasts(ownValue(hardwareKinds, reason)?.[0] ?? ""));
+}
+
+function faultTrouble({ node: { metadata }, metrics }: BoardUnderView, fault: BoardFault): readonly [string, Trouble] {
+  const { part = "", reason, message, remedy, condition, isCritical } = fault;
+  const node = metadata.name;
+  const [kind, title] = ownValue(hardwareKinds, reason) ?? [];
+  const trouble: Trouble = {
+    severity: isCritical === true || condition === "NetworkUnavailable" ? "critical" : "warning",
+    title: title?.(node, metrics?.metrics) ?? `${node}: ${message}`,
+    advice: `${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}`,
+    node,
+  };
+  // The kind becomes part of a topic, where other characters have a meaning.
+  return [kind ?? `${part}-${reason}`.toLowerCase().replaceAll(/[^a-z0-9-]/g, ""), trouble];
+}
+
+function clockTroubles(node: string, { metrics, heardMs }: HeardMetrics): readonly (readonly [string, Trouble])[] {
+  const measuredMs = parseTime(metrics.measured);
+  if (measuredMs === undefined || Math.abs(measuredMs - heardMs) <= skewMsMax) return [];
+  const advice = "Connect it to a time server (timedatectl), or add a clock with a battery.";
+  return [["clock", { severity: "warning", title: `The clock of ${node} is wrong`, advice, node }]];
 }

@@ -160,6 +160,39 @@ const volumes = (persistentVolumeReclaimPolicy: string): Partial<TroubleView> =>
   ],
 });
 
+it("the rows of a board's health table are shown, hardware under its former id and not judged a second time", () => {
+  const row = (part: string, reason: string, condition: string) => ({
+    part,
+    reason,
+    condition,
+    message: "it fails",
+    remedy: "mend it",
+    since: ago(1),
+  });
+  const rows = [
+    row("tunnel", "TunnelBlocked", "NetworkUnavailable"),
+    row("hardware", "Hot", "Degraded"),
+    row("a/#", "B+", "Later"),
+  ];
+  const plain = node();
+  const reporting = {
+    ...plain,
+    metadata: { name: "b1", annotations: { "bramble.io/health": JSON.stringify([...rows, "no row"]) } },
+    status: {
+      ...plain.status,
+      conditions: [...(plain.status.conditions ?? []), { type: "Degraded", status: "True" as const }],
+    },
+  };
+  const { attentions } = look({ nodes: [reporting], ...measuring({ temperatureCelsius: 82, underVoltage: true }) });
+  expect(
+    Array.from(attentions, ([id, { severity, title, advice }]) => `${id} ${severity}: ${title}. ${advice}`),
+  ).toEqual([
+    "node.b1.tunnel-tunnelblocked critical: b1: it fails. Mend it",
+    "node.b1.hot warning: b1 is at 82 °C. Mend it",
+    "node.b1.a-b warning: b1: it fails. Mend it",
+  ]);
+});
+
 describe("what a person should look at", () => {
   it.each<[string, Partial<TroubleView>, string[]]>([
     ["nothing where all is well", {}, []],

@@ -1,6 +1,7 @@
 import type { Node } from "../../api/kinds/node.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { quantityValue } from "../../api/meta/quantity.ts";
+import { healthOf } from "../../api/rules/board-health.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { NodeStatus } from "../../protocol/telemetry/node-telemetry.ts";
 import type { FleetView } from "./fleet-view.ts";
@@ -15,6 +16,7 @@ export function nodeStatus(node: Node, view: Pick<FleetView, "leadership" | "vot
   const isReady = ready?.status === "True" && state === "online";
   const reason = isReady ? undefined : reasonOf(state, ready?.status === "True" ? undefined : ready?.message);
   const address = status.addresses?.find(({ type }) => type === "InternalIP")?.address;
+  const health = state === "online" ? healthOf(node) : [];
   const model = ownValue(labels, modelLabel);
   const { architecture, osImage, kernelVersion, containerRuntimeVersion, kubeletVersion } = status.nodeInfo;
   return {
@@ -22,6 +24,7 @@ export function nodeStatus(node: Node, view: Pick<FleetView, "leadership" | "vot
     ...(since !== undefined && { since }),
     ready: isReady,
     ...(reason !== undefined && { reason }),
+    ...(health.length > 0 && { health: [...health] }),
     cordoned: spec.unschedulable ?? false,
     voter: view.voters.some((voter) => voter.node === name && voter.role === "voter"),
     leader: view.leadership.node === name,

@@ -1,5 +1,6 @@
 /** Taints of nodes that are away, and the default time for which pods tolerate them. */
 import type { Toleration } from "../../kinds/affinity.ts";
+import type { Taint } from "../../kinds/taint.ts";
 
 /** The board is connected, and reports that it cannot run pods. */
 export const notReadyTaint = "node.kubernetes.io/not-ready";
@@ -13,9 +14,17 @@ export const diskPressureTaint = "node.kubernetes.io/disk-pressure";
 export const memoryPressureTaint = "node.kubernetes.io/memory-pressure";
 export const pidPressureTaint = "node.kubernetes.io/pid-pressure";
 
-/** The board's condition while it has no addresses for pods, and the taint that follows from it. */
+/** The board's condition while its pods cannot reach others or be reached, and the taint that follows from it. */
 export const networkUnavailable = "NetworkUnavailable";
 export const networkUnavailableTaint = "node.kubernetes.io/network-unavailable";
+
+/** The reason of that condition while the fleet has no pod addresses left for the board. */
+export const noPodAddresses = "CIDRNotAvailable";
+
+/** By the taint, which a fault that all boards share does not get. */
+export function lacksNetwork({ spec }: { readonly spec: { readonly taints?: readonly Taint[] | undefined } }): boolean {
+  return spec.taints?.some(({ key }) => key === networkUnavailableTaint) === true;
+}
 
 /** Kubernetes waits for five minutes. A board is known to be lost after seconds, and most come back within one minute. */
 const defaultSeconds = 60;

@@ -1,13 +1,13 @@
 /** Reads the board's sensors, clocks and names for the doctor. */
 import type { ClockFacts, PowerFacts, SystemFacts } from "../../../doctor/facts.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
+import { readTemperature, readVoltageAlarm, throttledPath } from "../measurements/sensors.ts";
 import { hasBatteryClock, timesyncPath } from "./clock-keeper.ts";
 import type { Process } from "./processes.ts";
 
 const bytesPerKibibyte = 1024;
 /** The kernel's own words; its driver forgets within two seconds what the firmware remembered. */
 const voltageLog = ["journalctl", "--dmesg", "--boot", "--quiet", "--lines=1", "--grep=Undervoltage detected"] as const;
-const throttledPath = "/sys/devices/platform/soc/soc:firmware/get_throttled";
 const timeDaemons: Readonly<Record<string, string>> = {
   // The kernel cuts names at 15 characters.
   "systemd-timesyn": "systemd-timesyncd",
@@ -66,20 +66,4 @@ async function readThrottled(root: HostRoot, hasDriver: boolean): Promise<number
   const text = said ?? (hasDriver ? undefined : await root.text(throttledPath));
   const flags = /(?:throttled=0x|^)([0-9a-f]+)/i.exec(text?.trim() ?? "")?.[1];
   return flags === undefined ? undefined : Number.parseInt(flags, 16);
-}
-
-async function readVoltageAlarm(root: HostRoot): Promise<boolean | undefined> {
-  for (const sensor of await root.names("/sys/class/hwmon")) {
-    const place = `/sys/class/hwmon/${sensor}`;
-    if ((await root.text(`${place}/name`))?.trim() !== "rpi_volt") continue;
-    return (await root.text(`${place}/in0_lcrit_alarm`))?.trim() === "1";
-  }
-  return undefined;
-}
-
-async function readTemperature(root: HostRoot): Promise<number | undefined> {
-  const zones = (await root.names("/sys/class/thermal")).filter((name) => name.startsWith("thermal_zone"));
-  const texts = await Promise.all(zones.map((zone) => root.text(`/sys/class/thermal/${zone}/temp`)));
-  const degrees = texts.map((text) => Number.parseInt(text ?? "", 10) / 1_000).filter((degree) => degree > 0);
-  return degrees.length === 0 ? undefined : Math.max(...degrees);
 }

@@ -1,6 +1,7 @@
 /** The doctor's advice on real firewalls: after its commands, real packets pass and the finding is gone. */
 import { afterEach, expect, it } from "vitest";
 import { checkFirewall } from "../../../doctor/checks/firewall.ts";
+import { describeStep } from "../../../doctor/finding.ts";
 import { healthyBoard } from "../../../doctor/testing/healthy-board.ts";
 import { type BareBoard, inSandbox, startBareBoard } from "../testing/bare-board.ts";
 import { answerIn, ask } from "../testing/traffic.ts";
@@ -60,6 +61,7 @@ it.each([
   expect(finding).toMatchObject({ severity: "error", what: `the firewall (${name}) drops packets that bramble needs` });
   expect(finding?.why).toContain("WireGuard (51820/udp)");
   expect(finding?.why).not.toContain("Ingresses");
+  expect(finding?.steps, "rules that a reboot forgets are a person's job").toBeUndefined();
   await board.run(["sh", "-ec", finding?.fix ?? ""]);
   expect(await findingsOn(board)).toEqual([]);
   expect(await answers()).toContain("names 10.42.0.2");
@@ -76,6 +78,8 @@ iptables -A ufw-user-input -d 224.0.0.251 -p udp --dport 5353 -j ACCEPT`);
     ...["ufw route allow out on bramble0", "ufw route allow out on bramble-wg"],
     ...["51820/udp", "8883/tcp", "8884/tcp", "80/tcp", "443/tcp", "8885/udp"].map((port) => `ufw allow ${port}`),
   ]);
+  const steps = (await findingsOn(board)).flatMap(({ steps = [] }) => steps.map(describeStep));
+  expect(steps.slice(5)).toEqual(["ufw route allow out on bramble-wg", "ufw allow 51820/udp", "ufw allow 8883/tcp"]);
 });
 
 it("Docker's own policy for forwarded packets is no finding", async () => {

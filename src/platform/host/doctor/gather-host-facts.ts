@@ -1,6 +1,7 @@
 import { defaultServiceCidr } from "../../../api/services/service-range.ts";
 import type { HostFacts, Wanted } from "../../../doctor/facts.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
+import { readHealthRecord } from "../health-record.ts";
 import { readClockFacts, readPowerFacts, readSystemFacts } from "./board-health.ts";
 import { readEngineFacts } from "./engine-facts.ts";
 import { readFirewall } from "./firewall-facts.ts";
@@ -65,5 +66,6 @@ export async function gatherHostFacts(
     firewall: await readFirewall(root),
     power,
     fleet,
+    health: (identity && (await readHealthRecord(root, identity.node))) ?? [],
   };
 }

@@ -6,7 +6,8 @@ import { defaultLink } from "../network/default-link.ts";
 import { runCommand } from "../run-command.ts";
 import { boardUsage } from "./board-meter.ts";
 import { diskOfLink, emmcLifeUsedPercent, smartCommand, smartLifeUsedPercent } from "./disk-life.ts";
-import { kernelText } from "./kernel-text.ts";
+import { kernelNames, kernelText } from "./kernel-text.ts";
+import { readTemperature, readVoltageAlarm, throttledPath } from "./sensors.ts";
 
 /** `USER_HZ`, which is 100 on every Linux that programs see. */
 const msPerTick = 10;
@@ -16,11 +17,16 @@ const dayMs = 86_400_000;
 /** `dataDir` names the file system that is watched. `root` is another than the board's own in tests. */
 export function boardGauge(dataDir: string, root = "/"): BoardGauge {
   const read = (path: string) => kernelText(join(root, path));
+  const files = {
+    text: async (path: string) => read(path),
+    names: async (path: string) => kernelNames(join(root, path)),
+  };
   const lifeUsedPercent = lifeGauge(dataDir, root);
   return {
     async read() {
       const storage = await statfs(dataDir);
       const diskLifeUsedPercent = lifeUsedPercent();
+      const temperatureCelsius = await readTemperature(files);
       const stat = read("proc/stat");
       const meminfo = read("proc/meminfo");
       const link = mainLink(read("proc/net/route"));
@@ -37,8 +43,8 @@ export function boardGauge(dataDir: string, root = "/"): BoardGauge {
           totalBytes: storage.blocks * storage.bsize,
         },
         ...(diskLifeUsedPercent !== undefined && { diskLifeUsedPercent }),
-        ...heat(read("sys/class/thermal/thermal_zone0/temp")),
-        ...readPower(read),
+        ...(temperatureCelsius !== undefined && { temperatureCelsius }),
+        ...readPower(await readVoltageAlarm(files), read),
         link: { receivedBytes: counter("rx_bytes"), sentBytes: counter("tx_bytes") },
       };
     },
@@ -94,11 +100,6 @@ function mainLink(route: string): string | undefined {
   return defaultLink(route) ?? names.find((name) => name !== "" && !/^(docker|br-|bramble)/.test(name));
 }
 
-/** Thousandths of a degree. */
-function heat(text: string): Pick<BoardReading, "temperatureCelsius"> {
-  return /^-?\d+\s*$/.test(text) ? { temperatureCelsius: Number(text) / 1000 } : {};
-}
-
 type ReadText = (path: string) => string;
 
 /**
@@ -106,21 +107,10 @@ type ReadText = (path: string) => string;
  * firmware's own bits read, for other kernels print a warning with a stack trace at that: 0 under-voltage now, 1 and 3 a
  * frequency that is capped or at its soft limit for heat, 2 throttled.
  */
-function readPower(read: ReadText): Pick<BoardReading, "underVoltage" | "throttled"> {
-  const alarm = readVoltageAlarm(read);
-  if (/^[01]\s*$/.test(alarm)) return { underVoltage: alarm.startsWith("1") };
-  const throttled = read("sys/devices/platform/soc/soc:firmware/get_throttled");
+function readPower(alarm: boolean | undefined, read: ReadText): Pick<BoardReading, "underVoltage" | "throttled"> {
+  if (alarm !== undefined) return { underVoltage: alarm };
+  const throttled = read(throttledPath);
   if (!/^(0x)?[0-9a-f]+\s*$/i.test(throttled)) return {};
   const bits = Number.parseInt(throttled, 16);
   return { underVoltage: (bits & 0b1) !== 0, throttled: (bits & 0b1110) !== 0 };
-}
-
-const hwmonMax = 8;
-
-function readVoltageAlarm(read: ReadText): string {
-  for (let index = 0; index < hwmonMax; index += 1) {
-    const place = `sys/class/hwmon/hwmon${index}`;
-    if (read(`${place}/name`).trim() === "rpi_volt") return read(`${place}/in0_lcrit_alarm`);
-  }
-  return "";
 }

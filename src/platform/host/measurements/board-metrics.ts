@@ -1,16 +1,18 @@
 /** Prometheus metrics of a board that is not a voter: its agent's process, and measurements made at each request. */
 import type { BoardGauge, BoardReading } from "../../../agent/telemetry/ports.ts";
-import { MetricRegistry } from "../../../lib/metrics.ts";
+import { type MetricFamily, MetricRegistry } from "../../../lib/metrics.ts";
+import type { HealthTable } from "../../../lib/parts/health-table.ts";
 import { renderMetrics } from "../../../lib/render-metrics.ts";
 import { registerProcessMetrics } from "./process-metrics.ts";
 
 export interface AgentFigures {
   readonly pods: () => number;
   readonly isConnected: () => boolean;
+  readonly health: Pick<HealthTable, "rows" | "repairs">;
 }
 
 /** Nothing is measured until the text is asked for. */
-export function boardMetrics(gauge: BoardGauge, { pods, isConnected }: AgentFigures): () => Promise<string> {
+export function boardMetrics(gauge: BoardGauge, { pods, isConnected, health }: AgentFigures): () => Promise<string> {
   const registry = new MetricRegistry();
   registerProcessMetrics(registry);
   let reading: BoardReading | undefined;
@@ -20,6 +22,7 @@ export function boardMetrics(gauge: BoardGauge, { pods, isConnected }: AgentFigu
   registry.gauge("bramble_agent_home_connected", "1 while the board's connection to a voter stands.", () =>
     isConnected() ? 1 : 0,
   );
+  registry.gauge("bramble_board_faults", "Rows of the board's health table.", () => health.rows.length);
   registry.counted(
     "bramble_board_cpu_busy_seconds_total",
     "Time that the board's processors have worked, together.",
@@ -59,6 +62,27 @@ export function boardMetrics(gauge: BoardGauge, { pods, isConnected }: AgentFigu
   );
   return async () => {
     reading = await gauge.read();
-    return renderMetrics(registry.families);
+    return renderMetrics([...registry.families, ...healthFamilies(health)]);
   };
+}
+
+function healthFamilies({ rows, repairs }: AgentFigures["health"]): readonly MetricFamily[] {
+  return [
+    {
+      name: "bramble_board_fault",
+      help: "1 for each row of the board's health table.",
+      type: "gauge",
+      samples: rows.map(({ part, reason, condition }) => ({
+        suffix: "",
+        labels: { part, reason, condition },
+        value: 1,
+      })),
+    },
+    {
+      name: "bramble_board_repairs_total",
+      help: "Repairs that a part of the board has made by itself.",
+      type: "counter",
+      samples: Array.from(repairs, ([part, value]) => ({ suffix: "", labels: { part }, value })),
+    },
+  ];
 }

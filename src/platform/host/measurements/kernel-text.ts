@@ -2,7 +2,7 @@
  * Reads the small files in which the kernel shows its state, in `/proc` and `/sys`. The read is synchronous: there is no
  * disk to wait for, and a promise wakes two threads several times, which costs an idle board five times as much.
  */
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 
 /** Empty if the file is missing or cannot be read. */
 export function kernelText(path: string): string {
@@ -10,5 +10,14 @@ export function kernelText(path: string): string {
     return readFileSync(path, "utf8");
   } catch {
     return "";
+  }
+}
+
+/** The entries of a directory; empty if it is missing or cannot be read. */
+export function kernelNames(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory);
+  } catch {
+    return [];
   }
 }

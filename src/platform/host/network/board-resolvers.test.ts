@@ -2,9 +2,12 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { runPart } from "../../../lib/parts/part-loop.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
+import { partContext } from "../../../lib/testing/part-context.ts";
 import { VirtualClock } from "../../../lib/testing/virtual-clock.ts";
-import { type BoardResolvers, readBoardResolvers, watchBoardResolvers } from "./board-resolvers.ts";
+import { resolversPart } from "../../names/resolvers-part.ts";
+import { type BoardResolvers, readBoardResolvers } from "./board-resolvers.ts";
 
 let root: string;
 beforeEach(async () => {
@@ -20,14 +23,19 @@ it("are those of a lease that comes after the board has started", async () => {
   await write("etc/resolv.conf", "# No DNS servers known.\n");
   const clock = new VirtualClock();
   const heard: BoardResolvers[] = [];
-  const end = watchBoardResolvers(await readBoardResolvers(root), clock, (next) => heard.push(next), root);
+  const names = { isWaiting: () => false, forwarders: [] };
+  const known = await readBoardResolvers(root);
+  const stopping = new AbortController();
+  const part = resolversPart({ clock, known, names, onChange: (next) => heard.push(next), root });
+  const running = runPart(part, partContext(clock), stopping.signal);
   const lease = "nameserver 192.0.2.1\n";
   await write("etc/resolv.conf", lease);
   await eventually("the lease is seen", () => {
     clock.advance(5_000);
     return heard.length > 0;
   });
-  end();
+  stopping.abort();
+  await running;
   expect(heard).toEqual([{ own: lease, forPods: lease, interfaces: [] }]);
 });
 

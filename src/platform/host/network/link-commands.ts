@@ -52,7 +52,7 @@ export function createLinkCommands(run: RunCommand): Links {
 
     async forwardPackets() {
       const local = [bridgeName, tunnelName].map((link) => `net.ipv4.conf.${link}.route_localnet=1`);
-      await run(["sysctl", "-q", "-w", "net.ipv4.ip_forward=1", ...local]);
+      await run(["sysctl", "-q", "-e", "-w", "net.ipv4.ip_forward=1", ...local]);
     },
   };
 }

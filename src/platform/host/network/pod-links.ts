@@ -1,6 +1,7 @@
 /** `PodLinks` by iproute2 and nsenter; what is there already is read from /proc, without a process. */
 import { readFile } from "node:fs/promises";
-import type { PodLinks } from "../../../network/ports.ts";
+import { bridgeName, type PodLinks } from "../../../network/ports.ts";
+import { kernelText } from "../measurements/kernel-text.ts";
 import type { RunCommand } from "../run-command.ts";
 
 export interface PodLinksOptions {
@@ -25,6 +26,9 @@ export function createPodLinks({ run, ownNet = "/proc/self/net" }: PodLinksOptio
         sandboxHasDefaultRoute: /^eth0\t00000000\t/m.test(routes),
       };
     },
+
+    // 3 is the state "forwarding".
+    isOnBridge: (hostLink) => kernelText(`/sys/class/net/${bridgeName}/brif/${hostLink}/state`).trim() === "3",
 
     async batch(lines) {
       await run(["ip", "-batch", "-"], `${lines.join("\n")}\n`);

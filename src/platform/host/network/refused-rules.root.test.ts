@@ -13,6 +13,7 @@ let boards: TwoBoards;
 let lacks: RegExp | undefined;
 let listing = (text: string) => text;
 const events = new Set<string>();
+const rows = new Map<string, readonly string[]>();
 
 beforeAll(async () => {
   boards = await TwoBoards.start({ a: "10.42.1.2", b: "10.42.1.3" }, (board) => {
@@ -22,7 +23,15 @@ beforeAll(async () => {
     };
     return {
       run: refusing(run, () => lacks),
-      onRefusal: (subject, message) => events.add(`${subject.kind} ${"uid" in subject ? subject.uid : ""}: ${message}`),
+      onRefusal: ({ kind, uid }, message) => events.add(`${kind} ${uid}: ${message}`),
+      health: {
+        set: (part, faults) =>
+          rows.set(
+            part,
+            faults.map(({ message }) => `${part}: ${message}`),
+          ),
+        repaired() {},
+      },
     };
   });
   await boards.network(2).stop();
@@ -53,7 +62,11 @@ async function serve(...options: readonly string[]): Promise<void> {
 const hears = (run: RunCommand, at: string, answer: string) =>
   eventually(`${at} gives ${answer}`, async () => (await ask(run, { at })).includes(answer), timeoutMs);
 const hasEvent = (event: RegExp) =>
-  eventually(`there is the event ${event}`, () => events.values().some((each) => event.test(each)), timeoutMs);
+  eventually(
+    `there is the event ${event}`,
+    () => [...events, ...rows.values()].flat().some((each) => event.test(each)),
+    timeoutMs,
+  );
 const rules = () => boards.board(1).run(["sh", "-c", "nft -a list table ip bramble-services; iptables -S DOCKER-USER"]);
 
 const balancer = ["ports=http:80/TCP:30080", "balancers=10.99.0.1"];
@@ -99,8 +112,8 @@ it.each([
   [/@clients/, /^Service web: sessionAffinity has no effect/],
   [/sctp/, /^Service web: SCTP ports do not answer/],
   [/connmark/, /^Service web: Docker's packet filter may drop.*CONFIG_NETFILTER_XT_MATCH_CONNMARK/],
-  [/numgen/, /^Node : each Service sends all connections to one.*CONFIG_NFT_NUMGEN/],
-  [/reject/, /^Node : connections to Services without endpoints time out.*CONFIG_NFT_REJECT/],
+  [/numgen/, /^services: each Service sends all connections to one.*CONFIG_NFT_NUMGEN/],
+  [/reject/, /^services: connections to Services without endpoints time out.*CONFIG_NFT_REJECT/],
 ])("without %s, the Service is served otherwise and an event tells what is left out", async (expression, event) => {
   await serve();
   // A rule that the case before has left would not be added again, and so not be refused.
@@ -146,4 +159,23 @@ it("on a kernel without NAT, the Node and waiting pods get the missing options",
   await boards.reopen(1);
   await hasEvent(/^Node : pods get no network: the kernel lacks CONFIG_NFT_MASQ/);
   await expect(boards.addPod("d", "10.42.1.5")).rejects.toThrow("CONFIG_NFT_MASQ (module nft_masq)");
+});
+
+it("a pod is cut off by routing rules while nft takes no table of policies at all, and others are not", async () => {
+  boards.network(1).updatePolicies({ pods: [], peers: new Map(), removedPeers: [], isCurrent: true });
+  await eventually(
+    "no policy is left",
+    async () => !(await boards.board(1).run(["nft", "list", "tables"])).includes("policies"),
+  );
+  lacks = /bramble-policies/;
+  const pods = [{ address: "10.42.1.2", ingress: [{ peers: undefined, ports: undefined }], egress: undefined }];
+  boards.network(1).updatePolicies({ pods, peers: new Map(), removedPeers: [], isCurrent: true });
+  await hasEvent(/^Pod a+: the pod's NetworkPolicies cannot be enforced, so the pod is cut off/);
+  await hasEvent(/^policies: changes of NetworkPolicies do not take effect/);
+  expect((await ask(boards.pod("b").run, { at: "10.42.1.2:8080" }))[0]).not.toContain("a 10.42");
+  await hears(boards.board(1).run, "10.42.1.2:8080", "a 10.42.1.1");
+  await hears(boards.board(1).run, "10.42.1.3:8080", "b 10.42.1.1");
+  lacks = undefined;
+  await hears(boards.pod("b").run, "10.42.1.2:8080", "a 10.42.1.3");
+  expect(await boards.board(1).run(["ip", "rule"])).not.toContain("10.42.1.2");
 });

@@ -7,13 +7,14 @@ import { endpointAnnotation, publicKeyAnnotation } from "../../../api/mesh-annot
 import { podIsolation } from "../../../api/rules/network-policy/pod-isolation.ts";
 import { makePod, makePolicy } from "../../../client/testing/objects.ts";
 import type { Clock } from "../../../lib/clock.ts";
-import { silentLogger } from "../../../lib/logger.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
 import type { BoardNetwork } from "../../../network/board-network.ts";
 import type { MeshNode } from "../../../network/render/mesh.ts";
 import { readEndpoint, readService } from "../../../network/services/testing/service-story.ts";
 import type { RunCommand } from "../run-command.ts";
 import { systemClock } from "../system-clock.ts";
 import { type BareBoard, cable, inSandbox, processesIn, startBareBoard } from "../testing/bare-board.ts";
+import { bareBoardContext } from "../testing/bare-board-context.ts";
 import { networkState } from "../testing/network-state.ts";
 import { createLanAnswers } from "./lan-answers.ts";
 import { type NetworkOptions, startNetwork } from "./start-network.ts";
@@ -42,8 +43,7 @@ const optionsOf = (board: BareBoard, node: string): NetworkOptions => ({
   dataDir: board.directory,
   listenPort: 51820,
   keptPorts: [22, 6443],
-  clock: impatientClock,
-  log: silentLogger,
+  ...bareBoardContext(board, impatientClock),
   run: board.run,
   ownNet: board.ownNet,
 });
@@ -250,7 +250,14 @@ describe("the board's network", () => {
     await one.run(["wireguard-go", "other-wg"]);
     await eventually(() => one.run(["wg", "set", "other-wg", "listen-port", "51820"]));
     await one.run(["ip", "link", "set", "other-wg", "up"]);
-    await expect(startNetwork(options)).rejects.toThrow("UDP port 51820 is in use by another program");
-    for (const name of ["bramble-wg", "other-wg"]) await one.run(["ip", "link", "del", name]);
+    const reported: string[] = [];
+    const set = (_: string, faults: readonly Fault[]) => reported.push(...faults.map(({ message }) => message));
+    const network = await startNetwork({ ...options, health: { set, repaired() {} } });
+    networks.push(network);
+    const other = { ...network, publicKey: `${"A".repeat(43)}=` };
+    network.update([nodeOf(1, network), nodeOf(2, other)]);
+    await eventually(async () => expect(reported.join()).toContain("UDP port 51820 is in use by another program"));
+    await one.run(["ip", "link", "del", "other-wg"]);
+    await eventually(async () => expect(await one.run(["ip", "route"])).toContain("10.42.2.0/24 dev bramble-wg"));
   });
 });

@@ -1,16 +1,16 @@
 /** Starts and removes the board's network, with the tools of this board. */
 
 import { join } from "node:path";
-import type { Clock } from "../../../lib/clock.ts";
-import type { Logger } from "../../../lib/logger.ts";
+import type { PartContext } from "../../../lib/parts/part-loop.ts";
 import {
   type BoardNetwork,
   type BoardNetworkOptions,
-  type BoardNetworkPorts,
+  type BoardTools,
   openBoardNetwork,
   tearDownBoardNetwork,
 } from "../../../network/board-network.ts";
 import { policyBridgeTableName, policyTableName } from "../../../network/policies/table-shape.ts";
+import type { NetworkProbes } from "../../../network/ports.ts";
 import { createCheckRules } from "../../nftables/check-rules.ts";
 import { createConnections } from "../../nftables/connections.ts";
 import { createElementTable } from "../../nftables/element-table.ts";
@@ -23,9 +23,10 @@ import { runInShell } from "../command-shell.ts";
 import { type RunCommand, runCommand } from "../run-command.ts";
 import { createDockerForwardFilter } from "./docker-forward-filter.ts";
 import { createLinkCommands } from "./link-commands.ts";
+import { createPodCutoff } from "./pod-cutoff.ts";
 import { createPodLinks } from "./pod-links.ts";
 
-export interface NetworkOptions {
+export interface NetworkOptions extends PartContext {
   /** The board's own Node name. */
   readonly node: string;
   /** `10.42.0.0/16` */
@@ -41,28 +42,26 @@ export interface NetworkOptions {
   readonly keepaliveSeconds?: number;
   readonly onAnnotations?: NonNullable<BoardNetworkOptions["onAnnotations"]>;
   readonly onRefusal?: NonNullable<BoardNetworkOptions["onRefusal"]>;
-  readonly clock: Clock;
-  readonly log: Logger;
+  readonly probes: NetworkProbes;
   /** As another board, in tests: commands behind a prefix, and that board's `/proc/<pid>/net`. */
   readonly run?: RunCommand;
   readonly ownNet?: string;
 }
 
-type BoardTools = Omit<NetworkOptions, "node" | "podCidrFleet" | "serviceCidr" | "keptPorts">;
+type ToolOptions = Pick<NetworkOptions, "dataDir" | "listenPort" | "clock" | "log" | "run" | "ownNet">;
 
-/** Throws `UsageError` naming the Debian package of a missing tool, or what else keeps the tunnel from opening. */
+/** Throws `UsageError` naming the Debian package of a missing tool. */
 export async function startNetwork(options: NetworkOptions): Promise<BoardNetwork> {
-  const ports = boardPorts(options);
   await requireTools(options.run ?? runCommand);
-  return openBoardNetwork(ports, options);
+  return openBoardNetwork({ ...options, ...boardTools(options) }, options);
 }
 
 /** Removes the network of a board on which bramble does not run any more. */
-export async function removeNetwork(options: BoardTools): Promise<void> {
-  await tearDownBoardNetwork(boardPorts(options));
+export async function removeNetwork(options: ToolOptions): Promise<void> {
+  await tearDownBoardNetwork(boardTools(options));
 }
 
-function boardPorts(options: BoardTools): BoardNetworkPorts {
+function boardTools(options: ToolOptions): BoardTools {
   const { run = runCommand, dataDir, listenPort, clock, log, ownNet } = options;
   return {
     tunnel: createWireguardTunnel({ run, keyPath: join(dataDir, "wireguard.key"), listenPort, clock, log }),
@@ -73,12 +72,11 @@ function boardPorts(options: BoardTools): BoardNetworkPorts {
     policyTable: createElementTable(run, policyTableName),
     policyBridgeTable: createElementTable(run, policyBridgeTableName),
     checkRules: createCheckRules(run),
-    connections: createConnections(run, log),
-    flows: createFlows(run, log),
+    connections: createConnections(run),
+    flows: createFlows(run),
+    cutoff: createPodCutoff(run),
     forwardFilter: createDockerForwardFilter(run),
     podLinks: createPodLinks({ run: options.run ?? runInShell, ...(ownNet === undefined ? {} : { ownNet }) }),
-    clock,
-    log,
   };
 }
 

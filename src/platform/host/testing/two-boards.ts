@@ -1,7 +1,7 @@
 /** Two boards on a cable, with real networks and pods that answer on port 8080 with their name. Needs root. */
+
 import { endpointAnnotation, publicKeyAnnotation } from "../../../api/mesh-annotations.ts";
 import type { Clock } from "../../../lib/clock.ts";
-import { silentLogger } from "../../../lib/logger.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
 import type { BoardNetwork } from "../../../network/board-network.ts";
 import type { MeshNode } from "../../../network/render/mesh.ts";
@@ -9,6 +9,7 @@ import { type NetworkOptions, startNetwork } from "../network/start-network.ts";
 import type { RunCommand } from "../run-command.ts";
 import { systemClock } from "../system-clock.ts";
 import { type BareBoard, cable, inSandbox, startBareBoard } from "./bare-board.ts";
+import { bareBoardContext } from "./bare-board-context.ts";
 import { answerIn, ask } from "./traffic.ts";
 
 /** Looks again after a moment where a board waits a minute. */
@@ -95,8 +96,7 @@ export class TwoBoards {
       dataDir: board.directory,
       listenPort: 51820,
       keptPorts: [22],
-      clock: impatientClock,
-      log: silentLogger,
+      ...bareBoardContext(board, impatientClock),
       run: board.run,
       ownNet: board.ownNet,
       ...this.#overrides(board),

@@ -3,6 +3,7 @@ import { type ChildProcessByStdio, spawn } from "node:child_process";
 import type { Readable, Writable } from "node:stream";
 import type { Archiver } from "../../../agent/ports.ts";
 import { messageOf, OperationalError } from "../../../lib/errors.ts";
+import { searchPath } from "../run-command.ts";
 import { underUsualUmask } from "./usual-umask.ts";
 
 /** Numeric owners, because the boards' users differ. */
@@ -79,7 +80,7 @@ export const tarArchiver: Archiver = {
   },
 };
 
-const env = { PATH: `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin:/usr/bin:/bin`, LC_ALL: "C" };
+const env = { PATH: searchPath(), LC_ALL: "C" };
 
 /** Resolves when the program takes more, or will take no more. */
 function written(stdin: Writable, chunk: Uint8Array): Promise<void> {

@@ -1,4 +1,5 @@
 /** A real proxy on a loopback address, with small HTTP servers as pods. */
+
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer, type IncomingHttpHeaders, request, type Server } from "node:http";
@@ -13,7 +14,7 @@ import { nameOf } from "../../../api/rules/ingress/ingress-routes.ts";
 import type { BoardService } from "../../../api/services/board-service.ts";
 import type { SecretData } from "../../../ingress/ingress-view.ts";
 import { type ProxyPlan, planProxy } from "../../../ingress/proxy-plan.ts";
-import { silentLogger } from "../../../lib/logger.ts";
+import { partContext } from "../../../lib/testing/part-context.ts";
 import { anEndpoint, aService } from "../../../names/testing/services.ts";
 import { systemClock } from "../../host/system-clock.ts";
 import { IngressProxy, type ProxyState, removeIngressProxy } from "../ingress-proxy.ts";
@@ -87,8 +88,7 @@ export class ProxyUnderTest implements AsyncDisposable {
     this.proxy = await IngressProxy.open({
       ...{ directory: this.directory, address: this.address, httpPort: 80, httpsPort: 443 },
       nameServer: this.names,
-      clock: systemClock,
-      log: silentLogger,
+      ...partContext(systemClock),
       onState: (state) => this.states.push(state),
     });
   }

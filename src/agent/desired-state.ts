@@ -1,0 +1,66 @@
+/** What the fleet wants of this board. Every part reads it here, and subscribes to what it needs. */
+import type { BoardPolicyChange } from "../api/rules/network-policy/board-policies.ts";
+import type { BoardServiceChange } from "../api/services/board-service.ts";
+import { Feed, Latest } from "../lib/feed.ts";
+import type { SliceObject } from "../protocol/board-link.ts";
+import type { FleetChange } from "../protocol/fleet-part.ts";
+import type { SliceView } from "./slice/slice-view.ts";
+
+export interface BoardSlice {
+  /** False until the board has received its slice once, in this process or an earlier one. */
+  readonly isKnown: boolean;
+  readonly objects: readonly SliceObject[];
+  readonly view: SliceView;
+}
+
+export class DesiredState {
+  readonly slice: Latest<BoardSlice>;
+  /** Whether the board is connected to a voter that has confirmed the slice. */
+  readonly isInStep: Latest<boolean>;
+  /** Sent when the board has the whole fleet part of its voter; may be repeated. */
+  readonly fleetPartCurrent: Feed<void>;
+  /**
+   * Changes of the Services as this board sees them. The first one contains all Services. It comes once the engine has shown
+   * which of the board's pods run.
+   */
+  readonly services: Feed<BoardServiceChange>;
+  /** Changes of the NetworkPolicies for this board's pods. Those for a new pod come before it is connected. */
+  readonly policies: Feed<BoardPolicyChange>;
+  readonly #fleetPart: Feed<FleetChange>;
+  #storedFleetPart: FleetChange;
+
+  constructor(
+    stored: { readonly slice: BoardSlice; readonly fleetPart: FleetChange },
+    onError: (error: unknown) => void,
+  ) {
+    this.slice = new Latest(stored.slice, onError);
+    this.isInStep = new Latest(false, onError);
+    this.fleetPartCurrent = new Feed(onError);
+    this.services = new Feed(onError);
+    this.policies = new Feed(onError);
+    this.#fleetPart = new Feed(onError);
+    this.#storedFleetPart = stored.fleetPart;
+  }
+
+  /** Calls `subscriber` with the slice whenever it is known and has changed, and at once if it is known already. */
+  followSlice(subscriber: (slice: BoardSlice) => void): void {
+    this.slice.follow((slice) => {
+      if (slice.isKnown) subscriber(slice);
+    });
+  }
+
+  /** Calls `subscriber` with the fleet part on the disk, and with each change. Only before the link connects. */
+  followFleetPart(subscriber: (change: FleetChange) => void): void {
+    this.#fleetPart.subscribe(subscriber);
+    subscriber(this.#storedFleetPart);
+  }
+
+  /** All parts have started: the stored fleet part need not stay in memory. */
+  partsHaveStarted(): void {
+    this.#storedFleetPart = { upserts: [], removes: [] };
+  }
+
+  changeFleetPart(change: FleetChange): void {
+    this.#fleetPart.send(change);
+  }
+}

@@ -1,0 +1,132 @@
+/**
+ * Connects to the container engine: waits until it answers, adopts its containers, follows its events, and reconnects when
+ * it stops. A frozen engine keeps its event stream open, so it is also pinged.
+ */
+import { endsWithin, pulseMs } from "../../lib/clock.ts";
+import { type Fault, FaultError } from "../../lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
+import { ensurePauseImage } from "../pause-image/pause-image.ts";
+import { label } from "../pod/observed-pod.ts";
+import type { ContainerChange, Runtime, RuntimeContainer } from "../ports.ts";
+
+const pingEveryMs = 9 * pulseMs;
+/** An engine answers a ping without taking a lock, also while it starts a hundred containers. */
+const probeAnswerMs = 12_000;
+const retryAnswerMs = 5_000;
+
+const engineDown: Fault = {
+  reason: "ContainerEngineDown",
+  message: "the container engine does not answer",
+  remedy: "see `systemctl status docker` on the board",
+  condition: "Ready",
+};
+
+interface EngineOptions extends PartContext {
+  readonly runtime: Runtime;
+  readonly arch: string;
+  /** The engine answers. `containers` are all containers of Bramble that it has. */
+  readonly onReady: (engine: string, containers: readonly RuntimeContainer[]) => void;
+  readonly onChange: (podUid: string, change: ContainerChange) => void;
+}
+
+export class EnginePart {
+  readonly #options: EngineOptions;
+  readonly #loop: PartLoop;
+  /** Ends the stream of events; undefined while there is none. */
+  #following: AbortController | undefined;
+  #silentSinceMs: number | undefined;
+  #faults: readonly Fault[] = [];
+
+  constructor(options: EngineOptions) {
+    this.#options = options;
+    this.#loop = new PartLoop(
+      {
+        name: "engine",
+        failure: engineDown,
+        retryMsMax: 4_000,
+        reconcile: (_, signal) => this.#reconcile(signal),
+        probe: {
+          everyMs: pingEveryMs,
+          run: async () => ((await this.#answers(probeAnswerMs)) ? undefined : "the container engine was frozen"),
+        },
+      },
+      options,
+    );
+    this.#loop.wake();
+  }
+
+  /** Does not wait for a frozen engine. */
+  stop(): void {
+    void this.#loop.stop();
+    this.#following?.abort();
+  }
+
+  async #reconcile(signal: AbortSignal): Promise<Outcome> {
+    const { clock, runtime } = this.#options;
+    if (this.#silentSinceMs !== undefined) runtime.revive(clock.monotonicMs() - this.#silentSinceMs);
+    const wasSilent = this.#silentSinceMs !== undefined;
+    if (!(await this.#answers(retryAnswerMs))) {
+      const message = `${engineDown.message}: it takes requests and leaves them unanswered`;
+      throw new FaultError({ ...engineDown, message, isSteady: wasSilent && this.#following !== undefined });
+    }
+    if (this.#following === undefined) await this.#connect(signal);
+    return { faults: this.#faults };
+  }
+
+  /** Rejects if the engine refuses the connection. */
+  async #answers(limitMs: number): Promise<boolean> {
+    const { runtime, clock } = this.#options;
+    const silentSinceMs = this.#silentSinceMs ?? clock.monotonicMs();
+    this.#silentSinceMs = undefined;
+    const asking = new AbortController();
+    if (await endsWithin(clock, limitMs, runtime.ping(asking.signal))) return true;
+    asking.abort();
+    this.#silentSinceMs = silentSinceMs;
+    return false;
+  }
+
+  async #connect(signal: AbortSignal): Promise<void> {
+    const { runtime, arch, onChange, onReady } = this.#options;
+    const { name, version, problem } = await runtime.version();
+    this.#faults = problem === undefined ? [] : [tooOld(problem)];
+    await ensurePauseImage(runtime, arch);
+    signal.throwIfAborted();
+    const following = new AbortController();
+    this.#following = following;
+    const { promise: opened, resolve: onOpen, reject } = Promise.withResolvers<void>();
+    const events = runtime.events(
+      label.uid,
+      onOpen,
+      (change) => onChange(change.labels[label.uid] ?? "", change),
+      following.signal,
+    );
+    try {
+      events.catch(reject);
+      await opened;
+      // Lists after the event stream is open, so that no change in between is missed.
+      const containers = await runtime.list(label.uid);
+      signal.throwIfAborted();
+      onReady(`${name}://${version}`, containers);
+    } catch (error) {
+      following.abort();
+      this.#following = undefined;
+      throw error;
+    }
+    void events.catch(() => {}).then(() => this.#reconnect());
+  }
+
+  #reconnect(): void {
+    this.#following = undefined;
+    this.#loop.wake();
+  }
+}
+
+function tooOld(problem: string): Fault {
+  return {
+    reason: "EngineTooOld",
+    message: problem,
+    remedy: "see bramble doctor on the board",
+    condition: "Degraded",
+    isSteady: true,
+  };
+}

@@ -1,0 +1,37 @@
+/** Puts pods back on the board's bridge, after their links or the bridge were set down or deleted. */
+import { pulseMs } from "../../lib/clock.ts";
+import type { Part } from "../../lib/parts/part-loop.ts";
+import type { PodWorker } from "./pod-worker.ts";
+
+interface BoardPods {
+  /** The workers of pods whose link to the bridge is broken. */
+  readonly disconnected: readonly Pick<PodWorker, "attachAgain">[];
+}
+
+/** A pod that cannot be connected again has an event of its own. */
+export function podLinksPart(pods: BoardPods): Part {
+  let wasBroken = false;
+  return {
+    name: "pod-links",
+    failure: {
+      reason: "PodsDisconnected",
+      message: "pods of this board have no network",
+      remedy: "keep NetworkManager and similar programs away from the interfaces bramble0 and pod*",
+      condition: "NetworkUnavailable",
+    },
+    async reconcile() {
+      for (const worker of pods.disconnected) worker.attachAgain();
+      return undefined;
+    },
+    probe: {
+      everyMs: 6 * pulseMs,
+      run() {
+        // Twice in a row: a link also goes with a sandbox that has ended, shortly before the engine reports that.
+        const isBroken = pods.disconnected.length > 0;
+        const isSure = isBroken && wasBroken;
+        wasBroken = isBroken && !isSure;
+        return isSure ? "the links of pods to the board's bridge were down or gone" : undefined;
+      },
+    },
+  };
+}

@@ -1,0 +1,66 @@
+/** Lets voters open streams on this board: logs, commands, forwarded ports, measurements and copies of volumes. */
+import { join } from "node:path";
+import { boardLabel } from "../../api/volume-names.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/logger.ts";
+import type { HomeStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
+import type { Archiver, BoardMeter, Mounts, PodDialler, Runtime } from "../ports.ts";
+import type { SliceView } from "../slice/slice-view.ts";
+import { UsageMeter } from "../usage/usage-meter.ts";
+import { VolumeCopies } from "../volumes/volume-copies.ts";
+import { serveStreams } from "./serve-streams.ts";
+import { StreamAcceptor } from "./stream-acceptor.ts";
+
+export interface StreamPorts {
+  readonly carrier: HomeStreamCarrier;
+  readonly dialler: PodDialler;
+  readonly meter: BoardMeter;
+  /** The board's metrics in Prometheus' format. */
+  readonly metrics: () => Promise<string>;
+}
+
+interface StreamOptions extends StreamPorts {
+  readonly node: string;
+  readonly address: string | undefined;
+  readonly dataDir: string;
+  readonly runtime: Runtime;
+  readonly mounts: Mounts;
+  readonly archiver: Archiver | undefined;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+interface BoardPods {
+  readonly slice: SliceView;
+  isVolumeUsed(volume: string): boolean;
+}
+
+/** Returns a function that ends all streams. */
+export function openStreams(options: StreamOptions, pods: BoardPods): () => void {
+  const { archiver, address: hostAddress } = options;
+  const handle = serveStreams({
+    ...{ ...options, hostAddress, usage: new UsageMeter(options), slice: () => pods.slice },
+    ...(archiver !== undefined && { copies: openVolumeCopies(options, archiver, pods) }),
+  });
+  const acceptor = new StreamAcceptor({ ...options, handle });
+  return () => acceptor.close();
+}
+
+function openVolumeCopies(
+  { node, dataDir, mounts, log }: StreamOptions,
+  archiver: Archiver,
+  pods: BoardPods,
+): VolumeCopies {
+  const copies = new VolumeCopies({
+    volumesDirectory: join(dataDir, "volumes"),
+    archiver,
+    mounts,
+    isUsed: (volume) => pods.isVolumeUsed(volume),
+    isHere: (volume) => pods.slice.persistentVolume(volume)?.metadata.labels?.[boardLabel] === node,
+  });
+  copies
+    .clear()
+    .catch((thrown: unknown) => log.warn("cannot remove an interrupted copy", { error: messageOf(thrown) }));
+  return copies;
+}

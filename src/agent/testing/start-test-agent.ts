@@ -1,0 +1,62 @@
+/** A board's context and its agent, with defaults for all that a test does not care about. */
+import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import { Latest } from "../../lib/feed.ts";
+import { silentLogger } from "../../lib/logger.ts";
+import { seededRandom } from "../../lib/random.ts";
+import { type BoardContext, type BoardContextOptions, openBoardContext } from "../board-context.ts";
+import type { NameResolution } from "../pod/pod-files.ts";
+import { type Agent, type AgentOptions, startAgent } from "../start-agent.ts";
+
+type Needed = "node" | "facts" | "link" | "sliceStore" | "clock" | "dataDir" | "runtime" | "mounts";
+type AllOptions = BoardContextOptions & AgentOptions;
+export type TestAgentOptions = Pick<AllOptions, Needed> & Partial<AllOptions>;
+
+export interface TestAgent extends Agent {
+  readonly context: BoardContext;
+  readonly nameResolution: Latest<NameResolution>;
+}
+
+/** `prepare` starts further parts before the agent. */
+export async function startTestAgent(
+  given: TestAgentOptions,
+  prepare: (context: BoardContext) => void = () => {},
+): Promise<TestAgent> {
+  const options = { ...defaults(given), ...given };
+  const context = await openBoardContext(options);
+  prepare(context);
+  const agent = await startAgent(context, options);
+  return {
+    ...agent,
+    context,
+    nameResolution: options.nameResolution,
+    async [Symbol.asyncDispose]() {
+      context[Symbol.dispose]();
+      await agent[Symbol.asyncDispose]();
+    },
+  };
+}
+
+function defaults({ facts }: TestAgentOptions): Omit<AllOptions, Needed> {
+  const fail = (error: unknown) => void Promise.reject(error);
+  return {
+    version: "v1.32.0+bramble.test",
+    address: facts.addresses[0],
+    upkeep: defaultUpkeep,
+    firstLabels: undefined,
+    isMetered: false,
+    onTime: () => {},
+    random: seededRandom(1),
+    log: silentLogger,
+    network: { attach: async () => [], isAttached: () => true, detach: async () => {} },
+    cloneRepository: undefined,
+    archiver: undefined,
+    streams: undefined,
+    manifests: [],
+    dataSpace: undefined,
+    boardCapacity: undefined,
+    directoryUse: async () => ({ bytes: 0, inodes: 0 }),
+    apiAddress: undefined,
+    nameResolution: new Latest<NameResolution>({ clusterDns: undefined, boardResolvConf: "" }, fail),
+    unreachable: new Latest<ReadonlySet<string>>(new Set(), fail),
+  };
+}

@@ -1,0 +1,65 @@
+/** A board's health table on its Node: the rows in an annotation, and the conditions that follow from them. */
+import { z } from "zod";
+import { describeRow, type FaultCondition, faultConditions, type HealthRow } from "../../lib/parts/fault.ts";
+import type { Node } from "../kinds/node.ts";
+import type { NodeCondition } from "../kinds/node-status.ts";
+import { withCondition } from "../meta/condition.ts";
+import { healthRowSchema } from "./health-row.ts";
+
+/** The rows as JSON. Absent or empty while there are none. */
+export const healthAnnotation = "bramble.io/health";
+
+/** Rows that cannot be read are left out. */
+export function healthOf({ metadata }: Pick<Node, "metadata">): readonly HealthRow[] {
+  const text = metadata.annotations?.[healthAnnotation];
+  if (!text) return [];
+  try {
+    const rows = z.array(z.unknown()).parse(JSON.parse(text));
+    return rows.flatMap((row) => healthRowSchema.safeParse(row).data ?? []);
+  } catch {
+    return [];
+  }
+}
+
+export function healthText(rows: readonly HealthRow[]): string {
+  return rows.length === 0 ? "" : JSON.stringify(rows);
+}
+
+const whenWell: Readonly<Record<FaultCondition, readonly [reason: string, message: string]>> = {
+  MemoryPressure: ["NoPressure", ""],
+  DiskPressure: ["NoPressure", ""],
+  PIDPressure: ["NoPressure", ""],
+  NetworkUnavailable: ["NetworkWorks", ""],
+  Degraded: ["AllPartsWork", ""],
+  Ready: ["AgentReady", "the agent and its container engine are running"],
+};
+
+/**
+ * The conditions that a board reports. `previous` provides the times of those that have not changed. Until the board has
+ * addresses for pods, `NetworkUnavailable` belongs to the controller that assigns them.
+ */
+export function healthConditions(
+  rows: readonly HealthRow[],
+  previous: readonly NodeCondition[],
+  { hasPodCidr, now }: { readonly hasPodCidr: boolean; readonly now: string },
+): NodeCondition[] {
+  return faultConditions
+    .filter((type) => hasPodCidr || type !== "NetworkUnavailable")
+    .flatMap((type) => {
+      const before = previous.filter((condition) => condition.type === type);
+      return withCondition(before, conditionOf(type, rows), now);
+    })
+    .map((condition) => {
+      // `kubectl describe node` would show the year 1. A later time would be written at every heartbeat.
+      return { ...condition, lastHeartbeatTime: condition.lastTransitionTime };
+    });
+}
+
+function conditionOf(type: FaultCondition, rows: readonly HealthRow[]): NodeCondition {
+  const own = rows.filter(({ condition }) => condition === type);
+  const [first] = own;
+  const status = (first === undefined) === (type === "Ready") ? "True" : "False";
+  if (first !== undefined) return { type, status, reason: first.reason, message: own.map(describeRow).join(" | ") };
+  const [reason, message] = whenWell[type];
+  return { type, status, reason, message };
+}

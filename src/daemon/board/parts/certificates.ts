@@ -1,0 +1,90 @@
+/**
+ * Renews the board's certificate in its last third, and where it does not name the board's address, while everything goes
+ * on under it: a voter signs its own, with the CA's key that it holds, so that a fleet that lay in a drawer for years needs
+ * nobody; other boards ask a voter.
+ */
+import { X509Certificate } from "node:crypto";
+import { messageOf, OperationalError } from "../../../lib/errors.ts";
+import { type Fault, FaultError } from "../../../lib/parts/fault.ts";
+import type { Part } from "../../../lib/parts/part-loop.ts";
+import { isCertificateOf } from "../../../platform/pki/board-key.ts";
+import { renewalDueMs } from "../../../platform/pki/renewal.ts";
+import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
+import type { CertificateOptions } from "../renew-certificate.ts";
+
+/** The clock may be set by years at any moment, which no timer notices. */
+const checkEveryMs = 60_000;
+/** While a new voter does not hold the state yet. */
+const checkAgainMs = 3_000;
+/** With less left, the board is about to lose its fleet. */
+const endingDays = 30;
+const dayMs = 86_400_000;
+
+const notRenewed: Fault = {
+  reason: "CertificateNotRenewed",
+  message: "the board's certificate cannot be renewed",
+  remedy: "let the board reach the API port of a voter",
+  condition: "Degraded",
+};
+
+export function startCertificates(context: BoardPartContext): RunningPart {
+  const { board, membership, found, isConnected } = context;
+  const voters = () => [...found.voters.value, ...found.votersOnLan.value];
+  const loop = startLoop(certificatesPart({ board, membership, voters }), context);
+  isConnected.subscribe((connected) => connected && loop.wake());
+  return loop;
+}
+
+export function certificatesPart(options: CertificateOptions): Part {
+  const { credentials, environment } = options.board;
+  return {
+    name: "certificates",
+    failure: notRenewed,
+    // It is also tried with each new connection.
+    retryMsMax: 15 * 60_000,
+    async reconcile(_, signal) {
+      try {
+        return { againMs: (await renewWhatIsDue(options, signal)) ? checkEveryMs : checkAgainMs };
+      } catch (cause) {
+        const endMs = Date.parse(new X509Certificate(credentials.current.certificatePem).validTo);
+        if (endMs - environment.clock.nowMs() > endingDays * dayMs) throw cause;
+        const day = new Date(endMs).toISOString().slice(0, 10);
+        const message = `the board's certificate is valid until ${day}, and cannot be renewed: ${messageOf(cause)}`;
+        throw new FaultError({ ...notRenewed, reason: "CertificateEnding", message }, { cause });
+      }
+    },
+  };
+}
+
+/** Returns whether all is as it should be. */
+async function renewWhatIsDue(options: CertificateOptions, signal: AbortSignal): Promise<boolean> {
+  const { board, membership } = options;
+  const { credentials, directory, environment } = board;
+  const { node, voterId } = membership.identity;
+  const isDue = (certificatePem: string) =>
+    renewalDueMs(Date.parse(new X509Certificate(certificatePem).validTo), node) <= environment.clock.nowMs();
+
+  const { address } = membership.identity;
+  const isElsewhere = (certificatePem: string) => new X509Certificate(certificatePem).checkIP(address) === undefined;
+  const { certificatePem: present } = credentials.current;
+  if (isDue(present) || isElsewhere(present)) {
+    const pki = credentials.current;
+    // Late: asked once a year, and large.
+    const { nextCertificate } = await import("../renew-certificate.ts");
+    const certificatePem = await nextCertificate(options, signal);
+    if (membership.identity.voterId !== voterId)
+      throw new OperationalError("the board's voter id has changed in the meantime");
+    if (!isCertificateOf(certificatePem, pki)) throw new OperationalError("the new certificate is not this board's");
+    const renewed = { ...pki, certificatePem: `${certificatePem.trim()}\n${pki.caPem}` };
+    // To disk first: what is shown to others must still be there after a loss of power.
+    await directory.replaceCertificate(renewed.certificatePem);
+    credentials.replace(renewed);
+    const until = new Date(new X509Certificate(certificatePem).validTo).toISOString();
+    environment.log.info("certificate renewed", { until });
+  }
+  if (voterId === undefined) return true;
+  // Its log has yet to come.
+  if (membership.members.length === 0) return false;
+  const { keepAdministrator } = await import("../renew-certificate.ts");
+  return keepAdministrator(options, isDue);
+}

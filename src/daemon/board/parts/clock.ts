@@ -1,0 +1,69 @@
+/** Finds out whether this board's clock is reliable, and saves the latest certain time for the next start. */
+import { X509Certificate } from "node:crypto";
+import type { HostRoot } from "../../../doctor/ports.ts";
+import type { FleetClock } from "../../../lib/fleet-clock.ts";
+import type { Part } from "../../../lib/parts/part-loop.ts";
+import { isClockKept } from "../../../platform/host/doctor/clock-keeper.ts";
+import { directoryRoot } from "../../../platform/host/doctor/directory-root.ts";
+import type { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
+import { boardDays, clockFloorMs } from "../../../platform/pki/validity.ts";
+import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
+
+const dayMs = 24 * 60 * 60 * 1000;
+/** A time server may become reachable at any moment. */
+const checkEveryMs = 5 * 60_000;
+/** While no voter knows the time, others are asked less often. */
+const checksPerQuestion = 12;
+/** Flash is written once a day at most, and not at all by a board that is restarted again and again. */
+const writeEveryMs = dayMs;
+
+/** What is certain at a start: this code exists, the fleet has signed the board's certificate, and what was written. */
+export async function clockFloor(certificatePem: string, directory: FleetDirectory): Promise<number> {
+  const signedMs = Date.parse(new X509Certificate(certificatePem).validTo) - boardDays * dayMs;
+  return Math.max(clockFloorMs, signedMs, (await directory.readClockFloor()) ?? 0);
+}
+
+export interface TimeOptions {
+  readonly clock: FleetClock;
+  readonly root: HostRoot;
+  readonly directory: Pick<FleetDirectory, "readClockFloor" | "writeClockFloor">;
+  /** Another voter's time; undefined where none knows it. Never rejects. */
+  readonly ask: () => Promise<number | undefined>;
+}
+
+export function startClock(context: BoardPartContext): RunningPart {
+  const { time: clock, directory } = context.board;
+  return startLoop(
+    clockPart({ clock, root: directoryRoot("/"), directory, ask: () => context.membership.askTime() }),
+    context,
+  );
+}
+
+export function clockPart({ clock, root, directory, ask }: TimeOptions): Part {
+  let written: number | undefined;
+  let checks = 0;
+  return {
+    name: "clock",
+    failure: {
+      reason: "TimeNotSaved",
+      message: "the time cannot be saved for the next start",
+      remedy: "see bramble doctor on the board",
+      condition: "Degraded",
+    },
+    retryMsMax: checkEveryMs,
+    reconcileMsMax: Number.POSITIVE_INFINITY,
+    async reconcile() {
+      written ??= (await directory.readClockFloor().catch(() => undefined)) ?? 0;
+      if (clock.trustedNowMs === undefined && (await isClockKept(root))) clock.trustMachineClock();
+      const toldMs = clock.certainMs === undefined && checks % checksPerQuestion === 0 ? await ask() : undefined;
+      checks += 1;
+      if (toldMs !== undefined) clock.learn(toldMs);
+      const certainMs = clock.certainMs;
+      if (certainMs !== undefined && certainMs - written >= writeEveryMs) {
+        await directory.writeClockFloor(certainMs);
+        written = certainMs;
+      }
+      return { againMs: checkEveryMs };
+    },
+  };
+}

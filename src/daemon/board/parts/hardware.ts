@@ -1,0 +1,50 @@
+/** Heat, supply voltage, and a disk that is full, worn or read-only. */
+import { accessSync, constants } from "node:fs";
+import { pulseMs, untilNext } from "../../../lib/clock.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import { hardwareFaults } from "../../../lib/parts/hardware-faults.ts";
+import { boardGauge } from "../../../platform/host/measurements/board-gauge.ts";
+import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
+
+const checkMs = 18 * pulseMs;
+/** A weak supply shows only in moments of load. */
+const lowVoltageLastsMs = 300_000;
+
+export function startHardware(context: BoardPartContext): RunningPart {
+  const { board, clock } = context;
+  const gauge = boardGauge(board.directory.path);
+  let faults: readonly Fault[] = [];
+  let lowUntilMs = 0;
+  return startLoop(
+    {
+      name: "hardware",
+      failure: {
+        reason: "DiskFailed",
+        message: "the board's data directory cannot be read",
+        remedy: "see dmesg on the board, and check its disk and cable",
+        condition: "Degraded",
+        isCritical: true,
+      },
+      async reconcile() {
+        const reading = await gauge.read();
+        if (reading.underVoltage === true) lowUntilMs = clock.monotonicMs() + lowVoltageLastsMs;
+        const found = { underVoltage: clock.monotonicMs() < lowUntilMs, isReadOnly: isReadOnly(board.directory.path) };
+        const before = faults.map(({ reason }) => reason);
+        faults = hardwareFaults({ ...reading, ...found }, (reason) => before.includes(reason));
+        return { faults, againMs: untilNext(clock, checkMs) };
+      },
+    },
+    context,
+  );
+}
+
+/** Writes nothing to find that out. */
+function isReadOnly(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK);
+    return false;
+  } catch (error) {
+    if (error instanceof Error && "code" in error && error.code === "EROFS") return true;
+    throw error;
+  }
+}

@@ -1,0 +1,22 @@
+/** Keeps a copy of the health table in memory below /run, for `bramble status` and the doctor. It needs no voter. */
+import { writeHealthRecord } from "../../../platform/host/health-record.ts";
+import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
+
+export function startHealthRecord(context: Pick<BoardPartContext, "node" | "health" | "clock" | "log">): RunningPart {
+  const { node, health } = context;
+  const loop = startLoop(
+    {
+      name: "health-record",
+      failure: {
+        reason: "HealthNotRecorded",
+        message: "bramble status and the doctor on the board do not show its faults",
+        remedy: "free space in /run on the board",
+        condition: "Degraded",
+      },
+      reconcile: async () => void (await writeHealthRecord(node, health.rows)),
+    },
+    context,
+  );
+  health.onChange(({ type }) => type !== "repaired" && loop.wake());
+  return loop;
+}

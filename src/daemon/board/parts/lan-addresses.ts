@@ -1,0 +1,120 @@
+/** Lets this board answer for Services' addresses on its LANs, as soon as there is one. */
+import { networkInterfaces } from "node:os";
+import { lacksNetwork } from "../../../api/rules/scheduling/board-taints.ts";
+import type { BoardService, BoardServiceChange } from "../../../api/services/board-service.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
+import { AddressHolder } from "../../../network/lan-addresses/address-holder.ts";
+import { type LanAddress, planLanAddresses } from "../../../network/lan-addresses/plan.ts";
+import type { Advertisements, Answerer } from "../../../network/lan-addresses/ports.ts";
+import { createLanAnswers } from "../../../platform/host/network/lan-answers.ts";
+import { lanLinks } from "../../../platform/host/network/own-address.ts";
+import { openAdvertisements } from "../../../platform/lan/advertisement-socket.ts";
+import type { BoardPartContext, RunningPart } from "../board-part.ts";
+import { boardsOfSlice } from "../read-slice.ts";
+
+/** Also notices a changed interface. */
+const checkEveryMs = 10_000;
+/** Kubernetes' label for nodes that do not serve load balancers. */
+const excludedLabel = "node.kubernetes.io/exclude-from-external-load-balancers";
+
+const notAnswered: Fault = {
+  reason: "AddressNotAnswered",
+  message: "the board cannot answer for the LAN addresses of Services",
+  remedy: "see bramble doctor on the board",
+  condition: "Degraded",
+};
+
+export function startLanAddresses(context: BoardPartContext): RunningPart {
+  return new LanAddresses(context);
+}
+
+class LanAddresses {
+  readonly #context: BoardPartContext;
+  readonly #services = new Map<string, BoardService>();
+  readonly #loop: PartLoop;
+  #holder: AddressHolder | undefined;
+  #advertisements: Advertisements | undefined;
+
+  constructor(context: BoardPartContext) {
+    this.#context = context;
+    this.#loop = new PartLoop(
+      { name: "lan-addresses", failure: notAnswered, reconcile: () => this.#reconcile() },
+      context,
+    );
+    context.desired.services.subscribe((change) => this.#servicesChanged(change));
+    context.desired.slice.subscribe(() => this.#services.size > 0 && this.#loop.wake());
+  }
+
+  async stop(): Promise<void> {
+    await this.#loop.stop();
+    await this.#holder?.stop();
+    this.#advertisements?.close();
+  }
+
+  #servicesChanged({ upserts, removes }: BoardServiceChange): void {
+    const before = this.#services.size;
+    for (const key of removes) this.#services.delete(key);
+    for (const service of upserts) {
+      const key = `${service.namespace}/${service.name}`;
+      if (service.lan === undefined) this.#services.delete(key);
+      else this.#services.set(key, service);
+    }
+    if (before + this.#services.size > 0) this.#loop.wake();
+  }
+
+  async #reconcile(): Promise<Outcome> {
+    if (this.#services.size > 0) this.#holder ??= await this.#open();
+    const { node: self, desired } = this.#context;
+    const { objects, view } = desired.slice.value;
+    const own = view.node(self);
+    const mayAnswer = own === undefined || (own.metadata.labels?.[excludedLabel] === undefined && !lacksNetwork(own));
+    const lan = { self, mayAnswer, links: lanLinks(networkInterfaces()), boards: boardsOfSlice(objects) };
+    this.#holder?.update(planLanAddresses(this.#services.values(), lan));
+    return { againMs: this.#services.size > 0 ? checkEveryMs : undefined };
+  }
+
+  async #open(): Promise<AddressHolder> {
+    const { node, reporter, clock, log, health } = this.#context;
+    try {
+      const lan = await createLanAnswers();
+      this.#advertisements ??= await openAdvertisements((from, holds) => this.#holder?.hear(from, holds));
+      return await AddressHolder.open({
+        ...{ node, lan, advertisements: this.#advertisements, clock, log, health },
+        onHeld: (address) => this.#held(address),
+        onTaken: (address, by) => this.#taken(address, by),
+      });
+    } catch (error) {
+      for (const { namespace, name, lan } of this.#services.values()) {
+        const subject = { kind: "Service", namespace, name, uid: lan?.serviceUid ?? "" };
+        const message = `${node} cannot answer for ${lan?.address}: ${messageOf(error)}`;
+        reporter.events.recordOf(subject, "Warning", notAnswered.reason, message);
+      }
+      throw error;
+    }
+  }
+
+  /** With MetalLB's reason, which people and their tools know. */
+  #held({ address, service }: LanAddress): void {
+    const { node, reporter, log } = this.#context;
+    log.info("this board answers for a Service's address now", { address, service: service.name });
+    reporter.events.recordOf(
+      { kind: "Service", ...service },
+      "Normal",
+      "nodeAssigned",
+      `${node} answers for ${address}`,
+    );
+  }
+
+  #taken({ address, service, successors }: LanAddress, { hardwareAddress, isBoard }: Answerer): void {
+    // One report is enough.
+    if (isBoard || successors[0] !== this.#context.node) return;
+    this.#context.reporter.events.recordOf(
+      { kind: "Service", ...service },
+      "Warning",
+      "AddressInUse",
+      `another machine (${hardwareAddress}) already answers for ${address}: give that machine another address, or remove ${address} from the range`,
+    );
+  }
+}

@@ -1,0 +1,153 @@
+/**
+ * Watches the paths to other boards: Services skip the endpoints of those that are unreachable, a tunnel that carries nothing
+ * is reported, and a path that loses large packets gets smaller ones.
+ */
+import { hostOf } from "../../../lib/endpoint.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { isPrivate } from "../../../lib/ipv4.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import type { Part } from "../../../lib/parts/part-loop.ts";
+import type { NodeTraffic } from "../../../network/board-mesh.ts";
+import type { BoardNetwork } from "../../../network/board-network.ts";
+import { tunnelName } from "../../../network/ports.ts";
+import type { PeerCount } from "../../../network/reachability/judge-peers.ts";
+import { judgeTunnel, type TunnelSight } from "../../../network/reachability/judge-tunnel.ts";
+import { pathMtuPart } from "../../../network/reachability/path-mtu-part.ts";
+import { peersPart } from "../../../network/reachability/watch-peers.ts";
+import { gatewayOf } from "../../../network/render/links.ts";
+import { isReachable } from "../../../platform/host/network/is-reachable.ts";
+import { carriesPacket } from "../../../platform/host/network/network-probes.ts";
+import { packetsSent } from "../../../platform/host/network/packets-sent.ts";
+import { type BoardPartContext, type RunningPart, startLoop, together } from "../board-part.ts";
+import { type SliceVoter, votersOfSlice } from "../read-slice.ts";
+
+const checkMs = 10_000;
+/** Longer than a metered board needs to notice that its connection to the fleet is lost, too. */
+const meteredCheckMs = 120_000;
+/** Of the boards that are no voters, so many are asked whether the tunnel works at all. */
+const sampleSize = 3;
+
+/** The tunnel's counters as they were read last, by node. */
+type Counters = Map<string, NodeTraffic>;
+
+/** `keepaliveSeconds`: the tunnel's own keep-alive tries as often to reach a board that is away. */
+export function startNeighbours(
+  context: BoardPartContext,
+  network: BoardNetwork,
+  keepaliveSeconds: number,
+): RunningPart {
+  const { found, isConnected, clock, log } = context;
+  const counters: Counters = new Map();
+  const peers = peersPart({
+    packetsSent: () => packetsSent(tunnelName),
+    async count() {
+      const traffic = await network.traffic();
+      counters.clear();
+      for (const each of traffic) counters.set(each.node, each);
+      return traffic.map((each) => countOf(each, counters));
+    },
+    answers: (node) => answers(counters.get(node)),
+    probeIntervalMsMax: keepaliveSeconds * 1_000,
+    onUnreachable(nodes) {
+      found.unreachable.send(nodes);
+      network.setUnreachable(nodes);
+    },
+    onGivenUp(node) {
+      network.giveUp(node).catch((error: unknown) => {
+        log.warn("cannot close connections to an unreachable board", { board: node, cause: messageOf(error) });
+      });
+    },
+    clock,
+    log,
+  });
+  const tunnel = startLoop(tunnelPart(context, counters), context);
+  found.unreachable.subscribe(() => tunnel.wake());
+  isConnected.subscribe(() => tunnel.wake());
+  return together(startLoop(peers, context), tunnel, startLoop(mtuPart(context, network, counters), context));
+}
+
+/** A board behind another one is as reachable as that one: the tunnel counts their packets together. */
+function countOf(peer: NodeTraffic, counters: Counters): PeerCount {
+  const { endpoint, sentBytes, receivedBytes } = counters.get(peer.via ?? peer.node) ?? peer;
+  return { node: peer.node, hasEndpoint: endpoint !== undefined, sentBytes, receivedBytes };
+}
+
+async function answers(peer: NodeTraffic | undefined): Promise<boolean> {
+  return peer !== undefined && isReachable(gatewayOf(peer.podCidr).address);
+}
+
+const tunnelNotChecked: Fault = {
+  reason: "TunnelNotChecked",
+  message: "the tunnel cannot be checked",
+  remedy: "see journalctl -u bramble on the board",
+  condition: "Degraded",
+};
+
+function tunnelPart(context: BoardPartContext, counters: Counters): Part {
+  const { board, membership, found, isConnected, clock } = context;
+  const { metered } = board.telemetry;
+  let asked: ReadonlySet<string> | undefined;
+  let suspectSinceMs: number | undefined;
+  return {
+    name: "tunnel",
+    failure: tunnelNotChecked,
+    async reconcile() {
+      const sinceMs = suspectSinceMs ?? clock.monotonicMs();
+      suspectSinceMs = undefined;
+      if (found.unreachable.value.size === 0 || !isConnected.value) return {};
+      const sight = tunnelSight(context, counters);
+      const fault = judgeTunnel(sight);
+      // Only boards to which packets are sent are found to be unreachable, or reachable again.
+      if (fault !== undefined || asked !== sight.unreachable)
+        for (const node of [...sight.voters, ...sight.others]) void answers(counters.get(node));
+      asked = sight.unreachable;
+      if (fault === undefined) return {};
+      const againMs = metered ? meteredCheckMs : checkMs / 2;
+      // A voter is connected to itself, whatever the others do.
+      if (membership.lacksLeader) return { againMs };
+      suspectSinceMs = sinceMs;
+      return { faults: metered && clock.monotonicMs() - sinceMs < meteredCheckMs ? [] : [fault], againMs };
+    },
+  };
+}
+
+function tunnelSight({ board: { identity }, desired, found }: BoardPartContext, counters: Counters): TunnelSight {
+  const voters = votersOfSlice(desired.slice.value.objects).filter(({ node }) => counters.has(node));
+  const names = voters.map(({ node }) => node);
+  const others = [...counters.keys()].filter((node) => !names.includes(node));
+  const isExpected = ({ node, address }: SliceVoter) =>
+    counters.get(node)?.handshakeSeconds !== undefined ||
+    (identity.sharedBroker === undefined && isPrivate(hostOf(address)));
+  return {
+    voters: names,
+    others: others.sort().slice(0, sampleSize),
+    unreachable: found.unreachable.value,
+    isPathExpected: voters.some(isExpected),
+    port: identity.ports.wireguard,
+  };
+}
+
+function mtuPart(
+  { board, found, reporter, clock, log }: BoardPartContext,
+  network: BoardNetwork,
+  counters: Counters,
+): Part {
+  return pathMtuPart({
+    clock,
+    everyMs: board.telemetry.metered ? meteredCheckMs : checkMs,
+    peers: () =>
+      Array.from(counters.values())
+        .filter(({ node }) => !found.unreachable.value.has(node))
+        .map((peer) => ({ ...peer, ...countOf(peer, counters) })),
+    async carries(node, bytes) {
+      const peer = counters.get(node);
+      return peer !== undefined && carriesPacket(gatewayOf(peer.podCidr).address, bytes);
+    },
+    limit: network.limitMtu,
+    onLimited(node, mtu) {
+      const message = `tunnel: the path to ${node} loses large packets, so pods' packets there now have at most ${mtu} bytes; look for a VPN, bridge or mesh Wi-Fi with a small MTU`;
+      log.warn("the path to a board loses large packets, sending smaller ones", { board: node, mtu });
+      reporter.events.recordOf(reporter.ownNode, "Warning", "SmallPathMtu", message);
+    },
+  });
+}

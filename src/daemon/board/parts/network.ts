@@ -1,0 +1,85 @@
+/** How this board's pods reach others: the mesh, the rules of Services and policies, and the API at a voter that answers. */
+import { endpointAnnotation, publicKeyAnnotation } from "../../../api/mesh-annotations.ts";
+import { kubernetesServicePort } from "../../../api/services/kubernetes-service.ts";
+import { serviceRangeOf } from "../../../api/services/service-range.ts";
+import { hostOf } from "../../../lib/endpoint.ts";
+import { ApiServerSelector } from "../../../network/api-server-selector.ts";
+import type { BoardNetwork } from "../../../network/board-network.ts";
+import type { ReportRefusal } from "../../../network/kernel-support/ports.ts";
+import { answersTcp } from "../../../platform/host/network/answers-tcp.ts";
+import { networkProbes } from "../../../platform/host/network/network-probes.ts";
+import { startNetwork } from "../../../platform/host/network/start-network.ts";
+import { homeOrder } from "../../../platform/mqtt/home-order.ts";
+import { type BoardPartContext, type RunningPart, together } from "../board-part.ts";
+import { nodesOfSlice, ownVoterOf, votersOfSlice } from "../read-slice.ts";
+import { startNeighbours } from "./neighbours.ts";
+
+const sshPort = 22;
+/** Longer than the timeout of many NATs: a metered board may have to send the first packet. */
+const meteredKeepaliveSeconds = 600;
+const usualKeepaliveSeconds = 25;
+
+export async function startBoardNetwork(context: BoardPartContext): Promise<RunningPart> {
+  const { board, desired, reporter, found } = context;
+  const { address, ports, podCidr, serviceCidr } = board.identity;
+  const keepaliveSeconds = board.telemetry.metered ? meteredKeepaliveSeconds : usualKeepaliveSeconds;
+  const network = await startNetwork({
+    ...{ ...context, keepaliveSeconds, log: context.log.with({ room: "network" }) },
+    podCidrFleet: podCidr,
+    serviceCidr: serviceRangeOf(serviceCidr).cidr,
+    dataDir: board.directory.path,
+    listenPort: ports.wireguard,
+    keptPorts: [sshPort, ...Object.values(ports)],
+    probes: networkProbes,
+    onAnnotations: (annotations) => reporter.node.annotate(annotations),
+    onRefusal: refusalEvents(context),
+  });
+  reporter.node.annotate({
+    [publicKeyAnnotation]: network.publicKey,
+    [endpointAnnotation]: `${address}:${ports.wireguard}`,
+  });
+  desired.followSlice(({ objects }) => {
+    const voters = votersOfSlice(objects).map((voter) => voter.node);
+    network.update(nodesOfSlice(objects), voters);
+  });
+  desired.services.subscribe(network.updateServices);
+  desired.policies.subscribe(network.updatePolicies);
+  found.dnsRoute.subscribe((route) => route && network.routeDnsTo(route));
+  found.rulesChanged.subscribe(network.check);
+  reporter.overwritten.subscribe(() => network.renewSessions());
+  found.network.send(network);
+  return together(network, startApiRoute(context, network), startNeighbours(context, network, keepaliveSeconds));
+}
+
+function startApiRoute(context: BoardPartContext, network: BoardNetwork): RunningPart {
+  const { identity } = context.board;
+  const service = { address: serviceRangeOf(identity.serviceCidr).apiAddress, port: kubernetesServicePort };
+  const selector = new ApiServerSelector({
+    ...context,
+    answers: answersTcp,
+    onVoter: (voter) => network.routeApiTo({ service, voter }),
+  });
+  context.found.voters.subscribe((brokers) => {
+    const order = homeOrder(identity.node, brokers, ownVoterOf(identity));
+    selector.setVoters(order.map((broker) => ({ address: hostOf(broker), port: identity.ports.api })));
+  });
+  // When the board's own connection comes or goes, so may the voter that pods reach.
+  context.isConnected.subscribe(() => selector.check());
+  return selector;
+}
+
+/** A pod that is not in the slice, such as a static one, has its event on the Node. */
+function refusalEvents({ node, desired, reporter }: BoardPartContext): ReportRefusal {
+  return (subject, cause) => {
+    const message = `board ${node}: ${cause}`;
+    const pod = subject.kind === "Pod" ? desired.slice.value.view.pods.get(subject.uid) : undefined;
+    if (pod !== undefined) reporter.events.record(pod, "Warning", "RulesRefused", message);
+    else
+      reporter.events.recordOf(
+        subject.kind === "Service" ? subject : reporter.ownNode,
+        "Warning",
+        "RulesRefused",
+        message,
+      );
+  };
+}

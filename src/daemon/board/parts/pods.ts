@@ -1,0 +1,109 @@
+/** The board's pods: connects the agent to this machine's engine, disks and network, and measures the board. */
+import type { ManifestSource, PodNetwork } from "../../../agent/ports.ts";
+import { startAgent } from "../../../agent/start-agent.ts";
+import type { BoardGauge } from "../../../agent/telemetry/ports.ts";
+import { MeasurementSender } from "../../../agent/telemetry/send-measurements.ts";
+import { isPodFinished } from "../../../api/kinds/pod-state.ts";
+import { serviceRangeOf } from "../../../api/services/service-range.ts";
+import { defaultStaticPodPath } from "../../../cli/cli-actions.ts";
+import { assert } from "../../../lib/assert.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { dockerRuntime, dockerSocketPath } from "../../../platform/docker/docker-runtime.ts";
+import { serveLocalCommands } from "../../../platform/host/local-commands.ts";
+import { readBoardCapacity } from "../../../platform/host/measurements/board-capacity.ts";
+import { boardGauge } from "../../../platform/host/measurements/board-gauge.ts";
+import { boardMeter } from "../../../platform/host/measurements/board-meter.ts";
+import { boardMetrics } from "../../../platform/host/measurements/board-metrics.ts";
+import { readDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
+import { podDialler } from "../../../platform/host/network/pod-dialler.ts";
+import { boardMounts } from "../../../platform/host/volumes/board-mounts.ts";
+import { cloneRepository, removeInterruptedClones } from "../../../platform/host/volumes/clone-repository.ts";
+import { directoryUse } from "../../../platform/host/volumes/directory-use.ts";
+import { tarArchiver } from "../../../platform/host/volumes/tar-archiver.ts";
+import { manifestFolder } from "../../../platform/manifests/manifest-folder.ts";
+import { manifestUrl } from "../../../platform/manifests/manifest-url.ts";
+import type { Board } from "../board.ts";
+import type { BoardPartContext, RunningPart } from "../board-part.ts";
+import { meshGauge } from "../read-slice.ts";
+
+/** A pod waits no longer for names: it may need none. */
+const namesMsMax = 5_000;
+
+export async function startPods(context: BoardPartContext): Promise<RunningPart> {
+  const { board, link, found, health, isConnected, clock, log } = context;
+  const dataDir = board.directory.path;
+  const gauge = boardGauge(dataDir);
+  const metrics = boardMetrics(gauge, { pods: () => podCount(context), isConnected: () => isConnected.value, health });
+  removeInterruptedClones().catch((thrown: unknown) =>
+    log.warn("cannot remove interrupted Git clones from /var/tmp", { error: messageOf(thrown) }),
+  );
+  const agent = await startAgent(
+    { ...context, log: log.with({ room: "agent" }) },
+    {
+      ...{ dataDir, cloneRepository, directoryUse, mounts: boardMounts, archiver: tarArchiver },
+      ...{ nameResolution: found.nameResolution, unreachable: found.unreachable },
+      runtime: dockerRuntime(dockerSocketPath(process.env)),
+      network: networkAfterNames(context),
+      streams: { carrier: link, dialler: podDialler(clock), meter: boardMeter, metrics },
+      manifests: manifestSources(board.staticPods),
+      dataSpace: () => readDiskSpace(dataDir),
+      boardCapacity: async () => readBoardCapacity(),
+      apiAddress: serviceRangeOf(board.identity.serviceCidr).apiAddress,
+    },
+  );
+  found.pods.send(agent);
+  const stopping = new AbortController();
+  startMeasuring(context, gauge, stopping.signal);
+  const serving = serveLocalCommands({ "end-pods": agent.endPodsBeforeEngine }, stopping.signal).catch(
+    (error: unknown) => log.warn("`bramble end-pods` cannot reach this process", { error: messageOf(error) }),
+  );
+  return {
+    async stop() {
+      stopping.abort(new Error("the board is stopping"));
+      await Promise.all([agent[Symbol.asyncDispose](), serving]);
+    },
+  };
+}
+
+/** Pods get their network once names are answered, so that a first process finds what it looks for. */
+function networkAfterNames({ found: { network, areNamesSettled }, clock }: BoardPartContext): PodNetwork {
+  assert(network.value !== undefined, "the network starts before the pods");
+  const { podNetwork } = network.value;
+  const settled = Promise.withResolvers<void>();
+  areNamesSettled.follow((isSettled) => isSettled && settled.resolve());
+  return {
+    ...podNetwork,
+    async attach(pod) {
+      const cancel = clock.after(namesMsMax, settled.resolve);
+      await settled.promise;
+      cancel();
+      return podNetwork.attach(pod);
+    },
+  };
+}
+
+function manifestSources({ path, url }: Board["staticPods"]): readonly ManifestSource[] {
+  return [
+    ...(path === undefined ? [] : [manifestFolder(path, path === defaultStaticPodPath)]),
+    ...(url === undefined ? [] : [manifestUrl(url)]),
+  ];
+}
+
+/** How many pods of the slice have not ended. */
+function podCount({ desired }: BoardPartContext): number {
+  const { pods, mirrorPods } = desired.slice.value.view;
+  return [...pods.values(), ...mirrorPods].filter((pod) => !isPodFinished(pod)).length;
+}
+
+/** Sends measurements to the board's home, unless the configuration says never. */
+function startMeasuring(context: BoardPartContext, gauge: BoardGauge, signal: AbortSignal): void {
+  const { board, link, found, isConnected } = context;
+  const intervalMs = board.telemetry.telemetryIntervalMs;
+  if (intervalMs === 0) return;
+  const mesh = meshGauge({ traffic: async () => (await found.network.value?.traffic().catch(() => [])) ?? [] });
+  const measuring = new MeasurementSender(
+    { ...context, carrier: link, gauge, mesh, podCount: () => podCount(context), intervalMs },
+    signal,
+  );
+  isConnected.subscribe((connected) => connected && measuring.homeFound());
+}

@@ -1,0 +1,36 @@
+/** Notices that a program which every board needs has been removed, before something needs it. */
+import { debianPackageOf } from "../../../doctor/programs.ts";
+import { pulseMs, untilNext } from "../../../lib/clock.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import { isInstalled } from "../../../platform/host/run-command.ts";
+import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
+
+const checkMs = 18 * pulseMs;
+/** The name server and the proxy are reported by their own parts. */
+const needed = ["ip", "nft", "wg", "nsenter", "sysctl", "conntrack", "mount"];
+
+export function startPrograms(context: BoardPartContext): RunningPart {
+  const failure: Fault = {
+    reason: "ProgramsNotChecked",
+    message: "the board's programs cannot be read",
+    remedy: "see dmesg on the board, and check its disk",
+    condition: "Degraded",
+  };
+  const reconcile = async () => {
+    const missing = needed.filter((program) => !isInstalled(program));
+    return {
+      faults: missing.length === 0 ? [] : [programsMissing(missing)],
+      againMs: untilNext(context.clock, checkMs),
+    };
+  };
+  return startLoop({ name: "programs", failure, reconcile }, context);
+}
+
+function programsMissing(missing: readonly string[]): Fault {
+  return {
+    reason: "ProgramMissing",
+    message: `the board lacks ${missing.join(", ")}, so changes of its pods and their network may not take effect`,
+    remedy: `on the board, run: apt-get install --reinstall ${missing.map(debianPackageOf).join(" ")}`,
+    condition: "Degraded",
+  };
+}

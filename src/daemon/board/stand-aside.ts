@@ -1,0 +1,55 @@
+/**
+ * A board that is the copy of another one, as after its card was cloned. It runs no pods, has no network and does not connect
+ * to the fleet, also after a reboot, until a person has decided what it is to be.
+ */
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { label } from "../../agent/pod/observed-pod.ts";
+import { type Clock, delay } from "../../lib/clock.ts";
+import type { Logger } from "../../lib/logger.ts";
+import type { Fault } from "../../lib/parts/fault.ts";
+import { HealthTable } from "../../lib/parts/health-table.ts";
+import { dockerRuntime, dockerSocketPath } from "../../platform/docker/docker-runtime.ts";
+import type { BoardIdentity } from "../../platform/host/board-identity.ts";
+import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
+import { removeServers } from "../commands/reset.ts";
+import { startLoop, together } from "./board-part.ts";
+import { startHealthRecord } from "./parts/health-record.ts";
+
+const checkMs = 2_000;
+
+/** Resolves when the signal aborts, or when the mark is gone. */
+export async function standAside(
+  { node, ports }: BoardIdentity,
+  { path: dataDir, copyMarkPath }: FleetDirectory,
+  { clock, log }: { readonly clock: Clock; readonly log: Logger },
+  signal: AbortSignal,
+): Promise<void> {
+  const context = { node, clock, log, health: new HealthTable(clock) };
+  const fault = refusal(node, (await readFile(copyMarkPath, "utf8")).trim(), copyMarkPath);
+  log.error("this board is a copy of another one, and runs no pods", { message: fault.message, remedy: fault.remedy });
+  context.health.set("identity", [fault]);
+  const reconcile = async () => {
+    // The network first: its tunnel takes the original's packets.
+    await removeServers(dataDir, ports.wireguard);
+    const runtime = dockerRuntime(dockerSocketPath(process.env));
+    const running = (await runtime.list(label.uid)).filter(({ state }) => state === "running");
+    await Promise.all(running.map(({ id, labels }) => runtime.stop(id, Number(labels[label.graceSeconds]) || 1)));
+    return undefined;
+  };
+  const failure: Fault = { ...fault, reason: "CopyStillRuns", message: "the pods of this copy cannot be stopped" };
+  const parts = together(startHealthRecord(context), startLoop({ name: "pods", failure, reconcile }, context));
+  while (!signal.aborted && existsSync(copyMarkPath)) await delay(clock, checkMs, signal).catch(() => {});
+  await parts.stop();
+  context.health.stop();
+}
+
+function refusal(node: string, first: string, markPath: string): Fault {
+  return {
+    reason: "IdentityRefused",
+    message: `this machine is a copy of the board ${node} at ${first}, as with a cloned card; the fleet keeps that one, and this one runs no pods`,
+    remedy: `run bramble reset here, and join under another name; or, to replace the other board, switch that off for good and remove ${markPath}`,
+    condition: "Ready",
+    isSteady: true,
+  };
+}

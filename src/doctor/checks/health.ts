@@ -1,0 +1,18 @@
+/** The faults that the running bramble has found in its parts. */
+import type { HostFacts } from "../facts.ts";
+import type { Finding } from "../finding.ts";
+
+/** The doctor finds these itself, by the same thresholds, also on a board where bramble does not run. */
+const ownParts = ["hardware", "firewall", "programs"];
+
+export function checkHealth({ health }: HostFacts): readonly Finding[] {
+  return health
+    .filter(({ part }) => !ownParts.includes(part))
+    .map(({ part, reason, message, remedy, condition, isCritical, since }) => ({
+      check: "health",
+      severity: condition === "Ready" || condition === "NetworkUnavailable" || isCritical ? "error" : "warning",
+      what: `the part ${part} reports ${reason} since ${since}`,
+      why: message,
+      fix: remedy,
+    }));
+}

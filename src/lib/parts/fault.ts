@@ -1,0 +1,49 @@
+/** What is wrong with a part of a board, as people are told of it. */
+
+/** The conditions of a Node that follow from faults. `Ready` becomes False, the others become True. */
+export const faultConditions = [
+  "MemoryPressure",
+  "DiskPressure",
+  "PIDPressure",
+  "NetworkUnavailable",
+  "Degraded",
+  "Ready",
+] as const;
+export type FaultCondition = (typeof faultConditions)[number];
+
+export interface Fault {
+  /** `TunnelBlocked`. The reason of the condition and of the event; the same in every release. */
+  readonly reason: string;
+  /** What does not work, and why. Without measured values: each new text is written to the voters' disks. */
+  readonly message: string;
+  /** What to do, as a command wherever there is one. */
+  readonly remedy: string;
+  readonly condition: FaultCondition;
+  /** The board loses data, or is about to. */
+  readonly isCritical?: boolean | undefined;
+  /** The part has made sure that this lasts, so the row appears and disappears without a delay. */
+  readonly isSteady?: boolean | undefined;
+}
+
+/** A fault that has lasted, in the health table. */
+export interface HealthRow extends Omit<Fault, "isSteady"> {
+  readonly part: string;
+  /** RFC 3339, by the board's clock. */
+  readonly since: string;
+}
+
+/** Thrown by a part that knows more than its usual `failure` says. */
+export class FaultError extends Error {
+  override readonly name = "FaultError";
+  readonly fault: Fault;
+
+  constructor(fault: Fault, options?: ErrorOptions) {
+    super(fault.message, options);
+    this.fault = fault;
+  }
+}
+
+/** The row in one line. */
+export function describeRow({ part, message, remedy }: HealthRow): string {
+  return `${part}: ${message}; ${remedy}`;
+}

@@ -1,0 +1,192 @@
+/**
+ * The faults of a board's parts. Everything that tells of the board's health reads this table. A fault becomes a row when it
+ * has lasted, and a fault that keeps returning keeps its row longer each time, so that readers see few transitions.
+ */
+import { doublingMs } from "../backoff.ts";
+import type { Clock } from "../clock.ts";
+import { sameJson } from "../same-json.ts";
+import type { Fault, HealthRow } from "./fault.ts";
+
+/** Longer than a restart of the engine, and than most repairs. */
+const showAfterMs = 10_000;
+/** A fault is over when it has been absent for so long. The time doubles with each return within `rememberMs`. */
+const absent = { delayMsMin: 3_000, delayMsMax: 300_000 };
+const rememberMs = 3_600_000;
+/** A row takes another text at most so often. */
+const rewordEveryMs = 60_000;
+/** Rows of an earlier process wait so long for the first report of their part. */
+const restoredMs = 60_000;
+/** So many repairs of one kind, each soon after the one before, show that something keeps breaking the part. */
+const repairsMax = 5;
+const repairsApartMs = 120_000;
+/** Of a message; another program's output may be much longer. */
+const charactersMax = 700;
+
+export type HealthChange =
+  | { readonly type: "shown" | "reworded" | "cleared"; readonly row: HealthRow }
+  /** `count`: of this damage in a row. */
+  | { readonly type: "repaired"; readonly part: string; readonly damage: string; readonly count: number };
+
+/** The table as parts write it. */
+export interface HealthWriter {
+  /** Replaces all faults of the part. */
+  set(part: string, faults: readonly Fault[]): void;
+  /** The part has repaired something. `damage` says what was wrong, without measured values. */
+  repaired(part: string, damage: string): void;
+}
+
+interface Entry {
+  readonly part: string;
+  fault: Fault;
+  /** Undefined while the fault is over. */
+  firstMs: number | undefined;
+  /** When it counts as over; undefined while it is present. */
+  overMs: number | undefined;
+  row: HealthRow | undefined;
+  shownMs: number;
+  /** How often it has been shown recently. */
+  times: number;
+}
+
+export class HealthTable implements HealthWriter {
+  readonly #clock: Clock;
+  /** By part and reason. */
+  readonly #entries = new Map<string, Entry>();
+  /** By part. */
+  readonly #repairs = new Map<string, { readonly total: number; readonly count: number; readonly atMs: number }>();
+  readonly #listeners: ((change: HealthChange) => void)[] = [];
+  #cancelTimer = () => {};
+  #isStopped = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** The oldest first. */
+  get rows(): readonly HealthRow[] {
+    return Array.from(this.#entries.values())
+      .flatMap(({ row }) => row ?? [])
+      .sort((one, other) => one.since.localeCompare(other.since));
+  }
+
+  /** How many repairs each part has made. */
+  get repairs(): ReadonlyMap<string, number> {
+    return new Map(Array.from(this.#repairs, ([part, { total }]) => [part, total]));
+  }
+
+  onChange(listener: (change: HealthChange) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Takes the rows of an earlier process, so that a restart does not clear a fault that lasts. */
+  restore(rows: readonly HealthRow[]): void {
+    const nowMs = this.#clock.monotonicMs();
+    for (const row of rows) {
+      const { part, since: _, ...fault } = row;
+      const times = { firstMs: nowMs, overMs: nowMs + restoredMs, shownMs: nowMs - rewordEveryMs, times: 0 };
+      this.#entries.set(keyOf(part, fault), { part, fault: { ...fault, isSteady: true }, row, ...times });
+    }
+    this.#advance();
+  }
+
+  set(part: string, faults: readonly Fault[]): void {
+    if (faults.length + this.#entries.size === 0) return;
+    const nowMs = this.#clock.monotonicMs();
+    for (const entry of this.#entries.values()) {
+      const { fault, firstMs, overMs = Number.POSITIVE_INFINITY, times } = entry;
+      if (entry.part !== part || firstMs === undefined || fault.reason === repeatedReason) continue;
+      const absentMs = fault.isSteady ? 0 : doublingMs(absent, Math.max(0, times - 1));
+      entry.overMs = Math.min(overMs, nowMs + absentMs);
+    }
+    for (const fault of faults) this.#note(part, fault, undefined);
+    this.#advance();
+  }
+
+  repaired(part: string, damage: string): void {
+    const atMs = this.#clock.monotonicMs();
+    const before = this.#repairs.get(part);
+    const count = before !== undefined && atMs - before.atMs < repairsApartMs ? before.count + 1 : 1;
+    this.#repairs.set(part, { total: (before?.total ?? 0) + 1, count, atMs });
+    this.#tell({ type: "repaired", part, damage, count });
+    if (count < repairsMax) return;
+    this.#note(part, repeatedDamage(damage), atMs + repairsApartMs);
+    this.#advance();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelTimer();
+  }
+
+  #note(part: string, given: Fault, overMs: number | undefined): void {
+    const fault = { ...given, message: shortened(given.message) };
+    const key = keyOf(part, fault);
+    const known = this.#entries.get(key) ?? { part, row: undefined, shownMs: 0, times: 0, firstMs: undefined };
+    this.#entries.set(key, { ...known, fault, overMs, firstMs: known.firstMs ?? this.#clock.monotonicMs() });
+  }
+
+  #advance(): void {
+    if (this.#isStopped) return;
+    const nowMs = this.#clock.monotonicMs();
+    const changes: HealthChange[] = [];
+    const nextMs = Math.min(...Array.from(this.#entries.values(), (entry) => this.#step(entry, nowMs, changes)));
+    this.#cancelTimer();
+    if (Number.isFinite(nextMs)) this.#cancelTimer = this.#clock.after(nextMs - nowMs, () => this.#advance());
+    for (const change of changes) this.#tell(change);
+  }
+
+  /** Makes the transition that is due, and returns the time of the next one. */
+  #step(entry: Entry, nowMs: number, changes: HealthChange[]): number {
+    const { part, fault, firstMs, overMs, row, shownMs } = entry;
+    if (firstMs === undefined) return Number.POSITIVE_INFINITY;
+    if (overMs !== undefined && overMs <= nowMs) {
+      if (row !== undefined) changes.push({ type: "cleared", row });
+      Object.assign(entry, { firstMs: undefined, row: undefined });
+      if (entry.times === 0) this.#entries.delete(keyOf(part, fault));
+      return Number.POSITIVE_INFINITY;
+    }
+    const endMs = overMs ?? Number.POSITIVE_INFINITY;
+    const next = rowOf(part, fault, row?.since ?? timestamp(this.#clock.nowMs() - (nowMs - firstMs)));
+    if (sameJson(next, row) || (overMs !== undefined && !fault.isSteady)) return endMs;
+    const dueMs = row !== undefined ? shownMs + rewordEveryMs : firstMs + (fault.isSteady ? 0 : showAfterMs);
+    if (nowMs < dueMs) return Math.min(dueMs, endMs);
+    if (row === undefined) entry.times = nowMs - shownMs < rememberMs ? entry.times + 1 : 1;
+    Object.assign(entry, { row: next, shownMs: nowMs });
+    changes.push({ type: row === undefined ? "shown" : "reworded", row: next });
+    return endMs;
+  }
+
+  #tell(change: HealthChange): void {
+    if (!this.#isStopped) for (const listener of this.#listeners) listener(change);
+  }
+}
+
+const repeatedReason = "BrokenAgainAndAgain";
+
+function repeatedDamage(damage: string): Fault {
+  return {
+    reason: repeatedReason,
+    message: `needs the same repair again and again: ${damage}`,
+    remedy:
+      "find the program or job on the board that causes this, and stop it; journalctl shows what ran at these times",
+    condition: "Degraded",
+    isSteady: true,
+  };
+}
+
+function keyOf(part: string, { reason, condition }: Fault): string {
+  return `${part} ${reason} ${condition}`;
+}
+
+function rowOf(part: string, { reason, message, remedy, condition, isCritical }: Fault, since: string): HealthRow {
+  return { part, reason, message, remedy, condition, ...(isCritical === true && { isCritical }), since };
+}
+
+function shortened(message: string): string {
+  const line = message.replaceAll(/\s+/g, " ").trim();
+  return line.length > charactersMax ? `${line.slice(0, charactersMax)}…` : line;
+}
+
+function timestamp(timeMs: number): string {
+  return new Date(timeMs).toISOString().replace(/\.\d+Z$/, "Z");
+}

@@ -1,0 +1,210 @@
+/**
+ * The loop that runs every part of a board. It reconciles the part when it is woken, repeats a failure with back-off, probes
+ * the result, and writes the part's faults and repairs to the health table, so that no part can forget to report.
+ */
+import { doublingMs } from "../backoff.ts";
+import { type Clock, deadline, untilNext } from "../clock.ts";
+import { messageOf } from "../errors.ts";
+import type { Logger } from "../logger.ts";
+import { type Fault, FaultError } from "./fault.ts";
+import type { HealthWriter } from "./health-table.ts";
+
+export interface Part {
+  /** `services`: the part's name in the health table. */
+  readonly name: string;
+  /** The fault while `reconcile` throws. The error's text follows the message. */
+  readonly failure: Fault;
+  /**
+   * Brings the real thing up to date; never called twice at a time. `damage` is what the probe has found: a call with it
+   * must rely on nothing that it did before. `signal` aborts when the part stops.
+   */
+  reconcile(damage: string | undefined, signal: AbortSignal): Promise<Outcome | undefined>;
+  readonly probe?: Probe;
+  /** The longest time between two attempts after a failure. */
+  readonly retryMsMax?: number;
+  /** After so long a call of `reconcile` is a fault. */
+  readonly reconcileMsMax?: number;
+  /** Whether another part reports this error, as the engine's part does for all that need the engine. */
+  isReportedElsewhere?(error: unknown): boolean;
+}
+
+export interface Probe {
+  /** A multiple of `pulseMs`, so that all probes share one wake-up of the process. */
+  readonly everyMs: number;
+  /** Asked after each call of `reconcile`. False while the part is not in use: then it costs no timer. */
+  isNeeded?(): boolean;
+  /** Asks the real thing, locally and cheaply. Returns what is broken, or undefined if all is as `reconcile` left it. */
+  run(): string | undefined | Promise<string | undefined>;
+}
+
+export interface Outcome {
+  /** What stays wrong although the part has done what it can. */
+  readonly faults?: readonly Fault[];
+  /** When to reconcile again if nothing wakes the part. */
+  readonly againMs?: number | undefined;
+}
+
+export interface PartContext {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly health: HealthWriter;
+}
+
+const retryMsMin = 1_000;
+const defaultRetryMsMax = 15_000;
+const defaultReconcileMsMax = 120_000;
+const probeMsMax = 20_000;
+
+export class PartLoop {
+  readonly #part: Part;
+  readonly #context: PartContext;
+  readonly #stopping = new AbortController();
+  #isDue = false;
+  #isRunning = false;
+  #running: Promise<void> | undefined;
+  /** Counts calls of `reconcile`: a probe that ran meanwhile may have seen half of a change. */
+  #round = 0;
+  #failures = 0;
+  #faults: readonly Fault[] = [];
+  #damage: string | undefined;
+  #loggedCause = "";
+  #cancelTimer = () => {};
+  #cancelProbe = () => {};
+
+  /** Does nothing until the first `wake`. */
+  constructor(part: Part, context: PartContext) {
+    this.#part = part;
+    this.#context = context;
+  }
+
+  /** Reconciles now, or once more after the call that is in progress. */
+  wake(): void {
+    this.#isDue = true;
+    if (this.#isRunning || this.#stopping.signal.aborted) return;
+    this.#isRunning = true;
+    this.#running = this.#run();
+  }
+
+  /** Resolves when no call of `reconcile` is in progress any more. */
+  async whenIdle(): Promise<void> {
+    await this.#running;
+  }
+
+  /** Makes no further calls, and resolves when none is in progress any more. */
+  async stop(): Promise<void> {
+    this.#stopping.abort(new Error("the board is stopping"));
+    this.#cancelTimer();
+    this.#cancelProbe();
+    await this.#running;
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stopping;
+    while (this.#isDue && !signal.aborted) {
+      this.#isDue = false;
+      this.#round += 1;
+      this.#cancelProbe();
+      const { name, reconcileMsMax = defaultReconcileMsMax } = this.#part;
+      this.#cancelTimer();
+      const onLate = () => this.#report(stuck(name, "a step", reconcileMsMax));
+      if (Number.isFinite(reconcileMsMax)) this.#cancelTimer = deadline(this.#context.clock, reconcileMsMax, onLate);
+      try {
+        const outcome = await this.#reconcile();
+        if (!signal.aborted) this.#succeeded(outcome);
+      } catch (error) {
+        if (!signal.aborted) this.#failed(error);
+      }
+    }
+    this.#isRunning = false;
+  }
+
+  async #reconcile(): Promise<Outcome | undefined> {
+    const damage = this.#damage;
+    const outcome = await this.#part.reconcile(damage, this.#stopping.signal);
+    if (damage === undefined) return outcome;
+    // Otherwise a repair that does not help would be repeated at the probe's pace, and be reported as a success.
+    const left = await this.#part.probe?.run();
+    if (left !== undefined) throw new Error(`${left}, and a repair did not help`);
+    this.#damage = undefined;
+    // After failures it is unknown who has repaired it.
+    if (this.#failures === 0) this.#context.health.repaired(this.#part.name, damage);
+    return outcome;
+  }
+
+  #succeeded({ faults = [], againMs }: Outcome = {}): void {
+    this.#failures = 0;
+    this.#loggedCause = "";
+    this.#faults = faults;
+    this.#report();
+    this.#wakeAfter(againMs);
+    this.#probeLater();
+  }
+
+  #failed(error: unknown): void {
+    const { name, failure, retryMsMax = defaultRetryMsMax } = this.#part;
+    this.#wakeAfter(doublingMs({ delayMsMin: retryMsMin, delayMsMax: retryMsMax }, this.#failures));
+    this.#failures += 1;
+    if (this.#part.isReportedElsewhere?.(error) === true) {
+      this.#report();
+      return;
+    }
+    const cause = messageOf(error);
+    // Texts may differ with each attempt, and each line of the log is a write.
+    const isDue = this.#loggedCause !== cause && (this.#failures & (this.#failures - 1)) === 0;
+    if (isDue) this.#context.log.warn("a part of the board has failed, will retry", { part: name, cause });
+    if (isDue) this.#loggedCause = cause;
+    this.#report(error instanceof FaultError ? error.fault : { ...failure, message: `${failure.message}: ${cause}` });
+  }
+
+  /** The faults of the last success stay until the next one. */
+  #report(...further: readonly Fault[]): void {
+    this.#context.health.set(this.#part.name, [...this.#faults, ...further]);
+  }
+
+  #wakeAfter(delayMs: number | undefined): void {
+    this.#cancelTimer();
+    if (delayMs !== undefined) this.#cancelTimer = this.#context.clock.after(delayMs, () => this.wake());
+  }
+
+  #probeLater(): void {
+    const { probe } = this.#part;
+    const { clock } = this.#context;
+    if (probe === undefined || probe.isNeeded?.() === false) return;
+    this.#cancelProbe = clock.after(untilNext(clock, probe.everyMs), () => void this.#probe(probe));
+  }
+
+  async #probe(probe: Probe): Promise<void> {
+    const round = this.#round;
+    let isLate = false;
+    const cancel = deadline(this.#context.clock, probeMsMax, () => {
+      isLate = true;
+      this.#report(stuck(this.#part.name, "a probe", probeMsMax));
+    });
+    this.#cancelProbe = cancel;
+    const damage = await (async () => probe.run())().catch(messageOf);
+    cancel();
+    if (round !== this.#round || this.#stopping.signal.aborted) return;
+    if (isLate) this.#report();
+    this.#damage = damage;
+    if (damage === undefined) this.#probeLater();
+    else this.wake();
+  }
+}
+
+/** Runs a part that nothing else needs to wake. Resolves after the signal, when the part has stopped. */
+export function runPart(part: Part, context: PartContext, signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return Promise.resolve();
+  const loop = new PartLoop(part, context);
+  loop.wake();
+  return new Promise((resolve) => signal.addEventListener("abort", () => resolve(loop.stop()), { once: true }));
+}
+
+function stuck(part: string, what: string, limitMs: number): Fault {
+  return {
+    reason: "PartStuck",
+    message: `${what} of the part ${part} has not ended within ${limitMs / 1_000} s`,
+    remedy:
+      "check the board's disk and load (dmesg, top), and run systemctl restart bramble, which leaves pods running",
+    condition: "Degraded",
+  };
+}

@@ -1,0 +1,51 @@
+/** Cuts off the pods whose NetworkPolicies are not in force, because nft refuses their rules or cannot be run. */
+import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { sameJson } from "../../lib/same-json.ts";
+import type { PodCutoff } from "./ports.ts";
+
+export interface UnprotectedPodsOptions {
+  readonly cutoff: PodCutoff;
+  /** Whether the kernel still has the table that was written last. */
+  readonly hasTable: () => Promise<boolean>;
+  readonly onRefusal: (podAddress: string, message: string) => void;
+}
+
+export class UnprotectedPods {
+  readonly #options: UnprotectedPodsOptions;
+  /** With the policies that were written last. */
+  #protected: readonly IsolatedPod[] = [];
+  /** `unknown`: an earlier process may have cut pods off. */
+  #cutOff: "unknown" | "some" | "none" = "unknown";
+
+  constructor(options: UnprotectedPodsOptions) {
+    this.#options = options;
+  }
+
+  /** The kernel has the policies of these pods, and needs no others. */
+  async written(pods: readonly IsolatedPod[]): Promise<void> {
+    this.#protected = pods;
+    if (this.#cutOff === "none") return;
+    await this.#options.cutoff.set([]).catch((error: unknown) => {
+      // A kernel may have no routing rules at all.
+      if (this.#cutOff === "some") throw error;
+    });
+    this.#cutOff = "none";
+  }
+
+  /** The policies of `pods` could not be written. Pods whose rules are in force from before keep their connections. */
+  async refused(pods: readonly IsolatedPod[], cause: string): Promise<void> {
+    const { cutoff, hasTable, onRefusal } = this.#options;
+    if (!(await hasTable())) this.#protected = [];
+    const open = pods.filter((pod) => !this.#protected.some((other) => sameJson(other, pod)));
+    const effect = await cutoff.set(open).then(
+      () => {
+        this.#cutOff = "some";
+        return "so the pod is cut off from other pods until they can";
+      },
+      (error: unknown) => `and the pod stays open, because it cannot be cut off either (${messageOf(error)})`,
+    );
+    for (const { address } of open)
+      onRefusal(address, `the pod's NetworkPolicies cannot be enforced, ${effect}: ${cause}`);
+  }
+}

@@ -1,0 +1,30 @@
+/**
+ * Decides whether this board's tunnel carries nothing. A board that is off is unreachable, too, so only voters count: while
+ * the board has a connection to another board's voter, at least one of them runs.
+ */
+import type { Fault } from "../../lib/parts/fault.ts";
+
+export interface TunnelSight {
+  /** The other boards that are voters. */
+  readonly voters: readonly string[];
+  /** Some of the other boards. */
+  readonly others: readonly string[];
+  readonly unreachable: ReadonlySet<string>;
+  /** Whether the path to a voter has worked, or must work. Boards behind different NATs may never have needed one. */
+  readonly isPathExpected: boolean;
+  /** UDP. */
+  readonly port: number;
+}
+
+/** To be called only while a voter on another board is known to run. */
+export function judgeTunnel({ voters, others, unreachable, isPathExpected, port }: TunnelSight): Fault | undefined {
+  if (voters.length === 0 || !voters.every((node) => unreachable.has(node))) return undefined;
+  const isAlone = others.every((node) => unreachable.has(node));
+  const whom = isAlone ? "other boards" : voters.join(", ");
+  return {
+    reason: "TunnelBlocked",
+    message: `pods cannot reach ${whom}: the WireGuard tunnel carries nothing, although the connection to the fleet works`,
+    remedy: `open UDP port ${port} in the firewalls and routers between this board and ${voters.join(", ")}; bramble doctor checks each board's own firewall`,
+    condition: isAlone && isPathExpected ? "NetworkUnavailable" : "Degraded",
+  };
+}

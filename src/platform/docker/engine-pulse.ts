@@ -1,0 +1,56 @@
+/** Finds out whether a Docker engine and its containerd answer, and gets the one going that does not. */
+import { existsSync } from "node:fs";
+import { connect } from "node:net";
+import { activityOf, findListeners, signalProcess } from "../host/frozen-process.ts";
+
+/** Containers end with their engine, unless it has `live-restore`. So it gets much more time than a small server. */
+const asleepMsMax = 120_000;
+/** That of the engine's own child, and that of the system's service. */
+const containerdSockets = ["/run/docker/containerd/containerd.sock", "/run/containerd/containerd.sock"];
+
+export class EnginePulse {
+  readonly #socketPath: string;
+  #askedLast: readonly [program: string, socket: string] | undefined;
+
+  constructor(socketPath: string) {
+    this.#socketPath = socketPath;
+  }
+
+  /** Without an HTTP client, which would cost an idle board several times as much. */
+  async ping(signal: AbortSignal): Promise<void> {
+    this.#askedLast = ["dockerd", this.#socketPath];
+    await firstAnswer(this.#socketPath, "GET /_ping HTTP/1.0\r\n\r\n", signal);
+    const containerd = containerdSockets.find(existsSync);
+    if (containerd === undefined) return;
+    this.#askedLast = ["containerd", containerd];
+    // The engine answers pings while it waits for a frozen containerd. One that has ended is started again by itself.
+    await firstAnswer(containerd, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", signal).catch(() => {});
+  }
+
+  /**
+   * Continues a program that a signal has stopped. Kills one that has slept for minutes, and its service manager starts it
+   * again. One that waits for a processor or the disk is left alone.
+   */
+  revive(silentMs: number): void {
+    if (this.#askedLast === undefined) return;
+    for (const pid of findListeners(...this.#askedLast)) {
+      const activity = activityOf(pid);
+      if (activity === "stopped") signalProcess(pid, "SIGCONT");
+      else if (activity === "asleep" && silentMs >= asleepMsMax) signalProcess(pid, "SIGKILL");
+    }
+  }
+}
+
+function firstAnswer(path: string, request: string, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const socket = connect({ path, signal });
+    socket.on("error", reject).once("data", () => {
+      resolve();
+      socket.destroy();
+    });
+    socket.once("end", () =>
+      socket.destroy(Object.assign(new Error("it closed the connection"), { code: "ECONNRESET" })),
+    );
+    socket.write(request);
+  });
+}

@@ -1,0 +1,16 @@
+import type { Clock } from "../../../lib/clock.ts";
+import { partContext } from "../../../lib/testing/part-context.ts";
+import type { NetworkProbes } from "../../../network/ports.ts";
+import { routeCounts } from "../network/network-probes.ts";
+import type { BareBoard } from "./bare-board.ts";
+
+/** What the network of a bare board runs in. The test's process is outside of it, so of the probes only that of routes works. */
+export function bareBoardContext({ ownNet }: BareBoard, clock: Clock) {
+  const probes: NetworkProbes = {
+    hasRules: async () => true,
+    routeCounts: () => routeCounts(ownNet),
+    isTunnelFrozen: async () => false,
+    forwardsPackets: () => true,
+  };
+  return { ...partContext(clock), probes };
+}
