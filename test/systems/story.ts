@@ -99,6 +99,15 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
     }
   },
 
+  "repairs flushed rules and a frozen name server, and has no fault to report": (fleet) =>
+    onEach(fleet, async (board) => {
+      await board.run(
+        "for table in bramble bramble-services; do nft delete table ip $table; done; pkill -STOP -x unbound",
+      );
+      await eventually(() => fetchIn(board, "late"), /hello/);
+      await eventually(() => board.run("bramble status"), /and Ready\.\s*$/);
+    }),
+
   async "brings everything back after a reboot"(fleet) {
     await onEach(fleet, async ({ run }) => {
       const bootId = "cat /proc/sys/kernel/random/boot_id";
@@ -175,12 +184,14 @@ function expectSites(fleet: Fleet): Promise<void> {
   );
 }
 
-/** Types the commands for ufw that the doctor prints. */
+/** Lets the doctor open ufw, and types the further commands that it prints. */
 async function followFirewallAdvice({ hasUfw, run }: Board): Promise<void> {
   if (!hasUfw) return;
   const advice = async () => (await run("bramble doctor || true")).match(/ufw (route )?allow [\w ,:/.-]*\w/g) ?? [];
   const commands = await advice();
   expect(commands, "the doctor's commands for ufw").not.toEqual([]);
-  await run(commands.join(" && "));
+  expect(await run("bramble doctor --fix || true")).toContain("fixed firewall: ufw allow in on bramble0");
+  // The ports that a board can do without are left to its owner.
+  await run((await advice()).join(" && ") || "true");
   expect(await advice()).toEqual([]);
 }
