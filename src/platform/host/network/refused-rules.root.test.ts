@@ -153,14 +153,6 @@ it("a pod whose policy is refused is closed, and other pods are still connected"
   await hears(boards.pod("b").run, "10.42.1.2:8080", "a 10.42.1.3");
 });
 
-it("on a kernel without NAT, the Node and waiting pods get the missing options", async () => {
-  await boards.network(1).stop();
-  lacks = /[sd]nat |masquerade/;
-  await boards.reopen(1);
-  await hasEvent(/^Node : pods get no network: the kernel lacks CONFIG_NFT_MASQ/);
-  await expect(boards.addPod("d", "10.42.1.5")).rejects.toThrow("CONFIG_NFT_MASQ (module nft_masq)");
-});
-
 it("a pod is cut off by routing rules while nft takes no table of policies at all, and others are not", async () => {
   boards.network(1).updatePolicies({ pods: [], peers: new Map(), removedPeers: [], isCurrent: true });
   await eventually(
@@ -178,4 +170,12 @@ it("a pod is cut off by routing rules while nft takes no table of policies at al
   lacks = undefined;
   await hears(boards.pod("b").run, "10.42.1.2:8080", "a 10.42.1.3");
   expect(await boards.board(1).run(["ip", "rule"])).not.toContain("10.42.1.2");
+});
+
+it("on a kernel without NAT, the health table and waiting pods get the missing options", async () => {
+  await boards.network(1).stop();
+  lacks = /[sd]nat |masquerade/;
+  await boards.reopen(1);
+  await hasEvent(/^mesh: pods get no network: the kernel lacks CONFIG_NFT_MASQ/);
+  await expect(boards.addPod("d", "10.42.1.5")).rejects.toThrow("CONFIG_NFT_MASQ (module nft_masq)");
 });
