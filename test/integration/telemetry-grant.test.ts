@@ -1,3 +1,4 @@
+import { setTimeout } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { telemetryGate } from "../../src/apiserver/telemetry/telemetry-gate.ts";
 import { SmallFleet } from "../../src/boards/testing/small-fleet.ts";
@@ -9,8 +10,10 @@ it("a granted token hears of boards and workloads, reads no Secret, and ends whe
   const fleet = await SmallFleet.start(["b1"]);
   const { api } = fleet.test;
   const connect = async () => connectionTo(fleet.client.transport);
-  // The leader's controllers work in the fleet's own time.
-  const meanwhile = (delayMs: number) => fleet.pass(delayMs);
+  // The leader's controllers work in the fleet's own time, but another thread signs the token, in real time.
+  const meanwhile = async (delayMs: number) => {
+    await Promise.all([fleet.pass(delayMs), setTimeout(delayMs)]);
+  };
   const bramble = (line: string) => brambleCommand(line, { actions: { connect }, meanwhile });
   const granted = await bramble("telemetry grant display --data-dir /data");
   expect(granted).toMatchObject({ code: 0, err: "" });
