@@ -70,16 +70,16 @@ export function ApplyView({ edited }: { readonly edited?: WorkloadPlace }) {
         ...{ namespace: namespace.value.trim() || "default", isDryRun, isForced },
         ...(version.value !== undefined && { editedVersion: version.value }),
       };
+      // Editing goes on with the object's new version. The result waits for it, or it would replace what is typed next.
+      const reloads = !isDryRun && edited !== undefined;
+      let told: Round | undefined;
       await inTurn(new Applier(value.api), manifests, options, (results) => {
-        round.value = { isDryRun, results };
+        told = { isDryRun, results };
+        if (!reloads) round.value = told;
         faults.value = results.flatMap(({ outcome }) => (outcome.type === "refused" ? outcome.faults : []));
       });
-      if (!isDryRun && edited !== undefined && faults.value.length === 0) {
-        // Continue editing with the object's new version.
-        const { value: told } = round;
-        await load();
-        round.value = told;
-      }
+      if (reloads && faults.value.length === 0) await load().catch(refuse);
+      round.value = told;
     } catch (error) {
       refuse(error);
     } finally {
