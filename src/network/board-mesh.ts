@@ -76,7 +76,7 @@ const meshFailed: Fault = {
 const checkMs = 60_000;
 /** Interval of checks while a new peer has made no handshake. */
 const newPeerCheckMs = 5_000;
-const probesPerTunnelProbe = 3;
+const probesPerTunnelProbe = 6;
 
 export class BoardMesh {
   readonly #ports: BoardMeshPorts;

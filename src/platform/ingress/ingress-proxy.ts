@@ -35,7 +35,7 @@ import { refusedIngresses } from "./refused-ingresses.ts";
 const gatherMs = 200;
 const problemCheckMs = 10_000;
 /** Most probes only check that the process exists. */
-const probesPerQuestion = 3;
+const probesPerQuestion = 6;
 const probeAnswerMs = 2_000;
 /** Each attempt may download the lists of all packages. */
 const installAgain = { delayMsMin: 4_000, delayMsMax: 600_000 };

@@ -49,7 +49,7 @@ export function resolversPart({ clock, known, names, onChange, root }: Resolvers
     name: "resolvers",
     failure: silent(["of the board"]),
     async reconcile() {
-      const now = await readBoardResolvers(root);
+      const now = readBoardResolvers(root);
       // An empty file is about to be written anew, and without servers there is nothing to hand on.
       if (now.own !== "" && !sameJson(now, last)) {
         onChange(now);

@@ -24,7 +24,7 @@ export async function startBoardNames(context: BoardPartContext): Promise<Runnin
   const { node, board, desired, found, health } = context;
   const { cidr, dnsAddress } = serviceRangeOf(board.identity.serviceCidr);
   let state: NamesState = {
-    resolvers: await readBoardResolvers(),
+    resolvers: readBoardResolvers(),
     podCidr: undefined,
     isTrusted: false,
     holder: undefined,

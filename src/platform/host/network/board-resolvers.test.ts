@@ -24,7 +24,7 @@ it("are those of a lease that comes after the board has started", async () => {
   const clock = new VirtualClock();
   const heard: BoardResolvers[] = [];
   const names = { isWaiting: () => false, forwarders: [] };
-  const known = await readBoardResolvers(root);
+  const known = readBoardResolvers(root);
   const stopping = new AbortController();
   const part = resolversPart({ clock, known, names, onChange: (next) => heard.push(next), root });
   const running = runPart(part, partContext(clock), stopping.signal);
@@ -42,7 +42,7 @@ it("are those of a lease that comes after the board has started", async () => {
 it("are for pods the servers behind a stub on loopback, once it has some", async () => {
   const stub = "nameserver 127.0.0.53\n";
   await write("etc/resolv.conf", stub);
-  expect(await readBoardResolvers(root)).toEqual({ own: stub, forPods: stub, interfaces: [] });
+  expect(readBoardResolvers(root)).toEqual({ own: stub, forPods: stub, interfaces: [] });
   await write("run/systemd/resolve/resolv.conf", "nameserver 192.0.2.1\n");
-  expect(await readBoardResolvers(root)).toEqual({ own: stub, forPods: "nameserver 192.0.2.1\n", interfaces: [] });
+  expect(readBoardResolvers(root)).toEqual({ own: stub, forPods: "nameserver 192.0.2.1\n", interfaces: [] });
 });

@@ -1,5 +1,5 @@
 /** The board's name servers, for its own programs and for pods. */
-import { readFile } from "node:fs/promises";
+import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { parseResolvConf } from "../../../lib/resolv-conf.ts";
 
@@ -12,11 +12,11 @@ export interface BoardResolvers {
   readonly interfaces: readonly (readonly [string, number])[];
 }
 
-export async function readBoardResolvers(root = "/"): Promise<BoardResolvers> {
-  const own = await readText(`${root}etc/resolv.conf`);
+export function readBoardResolvers(root = "/"): BoardResolvers {
+  const own = readText(`${root}etc/resolv.conf`);
   const { nameservers } = parseResolvConf(own);
   const isStub = nameservers.length > 0 && nameservers.every((server) => /^(127\.|::1$)/.test(server));
-  const forPods = (isStub && (await readText(`${root}run/systemd/resolve/resolv.conf`))) || own;
+  const forPods = (isStub && readText(`${root}run/systemd/resolve/resolv.conf`)) || own;
   return { own, forPods, interfaces: interfacesOf(nameservers) };
 }
 
@@ -30,6 +30,11 @@ function interfacesOf(nameservers: readonly string[]): BoardResolvers["interface
   });
 }
 
-function readText(path: string): Promise<string> {
-  return readFile(path, "utf8").catch(() => "");
+/** Synchronous: a file that is read every few seconds stays in memory, and a promise would wake other threads for it. */
+function readText(path: string): string {
+  try {
+    return readFileSync(path, "utf8");
+  } catch {
+    return "";
+  }
 }
