@@ -74,6 +74,17 @@ describe("a heap", () => {
     expect(busyCount).toBe(1);
   });
 
+  it("does not tell of light work after a start", () => {
+    let busyCount = 0;
+    tuner = new HeapTuner({ loosen() {}, tighten() {} }, clock, () => {
+      busyCount += 1;
+    });
+    tuner.loosen();
+    collections("minor", 100, 100);
+    collections("minor", 30, 2_000);
+    expect(busyCount).toBe(0);
+  });
+
   it("is not looked at any more when its process stops", () => {
     tuner.loosen();
     tuner.stop();

@@ -37,7 +37,9 @@ const busyWindowMs = 10_000;
  */
 const quietWindowMs = 10_000;
 const quietCollectionsMax = 3;
-/** A start, or a checkpoint at rest, ends within the first such interval. */
+/** With fewer in an interval, the work is light: V8 itself collects several times when a process calms down. */
+const busyCollectionsMin = 8;
+/** A start, or a checkpoint at rest, ends within the first busy interval. */
 const busyWindowsMin = 2;
 
 export class HeapTuner {
@@ -97,7 +99,7 @@ export class HeapTuner {
     this.#cancelCheck();
     this.#cancelCheck = this.#clock.after(quietWindowMs, () => {
       if (this.#collections > quietCollectionsMax) {
-        this.#checkLater(busyWindows + 1);
+        this.#checkLater(this.#collections >= busyCollectionsMin ? busyWindows + 1 : 0);
         return;
       }
       this.#isLarge = false;
