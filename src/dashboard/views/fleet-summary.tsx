@@ -15,7 +15,7 @@ export function FleetSummary({ boardStatuses }: { readonly boardStatuses: Readon
         name="Nodes ready"
         value={`${ready.length}`}
         of={`${boardStatuses.size}`}
-        isBad={troubled.length > 0}
+        isBad={ready.length < boardStatuses.size}
         to={troubled[0] === undefined ? undefined : { view: "board", node: troubled[0] }}
       />
       <Figure name="Pods running" value={`${running}`} of={`${podsByName.value.length}`} to={{ view: "pods" }} />
