@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { type Claims, type ClaimVerdict, claimText, judgeClaims, noClaims } from "./identity-claim.ts";
+import { addressIn, type Claims, type ClaimVerdict, claimText, judgeClaims, noClaims } from "./identity-claim.ts";
 
 /** The Node, which each write gives a new revision. */
 class SharedNode {
@@ -96,4 +96,12 @@ it("of boards that start in any order, exactly one remains", () => {
     }),
     { numRuns: 1_000 },
   );
+});
+
+it.each([
+  ["10.0.0.7:51820", "10.0.0.7"],
+  ["10.0.0.2:51820", "an unknown address"],
+  [undefined, "an unknown address"],
+])("a copy that announces %s to the board at 10.0.0.2 is at %s", (endpoint, told) => {
+  expect(addressIn(endpoint, "10.0.0.2")).toBe(told);
 });

@@ -53,6 +53,12 @@ export function claimText({ own, refused }: Claims): string {
   return [own, ...refused].join(" ");
 }
 
+/** For messages: where the other machine is, by the Node's endpoint. The copy of a voter announces the voter's `ownAddress`. */
+export function addressIn(endpoint: string | undefined, ownAddress?: string): string {
+  const address = endpoint?.split(":")[0];
+  return address === undefined || address === ownAddress ? "an unknown address" : address;
+}
+
 /** False if one of them is no claim. Of two boards that started at the same revision, the boot id decides. */
 function isBefore(one: string, other: string): boolean {
   const difference = Number.parseInt(one, 10) - Number.parseInt(other, 10);

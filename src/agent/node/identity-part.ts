@@ -3,7 +3,7 @@ import { endpointAnnotation } from "../../api/mesh-annotations.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import { PartLoop } from "../../lib/parts/part-loop.ts";
 import type { BoardContext } from "../board-context.ts";
-import { claimAnnotation, claimText, judgeClaims, noClaims } from "./identity-claim.ts";
+import { addressIn, claimAnnotation, claimText, judgeClaims, noClaims } from "./identity-claim.ts";
 
 /** A copy that was refused does not come back, so nothing shows when it has been dealt with. */
 const shownMs = 120_000;
@@ -11,7 +11,11 @@ const shownMs = 120_000;
 const copyEndsMs = 5_000;
 
 /** `onRefused` is called if this board is the copy, with the address of the first. It must end the link at once. */
-export function startIdentityPart(context: BoardContext, onRefused: (first: string) => void): PartLoop {
+export function startIdentityPart(
+  context: BoardContext,
+  ownAddress: string,
+  onRefused: (first: string) => void,
+): PartLoop {
   const { node, facts, desired, reporter, clock } = context;
   let claims = noClaims;
   let copy: { readonly address: string; readonly seenMs: number } | undefined;
@@ -21,20 +25,20 @@ export function startIdentityPart(context: BoardContext, onRefused: (first: stri
     reporter.overwritten.send();
     return { faults: [copied(node, copy.address)], againMs: (sinceMs < copyEndsMs ? copyEndsMs : shownMs) - sinceMs };
   };
-  const loop = new PartLoop({ name: "identity", failure: copied(node, "unknown"), reconcile }, context);
+  const loop = new PartLoop({ name: "identity", failure: copied(node, addressIn(undefined)), reconcile }, context);
 
   // Not in the loop: the claim must be part of the first report, and a copy must not send another.
   const judge = () => {
     if (!desired.isInStep.value) return;
     const { annotations = {}, resourceVersion = "0" } = desired.slice.value.view.node(node)?.metadata ?? {};
     const verdict = judgeClaims(claims, { text: annotations[claimAnnotation] ?? "", resourceVersion }, facts.bootId);
-    const [address = ""] = (annotations[endpointAnnotation] ?? "an unknown address").split(":");
+    const endpoint = annotations[endpointAnnotation];
     claims = verdict.claims;
-    if (verdict.finding === "refused") return onRefused(address);
+    if (verdict.finding === "refused") return onRefused(addressIn(endpoint));
     reporter.node.annotate({ [claimAnnotation]: claimText(claims) });
     if (verdict.finding !== "none") reporter.node.repeat();
     if (verdict.finding !== "copyFound") return;
-    copy = { address, seenMs: clock.monotonicMs() };
+    copy = { address: addressIn(endpoint, ownAddress), seenMs: clock.monotonicMs() };
     loop.wake();
   };
   desired.slice.subscribe(judge);

@@ -3,7 +3,7 @@ import { startIdentityPart } from "../../../agent/node/identity-part.ts";
 import type { BoardPartContext, RunningPart } from "../board-part.ts";
 
 export function startIdentity(context: BoardPartContext): RunningPart {
-  return startIdentityPart(context, (first) => {
+  return startIdentityPart(context, context.board.identity.address, (first) => {
     context.link.close();
     context.found.original.send(first);
   });
