@@ -68,7 +68,7 @@ describe("a heap", () => {
       busyCount += 1;
     });
     tuner.loosen();
-    collections("minor", 15, 1_000);
+    collections("minor", 25, 1_000);
     expect(busyCount).toBe(0);
     collections("minor", 10, 1_000);
     expect(busyCount).toBe(1);

@@ -39,8 +39,8 @@ const quietWindowMs = 10_000;
 const quietCollectionsMax = 3;
 /** With fewer in an interval, the work is light: V8 itself collects several times when a process calms down. */
 const busyCollectionsMin = 8;
-/** A start, or a checkpoint at rest, ends within the first busy interval. */
-const busyWindowsMin = 2;
+/** A start, or a checkpoint at rest, ends within two busy intervals, also on a board that has other work. */
+const busyWindowsMin = 3;
 
 export class HeapTuner {
   readonly #heap: Heap;
