@@ -178,6 +178,15 @@ describe("once signed in, the page", () => {
     expect(await page.title()).toBe("talker – Bramble");
   });
 
+  it("follows a log again after its connection broke", async () => {
+    await go("#/pods/default/talker/events");
+    await page.route(/\/talker\/log\?/, (route) => route.abort("connectionreset"), { times: 1 });
+    await go("#/pods/default/talker/log");
+    await page.getByText("Trying again…").waitFor();
+    await page.getByRole("log").getByText("first line").waitFor();
+    await page.getByText("Following").waitFor();
+  });
+
   it("opens a terminal", async () => {
     await go("#/pods/default/talker/terminal");
     await page.getByRole("button", { name: "Open shell" }).click();

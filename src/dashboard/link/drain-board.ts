@@ -3,6 +3,7 @@
  */
 import { z } from "zod";
 import { type KubeApi, podPath, RefusedError } from "./kube-api.ts";
+import { pause } from "./pause.ts";
 
 const podSchema = z.object({
   metadata: z.object({
@@ -77,10 +78,4 @@ async function isGone(api: KubeApi, path: string, uid: string): Promise<boolean>
   } catch (error) {
     return error instanceof RefusedError && error.code === notFound;
   }
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    window.setTimeout(resolve, ms);
-  });
 }

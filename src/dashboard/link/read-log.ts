@@ -14,7 +14,7 @@ const wholeLogMsMax = 5 * 60_000;
 /** Longer lines are shown in pieces. */
 const lineLengthMax = 16 * 1024;
 
-/** Ends with the container. Throws `RefusedError`, or the error that broke the connection. */
+/** Begins with no lines when the log is open, and ends with the container. Throws `RefusedError`, or the error that broke the connection. */
 export async function* readLog(
   api: KubeApi,
   { namespace, pod, container, isPrevious }: LogSource,
@@ -26,6 +26,7 @@ export async function* readLog(
     ...(isPrevious ? { previous: "true" } : { follow: "true" }),
   });
   const stream = await api.stream(`${podPath(namespace, pod)}/log?${query}`, signal);
+  yield [];
   const reader = stream.getReader();
   const decoder = new TextDecoder();
   let rest = "";

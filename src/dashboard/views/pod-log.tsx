@@ -1,5 +1,7 @@
 /** Follows the log of a container. Lines are always inserted as text, never as markup. */
 import { useEffect, useRef, useState } from "preact/hooks";
+import { RefusedError } from "../link/kube-api.ts";
+import { pause } from "../link/pause.ts";
 import { readLog, readWholeLog } from "../link/read-log.ts";
 import { wordsOf } from "../parts/actions.tsx";
 import { LogOutput } from "../parts/log-output.ts";
@@ -13,6 +15,11 @@ export interface PodLogProps {
   readonly container: string;
   readonly hasRestarted: boolean;
 }
+
+const retryMs = 2_000;
+
+/** A connection breaks whenever the browser's machine changes its network, and a board may be away for a moment. */
+const mayPass = (error: unknown) => !(error instanceof RefusedError) || error.code >= 500;
 
 export function PodLog({ namespace, pod, container, hasRestarted }: PodLogProps) {
   const place = useRef<HTMLPreElement>(null);
@@ -31,14 +38,30 @@ export function PodLog({ namespace, pod, container, hasRestarted }: PodLogProps)
     const written = new LogOutput(current, (matching, kept) => setFound(`${matching} of ${kept} lines`));
     written.search(wanted);
     paper.current = written;
-    const follow = async () => {
-      setWords(isPrevious ? "" : "Following");
-      for await (const lines of readLog(api, source, stop.signal)) written.add(lines);
+    const read = async () => {
+      let isFirst = true;
+      for await (const lines of readLog(api, source, stop.signal)) {
+        // After a broken connection the last lines come again.
+        if (isFirst) written.clear();
+        if (isFirst) setWords(isPrevious ? "" : "Following");
+        isFirst = false;
+        written.add(lines);
+      }
       setWords(isPrevious ? "Log of the previous container." : "The container has ended.");
     };
-    follow().catch((error: unknown) => {
-      if (!stop.signal.aborted) setWords(wordsOf(error));
-    });
+    const follow = async () => {
+      while (!stop.signal.aborted) {
+        try {
+          return await read();
+        } catch (error) {
+          if (stop.signal.aborted) return;
+          if (!mayPass(error)) return setWords(wordsOf(error));
+          setWords(`${error instanceof RefusedError ? error.message : "The connection broke."} Trying again…`);
+          await pause(retryMs);
+        }
+      }
+    };
+    void follow();
     return () => {
       stop.abort();
       written.clear();
