@@ -25,7 +25,7 @@ it("looks at different intervals fall together, whenever they began", async () =
   }
   await pass(60_000);
   const count = (pulses: number) => looks.filter((each) => each.pulses === pulses).length;
-  expect([count(1), count(3), count(6)]).toEqual([91, 30, 15]);
+  expect([count(1), count(3), count(6)]).toEqual([46, 15, 7]);
   const everyPulse = new Set(looks.filter(({ pulses }) => pulses === 1).map(({ atMs }) => atMs));
   expect(looks.filter(({ atMs }) => !everyPulse.has(atMs))).toEqual([]);
   stopping.abort();

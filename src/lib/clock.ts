@@ -52,7 +52,7 @@ export function endsWithin(clock: Clock, limitMs: number, work: Promise<unknown>
 }
 
 /** The shortest interval at which parts of an idle board look at something. Longer ones are multiples of it. */
-export const pulseMs = 2_000 / 3;
+export const pulseMs = 4_000 / 3;
 
 /**
  * Milliseconds until the next full multiple of `everyMs` on this clock. Regular work that waits for it falls together, so

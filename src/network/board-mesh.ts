@@ -9,6 +9,7 @@ import { KeyRotation } from "./key-rotation.ts";
 import {
   bridgeName,
   type ForwardFilter,
+  type InterfaceAddress,
   type Links,
   mtuBytes,
   type NetworkProbes,
@@ -69,11 +70,10 @@ const meshFailed: Fault = {
   condition: "NetworkUnavailable",
 };
 
-/**
- * Interval of checks for changes that the probe does not see: a changed rule or peer, or a Docker engine that was installed
- * later.
- */
+/** Interval of checks of the tunnel's peers and routes, for changes that the probe does not see. */
 const checkMs = 60_000;
+/** The same for the bridge and the rules, whose damage other parts notice first. Each listing costs a process. */
+const fullCheckMs = 5 * checkMs;
 /** Interval of checks while a new peer has made no handshake. */
 const newPeerCheckMs = 5_000;
 const probesPerTunnelProbe = 6;
@@ -97,6 +97,9 @@ export class BoardMesh {
   #loggedRejections = "";
   #refusal: RulesRefused | undefined;
   #probes = 0;
+  #fullCheckAtMs = 0;
+  /** The board's own, as of the last full check. */
+  #addresses: readonly InterfaceAddress[] = [];
   /** The tunnel had fewer peers than it should when its counters were read last. */
   #lacksPeers = false;
   #areSessionsLost = false;
@@ -117,8 +120,13 @@ export class BoardMesh {
     this.#rotation = new KeyRotation(ports.tunnel);
     this.#paths = new PathWatch(options.node, options.keepaliveSeconds);
     const probe = { everyMs: rulesProbeMs, run: () => this.#probe() };
+    const reconcile = (damage: string | undefined) =>
+      this.#reconcile(damage).catch((error: unknown) => {
+        this.#fullCheckAtMs = 0;
+        throw error;
+      });
     this.#loop = new PartLoop(
-      { name: "mesh", failure: meshFailed, reconcileMsMax: stepMsMax, reconcile: () => this.#reconcile(), probe },
+      { name: "mesh", failure: meshFailed, reconcileMsMax: stepMsMax, reconcile, probe },
       ports,
     );
   }
@@ -152,12 +160,12 @@ export class BoardMesh {
     this.#knownFacts = facts;
     this.#nodes = nodes;
     this.#voters = voters;
-    this.#loop.wake();
+    this.check();
   }
 
   setUnreachable(nodes: ReadonlySet<string>): void {
     this.#paths.setUnreachable(nodes);
-    this.#loop.wake();
+    this.check();
   }
 
   async greetPeers(): Promise<void> {
@@ -181,19 +189,20 @@ export class BoardMesh {
 
   /** Checks everything now, because another program may have changed it. */
   check(): void {
+    this.#fullCheckAtMs = 0;
     this.#loop.wake();
   }
 
   renewSessions(): void {
     this.#areSessionsLost = true;
-    this.#loop.wake();
+    this.check();
   }
 
   /** See `PathMtuOptions.limit`. */
   async limitMtu(node: string, mtu: number | undefined): Promise<number> {
     if (mtu === undefined) this.#mtuLimits.delete(node);
     else this.#mtuLimits.set(node, mtu);
-    this.#loop.wake();
+    this.check();
     await this.#loop.whenIdle();
     return this.#mtus.get(node) ?? mtuBytes;
   }
@@ -203,7 +212,7 @@ export class BoardMesh {
     const routes = { ...this.#routes, ...change };
     if (sameJson(routes, this.#routes)) return;
     this.#routes = routes;
-    this.#loop.wake();
+    this.check();
   }
 
   /** The board's pod prefix, once there is a bridge for it. Throws `RulesRefused` if the kernel cannot run pods' networks. */
@@ -241,7 +250,7 @@ export class BoardMesh {
     return this.#lacksPeers ? `another program removed peers from ${tunnelName}` : undefined;
   }
 
-  async #reconcile(): Promise<Outcome> {
+  async #reconcile(damage: string | undefined): Promise<Outcome> {
     const nodes = this.#nodes;
     if (nodes === undefined) return {};
     const { node: self, podCidrFleet: fleetCidr } = this.#options;
@@ -249,24 +258,27 @@ export class BoardMesh {
     this.#logRejections(mesh);
     const podCidr = mesh.ownCidr;
     if (podCidr === undefined) return {};
-    const { tunnel, links } = this.#ports;
+    const { tunnel, links, clock } = this.#ports;
+    const isFull = damage !== undefined || clock.monotonicMs() >= this.#fullCheckAtMs;
+    if (isFull) this.#fullCheckAtMs = clock.monotonicMs() + fullCheckMs;
     if (this.#areSessionsLost && this.#peersByKey.size > 0) {
       this.#areSessionsLost = false;
       // They are added again below.
       await tunnel.set([...this.#peersByKey.keys()].flatMap((key) => ["peer", key, "remove"]));
     }
     // Rules first: a link that cannot be set up must not keep a flushed table away.
-    const [ofRules] = await Promise.allSettled([this.#writeRules(podCidr)]);
-    const addresses = await reconcileBridge(links, { ...this.#options, podCidr });
-    const isLost = (node: string) => this.#paths.isLost(node, this.#ports.clock.monotonicMs());
+    const [ofRules] = await Promise.allSettled([isFull && this.#writeRules(podCidr)]);
+    if (isFull) this.#addresses = await reconcileBridge(links, { ...this.#options, podCidr });
+    const isLost = (node: string) => this.#paths.isLost(node, clock.monotonicMs());
     const { keepaliveSeconds } = this.#options;
     const known = { declared: this.#declared, mtuLimits: this.#mtuLimits, isLost, keepaliveSeconds };
     const [ofTunnel] = await Promise.allSettled([
-      reconcileTunnel(tunnel, links, { ...known, ...mesh, podCidr, addresses }),
+      reconcileTunnel(tunnel, links, { ...known, ...mesh, podCidr, addresses: this.#addresses }),
     ]);
     await links.forwardPackets();
     if (ofRules.status === "rejected") throw ofRules.reason;
-    const faults = await this.#openFilter(nodes);
+    const faults = isFull ? await this.#openFilter(nodes) : [];
+    if (faults.length > 0) this.#fullCheckAtMs = 0;
     this.#onChecked(podCidr);
     this.#podCidr = podCidr;
     if (ofTunnel.status === "rejected") throw this.#tunnelFailure(mesh, ofTunnel.reason);

@@ -13,7 +13,7 @@ export const mtuBytes = 1420;
 /** A step takes a few commands. One that hangs is reported before its own time limit ends it. */
 export const stepMsMax = 18_000;
 /** Rules that another program has removed are back within 2 s. */
-export const rulesProbeMs = 2 * pulseMs;
+export const rulesProbeMs = pulseMs;
 
 /** A WireGuard peer as the interface has it. */
 export interface TunnelPeer {

@@ -7,6 +7,9 @@ import { awaitsRound, broadcastHeartbeat } from "./read-index.ts";
 import { becomeFollower } from "./role.ts";
 import { tickHandover } from "./transfer.ts";
 
+/** No tick has an effect on a leader without peers. */
+const aloneTicks = 80;
+
 export function tick(raft: Raft): void {
   raft.electionElapsedTicks += 1;
   if (raft.role === "leader") tickLeader(raft);
@@ -25,9 +28,9 @@ export function ticksToEffect(raft: Raft): number {
     return Math.max(1, electionTicksMin - heartbeatTicks - raft.electionElapsedTicks);
   const isAtRest = raft.handover === undefined && !awaitsRound(raft);
   if (raft.role !== "leader" || !isAtRest || raft.progress.values().some(({ state }) => state === "snapshot")) return 1;
+  if (raft.progress.size === 0) return aloneTicks;
   const toQuorumCheck = electionTicksMin - raft.electionElapsedTicks;
-  const toHeartbeat = raft.progress.size === 0 ? toQuorumCheck : heartbeatTicks - raft.heartbeatElapsedTicks;
-  return Math.max(1, Math.min(toQuorumCheck, toHeartbeat));
+  return Math.max(1, Math.min(toQuorumCheck, heartbeatTicks - raft.heartbeatElapsedTicks));
 }
 
 function tickLeader(raft: Raft): void {

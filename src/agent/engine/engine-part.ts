@@ -9,7 +9,7 @@ import { ensurePauseImage } from "../pause-image/pause-image.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { ContainerChange, Runtime, RuntimeContainer } from "../ports.ts";
 
-const pingEveryMs = 15 * pulseMs;
+const pingEveryMs = 8 * pulseMs;
 /** An engine answers a ping without taking a lock, also while it starts a hundred containers. */
 const probeAnswerMs = 12_000;
 const retryAnswerMs = 5_000;

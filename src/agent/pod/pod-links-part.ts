@@ -24,7 +24,7 @@ export function podLinksPart(pods: BoardPods): Part {
       return undefined;
     },
     probe: {
-      everyMs: 6 * pulseMs,
+      everyMs: 3 * pulseMs,
       run() {
         // Twice in a row: a link also goes with a sandbox that has ended, shortly before the engine reports that.
         const isBroken = pods.disconnected.length > 0;

@@ -8,7 +8,7 @@ import { kernelText } from "../../platform/host/measurements/kernel-text.ts";
 import type { Interfaces } from "../../platform/host/network/own-address.ts";
 import { presentAddress } from "../../platform/host/network/present-address.ts";
 
-const checkEveryMs = 3 * pulseMs;
+const checkEveryMs = 2 * pulseMs;
 /** A cable that is plugged in again brings the former address back within this time. */
 const steadyMsMin = 5_000;
 /** While a board boots, its interfaces get their addresses one after the other. */

@@ -25,12 +25,15 @@ export interface WatchPeersOptions {
 }
 
 const pauseMsMin = 100;
+/** For so long after a packet the counters are read twice in a pulse. */
+const busyMs = 5_000;
 
 export function peersPart(options: WatchPeersOptions): Part {
   const { clock, log } = options;
   let peers: PeerStates = new Map();
   let sent = -1;
   let dueMs = 0;
+  let busyUntilMs = 0;
   let unreachable: ReadonlySet<string> = new Set();
 
   const withUnsent = unsentCounter();
@@ -45,6 +48,7 @@ export function peersPart(options: WatchPeersOptions): Part {
     const nowMs = clock.monotonicMs();
     const packets = options.packetsSent();
     if (packets === sent && nowMs < dueMs) return;
+    if (packets !== sent) busyUntilMs = nowMs + busyMs;
     const counts = withUnsent(await options.count(), packets !== sent);
     sent = packets;
     // Not earlier: a probe may have been answered meanwhile.
@@ -84,7 +88,9 @@ export function peersPart(options: WatchPeersOptions): Part {
     reconcileMsMax: Number.POSITIVE_INFINITY,
     async reconcile() {
       await check();
-      return { againMs: Math.min(untilNext(clock, pulseMs), Math.max(pauseMsMin, dueMs - clock.monotonicMs())) };
+      const nowMs = clock.monotonicMs();
+      const everyMs = nowMs < busyUntilMs ? pulseMs / 2 : pulseMs;
+      return { againMs: Math.min(untilNext(clock, everyMs), Math.max(pauseMsMin, dueMs - nowMs)) };
     },
   };
 }

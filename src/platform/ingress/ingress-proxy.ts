@@ -104,7 +104,7 @@ export class IngressProxy {
         // The first Ingress installs HAProxy.
         reconcileMsMax: 3_600_000,
         reconcile: (damage) => this.#reconcile(damage),
-        probe: { everyMs: 2 * pulseMs, isNeeded: () => this.#record !== undefined, run: () => this.#probe() },
+        probe: { everyMs: pulseMs, isNeeded: () => this.#record !== undefined, run: () => this.#probe() },
       },
       options,
     );

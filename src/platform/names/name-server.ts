@@ -24,7 +24,7 @@ const pauseMs = 20;
 /** For queries that were routed to the old one before the rules changed. */
 const farewellMs = 10_000;
 /** Most probes only check that the process exists. */
-const probesPerQuery = 12;
+const probesPerQuery = 6;
 const probeAnswerMs = 2_000;
 /** After so many failures in a row pods are better off with the board's own resolver. */
 const failuresMax = 3;

@@ -11,7 +11,7 @@ import { askNameServer } from "./ask-name-server.ts";
 import type { Names } from "./start-names.ts";
 
 /** A lease may come long after the board has started, and its link may move to another network. */
-const checkMs = 6 * pulseMs;
+const checkMs = 3 * pulseMs;
 const answerMsMax = 3_500;
 /** After an answer. */
 const askAgainMs = 30_000;

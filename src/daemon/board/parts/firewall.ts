@@ -10,7 +10,7 @@ import { defaultLink } from "../../../platform/host/network/default-link.ts";
 import { runCommand } from "../../../platform/host/run-command.ts";
 import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
 
-const checkMs = 30 * pulseMs;
+const checkMs = 15 * pulseMs;
 /** A firewall that is being reloaded is whole again by then. */
 const confirmMs = 3_000;
 

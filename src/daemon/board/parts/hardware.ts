@@ -6,7 +6,7 @@ import { hardwareFaults } from "../../../lib/parts/hardware-faults.ts";
 import { boardGauge } from "../../../platform/host/measurements/board-gauge.ts";
 import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
 
-const checkMs = 18 * pulseMs;
+const checkMs = 9 * pulseMs;
 /** A weak supply shows only in moments of load. */
 const lowVoltageLastsMs = 300_000;
 

@@ -5,7 +5,7 @@ import type { Fault } from "../../../lib/parts/fault.ts";
 import { isInstalled } from "../../../platform/host/run-command.ts";
 import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
 
-const checkMs = 18 * pulseMs;
+const checkMs = 9 * pulseMs;
 /** The name server and the proxy are reported by their own parts. */
 const needed = ["ip", "nft", "wg", "nsenter", "sysctl", "conntrack", "mount"];
 
