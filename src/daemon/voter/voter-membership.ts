@@ -9,7 +9,7 @@ import { backoffMs } from "../../lib/backoff.ts";
 import { delay } from "../../lib/clock.ts";
 import { messageOf, TerminalError, UsageError } from "../../lib/errors.ts";
 import type { BoardIdentity } from "../../platform/host/board-identity.ts";
-import { useOptimizingCompilers } from "../../platform/host/optimizing-compilers.ts";
+import { useQuickCompilers } from "../../platform/host/optimizing-compilers.ts";
 import { AbsentAddressError } from "../../platform/mqtt/broker-listener.ts";
 import type { FleetAuthority } from "../../platform/pki/fleet-authority.ts";
 import { DamagedVoterError, type Member, type VoterId } from "../../replication/ports.ts";
@@ -170,7 +170,7 @@ export class VoterMembership {
     const { startVoter } = await import("./start-voter.ts");
     const voter = await startVoter(this.#board, voterId, (error) => this.#failed(error));
     this.#voter = voter;
-    useOptimizingCompilers();
+    useQuickCompilers();
     voter.setFound(this.#found);
     const { clock } = this.#board.environment;
     const ask = () => this.#checkStanding(voter, voterId).catch((error: unknown) => this.#failed(error));

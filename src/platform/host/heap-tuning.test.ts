@@ -80,9 +80,17 @@ describe("a heap", () => {
       busyCount += 1;
     });
     tuner.loosen();
-    collections("minor", 100, 100);
+    collections("minor", 80, 100);
     collections("minor", 30, 2_000);
     expect(busyCount).toBe(0);
+  });
+
+  it("tells of heavy work at once", () => {
+    const told: string[] = [];
+    tuner = new HeapTuner({ loosen() {}, tighten() {} }, clock, (work) => told.push(work));
+    tuner.loosen();
+    collections("minor", 150, 10);
+    expect(told).toEqual(["heavy"]);
   });
 
   it("is not looked at any more when its process stops", () => {

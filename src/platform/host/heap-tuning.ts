@@ -10,7 +10,7 @@ import { constants, PerformanceObserver } from "node:perf_hooks";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import type { Clock } from "../../lib/clock.ts";
-import { useOptimizingCompilers } from "./optimizing-compilers.ts";
+import { useOptimizingCompilers, useQuickCompilers } from "./optimizing-compilers.ts";
 
 /** The heap to tune; `v8Heap` is that of this process. */
 export interface Heap {
@@ -41,6 +41,11 @@ const quietCollectionsMax = 3;
 const busyCollectionsMin = 8;
 /** A start, or a checkpoint at rest, ends within two busy intervals, also on a board that has other work. */
 const busyWindowsMin = 3;
+/** With so many in an interval, the work is heavy: more than any start. */
+const heavyCollectionsMin = 100;
+
+/** `long`: the process has been busy for longer than a start. */
+export type Work = "long" | "heavy";
 
 export class HeapTuner {
   readonly #heap: Heap;
@@ -55,13 +60,12 @@ export class HeapTuner {
   #collections = 0;
   #isBeingChecked = false;
   #cancelCheck = () => {};
-  readonly #onBusy: () => void;
+  readonly #onWork: (work: Work) => void;
 
-  /** `onBusy` is called whenever the process has been busy for longer than a start. */
-  constructor(heap: Heap, clock: Clock, onBusy: () => void = () => {}) {
+  constructor(heap: Heap, clock: Clock, onWork: (work: Work) => void = () => {}) {
     this.#heap = heap;
     this.#clock = clock;
-    this.#onBusy = onBusy;
+    this.#onWork = onWork;
   }
 
   loosen(): void {
@@ -75,6 +79,7 @@ export class HeapTuner {
   /** A collection of the young generation (`minor`), or of all of it, has just ended. */
   collected(generation: "minor" | "major"): void {
     this.#collections += 1;
+    if (this.#isBeingChecked && this.#collections === heavyCollectionsMin) this.#onWork("heavy");
     if (this.#isLarge) return;
     const nowMs = this.#clock.monotonicMs();
     const withNow = (timesMs: readonly number[]) => [...timesMs.filter((atMs) => nowMs - atMs < busyWindowMs), nowMs];
@@ -92,7 +97,7 @@ export class HeapTuner {
   }
 
   #checkLater(busyWindows = 0): void {
-    if (busyWindows >= busyWindowsMin) this.#onBusy();
+    if (busyWindows >= busyWindowsMin) this.#onWork("long");
     this.#collections = 0;
     this.#minorsAtMs = [];
     this.#isBeingChecked = true;
@@ -145,7 +150,7 @@ const bufferPoolBytes = 8 * 1024;
  */
 export function tuneHeap(clock: Clock): Pick<HeapTuner, "loosen" | "stop"> {
   Buffer.poolSize = bufferPoolBytes;
-  const tuner = new HeapTuner(v8Heap, clock, useOptimizingCompilers);
+  const tuner = new HeapTuner(v8Heap, clock, (work) => (work === "heavy" ? useOptimizingCompilers() : useQuickCompilers()));
   const observer = new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
       const kind = kindOf(entry);

@@ -5,8 +5,13 @@
 import { setFlagsFromString } from "node:v8";
 
 /** From now on, until the process ends. Parts of the program that are loaded later must be compiled first. */
-export function useOptimizingCompilers(): void {
+export function useQuickCompilers(): void {
   setFlagsFromString("--sparkplug");
-  setFlagsFromString("--opt");
   setFlagsFromString("--maglev");
+}
+
+/** Likewise, with the one that makes the fastest code. It takes seconds of processor time, which only heavy work pays back. */
+export function useOptimizingCompilers(): void {
+  useQuickCompilers();
+  setFlagsFromString("--opt");
 }
