@@ -21,8 +21,8 @@ import { formSwarm } from "./swarm.ts";
 const systems = ["bramble", "swarm", "engines"] as const;
 type System = (typeof systems)[number];
 const roles = ["leader", "board", "metered board"] as const;
-/** What the start left to do comes to rest within this. */
-const restMs = 60_000;
+/** What the start left to do comes to rest within this. The lab has no resolver, which boards report for a minute. */
+const restMs = 120_000;
 const services = 50;
 const goals = { sentShare: 0.5, meteredShare: 1 / 20, cpuShare: 1 };
 
@@ -34,7 +34,7 @@ export async function idle(bench: BenchRun): Promise<void> {
   try {
     await removeAll();
     const labs = await startAll();
-    await pause(bench.quick ? restMs / 4 : restMs);
+    await pause(bench.quick ? restMs / 8 : restMs);
     const before = readAll(labs);
     await pause(seconds * 1_000);
     const after = readAll(labs);

@@ -72,8 +72,8 @@ const meshFailed: Fault = {
 
 /** Interval of checks of the tunnel's peers and routes, for changes that the probe does not see. */
 const checkMs = 60_000;
-/** The same for the bridge and the rules, whose damage other parts notice first. Each listing costs a process. */
-const fullCheckMs = 5 * checkMs;
+/** Most of them leave out the bridge and the rules, whose damage other parts notice first. Each listing costs a process. */
+const checksPerFullCheck = 5;
 /** Interval of checks while a new peer has made no handshake. */
 const newPeerCheckMs = 5_000;
 const probesPerTunnelProbe = 6;
@@ -97,7 +97,7 @@ export class BoardMesh {
   #loggedRejections = "";
   #refusal: RulesRefused | undefined;
   #probes = 0;
-  #fullCheckAtMs = 0;
+  #lightChecksLeft = 0;
   /** The board's own, as of the last full check. */
   #addresses: readonly InterfaceAddress[] = [];
   /** The tunnel had fewer peers than it should when its counters were read last. */
@@ -122,7 +122,7 @@ export class BoardMesh {
     const probe = { everyMs: rulesProbeMs, run: () => this.#probe() };
     const reconcile = (damage: string | undefined) =>
       this.#reconcile(damage).catch((error: unknown) => {
-        this.#fullCheckAtMs = 0;
+        this.#lightChecksLeft = 0;
         throw error;
       });
     this.#loop = new PartLoop(
@@ -189,7 +189,7 @@ export class BoardMesh {
 
   /** Checks everything now, because another program may have changed it. */
   check(): void {
-    this.#fullCheckAtMs = 0;
+    this.#lightChecksLeft = 0;
     this.#loop.wake();
   }
 
@@ -259,8 +259,8 @@ export class BoardMesh {
     const podCidr = mesh.ownCidr;
     if (podCidr === undefined) return {};
     const { tunnel, links, clock } = this.#ports;
-    const isFull = damage !== undefined || clock.monotonicMs() >= this.#fullCheckAtMs;
-    if (isFull) this.#fullCheckAtMs = clock.monotonicMs() + fullCheckMs;
+    const isFull = damage !== undefined || this.#lightChecksLeft === 0;
+    this.#lightChecksLeft = (isFull ? checksPerFullCheck : this.#lightChecksLeft) - 1;
     if (this.#areSessionsLost && this.#peersByKey.size > 0) {
       this.#areSessionsLost = false;
       // They are added again below.
@@ -278,7 +278,7 @@ export class BoardMesh {
     await links.forwardPackets();
     if (ofRules.status === "rejected") throw ofRules.reason;
     const faults = isFull ? await this.#openFilter(nodes) : [];
-    if (faults.length > 0) this.#fullCheckAtMs = 0;
+    if (faults.length > 0) this.#lightChecksLeft = 0;
     this.#onChecked(podCidr);
     this.#podCidr = podCidr;
     if (ofTunnel.status === "rejected") throw this.#tunnelFailure(mesh, ofTunnel.reason);

@@ -150,7 +150,9 @@ const bufferPoolBytes = 8 * 1024;
  */
 export function tuneHeap(clock: Clock): Pick<HeapTuner, "loosen" | "stop"> {
   Buffer.poolSize = bufferPoolBytes;
-  const tuner = new HeapTuner(v8Heap, clock, (work) => (work === "heavy" ? useOptimizingCompilers() : useQuickCompilers()));
+  const tuner = new HeapTuner(v8Heap, clock, (work) =>
+    work === "heavy" ? useOptimizingCompilers() : useQuickCompilers(),
+  );
   const observer = new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
       const kind = kindOf(entry);
