@@ -140,6 +140,8 @@ export interface RuntimeLogOptions {
   readonly tailLines: number | undefined;
   readonly sinceMs: number | undefined;
   readonly timestamps: boolean;
+  /** A last line that the program did not end gets no line feed. */
+  readonly isVerbatim?: boolean;
 }
 
 /** An interactive session with a command in a container, or with the container's first process. */

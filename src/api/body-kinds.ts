@@ -2,7 +2,6 @@
 import type { z } from "zod";
 import { tokenRequestSchema } from "./kinds/authentication/token-request.ts";
 import { scaleSchema } from "./kinds/autoscaling/scale.ts";
-import { bindingSchema } from "./kinds/binding.ts";
 import { evictionSchema } from "./kinds/policy/eviction.ts";
 import { deleteOptionsSchema } from "./meta/delete-options.ts";
 import { apiVersionOf } from "./meta/type-meta.ts";
@@ -17,7 +16,6 @@ export interface BodyKind {
 
 /** Kinds without a collection of their own. */
 export const bodyKinds: readonly BodyKind[] = [
-  { group: "", version: "v1", kind: "Binding", schema: bindingSchema },
   { group: "authentication.k8s.io", version: "v1", kind: "TokenRequest", schema: tokenRequestSchema },
   { group: "autoscaling", version: "v1", kind: "Scale", schema: scaleSchema },
   { group: "policy", version: "v1", kind: "Eviction", schema: evictionSchema },

@@ -1,4 +1,5 @@
 /** Makes a kind's `Resource` from what is particular to it. */
+
 import { sameJson } from "../lib/same-json.ts";
 import type { ApiObject } from "./meta/object-meta.ts";
 import type { Cell, ColumnDefinition } from "./meta/table.ts";
@@ -6,7 +7,7 @@ import type { Backing, Resource, ScaleAccess } from "./resource.ts";
 import type { Subresource, Verb } from "./subresources.ts";
 import type { Cause } from "./validation/cause.ts";
 import { dnsSubdomain, type TextRule } from "./validation/names.ts";
-import { validateObjectMeta, validateObjectMetaUpdate } from "./validation/object-meta.ts";
+import { validateObjectMeta, validateObjectMetaUpdate, validateSubmittedMeta } from "./validation/object-meta.ts";
 
 export interface Column<T> {
   readonly name: string;
@@ -37,6 +38,9 @@ interface Common<T extends ApiObject> {
   readonly nameRule?: TextRule;
   /** Validation beyond types and metadata. */
   validate?(object: T): readonly Cause[];
+  /** See `Resource`, as for the next one. */
+  validateSubmitted?(object: T): readonly Cause[];
+  readonly answersWithDeleted?: true;
   /** Warnings about valid fields without effect. */
   warnings?(object: T): readonly string[];
   /** Warnings sent to clients that read the object by its name. */
@@ -66,6 +70,7 @@ const verbsOf: Readonly<Record<Backing, readonly Verb[]>> = {
   store: allVerbs,
   events: allVerbs,
   measured: ["get", "list"],
+  binding: ["create"],
   review: ["create"],
 };
 
@@ -114,12 +119,18 @@ export function defineResource<T extends ApiObject>(definition: ResourceDefiniti
       ...validateObjectMeta(object.metadata, namespaced, nameRule),
       ...(definition.validate?.(object) ?? []),
     ],
+    validateSubmitted: (object) => [
+      ...validateSubmittedMeta(object.metadata),
+      ...(definition.validateSubmitted?.(object) ?? []),
+    ],
+    ...(definition.answersWithDeleted && { answersWithDeleted: true }),
     ...(definition.warnings !== undefined && { warnings: definition.warnings }),
     ...(definition.readWarnings !== undefined && { readWarnings: definition.readWarnings }),
     validateUpdate: (next, current) => [
       ...validateObjectMetaUpdate(next.metadata, current.metadata),
       ...(definition.validateUpdate?.(next, current) ?? []),
     ],
+    derive,
     prepareForCreate(object) {
       const { generation: _, deletionTimestamp: __, deletionGracePeriodSeconds: ___, ...metadata } = object.metadata;
       const born = {

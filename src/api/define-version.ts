@@ -25,6 +25,7 @@ export interface VersionDefinition<T extends ApiObject, Stored extends ApiObject
   fromStored(object: Stored): T;
   /** Further validation in this version. */
   validate?(object: T): readonly Cause[];
+  validateSubmitted?(object: T): readonly Cause[];
   /** Field selectors whose names differ: the stored version's to this one's. */
   readonly fields?: Readonly<Record<string, string>>;
 }
@@ -52,7 +53,12 @@ export function defineVersion<T extends ApiObject, Stored extends ApiObject>(
     conversion: { stored, toStored, fromStored },
     row: (object, nowMs) => stored.row(toStored(object), nowMs),
     validate: (object) => [...stored.validate(toStored(object)), ...(definition.validate?.(object) ?? [])],
+    validateSubmitted: (object) => [
+      ...(stored.validateSubmitted?.(toStored(object)) ?? []),
+      ...(definition.validateSubmitted?.(object) ?? []),
+    ],
     validateUpdate: (next, current) => stored.validateUpdate(toStored(next), toStored(current)),
+    derive: (object) => object,
     prepareForCreate: (object) => fromStored(stored.prepareForCreate(toStored(object))),
     prepareForUpdate: (next, current) => fromStored(stored.prepareForUpdate(toStored(next), toStored(current))),
     prepareForStatusUpdate: (next, current) =>

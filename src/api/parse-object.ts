@@ -21,7 +21,12 @@ export type Parsed<T> =
 export function parseObject<T extends ApiObject>(resource: Resource<T>, body: unknown): Parsed<T> {
   if (!isPlainObject(body)) return malformed(typeInvalid("", body, "must be an object"));
   const apiVersion = apiVersionOf(resource.group, resource.version);
-  const named = { apiVersion, kind: resource.kind, metadata: {}, ...body };
+  const named = {
+    metadata: {},
+    ...body,
+    apiVersion: body["apiVersion"] || apiVersion,
+    kind: body["kind"] || resource.kind,
+  };
   if (named.apiVersion !== apiVersion)
     return malformed(invalid("apiVersion", named.apiVersion, `must be "${apiVersion}" at this path`));
   if (named.kind !== resource.kind)
@@ -40,7 +45,7 @@ export function parseBody<T>(schema: z.ZodType<T>, body: unknown): Parsed<T> {
 }
 
 /** Empty text where a word is needed counts as absent, so that it gets its default, as in Kubernetes. */
-function parseFilled<T>(schema: z.ZodType<T>, value: unknown): z.ZodSafeParseResult<T> {
+export function parseFilled<T>(schema: z.ZodType<T>, value: unknown): z.ZodSafeParseResult<T> {
   const parsed = schema.safeParse(value, { reportInput: true });
   const empty = (parsed.error?.issues ?? []).filter(
     ({ code, input, path }) =>
@@ -60,11 +65,18 @@ function removeField(root: unknown, path: readonly PropertyKey[]): void {
   if (isPlainObject(parent)) delete parent[String(path.at(-1))];
 }
 
-/** As `parseObject`; throws `ApiError` with reason `BadRequest` or `Invalid`. */
-export function parseOrRefuse<T extends ApiObject>(resource: Resource<T>, body: unknown): T {
+/** As `parseObject`; throws `ApiError` with reason `BadRequest` or `Invalid`. `findAll` may find further causes. */
+export function parseOrRefuse<T extends ApiObject>(
+  resource: Resource<T>,
+  body: unknown,
+  findAll?: (resource: Resource<T>, body: Readonly<Record<string, unknown>>) => readonly Cause[] | undefined,
+): T {
   const parsed = parseObject(resource, body);
   if (parsed.ok) return parsed.value;
-  if (!parsed.malformed) throw ApiError.invalid(resource, nameOf(body), parsed.causes);
+  if (!parsed.malformed) {
+    const causes = isPlainObject(body) ? findAll?.(resource, body) : undefined;
+    throw ApiError.invalid(resource, nameOf(body), causes ?? parsed.causes);
+  }
   const { kind, version } = resource;
   throw ApiError.badRequest(
     `${kind} in version "${version}" cannot be handled as a ${kind}: ${causesText(parsed.causes)}`,
@@ -84,11 +96,12 @@ function malformed(cause: Cause): Parsed<never> {
 /** Wrong types, against which Kubernetes' own decoder fails before any validation. */
 function isMalformed(issue: z.core.$ZodIssue): boolean {
   if (issue.code === "custom") return issue.params?.["malformed"] === true;
+  if (issue.code === "too_big" || (issue.code === "too_small" && issue.origin !== "string")) return true;
   if (issue.code === "invalid_type") return issue.input !== undefined;
   return issue.code === "invalid_union" && issue.input !== undefined;
 }
 
-function causeOf(issue: z.core.$ZodIssue): Cause {
+export function causeOf(issue: z.core.$ZodIssue): Cause {
   const field = fieldPath(issue.path);
   if (issue.input === undefined) return required(field);
   switch (issue.code) {

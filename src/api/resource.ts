@@ -14,9 +14,10 @@ import type { Cause } from "./validation/cause.ts";
  * - `store`: in the replicated store.
  * - `events`: in the memory of every voter, for a limited time.
  * - `measured`: nowhere; they are measured for each request, and can only be read.
+ * - `binding`: nowhere; a client creates one to bind the pod that it names.
  * - `review`: nowhere; a client creates one and gets it back with its answer.
  */
-export type Backing = "store" | "events" | "measured" | "review";
+export type Backing = "store" | "events" | "measured" | "binding" | "review";
 
 /** The conversions between a version and the stored version of its kind, without loss. */
 export interface Conversion<T extends ApiObject = ApiObject> {
@@ -74,6 +75,8 @@ export interface Resource<T extends ApiObject = ApiObject> {
    */
   readonly isHidden?: true;
   readonly backing: Backing;
+  /** The answer to a deletion is the object as it was, and no Status. */
+  readonly answersWithDeleted?: true;
   /** The verbs that the API serves for the kind; they follow from `backing`. */
   readonly verbs: readonly Verb[];
   readonly subresources: readonly Subresource[];
@@ -82,8 +85,12 @@ export interface Resource<T extends ApiObject = ApiObject> {
   row(object: T, nowMs: number): readonly Cell[];
   /** Validates a parsed and prepared object; returns no causes for a valid one. */
   validate(object: T): readonly Cause[];
+  /** Rules that earlier releases did not have. They apply to what clients submit, and only they may be `tolerated`. */
+  validateSubmitted?(object: T): readonly Cause[];
   /** Validates an update, after `prepareForUpdate`: finds changes of immutable fields. `validate` checks the rest. */
   validateUpdate(next: T, current: T): readonly Cause[];
+  /** With the values that follow from others, such as a Secret's `data` from its `stringData`. */
+  derive?(object: T): T;
   /** Drops what a client may not set: the status, where it is a subresource, and starts the generation at 1. */
   prepareForCreate(object: T): T;
   /** Restores what a PUT or PATCH of the object may not touch, and counts the generation up where the desired state changed. */

@@ -1,4 +1,5 @@
 /** Every kind that the API serves, in the order in which discovery lists them, and how to find one. */
+
 import {
   mutatingAdmissionPolicyBindingResource,
   mutatingAdmissionPolicyResource,
@@ -35,6 +36,7 @@ import { betaAutoscalerResource } from "./kinds/autoscaling/autoscaler-versions.
 import { autoscalerResource } from "./kinds/autoscaling/horizontal-pod-autoscaler.ts";
 import { cronJobResource, olderCronJobResource } from "./kinds/batch/cron-job.ts";
 import { jobResource } from "./kinds/batch/job.ts";
+import { bindingResource } from "./kinds/binding.ts";
 import { certificateSigningRequestResource } from "./kinds/certificates/certificate-signing-request.ts";
 import { componentStatusResource } from "./kinds/component-status.ts";
 import { configMapResource } from "./kinds/config-map.ts";
@@ -52,7 +54,9 @@ import { podMetricsResource } from "./kinds/metrics/pod-metrics.ts";
 import { namespaceResource } from "./kinds/namespace.ts";
 import { ingressResource } from "./kinds/networking/ingress.ts";
 import { ingressClassResource } from "./kinds/networking/ingress-class.ts";
+import { ipAddressResource } from "./kinds/networking/ip-address.ts";
 import { networkPolicyResource } from "./kinds/networking/network-policy.ts";
+import { serviceCidrResource } from "./kinds/networking/service-cidr.ts";
 import { runtimeClassResource } from "./kinds/node/runtime-class.ts";
 import { nodeResource } from "./kinds/node.ts";
 import { olderVersions } from "./kinds/older-versions.ts";
@@ -72,11 +76,17 @@ import { priorityClassResource } from "./kinds/scheduling/priority-class.ts";
 import { secretResource } from "./kinds/secret.ts";
 import { serviceResource } from "./kinds/service.ts";
 import { serviceAccountResource } from "./kinds/service-account.ts";
+import { csiDriverResource } from "./kinds/storage/csi-driver.ts";
+import { csiNodeResource } from "./kinds/storage/csi-node.ts";
+import { csiStorageCapacityResource } from "./kinds/storage/csi-storage-capacity.ts";
 import { storageClassResource } from "./kinds/storage/storage-class.ts";
+import { volumeAttachmentResource } from "./kinds/storage/volume-attachment.ts";
+import { volumeAttributesClassResource } from "./kinds/storage/volume-attributes-class.ts";
 import { type AnyResource, apiVersionOfResource } from "./resource.ts";
 
 /** Groups in the order in which short names are looked up: core first. */
 export const resources: readonly AnyResource[] = [
+  bindingResource,
   componentStatusResource,
   configMapResource,
   endpointsResource,
@@ -116,14 +126,21 @@ export const resources: readonly AnyResource[] = [
   certificateSigningRequestResource,
   ingressClassResource,
   ingressResource,
+  ipAddressResource,
   networkPolicyResource,
+  serviceCidrResource,
   podDisruptionBudgetResource,
   olderPodDisruptionBudgetResource,
   clusterRoleBindingResource,
   clusterRoleResource,
   roleBindingResource,
   roleResource,
+  csiDriverResource,
+  csiNodeResource,
+  csiStorageCapacityResource,
   storageClassResource,
+  volumeAttachmentResource,
+  volumeAttributesClassResource,
   mutatingAdmissionPolicyBindingResource,
   mutatingAdmissionPolicyResource,
   mutatingWebhookConfigurationResource,

@@ -57,7 +57,7 @@ describe("creating", () => {
     const server = await TestApi.open();
     const before = server.store.transactions;
     expect((await server.send("POST", `${maps}?dryRun=All`, configMap("a"))).status).toBe(201);
-    expect((await server.send("POST", `${maps}?dryRun=Some`, configMap("a"))).status).toBe(400);
+    expect((await server.send("POST", `${maps}?dryRun=Some`, configMap("a"))).status).toBe(422);
     expect(server.store.transactions).toBe(before);
   });
 
@@ -193,8 +193,8 @@ describe("deleting", () => {
       (await server.send("DELETE", `${pods}/bound`, { gracePeriodSeconds: 1 })).body.metadata
         .deletionGracePeriodSeconds,
     ).toBe(1);
-    expect((await server.send("DELETE", `${pods}/bound`, { gracePeriodSeconds: 0 })).body.kind).toBe("Status");
-    expect((await server.send("DELETE", `${pods}/unbound`)).body.kind).toBe("Status");
+    expect((await server.send("DELETE", `${pods}/bound`, { gracePeriodSeconds: 0 })).body.kind).toBe("Pod");
+    expect((await server.send("DELETE", `${pods}/unbound`)).body.kind).toBe("Pod");
     expect((await server.get(pods)).body.items).toEqual([]);
   });
 

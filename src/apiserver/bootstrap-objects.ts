@@ -1,15 +1,19 @@
 /**
  * The objects that every fleet has. The first leader creates them, and later leaders restore them if they were deleted.
  */
+
 import { ApiError } from "../api/api-error.ts";
 import type { ApiTransport } from "../api/exchange.ts";
 import type { IngressClass } from "../api/kinds/networking/ingress-class.ts";
+import { alsoServesAnnotation, ipv6Annotation } from "../api/rules/ingress/class-settings.ts";
 import {
   defaultClassAnnotation,
   defaultIngressClass,
   ownClassName,
   ownController,
+  usualOtherClasses,
 } from "../api/rules/ingress/ingress-class.ts";
+import { localClassName } from "../api/rules/volumes/storage-class-name.ts";
 import { ensureDefaultRoles } from "./authorization/bootstrap/ensure-default-roles.ts";
 
 const namespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
@@ -17,7 +21,7 @@ const namespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
 const localStorageClass = {
   apiVersion: "storage.k8s.io/v1",
   kind: "StorageClass",
-  metadata: { name: "local", annotations: { "storageclass.kubernetes.io/is-default-class": "true" } },
+  metadata: { name: localClassName, annotations: { "storageclass.kubernetes.io/is-default-class": "true" } },
   provisioner: "bramble.io/local",
   volumeBindingMode: "WaitForFirstConsumer",
   reclaimPolicy: "Delete",
@@ -50,6 +54,8 @@ const systemPriorities = [
  * `ApiError` if the fleet cannot commit; the next leader tries again.
  */
 export async function ensureBootstrapObjects(api: ApiTransport, signal?: AbortSignal): Promise<void> {
+  const first = await api.request({ method: "GET", path: "/api/v1/namespaces/default" }, signal);
+  await ensureIngressClass(api, first.status === 404, signal);
   for (const name of namespaces) {
     await ensure(api, "/api/v1/namespaces", { apiVersion: "v1", kind: "Namespace", metadata: { name } }, signal);
   }
@@ -58,19 +64,33 @@ export async function ensureBootstrapObjects(api: ApiTransport, signal?: AbortSi
     const body = { apiVersion: "scheduling.k8s.io/v1", kind: "PriorityClass", metadata: { name }, value, description };
     await ensure(api, "/apis/scheduling.k8s.io/v1/priorityclasses", body, signal);
   }
-  await ensureIngressClass(api, signal);
   await ensureDefaultRoles(api, signal);
   await ensure(api, "/apis/rbac.authorization.k8s.io/v1/namespaces/kube-system/roles", extensionReader, signal);
 }
 
+/** Shows clients the range of the Services' addresses. Throws as `ensureBootstrapObjects`. */
+export async function ensureServiceRange(api: ApiTransport, cidr: string): Promise<void> {
+  const range = {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "ServiceCIDR",
+    metadata: { name: "kubernetes" },
+    spec: { cidrs: [cidr] },
+  };
+  await ensure(api, "/apis/networking.k8s.io/v1/servicecidrs", range);
+}
+
 /** A fleet of an earlier release may have a default class already, which stays the default. */
-async function ensureIngressClass(api: ApiTransport, signal?: AbortSignal): Promise<void> {
+async function ensureIngressClass(api: ApiTransport, isNewFleet: boolean, signal?: AbortSignal): Promise<void> {
   const { status, body } = await api.request({ method: "GET", path: ingressClasses }, signal);
   if (status !== 200) throw ApiError.fromReply(status, body);
   const { items } = body as { readonly items: readonly IngressClass[] };
   if (items.some(({ metadata }) => metadata.name === ownClassName)) return;
   const isDefault = defaultIngressClass(items) === undefined;
-  const metadata = { name: ownClassName, annotations: { [defaultClassAnnotation]: String(isDefault) } };
+  const reach = { [alsoServesAnnotation]: usualOtherClasses.join(","), [ipv6Annotation]: "true" };
+  const metadata = {
+    name: ownClassName,
+    annotations: { [defaultClassAnnotation]: String(isDefault), ...(isNewFleet && reach) },
+  };
   const spec = { controller: ownController };
   const own = { apiVersion: "networking.k8s.io/v1", kind: "IngressClass", metadata, spec };
   await ensure(api, ingressClasses, own, signal);

@@ -30,7 +30,7 @@ describe("creating", () => {
     const body = { metadata: { name: "a" } };
     expect((await server.send("POST", `${maps}?fieldManager=${long}`, body)).status).toBe(422);
     expect((await server.send("POST", `${maps}?fieldManager=a%00b`, body)).status).toBe(422);
-    expect((await server.send("POST", `${maps}?dryRun=Some`, body)).status).toBe(400);
+    expect((await server.send("POST", `${maps}?dryRun=Some`, body)).status).toBe(422);
   });
 });
 

@@ -73,8 +73,13 @@ for (const resource of storedResources) {
   if (reply.status !== 201) throw new Error(`${resource.kind}: ${JSON.stringify(reply.body)}`);
 }
 
-describe.each(kubectls)("kubectl %s describes", (_, program) => {
-  it.each(storedResources.map((resource) => [qualifiedPlural(resource), resource] as const))(
+/** Some kubectls before 1.34 ask for these in a beta version, which Kubernetes 1.34 does not serve either. */
+const youngKinds = new Set(["IPAddress", "ServiceCIDR", "VolumeAttributesClass"]);
+
+describe.each(kubectls)("kubectl %s describes", (version, program) => {
+  const asksForBeta = /^v1\.(2[7-9]|3[0-3])\./.test(version);
+  const resources = storedResources.filter(({ kind }) => !(asksForBeta && youngKinds.has(kind)));
+  it.each(resources.map((resource) => [qualifiedPlural(resource), resource] as const))(
     "%s",
     async (plural, resource) => {
       const name = bodies.get(resource)?.metadata.name ?? "";

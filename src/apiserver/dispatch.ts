@@ -1,4 +1,5 @@
 /** From a request to the verb that answers it. */
+
 import { ApiError } from "../api/api-error.ts";
 import type { ApiReply, ApiRequest, Identity } from "../api/exchange.ts";
 import type { AnyResource } from "../api/resource.ts";
@@ -12,7 +13,7 @@ import { discover } from "./routing/discovery.ts";
 import { deprecationFor } from "./routing/old-kubectl.ts";
 import { parseRoute, type ResourcePath } from "./routing/route.ts";
 import { putEphemeralContainers } from "./verbs/add-ephemeral-containers.ts";
-import { bindPod } from "./verbs/bind-pod.ts";
+import { bindPod, createBinding } from "./verbs/bind-pod.ts";
 import { createObject } from "./verbs/create-object.ts";
 import { deleteCollection, deleteObject } from "./verbs/delete-object.ts";
 import { evictPod } from "./verbs/evict-pod.ts";
@@ -81,6 +82,9 @@ export async function dispatch(
   switch (backing) {
     case "review":
       return onReview(context, verb, name, method);
+    case "binding":
+      if (name !== undefined || method !== "POST") throw ApiError.methodNotAllowed(verb.resource, method);
+      return { status: 201, body: await createBinding(context, verb) };
     case "measured":
       return onMeasured(context, verb, name, method);
     case "store":

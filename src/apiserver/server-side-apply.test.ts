@@ -77,7 +77,7 @@ describe("managed fields", () => {
     const server = await TestApi.open();
     const post = (name: string, userAgent?: string) =>
       server.api.request(
-        { method: "POST", path: maps, body: configMap(name, {}), ...(userAgent && { userAgent }) },
+        { method: "POST", path: maps, body: configMap(name, { x: "1" }), ...(userAgent && { userAgent }) },
         { user: "system:voter:b1", groups: [] },
       ) as Promise<Loose>;
     expect(managersOf((await post("a", "kubectl/v1.33.0 (linux/arm64)")).body)).toEqual(["kubectl Update"]);

@@ -1,7 +1,7 @@
 /** The server's version: the Kubernetes release whose API it serves, then its own release after the plus. */
 
 /** Clients compare it with their own and warn beyond one minor release. */
-const kubernetesMinor = 32;
+const kubernetesMinor = 34;
 
 export interface BuildInfo {
   /** `0.1.0` */

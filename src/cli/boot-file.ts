@@ -2,8 +2,8 @@
 import { parseDocument } from "yaml";
 import { z } from "zod";
 import { boardLabelMistake } from "../api/board-labels.ts";
-import { textOfBytes } from "../api-machinery/yaml/text-of-bytes.ts";
 import { parseJoinToken } from "../lib/join-token.ts";
+import { textOfBytes } from "../lib/text-of-bytes.ts";
 import { nodeNamePattern } from "../protocol/join-exchange.ts";
 import { serverValue } from "./option-values.ts";
 import { type ReadSettings, readBy, readSettings } from "./settings-file.ts";

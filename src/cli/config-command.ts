@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { Command } from "commander";
-import { textOfBytes } from "../api-machinery/yaml/text-of-bytes.ts";
+import { textOfBytes } from "../lib/text-of-bytes.ts";
 import { bootFileSchema, readBootFile } from "./boot-file.ts";
 import type { CliActions, CliContext } from "./cli-actions.ts";
 import { defaultConfigurationPath } from "./configuration-file.ts";

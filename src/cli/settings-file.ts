@@ -5,10 +5,10 @@
 import { isMap, isSeq, type Node, type Scalar, visit } from "yaml";
 import { z } from "zod";
 import { elementSchema, fieldSchema, fieldsOf, type Unwrapped, unwrap } from "../api/meta/schema-walk.ts";
-import { textOfBytes, UnreadableTextError } from "../api-machinery/yaml/text-of-bytes.ts";
 import { parseYaml, type YamlDocument } from "../api-machinery/yaml/yaml-document.ts";
 import { settingsValue } from "../api-machinery/yaml/yaml-value.ts";
 import { messageOf } from "../lib/errors.ts";
+import { textOfBytes, UnreadableTextError } from "../lib/text-of-bytes.ts";
 import { nearestWord } from "./nearest-word.ts";
 
 export interface SettingsMistake {

@@ -48,6 +48,8 @@ export interface FleetFacts {
   readonly podCidr: string;
   /** `defaultServiceRange` unless given. */
   readonly serviceRange?: ServiceRange;
+  /** Ports that boards do not forward to Services at their own addresses. */
+  readonly keptPorts?: readonly number[];
   /** The certificate by which pods verify the API server. */
   readonly caPem: string;
   /** The voters, which are the endpoints of the `kubernetes` Service. */
@@ -96,7 +98,7 @@ export function makeControllers(context: ControllerContext, facts: FleetFacts): 
     endpointSliceController(context),
     endpointsController(context),
     endpointSliceMirroringController(context),
-    serviceLoadBalancerController(context),
+    serviceLoadBalancerController(context, facts.keptPorts),
     ingressController(context, facts.certificateFault),
     ingressAddressController(context),
     ingressCertificatesController(context, facts.certificateAuthority, timeMs),

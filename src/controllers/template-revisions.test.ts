@@ -56,7 +56,7 @@ describe("planRevisions", () => {
       '"terminationMessagePath":"/dev/termination-log","terminationMessagePolicy":"File"}',
     ].join();
     const spec = [
-      `{"containers":[${container}],"dnsPolicy":"ClusterFirst","enableServiceLinks":true,"restartPolicy":"Always"`,
+      `{"containers":[${container}],"dnsPolicy":"ClusterFirst","restartPolicy":"Always"`,
       '"schedulerName":"default-scheduler","securityContext":{},"terminationGracePeriodSeconds":30}',
     ].join();
     expect(JSON.stringify(plan(withImage("a"), []).create?.data)).toBe(

@@ -1,4 +1,5 @@
 /** Collects what a board is told of Ingresses, Services and certificates, and tells what its proxy is to do. */
+
 import { hostPortsOf } from "../api/kinds/host-ports.ts";
 import { type Ingress, ingressResource } from "../api/kinds/networking/ingress.ts";
 import { type IngressClass, ingressClassResource } from "../api/kinds/networking/ingress-class.ts";
@@ -8,14 +9,12 @@ import { secretSchema } from "../api/kinds/secret.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import type { Resource } from "../api/resource.ts";
 import { servedIngresses } from "../api/rules/ingress/ingress-class.ts";
-import { nameOf, secretsOfIngress } from "../api/rules/ingress/ingress-routes.ts";
+import { certificateSecrets, nameOf, secretsOfIngress } from "../api/rules/ingress/ingress-routes.ts";
 import type { BoardService, BoardServiceChange } from "../api/services/board-service.ts";
 import { type SliceObject, sliceKey } from "../protocol/board-link.ts";
 import type { FleetChange } from "../protocol/fleet-part.ts";
+import type { SecretData } from "./proxy-plan.ts";
 import { type ProxyPlan, planProxy } from "./proxy-plan.ts";
-
-/** `data` of a Secret: texts in base64. */
-export type SecretData = Readonly<Record<string, string>>;
 
 export interface WantedProxy {
   /** `<namespace>/<name>`, the oldest first. */
@@ -79,18 +78,19 @@ export class IngressView {
   get wanted(): WantedProxy | undefined {
     const { served } = this;
     if (served.length === 0) return undefined;
-    const secrets = new Set(served.flatMap(secretsOfIngress));
-    const certificates = this.#slice.flatMap((object): readonly [string, SecretData][] => {
+    const needed = new Set(served.flatMap(secretsOfIngress));
+    const certified = new Set(served.flatMap(certificateSecrets));
+    const held = this.#slice.flatMap((object): readonly [string, SecretData][] => {
       const key = `${object.metadata.namespace}/${object.metadata.name}`;
-      if (object.kind !== "Secret" || !secrets.has(key)) return [];
+      if (object.kind !== "Secret" || !needed.has(key)) return [];
       return [[key, secretSchema.safeParse(object).data?.data ?? {}]];
     });
-    const services = new Map(this.#services);
     const classes = Array.from(this.#classes.values());
+    const sources = { services: new Map(this.#services), classes, secrets: new Map(held) };
     return {
       ingresses: served.map(nameOf),
-      planWithout: (leftOut) => planProxy(served, services, classes, leftOut),
-      certificates: new Map(certificates),
+      planWithout: (leftOut) => planProxy(served, sources, leftOut),
+      certificates: new Map(held.filter(([key]) => certified.has(key))),
       forwarded: new Map([...this.#portsOfPods(), ...this.#portsOfServices()]),
     };
   }

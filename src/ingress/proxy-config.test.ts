@@ -30,7 +30,7 @@ function anIngress(name: string, spec: object, annotations: object = {}): Ingres
 
 /** The files one after another. */
 function rendered(...ingresses: readonly Ingress[]): string {
-  const plan = planProxy(ingresses, services);
+  const plan = planProxy(ingresses, { services });
   const files = renderProxy(plan, assignSlots(new Map(), plan.pools), new Set(["default/shop"]), settings);
   return Array.from(files, ([name, text]) => `==> ${name} <==\n${text}`).join("\n");
 }
@@ -58,7 +58,7 @@ describe("the proxy's configuration", () => {
     const tls = [{ hosts: ["shop.example.org"], secretName: "shop" }, { hosts: ["unnamed.example.org"] }];
     const annotations = { "ingress.bramble.io/certificate-issuer": "letsencrypt" };
     const ingress = anIngress("shop", { ingressClassName: "bramble", tls, rules: [] }, annotations);
-    const plan = planProxy([ingress], services, [ownClass]);
+    const plan = planProxy([ingress], { services, classes: [ownClass] });
     const files = renderProxy(plan, new Map(), new Set(), settings);
     expect(files.get("challenges.map")).toBe(`shop.example.org ${thumbprint}\n`);
     expect(files.get("haproxy.cfg")).toContain('"%[path,word(3,/)].%[var(txn.thumbprint)]"');

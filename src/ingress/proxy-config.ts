@@ -3,12 +3,13 @@
  * (`RoutePath.key`), so that no text of an Ingress can become a setting.
  */
 import { anyHost } from "../api/rules/ingress/ingress-routes.ts";
-import type { BackendProtocol, IngressSettings } from "../api/rules/ingress/ingress-settings.ts";
-import type { ExternalServer } from "../api/rules/ingress/service-port.ts";
-import { forbiddenTargets } from "../api/services/usable-endpoints.ts";
+import { usualSettings } from "../api/rules/ingress/ingress-settings.ts";
 import { hashName } from "../lib/hash-name.ts";
-import type { PoolCookie, ProxyCertificate, ProxyPlan, ProxyPool, Rewrite } from "./proxy-plan.ts";
-import { addressOf, type ServerSlots, slotName } from "./server-slots.ts";
+import { renderUserLists } from "./access-config.ts";
+import { noRoute, renderPool } from "./pool-config.ts";
+import { type ProxyCertificate, type ProxyPlan, signInPrefix } from "./proxy-plan.ts";
+import { renderScripts, signInHeader } from "./proxy-scripts.ts";
+import type { ServerSlots } from "./server-slots.ts";
 
 export interface ProxySettings {
   /** Where the files are. */
@@ -17,6 +18,8 @@ export interface ProxySettings {
   readonly socket: string;
   /** The address to listen on; all of the board's by default. */
   readonly address?: string;
+  /** Likewise; undefined where the board cannot listen with IPv6. */
+  readonly ipv6Address?: string | undefined;
   /** `10.43.0.10:53`: the fleet's name server, which is asked for the addresses of ExternalName Services. */
   readonly nameServer: string;
   /** Undefined where the board serves none. */
@@ -44,8 +47,11 @@ export function renderProxy(
   certified: ReadonlySet<string>,
   settings: ProxySettings,
 ): ReadonlyMap<string, string> {
+  const scripts = renderScripts(plan, signInSocket(settings));
   return new Map([
-    ["haproxy.cfg", renderConfig(plan, slots, settings)],
+    ["haproxy.cfg", renderConfig(plan, slots, Array.from(scripts.keys()), settings)],
+    ...scripts,
+    ...(plan.patterns.size === 0 ? [] : [["patterns.map", mapLines(plan.patterns).join("")] as const]),
     ["exact.map", renderMap(plan.exact)],
     ["prefixes.map", renderMap(plan.prefixes)],
     ["defaults.map", renderMap(plan.defaults)],
@@ -55,9 +61,16 @@ export function renderProxy(
 }
 
 function renderMap(entries: ReadonlyMap<string, string>): string {
-  return Array.from(entries, ([key, pool]) => `${key} ${pool}\n`)
-    .sort()
-    .join("");
+  return mapLines(entries).toSorted().join("");
+}
+
+function mapLines(entries: ReadonlyMap<string, string>): readonly string[] {
+  return Array.from(entries, ([key, pool]) => `${key} ${pool}\n`);
+}
+
+/** A name in the network namespace: the proxy's user cannot enter its directory. */
+function signInSocket({ socket }: ProxySettings): string {
+  return `abns@bramble-${hashName(socket)}`;
 }
 
 function renderCertificates(
@@ -84,8 +97,18 @@ function inLines(hosts: readonly string[]): readonly (readonly string[])[] {
   return Array.from(Map.groupBy(hosts, (_, index) => Math.floor(index / 100)).values());
 }
 
-function renderConfig(plan: ProxyPlan, slots: ServerSlots, settings: ProxySettings): string {
-  const { directory, socket, address = "*", nameServer, httpPort, httpsPort } = settings;
+function renderConfig(
+  plan: ProxyPlan,
+  slots: ServerSlots,
+  scripts: readonly string[],
+  settings: ProxySettings,
+): string {
+  const { directory, socket, address = "*", ipv6Address, nameServer, httpsPort } = settings;
+  const hasIpv6 = ipv6Address !== undefined && servesIpv6(plan);
+  const headerBytes = plan.pools.reduce(
+    (most, pool) => Math.max(most, pool.settings.headerBytesMax),
+    usualSettings.headerBytesMax,
+  );
   return `# Written by bramble, again with every change of an Ingress.
 global
   user haproxy
@@ -94,8 +117,11 @@ global
   maxconn ${connectionsMax}
   mworker-max-reloads ${oldWorkersMax}
   tune.ssl.cachesize 2000
+  tune.bufsize ${headerBytes + addedBytesMax}
+  tune.maxrewrite ${addedBytesMax}
+  tune.http.maxhdr 500
   ssl-default-bind-options ssl-min-ver TLSv1.2
-
+${scripts.map((name) => `  lua-load ${directory}/${name}\n`).join("")}
 defaults
   mode http
   option idle-close-on-response
@@ -112,20 +138,42 @@ defaults
   timeout tunnel 1h
 ${plan.pools.some(({ external }) => external !== undefined) ? renderResolvers(nameServer) : ""}
 frontend web
-${httpPort === undefined ? "" : `  bind ${address}:${httpPort}\n`}${
-  httpsPort === undefined
-    ? ""
-    : `  bind ${address}:${httpsPort} ssl crt-list ${directory}/certificates.list alpn h2,http/1.1\n`
-}${renderRouting(directory, plan)}
+${renderBinds(address, "", settings)}${hasIpv6 ? renderBinds(`[${ipv6Address}]`, " v6only name ipv6", settings) : ""}${renderRouting(directory, plan)}
 backend none
-  http-request return status 404 content-type text/plain string "No Ingress routes this request to a Service.\\n"
-${plan.pools
-  .map((pool) => renderPool(pool, slots, httpsPort))
+  ${noRoute}
+${plan.pools.some(({ signInPool }) => signInPool !== undefined) ? renderSignIn(settings) : ""}${renderUserLists(plan.passwords)}${plan.pools
+  .map((pool) => renderPool(pool, slots, { httpsPort, hasIpv6 }))
   .sort()
   .join("")}`;
 }
 
-/** Each connection may need 100 KB, and a board may have 512 MB. */
+/** Whether a site of the plan is to be served by IPv6. */
+export function servesIpv6({ pools }: ProxyPlan): boolean {
+  return pools.some(({ reach }) => reach.servesIpv6);
+}
+
+function renderBinds(address: string, options: string, { directory, httpPort, httpsPort }: ProxySettings): string {
+  const tls = `ssl crt-list ${directory}/certificates.list alpn h2,http/1.1`;
+  return [
+    httpPort === undefined ? "" : `  bind ${address}:${httpPort}${options}\n`,
+    httpsPort === undefined ? "" : `  bind ${address}:${httpsPort}${options} ${tls}\n`,
+  ].join("");
+}
+
+/** The script's questions come here, so that they find a pod as other requests do. */
+function renderSignIn(settings: ProxySettings): string {
+  return `
+frontend sign_in
+  bind ${signInSocket(settings)}
+  http-request set-var(txn.pool) req.hdr(${signInHeader})
+  http-request del-header ${signInHeader}
+  use_backend %[var(txn.pool)] if { var(txn.pool) -m beg ${signInPrefix} }
+`;
+}
+
+/** Room for the headers that the proxy adds, such as a token of a sign-in service. */
+const addedBytesMax = 16 << 10;
+/** Each connection may need 100 KB, one that is slow to read twice as much, and a board may have 512 MB. */
 const connectionsMax = 2000;
 /** After a reload the old process stays for its WebSockets. The oldest ends when there are more than these. */
 const oldWorkersMax = 10;
@@ -163,22 +211,19 @@ function renderRouting(directory: string, plan: ProxyPlan): string {
     "  http-request deny deny_status 400 if { var(txn.path) -m sub %2F. %00 } { var(txn.path),concat(,,%2F) -m sub %2F..%2F %2F.%2F %00 }\n",
     ...hostKinds.flatMap((kind) => {
       const [isExact, isPrefix] = [hasPath(plan.exact, kind), hasPath(plan.prefixes, kind)];
-      const isNamed = isExact || isPrefix || hasPath(plan.defaults, kind);
+      const isPattern = plan.patterns.keys().some((key) => kindOf(key.slice(1).replaceAll("\\", "")) === kind);
+      const isNamed = isExact || isPattern || isPrefix || hasPath(plan.defaults, kind);
       return [
         ...(kind === "wildcard" && isNamed ? [set("wildcard", "var(txn.host),regsub(^[^.]*,*)", unlessFound())] : []),
         ...(kind === "any" && isNamed ? [set("any", `str(${anyHost})`, unlessFound())] : []),
         ...(isExact ? [find(`var(txn.${kind}),concat(,txn.path),map_str(${directory}/exact.map)`)] : []),
+        ...(isPattern ? [find(`var(txn.${kind}),concat(,txn.path),url_dec,map_reg(${directory}/patterns.map)`)] : []),
         ...(isPrefix ? [find(`var(txn.${kind}),concat(,txn.path,%2F),map_beg(${directory}/prefixes.map)`)] : []),
       ];
     }),
     ...hostKinds
       .filter((kind) => hasPath(plan.defaults, kind))
       .map((kind) => find(`var(txn.${kind}),map_str(${directory}/defaults.map)`)),
-    "  http-request set-header X-Forwarded-For %[src]\n",
-    "  http-request set-header X-Real-IP %[src]\n",
-    "  http-request set-header X-Forwarded-Host %[req.hdr(host)]\n",
-    "  http-request set-header X-Forwarded-Port %[dst_port]\n",
-    "  http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]\n",
     // Programs that read it as a variable would send their own requests there (httpoxy).
     "  http-request del-header Proxy\n",
     // If no pool was found, the name is empty and HAProxy takes the default backend.
@@ -203,21 +248,6 @@ resolvers names
 }
 
 /**
- * The addresses are checked with every request, because a name may resolve to another one at any time: nobody may reach what
- * this board serves to itself alone, or a metadata server.
- */
-function routeToExternal({ host }: ExternalServer): readonly string[] {
-  const answer = (reason: string) =>
-    `http-request return status 503 content-type text/plain string "The name of this Service ${reason}.\\n"`;
-  return [
-    `http-request do-resolve(txn.external,names,ipv4) str(${host})`,
-    `${answer("has no address")} unless { var(txn.external) -m found }`,
-    `${answer("resolves to an address that is not allowed")} if { var(txn.external) -m ip ${forbiddenTargets.join(" ")} }`,
-    "http-request set-dst var(txn.external)",
-  ];
-}
-
-/**
  * Answers a certificate authority (RFC 8555, section 8.3) with the token that it sends and the thumbprint of the account's
  * key. This proves nothing to anybody else, because only the holder of that key can use the answer.
  */
@@ -227,84 +257,4 @@ function answerChallenges(directory: string): readonly string[] {
     `  http-request set-var(txn.thumbprint) var(txn.host),map_str(${directory}/challenges.map)\n`,
     `  http-request return status 200 content-type text/plain lf-string "%[path,word(3,/)].%[var(txn.thumbprint)]" if ${condition}\n`,
   ];
-}
-
-function renderPool(pool: ProxyPool, slots: ServerSlots, httpsPort: number | undefined): string {
-  const { name, settings, isClosed, redirects, rewrite, cookie, isByClient, external } = pool;
-  const { allowedSources, deniedSources, bodyBytesMax, upstreamHost, connectSeconds, readSeconds } = settings;
-  const port = httpsPort === 443 ? "" : `:${httpsPort}`;
-  const servers = (slots.get(name) ?? []).map((server, index) => {
-    const place = server === undefined ? "0.0.0.0:1 disabled" : addressOf(server);
-    return `server ${slotName(index)} ${place}${serverOptions[settings.protocol]}`;
-  });
-  const lines = [
-    `backend ${name}`,
-    ...(isClosed ? ["http-request deny deny_status 503"] : []),
-    ...deniedSources.map((block) => `http-request deny deny_status 403 if { src ${block} }`),
-    ...(allowedSources ?? []).map((block) => `acl allowed src ${block}`),
-    ...(allowedSources === undefined ? [] : ["http-request deny deny_status 403 unless allowed"]),
-    ...(redirects && httpsPort !== undefined
-      ? [`http-request redirect location https://%[var(txn.host)]${port}%[pathq] code 308 unless { ssl_fc }`]
-      : []),
-    ...(bodyBytesMax === undefined ? [] : limitBody(bodyBytesMax, settings.protocol.startsWith("grpc"))),
-    ...(upstreamHost === undefined ? [] : [`http-request set-header Host ${upstreamHost}`]),
-    ...(rewrite === undefined ? [] : [renderRewrite(rewrite)]),
-    // What may have had an effect is not sent twice.
-    "http-request disable-l7-retry unless { method GET HEAD OPTIONS }",
-    ...(connectSeconds === undefined ? [] : [`timeout connect ${connectSeconds}s`]),
-    ...(readSeconds === undefined ? [] : [`timeout server ${readSeconds}s`, `timeout tunnel ${readSeconds}s`]),
-    ...(isByClient && cookie === undefined ? ["balance source", "hash-type consistent"] : ["balance random"]),
-    ...(cookie === undefined ? [] : renderCookie(cookie, settings)),
-    ...(external === undefined ? servers : [...routeToExternal(external), renderExternal(external, settings.protocol)]),
-  ];
-  return `\n${lines.join("\n  ")}\n`;
-}
-
-/** Applications behind an Ingress have certificates of their own making. */
-const serverOptions = {
-  http: "",
-  https: " ssl verify none",
-  grpc: " proto h2",
-  grpcs: " ssl verify none alpn h2",
-} as const;
-
-/** Such servers often have several sites, and choose one by the name in the TLS handshake. */
-function renderExternal({ host, port }: ExternalServer, protocol: BackendProtocol): string {
-  const name = protocol === "https" || protocol === "grpcs" ? ` sni str(${host})` : "";
-  return `server ${slotName(0)} 0.0.0.0:${port}${serverOptions[protocol]}${name}`;
-}
-
-/** A body without a declared length is taken as far as it fits into the proxy's buffer, and refused beyond. */
-function limitBody(bytesMax: number, isStream: boolean): readonly string[] {
-  const declared = `http-request deny deny_status 413 if { req.body_size gt ${bytesMax} }`;
-  if (isStream) return [declared];
-  return [
-    "acl declared req.hdr(content-length) -m found",
-    `http-request wait-for-body time 30s at-least ${bufferedBytesMax} unless declared`,
-    declared,
-    `http-request return status 411 content-type text/plain string "Send a Content-Length: bodies are limited here.\\n" if !declared { req.body_size ge ${bufferedBytesMax} }`,
-  ];
-}
-
-const bufferedBytesMax = 15_000;
-
-/** The cookie is computed from the server's address, so that it means the same on every board and after a restart. */
-function renderCookie({ name, key }: PoolCookie, settings: IngressSettings): readonly string[] {
-  const { cookieSeconds, cookiePath, cookieSameSite } = settings;
-  const attributes = [
-    ...(cookieSeconds === undefined ? [] : [`Max-Age=${cookieSeconds}`]),
-    ...(cookiePath === undefined ? [] : [`Path=${cookiePath}`]),
-    ...(cookieSameSite === undefined ? [] : [`SameSite=${cookieSameSite}`]),
-  ];
-  return [
-    `cookie ${[name, "insert indirect nocache httponly dynamic", ...attributes.map((each) => `attr ${each}`)].join(" ")}`,
-    `dynamic-cookie-key ${key}`,
-  ];
-}
-
-/** The old path is counted in elements, not compared, so that nothing of it stands here. */
-function renderRewrite({ parts, elements }: Rewrite): string {
-  const groups = { slash: "\\1", rest: "\\2", slashAndRest: "\\1\\2" } as const;
-  const text = parts.map((part) => (typeof part === "string" ? part.replaceAll("%", "%%") : groups[part.capture]));
-  return `http-request replace-path '^(?:/+[^/]+){${elements}}(/?)(.*)$' '${text.join("")}'`;
 }

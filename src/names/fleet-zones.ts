@@ -1,6 +1,8 @@
 /** The fleet's DNS zones on this board. It takes Services and returns the zones that change. */
+
 import type { BoardServiceChange } from "../api/services/board-service.ts";
-import { serviceRecords, type ZoneRecord } from "./service-records.ts";
+import { parseAddress } from "../lib/ipv4.ts";
+import { isDomainName, serviceRecords, type ZoneRecord } from "./service-records.ts";
 import { Zone } from "./zone.ts";
 
 /** Version of the specification that the records follow. */
@@ -19,6 +21,7 @@ export class FleetZones {
   readonly zones: readonly Zone[];
   readonly #domain: string;
   readonly #recordsOf = new Map<string, readonly ZoneRecord[]>();
+  #boardRecords: readonly ZoneRecord[] = [];
 
   constructor({ domain, address, prefixes }: FleetZonesOptions) {
     const nameServer = `ns.dns.${domain}.`;
@@ -43,6 +46,18 @@ export class FleetZones {
       this.#recordsOf.set(key, records);
     }
     return this.#change(gone, come);
+  }
+
+  /** Pods find `b2` as `b2.cluster.local`, by their search list. Returns the zones that have changed. */
+  setBoards(boards: readonly { readonly node: string; readonly address: string }[]): readonly Zone[] {
+    const before = this.#boardRecords;
+    this.#boardRecords = boards
+      .filter(
+        ({ node, address }) =>
+          isDomainName(node) && !/(^|\.)(svc|pod|dns)$/.test(node) && parseAddress(address) !== undefined,
+      )
+      .map(({ node, address }) => `${node}.${this.#domain}. A ${address}`);
+    return this.#change(before, this.#boardRecords);
   }
 
   /** Leaves out records outside every zone, such as the reverse name of an address that is not the fleet's. */

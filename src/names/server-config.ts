@@ -1,4 +1,5 @@
 /** The configuration of unbound, the name server for this board's pods. */
+import type { FleetNames } from "../api/rules/fleet-names.ts";
 
 export interface ServerConfig {
   /** The address it listens on: that of the board's bridge. */
@@ -18,6 +19,7 @@ export interface ServerConfig {
   readonly primaryPort: number;
   /** The board's resolvers for all other names. Without resolvers, those names fail at once. */
   readonly forwarders: readonly string[];
+  readonly own?: FleetNames | undefined;
 }
 
 /** Older versions of unbound refuse to start with one of these. */
@@ -54,7 +56,9 @@ function resolverTiming(resolvers: number, known: readonly NewerSetting[]): stri
 
 /** `known`: the newer settings that this version of unbound supports. */
 export function renderServerConfig(config: ServerConfig, known: readonly NewerSetting[]): string {
-  const { address, port, clients, zones, computedZone, primaryPort, forwarders } = config;
+  const { address, port, clients, zones, computedZone, primaryPort, forwarders, own } = config;
+  const stubs = Array.from(own?.stubs ?? []).filter(([domain]) => !zones.includes(`${domain}.`));
+  const servers = [...forwarders, ...stubs.flatMap(([, addresses]) => addresses)];
   const primary = `127.0.0.1@${primaryPort}`;
   return `server:
   interface: ${address}@${port}
@@ -65,7 +69,7 @@ export function renderServerConfig(config: ServerConfig, known: readonly NewerSe
   directory: "/"
   pidfile: ""
   use-syslog: no
-  do-ip6: ${forwarders.some((forwarder) => forwarder.includes(":")) ? "yes" : "no"}
+  do-ip6: ${servers.some((server) => server.includes(":")) ? "yes" : "no"}
   num-threads: 1
   module-config: "iterator"
   do-not-query-localhost: no
@@ -86,14 +90,32 @@ export function renderServerConfig(config: ServerConfig, known: readonly NewerSe
   cache-max-negative-ttl: ${cacheSecondsMax}
   outgoing-range: 128
   num-queries-per-thread: 64
-${resolverTiming(forwarders.length, known)}remote-control:
+${resolverTiming(forwarders.length, known)}${own === undefined ? "" : renderHosts(own)}remote-control:
   control-enable: no
 ${zones.map((zone) => renderZone(zone, primary, address)).join("")}stub-zone:
   name: "${computedZone}"
   stub-addr: ${primary}
-forward-zone:
-  name: "."
-${forwarders.map((forwarder) => `  forward-addr: ${forwarder}\n`).join("")}`;
+${stubs.map(([domain, addresses]) => renderForward(`${domain}.`, addresses)).join("")}${renderForward(".", forwarders)}`;
+}
+
+function renderForward(domain: string, servers: readonly string[]): string {
+  return `forward-zone:\n  name: "${domain}"\n${servers.map((server) => `  forward-addr: ${server}\n`).join("")}`;
+}
+
+/** Each name and stub domain has a zone of its own, so that a wildcard above it does not answer for it. */
+function renderHosts({ hosts, stubs }: FleetNames): string {
+  const zones = new Map(Array.from(stubs.keys(), (domain) => [domain, "transparent"]));
+  const records: string[] = [];
+  for (const [name, addresses] of hosts) {
+    const domain = name.replace(/^\*\./, "");
+    if (domain === name && hosts.has(`*.${name}`)) continue;
+    zones.set(domain, domain === name ? "transparent" : "redirect");
+    for (const address of addresses)
+      records.push(
+        `  local-data: "${domain}. ${cacheSecondsMax} ${address.includes(":") ? "AAAA" : "A"} ${address}"\n`,
+      );
+  }
+  return [...Array.from(zones, ([domain, type]) => `  local-zone: "${domain}." ${type}\n`), ...records].join("");
 }
 
 /**

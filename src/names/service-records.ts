@@ -71,7 +71,7 @@ function reverseName(address: string): string {
 }
 
 /** Without the final dot. People can write anything as `externalName`, and it must not break the zone. */
-function isDomainName(name: string): boolean {
+export function isDomainName(name: string): boolean {
   const labels = name.split(".");
   return (
     name.length <= nameLengthMax &&

@@ -1,4 +1,5 @@
 /** Binds pods to boards. Decisions are made one at a time, and many bindings are written at the same time. */
+
 import { eventResource } from "../api/kinds/event.ts";
 import { namespaceResource } from "../api/kinds/namespace.ts";
 import { nodeResource } from "../api/kinds/node.ts";
@@ -15,6 +16,7 @@ import { findCondition } from "../api/meta/condition.ts";
 import { formatTime } from "../api/meta/time.ts";
 import { claimsOfPod } from "../api/pod-claims.ts";
 import { storageBytes } from "../api/rules/volumes/matching-volume.ts";
+import { storageClassNamed } from "../api/rules/volumes/storage-class-name.ts";
 import { boardLabel } from "../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../client/controller.ts";
 import type { ControllerContext } from "../client/controller-context.ts";
@@ -80,8 +82,10 @@ export function schedulerController(context: ControllerContext): Controller {
   const lookup: ClaimLookup = {
     claim: (namespace, name) => claims.cache.get(`${namespace}/${name}`),
     volume: (name) => volumes.cache.get(name),
-    storageClass: (name) =>
-      name === undefined ? Array.from(classes.cache.values()).find(isDefaultClass) : classes.cache.get(name),
+    storageClass(name) {
+      const all = Array.from(classes.cache.values());
+      return name === undefined ? all.find(isDefaultClass) : storageClassNamed(name, all);
+    },
     users: (namespace, claim) => [
       ...podsByClaim.get(`${namespace}/${claim}`),
       ...assumed.filter((pod) => byClaim(pod).includes(`${namespace}/${claim}`)),

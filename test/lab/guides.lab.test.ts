@@ -10,6 +10,7 @@ const sessions = [
   "serve-web-sites.md",
   "restrict-traffic.md",
   "keep-data.md",
+  "coming-from-k3s.md",
   "run-a-database.md",
 ];
 

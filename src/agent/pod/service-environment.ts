@@ -17,7 +17,7 @@ export function serviceVariables(
 ): readonly Variable[] {
   const https = { name: "https", protocol: "TCP", port: kubernetesServicePort } as const;
   const variables = [...variablesOf("kubernetes", apiAddress, [https])];
-  if (!spec.enableServiceLinks) return variables;
+  if (spec.enableServiceLinks === false) return variables;
   for (const { namespace, name, clusterIP, ports } of services) {
     if (namespace === metadata.namespace && clusterIP !== undefined)
       variables.push(...variablesOf(name, clusterIP, ports));

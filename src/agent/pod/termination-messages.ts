@@ -75,7 +75,7 @@ export class TerminationMessages {
   }
 
   async #readLog(id: string, bytesMax: number): Promise<string> {
-    const options = { follow: false, tailLines: logLinesMax, sinceMs: undefined, timestamps: false };
+    const options = { follow: false, tailLines: logLinesMax, sinceMs: undefined, timestamps: false, isVerbatim: true };
     let end = Buffer.alloc(0);
     for await (const chunk of this.#context.runtime.logs(id, options, new AbortController().signal))
       end = Buffer.concat([end, chunk]).subarray(-bytesMax);

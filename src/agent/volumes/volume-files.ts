@@ -70,7 +70,7 @@ function addProjection(
     for (const item of source.downwardAPI.items ?? []) {
       addFile(files, item.path, new TextEncoder().encode(downwardText(item, pod, place)), item.mode ?? mode);
     }
-  } else {
+  } else if (source.clusterTrustBundle !== undefined) {
     throw failedMount("clusterTrustBundle sources are not supported: remove them from the volume");
   }
 }

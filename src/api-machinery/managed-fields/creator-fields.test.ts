@@ -67,8 +67,10 @@ const cases: readonly (readonly [string, object, FieldType])[] = [
 
 describe("the fields of a new object, as text", () => {
   it.each(cases)("are all that it has: %s", (_, object, type) => {
+    // Nobody owns the objects and lists themselves that every object of the kind has.
+    const leaves = (text: string) => text.replaceAll("(.,", "(");
     for (const hasStatus of [true, false])
-      expect(creatorFields(object, type, hasStatus)).toBe(expected(object, type, hasStatus));
+      expect(leaves(creatorFields(object, type, hasStatus))).toBe(leaves(expected(object, type, hasStatus)));
   });
 
   it("are all that any object has", () => {

@@ -17,22 +17,27 @@ export function creatorFields(object: object, type: FieldType, hasStatus: boolea
   const texts: string[] = [];
   for (const name of namesIn(object, hasStatus ? unownedBesideStatus : unownedAtTop)) {
     const value = (object as Readonly<Record<string, unknown>>)[name];
-    const below = levelText(value, typeOf(type, name), name === "metadata" ? serverMetadata : none);
-    const isOwned = !(everPresent.has(name) && isPlainObject(value));
-    if (isOwned || below !== "") texts.push(nodeText(elementToText(fieldElement(name)), isOwned, below));
+    const isEver =
+      isPlainObject(value) &&
+      (everPresent.has(name) || (typeOf(type, name).type !== "atomic" && isEverPresent(type, name)));
+    const below = levelText(value, typeOf(type, name), name === "metadata" ? serverMetadata : none, isEver);
+    if (!isEver || below !== "") texts.push(nodeText(elementToText(fieldElement(name)), !isEver, below));
   }
   return joinTexts(texts);
 }
 
-/** The parts of a value; empty where it is one whole, or has none. */
-function levelText(value: unknown, type: FieldType, unowned = none): string {
+/** The parts of a value; empty where it is one whole, or has none. `isEver`: an empty object has the value, too. */
+function levelText(value: unknown, type: FieldType, unowned = none, isEver = false): string {
   if (typeof value !== "object" || value === null) return "";
   if (isPlainObject(value)) {
     if (type.type !== "struct" && type.type !== "map" && type.type !== "unknown") return "";
     return joinTexts(
-      namesIn(value, unowned).map((name) =>
-        nodeText(elementToText(fieldElement(name)), true, levelText(value[name], typeOf(type, name))),
-      ),
+      namesIn(value, unowned).flatMap((name) => {
+        const [member, inner] = [value[name], typeOf(type, name)];
+        const isThere = isEver && typeof member === "object" && inner.type !== "atomic" && isEverPresent(type, name);
+        const below = levelText(member, inner, none, isThere);
+        return isThere && below === "" ? [] : nodeText(elementToText(fieldElement(name)), !isThere, below);
+      }),
     );
   }
   const parts = divide(value, type);
@@ -57,6 +62,10 @@ function namesIn(object: object, unowned: ReadonlySet<string>): string[] {
     names.push(name);
   }
   return isSorted ? names : names.sort();
+}
+
+function isEverPresent(type: FieldType, name: string): boolean {
+  return type.type === "struct" && type.isEverPresent(name);
 }
 
 function typeOf(type: FieldType, name: string): FieldType {

@@ -1,12 +1,26 @@
 /** How server-side apply divides values into fields, read from a kind's schema. */
+
 import { z } from "zod";
-import { elementSchema, fieldSchema, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
+import {
+  elementSchema,
+  fieldSchema,
+  fieldsOf,
+  isOptionalField,
+  type Unwrapped,
+  unwrap,
+} from "../../api/meta/schema-walk.ts";
+import { omittedAtZero } from "../protobuf/numbered-fields.ts";
 
 export type FieldType =
   /** One value as a whole. */
   | { readonly type: "atomic" }
   /** An object with fields that its kind names. */
-  | { readonly type: "struct"; field(name: string): FieldType }
+  | {
+      readonly type: "struct";
+      field(name: string): FieldType;
+      /** Whether an empty object of Kubernetes' type has this member already, so that nobody adds it. */
+      isEverPresent(name: string): boolean;
+    }
   | { readonly type: "map"; readonly values: FieldType }
   /** A list whose elements are identified by these fields. */
   | { readonly type: "list"; readonly keys: readonly KeyField[]; readonly element: FieldType }
@@ -68,7 +82,22 @@ function structType(schema: Unwrapped): FieldType {
     fields.set(name, made);
     return made;
   };
-  return { type: "struct", field };
+  let present: ReadonlySet<string> | undefined;
+  const isEverPresent = (name: string) => {
+    present ??= everPresentFields(schema);
+    return present.has(name);
+  };
+  return { type: "struct", field, isEverPresent };
+}
+
+function everPresentFields(schema: Unwrapped): ReadonlySet<string> {
+  const { definition = "" } = schema.meta;
+  if (!definition.startsWith("io.k8s.")) return new Set();
+  const byValue = omittedAtZero(definition);
+  const fields = Object.entries(fieldsOf(schema) ?? {});
+  const isPresent = ([name, field]: (typeof fields)[number]) =>
+    !isOptionalField(field) || (byValue.includes(name) && unwrap(field).def.type === "object");
+  return new Set(fields.filter(isPresent).map(([name]) => name));
 }
 
 function listType(schema: Unwrapped): FieldType {

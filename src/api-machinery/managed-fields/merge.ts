@@ -32,7 +32,7 @@ function mergeLists(live: readonly unknown[], applied: readonly unknown[], type:
     return desired === undefined ? element : mergeApplied(element, desired, elementType);
   });
   for (const [name, element] of appliedById) if (!present.has(name)) merged.push(element);
-  return orderElements(merged, [...appliedById.keys()], [...present], identityOf);
+  return orderElements(merged, [...appliedById.keys()], [...present], identityOf, "last");
 }
 
 function identity(element: unknown, type: FieldType): string {

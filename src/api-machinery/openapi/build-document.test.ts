@@ -66,7 +66,7 @@ describe("buildOpenApiDocument", () => {
   it("requires what a manifest must have, and nothing that is defaulted", () => {
     expect(definition("io.k8s.api.apps.v1.DaemonSetSpec").required).toEqual(["selector", "template"]);
     expect(definition("io.k8s.api.core.v1.ContainerPort").required).toEqual(["containerPort"]);
-    expect(definition("io.k8s.api.apps.v1.DaemonSet").required).toEqual(["spec"]);
+    expect(definition("io.k8s.api.apps.v1.DaemonSet").required).toBeUndefined();
     expect(definition("io.k8s.api.core.v1.ConfigMap").required).toBeUndefined();
   });
 

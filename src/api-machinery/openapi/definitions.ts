@@ -1,6 +1,8 @@
 /** OpenAPI v2 definitions from the zod schemas of the kinds. */
+
 import type { z } from "zod";
 import { fieldsOf, isOptionalField, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
+import { omittedAtZero } from "../protobuf/numbered-fields.ts";
 
 /** A JSON schema as OpenAPI v2 has it, with Kubernetes' extensions. */
 export interface OpenApiSchema {
@@ -61,6 +63,9 @@ function definitionOf(definitions: Definitions, schema: Unwrapped): OpenApiSchem
   const isKind = Object.hasOwn(fields, "kind") && Object.hasOwn(fields, "metadata");
   const properties: Record<string, OpenApiSchema> = {};
   const required: string[] = [];
+  const omitted = omittedAtZero(schema.meta.definition ?? "");
+  const mayBeOmitted = (name: string, field: z.core.$ZodType) =>
+    omitted.includes(name) && unwrap(field).def.type === "object";
   for (const [name, field] of Object.entries(fields)) {
     const isImplied = isKind && (name === "metadata" || Object.hasOwn(typeFields, name));
     const fieldDescription = descriptions[name] ?? (isImplied ? typeFields[name] : undefined);
@@ -68,7 +73,7 @@ function definitionOf(definitions: Definitions, schema: Unwrapped): OpenApiSchem
       ...(fieldDescription === undefined ? {} : { description: fieldDescription }),
       ...schemaOf(definitions, field),
     };
-    if (!isOptionalField(field) && !isImplied) required.push(name);
+    if (!isOptionalField(field) && !isImplied && !mayBeOmitted(name, field)) required.push(name);
   }
   const { mapType } = schema.meta;
   return {

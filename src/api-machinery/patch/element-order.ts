@@ -1,12 +1,13 @@
 /**
- * Orders a merged list by a patch's `$setElementOrder`: first the elements it names, in its order. Elements that the
- * patch does not name stay where they were, ahead of new ones.
+ * Orders a merged list as Kubernetes does: the elements that a patch names come in its order. Another element comes before
+ * one of them only if it stood before it already, so that new elements come first. Server-side apply puts them last.
  */
 export function orderElements(
   elements: readonly unknown[],
   order: readonly unknown[],
   before: readonly unknown[],
   identityOf: (element: unknown) => unknown,
+  newOnes: "first" | "last" = "first",
 ): unknown[] {
   const orderRanks = ranksOf(order);
   const beforeRanks = ranksOf(before);
@@ -22,7 +23,7 @@ export function orderElements(
     // What was ahead of this element stays ahead of it.
     for (; next < unnamed.length; next += 1) {
       const other = rank(beforeRanks, unnamed[next]);
-      if (place !== undefined && other !== undefined && place < other) break;
+      if (place === undefined || other === undefined ? newOnes === "first" : place < other) break;
       ordered.push(unnamed[next]);
     }
     ordered.push(element);

@@ -78,8 +78,16 @@ function applyOperation(root: Root, operation: Operation): void {
       break;
     }
     case "test":
+      if (operation.value === null && lacksField(root.value, path)) break;
       if (!sameJson(valueAt(root.value, path), operation.value)) throw refusal(path, failedTest);
   }
+}
+
+/** Clients test for null to make sure that a field is absent. */
+function lacksField(document: unknown, pointer: string): boolean {
+  const parts = pointerParts(pointer);
+  const parent = valueAtParts(document, parts.slice(0, -1), pointer);
+  return parts.length > 0 && isPlainObject(parent) && !Object.hasOwn(parent, parts.at(-1) ?? "");
 }
 
 const failedTest = "the test failed";

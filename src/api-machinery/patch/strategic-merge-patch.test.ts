@@ -61,8 +61,8 @@ describe("applyStrategicMergePatch on a pod", () => {
         {
           name: "a",
           env: [
-            { name: "X", value: "1" },
             { name: "Y", value: "2" },
+            { name: "X", value: "1" },
           ],
           ports: [{ containerPort: 80, name: "web" }],
         },

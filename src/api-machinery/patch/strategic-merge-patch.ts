@@ -98,7 +98,9 @@ function mergeLists(
     if (place === undefined) places.set(identity, merged.push(mergeObjects({}, content, schema)) - 1);
     else merged[place] = mergeObjects(merged[place], content, schema);
   }
-  return deleted.size === 0 ? merged : merged.filter((element) => !deleted.has(identityOf(element, key)));
+  const kept = deleted.size === 0 ? merged : merged.filter((element) => !deleted.has(identityOf(element, key)));
+  const identify = (element: unknown) => keyOf(element, key);
+  return orderElements(kept, changes.map(identify), current.map(identify), identify);
 }
 
 /** Equal for elements whose keys are equal. */

@@ -2,9 +2,11 @@
  * Decodes a Protocol Buffers message into the JSON form of the object, for any kind. The kind's zod schema gives the
  * fields and their types, Kubernetes' tables the field numbers.
  */
+
 import type { z } from "zod";
 import { fieldsOf, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
 import { fieldNumbers } from "./field-numbers.ts";
+import { numberedFields } from "./numbered-fields.ts";
 import { readBase64, readNumber, readRawJson, readText, type ValueReader, wellKnownReaders } from "./value-readers.ts";
 import { bytesOf, MalformedProtobufError, type WireField, wireFields } from "./wire-reader.ts";
 
@@ -68,15 +70,14 @@ function planOf(schema: Unwrapped): Plan {
 /** How the fields of `definition`, which is the schema's own or one that it shows as its own, enter an object. */
 function takesOf(schema: Unwrapped, definition: string): [number, Take][] {
   const fields = fieldsOf(schema) ?? {};
-  const numbers = Object.hasOwn(fieldNumbers, definition) ? (fieldNumbers[definition] ?? "") : "";
-  return Array.from(numbers.matchAll(/(\+?)([^ =]+)=(\d+)(\??)/gu)).flatMap(([, plus, name = "", number, zero]) => {
-    if (plus === "+") {
-      const inner = new Map(takesOf(schema, definition.replace(/\w+$/u, name)));
+  return numberedFields(definition).flatMap(({ name, number, inlined, isOmittedAtZero }) => {
+    if (inlined !== undefined) {
+      const inner = new Map(takesOf(schema, inlined));
       const take: Take = (found, field, reading) => takeFields(inner, found, bytesOf(field), reading);
-      return [[Number(number), take]];
+      return [[number, take]];
     }
     const member = Object.hasOwn(fields, name) ? fields[name] : undefined;
-    return member === undefined ? [] : [[Number(number), takeOf(name, unwrap(member), zero === "?")]];
+    return member === undefined ? [] : [[number, takeOf(name, unwrap(member), isOmittedAtZero)]];
   });
 }
 

@@ -9,7 +9,7 @@ import {
   type Scalar,
   visit,
 } from "yaml";
-import { UnreadableTextError } from "./text-of-bytes.ts";
+import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
 
 export interface YamlDocument {
   /** Its scalars hold the text that was typed, and nothing else. */

@@ -2,8 +2,8 @@
 import { type Alias, isAlias, isMap, isScalar, isSeq, type Node, Scalar, type YAMLMap } from "yaml";
 import type { z } from "zod";
 import { elementSchema, fieldSchema, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
+import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
 import { type PlainValue, plainValue } from "./plain-value.ts";
-import { UnreadableTextError } from "./text-of-bytes.ts";
 import { refusingDepth, type YamlDocument } from "./yaml-document.ts";
 
 /** The number of values that aliases may add to a document. */

@@ -8,6 +8,7 @@ import { fieldsOf, type Unwrapped, unwrap } from "../meta/schema-walk.ts";
 import type { AnyResource } from "../resource.ts";
 import { type Around, fieldsWithoutEffect, type WithoutEffect } from "./fields-without-effect.ts";
 import { kindEffect } from "./kind-effects.ts";
+import { otherClusterWarnings } from "./other-clusters.ts";
 import { podWarnings } from "./pod-warnings.ts";
 import { byteWarnings } from "./typing-warnings.ts";
 
@@ -21,7 +22,7 @@ export function effectWarnings(resource: AnyResource, object: ApiObject): readon
   if (kindEffect(resource) === undefined) return [];
   const found: Found = new Map();
   collect(unwrap(resource.schema), { ...object, status: undefined }, "", [], found);
-  return [...found.values(), ...deprecations(object), ...sizeWarnings(object)];
+  return [...found.values(), ...deprecations(object), ...sizeWarnings(object), ...otherClusterWarnings(object)];
 }
 
 function sizeWarnings(object: ApiObject): readonly string[] {

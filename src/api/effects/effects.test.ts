@@ -49,13 +49,14 @@ const accepted = fieldsWithin(storedResources.filter(hasEffect));
 const readByNobody = [
   /^(ConfigMapNodeConfigSource|LeaseSpec|WindowsSecurityContextOptions)\./,
   /^(NodeSpec\.(configSource|externalID|providerID)|CustomResourceDefinitionSpec\.preserveUnknownFields)$/,
+  /^(CSIStorageCapacity|VolumeAttributesClass|FileKeySelector)\.|^EnvVarSource\.fileKeyRef$/,
   /^(CustomResourceConversion\.webhook|JobSpec\.manualSelector)$/,
   /^(Endpoint\.deprecatedTopology|Event\.related|Secret\.stringData|.*SecurityContext\.windowsOptions)$/,
 ];
 
 /** Names of fields without effect that the program reads all the same: another field's, or for another purpose. */
 const readForOtherReasons = new Set([
-  ...["claims", "clusterTrustBundle", "dataSource", "dataSourceRef", "glusterfs", "hints"],
+  ...["claims", "clusterTrustBundle", "csi", "dataSource", "dataSourceRef", "glusterfs", "hints"],
   ...[
     "image",
     "loadBalancerIP",
@@ -64,7 +65,9 @@ const readForOtherReasons = new Set([
     "name",
     "persistentVolumeReclaimPolicy",
     "priorityClassName",
+    "parameters",
     "spec",
+    "storageClassName",
     "sysctls",
   ],
 ]);

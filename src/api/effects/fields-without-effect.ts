@@ -21,7 +21,7 @@ export interface WithoutEffect {
 /** By OpenAPI definition and field, wherever the definition occurs. */
 export type FieldsWithoutEffect = Readonly<Record<string, Readonly<Record<string, WithoutEffect>>>>;
 
-const { core, discovery, flowcontrol } = definitionPrefix;
+const { core, discovery, flowcontrol, networking, storage } = definitionPrefix;
 
 const noLabels = "boards run without SELinux";
 
@@ -31,6 +31,8 @@ const podFields: FieldsWithoutEffect = {
     hostUsers: { instead: "the engine gives all containers the board's user ids", except: [true] },
     resourceClaims: { instead: "the engine has no drivers that give out devices" },
   },
+  [`${core}.Container`]: { restartPolicyRules: { instead: "the pod's restartPolicy decides" } },
+  [`${core}.EphemeralContainer`]: { restartPolicyRules: { instead: "such a container is never restarted" } },
   [`${core}.PodOS`]: { name: { instead: "boards run Linux", except: ["linux"] } },
   [`${core}.PodSecurityContext`]: {
     seLinuxOptions: { instead: noLabels },
@@ -61,6 +63,7 @@ const noSnapshots: WithoutEffect = {
   },
 };
 
+const noDrivers: WithoutEffect = { instead: "boards run no CSI drivers" };
 const samePriority: WithoutEffect = { instead: "all requests to the API have the same priority" };
 
 /** Fields of volumes, Services and workloads. */
@@ -74,6 +77,7 @@ const otherFields: FieldsWithoutEffect = {
   },
   [`${core}.VolumeProjection`]: {
     clusterTrustBundle: { instead: "the fleet has no such objects, so the pods do not start" },
+    podCertificate: { instead: "the fleet issues no such certificates, so the volume lacks these files" },
   },
   [`${core}.PersistentVolumeSpec`]: {
     ...unservedSources(persistentNetworkVolumeSources),
@@ -100,6 +104,15 @@ const otherFields: FieldsWithoutEffect = {
   },
   [`${flowcontrol}.FlowSchema`]: { spec: samePriority },
   [`${flowcontrol}.PriorityLevelConfiguration`]: { spec: samePriority },
+  [`${storage}.CSIDriver`]: { spec: noDrivers },
+  [`${storage}.CSINode`]: { spec: noDrivers },
+  [`${storage}.CSIStorageCapacity`]: { storageClassName: noDrivers },
+  [`${storage}.VolumeAttachment`]: { spec: noDrivers },
+  [`${storage}.VolumeAttributesClass`]: { parameters: { instead: noClasses } },
+  [`${networking}.IPAddress`]: { spec: { instead: "a Service may still get this address" } },
+  [`${networking}.ServiceCIDR`]: {
+    spec: { instead: "Services get addresses of the range that `bramble init` was given" },
+  },
   [`${discovery}.Endpoint`]: { hints: { instead: "all endpoints are used alike" } },
 };
 

@@ -6,8 +6,11 @@ export interface KindEffect {
   readonly usedBy: string;
 }
 
+const withoutDrivers: KindEffect = { usedBy: "clients only: boards run no CSI drivers" };
+
 /** By qualified plural, as in `deployments.apps`; all versions of a kind share its effect. */
 const effects: Readonly<Record<string, KindEffect>> = {
+  bindings: { usedBy: "the API server binds the pod that they name" },
   componentstatuses: { usedBy: "people; measured on request" },
   configmaps: { usedBy: "the boards: files and environment variables of pods" },
   endpoints: {
@@ -50,6 +53,13 @@ const effects: Readonly<Record<string, KindEffect>> = {
   "clusterroles.rbac.authorization.k8s.io": { usedBy: "the API server: access control" },
   "rolebindings.rbac.authorization.k8s.io": { usedBy: "the API server: access control" },
   "roles.rbac.authorization.k8s.io": { usedBy: "the API server: access control" },
+  "ipaddresses.networking.k8s.io": { usedBy: "clients only: the API server keeps the Services' addresses itself" },
+  "servicecidrs.networking.k8s.io": { usedBy: "clients only: the one named `kubernetes` shows the Services' range" },
+  "csidrivers.storage.k8s.io": withoutDrivers,
+  "csinodes.storage.k8s.io": withoutDrivers,
+  "csistoragecapacities.storage.k8s.io": withoutDrivers,
+  "volumeattachments.storage.k8s.io": withoutDrivers,
+  "volumeattributesclasses.storage.k8s.io": withoutDrivers,
   "storageclasses.storage.k8s.io": { usedBy: "the leader creates volumes on the boards' disks" },
   "mutatingadmissionpolicies.admissionregistration.k8s.io": {
     usedBy: "the API server changes objects by their expressions, where a binding names them",

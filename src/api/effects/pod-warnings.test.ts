@@ -5,7 +5,6 @@ import { parseOrRefuse } from "../parse-object.ts";
 import { effectWarnings } from "./effect-warnings.ts";
 
 const container = { name: "a", image: "i" };
-const mount = { name: "a", mountPath: "/a", mountPropagation: "Bidirectional" };
 
 function warningsOf(spec: object, annotations: object = {}): readonly string[] {
   const body = { metadata: { name: "x", annotations }, spec: { containers: [container], ...spec } };
@@ -22,9 +21,10 @@ it.each([
     'spec.containers[0].resources.requests[memory]: fractional byte value "128m" is invalid, must be an integer',
   ],
   [
-    { containers: [{ ...container, volumeMounts: [mount] }], volumes: [{ name: "a", emptyDir: {} }] },
-    "spec.containers[0].volumeMounts[0].mountPropagation: Kubernetes allows Bidirectional only in privileged containers; boards run this one, but it cannot mount anything without the capability SYS_ADMIN",
+    { containers: [{ ...container, ports: [{ containerPort: 80, hostIP: "10.0.0.1" }] }] },
+    "spec.containers[0].ports[0]: hostIP set without hostPort",
   ],
+  [{ imagePullSecrets: [{ name: "" }] }, 'spec.imagePullSecrets[0].name: invalid empty name ""'],
   [
     {
       initContainers: [
@@ -51,11 +51,6 @@ it("a variable may extend its former value, and memory may be given in whole byt
   ];
   const resources = { limits: { memory: "128M" }, requests: { memory: "64000000000m" } };
   expect(warningsOf({ containers: [{ ...container, env, resources }] })).toEqual([]);
-});
-
-it("a privileged container may pass its mounts on to the board", () => {
-  const containers = [{ ...container, securityContext: { privileged: true }, volumeMounts: [mount] }];
-  expect(warningsOf({ containers, volumes: [{ name: "a", emptyDir: {} }] })).toEqual([]);
 });
 
 it("annotations that fields have replaced are warned of, in pods and in templates", () => {

@@ -1,11 +1,12 @@
-/**
- * Warnings about pods that are valid but hardly meant so, or that name things as formerly: those of Kubernetes in its words,
- * and one about pods that it refuses.
- */
+/** Warnings about pods that are valid but hardly meant so, or that name things as formerly. */
+
 import { ownValue } from "../../lib/own-value.ts";
 import type { Container } from "../kinds/container.ts";
 import type { PodSpec } from "../kinds/pod-spec.ts";
 import { appArmorAnnotation } from "../kinds/security-context.ts";
+import type { Volume } from "../kinds/volume.ts";
+import { causesText } from "../validation/cause.ts";
+import { validateUnique } from "../validation/checks.ts";
 import { byteWarnings, typingWarnings } from "./typing-warnings.ts";
 
 const useField = (field: string) => `use the "${field}" field instead`;
@@ -48,9 +49,9 @@ export function podWarnings(
   for (const field of ["initContainers", "containers"] as const)
     for (const [index, container] of (spec[field] ?? []).entries())
       found.push(...containerWarnings(container, `${path}.${field}[${index}]`));
-  for (const [index, { emptyDir }] of (spec.volumes ?? []).entries())
-    found.push(...byteWarnings(emptyDir?.sizeLimit, `${path}.volumes[${index}].emptyDir.sizeLimit`));
-  return found;
+  for (const [index, volume] of (spec.volumes ?? []).entries())
+    found.push(...volumeWarnings(volume, `${path}.volumes[${index}]`));
+  return [...found, ...repetitionWarnings(spec, path)];
 }
 
 /** Manifests that serve old versions of Kubernetes, too, have an annotation as well as the field that replaced it. */
@@ -68,7 +69,7 @@ function hasFieldFor(annotation: string, spec: PodSpec): boolean {
 
 function containerWarnings(container: Container, path: string): string[] {
   const { env = [] } = container;
-  const found = mountWarnings(container, path);
+  const found = portWarnings(container, path);
   const names = new Set<string>();
   for (const [index, { name, value = "" }] of env.entries()) {
     const itself = `$(${name})`;
@@ -82,12 +83,43 @@ function containerWarnings(container: Container, path: string): string[] {
   return [...found, ...typingWarnings(container, path)];
 }
 
-/** Earlier releases accepted such pods, so they are not refused as by Kubernetes. */
-function mountWarnings({ securityContext, volumeMounts = [] }: Container, path: string): string[] {
-  if (securityContext?.privileged === true) return [];
-  return volumeMounts.flatMap(({ mountPropagation }, index) =>
-    mountPropagation === "Bidirectional"
-      ? `${path}.volumeMounts[${index}].mountPropagation: Kubernetes allows Bidirectional only in privileged containers; boards run this one, but it cannot mount anything without the capability SYS_ADMIN`
-      : [],
+/** Lists whose elements should differ, and names that should not be empty. */
+function repetitionWarnings({ imagePullSecrets = [], hostAliases = [] }: PodSpec, path: string): string[] {
+  const names = imagePullSecrets.map(({ name = "" }) => name);
+  const repeated = [
+    ...validateUnique(names, (index) => `${path}.imagePullSecrets[${index}].name`),
+    ...validateUnique(
+      hostAliases.map(({ ip }) => ip),
+      (index) => `${path}.hostAliases[${index}].ip`,
+    ),
+  ];
+  return [
+    ...repeated.map((cause) => causesText([cause])),
+    ...(names.includes("") ? [`${path}.imagePullSecrets[${names.indexOf("")}].name: invalid empty name ""`] : []),
+  ];
+}
+
+function volumeWarnings(
+  { emptyDir, gitRepo, secret, configMap, downwardAPI, projected }: Volume,
+  path: string,
+): string[] {
+  const sources = projected?.sources ?? [];
+  const files = [secret, configMap, downwardAPI].flatMap((source) => source?.items?.map((item) => item.path) ?? []);
+  const tokens = sources.flatMap(({ serviceAccountToken }) => serviceAccountToken?.path ?? []);
+  const [overlap] = validateUnique([...files, ...tokens], () => path);
+  const isEmpty = (source: object) => Object.values(source).every((member) => member === undefined);
+  return [
+    ...byteWarnings(emptyDir?.sizeLimit, `${path}.emptyDir.sizeLimit`),
+    ...(gitRepo === undefined
+      ? []
+      : [`${path}.gitRepo: deprecated in v1.11; clone into an emptyDir in an init container`]),
+    ...(overlap === undefined ? [] : [`${path}: overlapping paths: ${overlap.message}`]),
+    ...(sources.some(isEmpty) ? [`${path}.projected: one of the sources is empty`] : []),
+  ];
+}
+
+function portWarnings({ ports = [] }: Container, path: string): string[] {
+  return ports.flatMap(({ hostIP, hostPort }, index) =>
+    hostIP !== undefined && !hostPort ? `${path}.ports[${index}]: hostIP set without hostPort` : [],
   );
 }

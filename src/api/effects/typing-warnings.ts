@@ -1,7 +1,10 @@
 /** Warnings about valid values that are almost surely mistyped: units, names of images, and a word processor's signs. */
+
 import { ownValue } from "../../lib/own-value.ts";
 import type { Container } from "../kinds/container.ts";
+import type { ApiObject } from "../meta/object-meta.ts";
 import { quantityMilliValue } from "../meta/quantity.ts";
+import { dnsLabel, dnsSubdomain } from "../validation/names.ts";
 
 /** `amount` is memory or disk space, in its canonical text. */
 export function byteWarnings(amount: string | undefined, path: string): string[] {
@@ -50,4 +53,13 @@ function signWarnings(text: string, path: string): string[] {
   if (curlyQuote.test(text.charAt(0)) && curlyQuote.test(text.slice(-1)))
     return [`${path}: curly quotes do not quote, so they are a part of the value: use " or '`];
   return /^[\u2013\u2014]-?[a-z]/i.test(text) ? [`${path}: begins with a dash, but options begin with - or --`] : [];
+}
+
+/** For kinds whose names become the host names of pods. */
+export function hostnameWarnings({ metadata: { name } }: ApiObject): string[] {
+  if (name === "" || dnsLabel(name) === undefined || dnsSubdomain(name) !== undefined) return [];
+  const wrong = name.includes(".") ? "must not contain dots" : "must be no more than 63 characters";
+  return [
+    `metadata.name: this is used in Pod names and hostnames, which can result in surprising behavior; a DNS label is recommended: [${wrong}]`,
+  ];
 }

@@ -1,7 +1,18 @@
 /** Where a pod wants to run: node affinity, pod affinity, tolerations and spreading. */
+
 import { z } from "zod";
 import { labelSelectorSchema } from "../meta/label-selector.ts";
-import { define, definitionPrefix, int32, int32Value, int64, requiredText, text, textList } from "../meta/schema.ts";
+import {
+  choiceText,
+  define,
+  definitionPrefix,
+  int32,
+  int32Value,
+  int64,
+  requiredText,
+  text,
+  textList,
+} from "../meta/schema.ts";
 import { nodeSelectorSchema, nodeSelectorTermSchema } from "./node-selector.ts";
 
 const prefix = definitionPrefix.core;
@@ -12,7 +23,7 @@ const nodeAffinitySchema = define(`${prefix}.NodeAffinity`, "Which nodes the pod
     .array(
       define(`${prefix}.PreferredSchedulingTerm`, "A preference and its weight from 1 to 100.", {
         weight: int32Value,
-        preference: nodeSelectorTermSchema,
+        preference: nodeSelectorTermSchema.default({}),
       }),
     )
     .optional(),
@@ -79,6 +90,8 @@ export const tolerationSchema = define(
 );
 export type Toleration = z.infer<typeof tolerationSchema>;
 
+export const spreadPolicies = ["Honor", "Ignore"];
+
 export const topologySpreadConstraintSchema = define(
   `${prefix}.TopologySpreadConstraint`,
   "How evenly pods are spread.",
@@ -88,8 +101,8 @@ export const topologySpreadConstraintSchema = define(
     whenUnsatisfiable: z.enum(["DoNotSchedule", "ScheduleAnyway"]),
     labelSelector: labelSelectorSchema.optional(),
     minDomains: int32,
-    nodeAffinityPolicy: text,
-    nodeTaintsPolicy: text,
+    nodeAffinityPolicy: choiceText(spreadPolicies),
+    nodeTaintsPolicy: choiceText(spreadPolicies),
     matchLabelKeys: textList,
   },
 );

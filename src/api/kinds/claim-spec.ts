@@ -1,11 +1,14 @@
 /** The spec of a PersistentVolumeClaim, also used in templates for claims of pods. */
+
 import { z } from "zod";
 import { ownValue } from "../../lib/own-value.ts";
+import type { Column } from "../define-resource.ts";
 import { labelSelectorSchema } from "../meta/label-selector.ts";
 import { templateMetaSchema } from "../meta/object-meta.ts";
 import { compareQuantities } from "../meta/quantity.ts";
 import { define, definitionPrefix, pointerText, text } from "../meta/schema.ts";
 import { type Cause, forbidden, invalid, required } from "../validation/cause.ts";
+import { validateText } from "../validation/checks.ts";
 import { validateLabelSelector } from "../validation/label-selector.ts";
 import { dnsSubdomain } from "../validation/names.ts";
 import { typedLocalObjectReferenceSchema, typedObjectReferenceSchema } from "./references.ts";
@@ -45,7 +48,7 @@ export type ClaimSpec = z.infer<typeof claimSpecSchema>;
 
 export const claimTemplateSchema = define(`${prefix}.PersistentVolumeClaimTemplate`, "A claim to be made for a pod.", {
   metadata: templateMetaSchema.default({}),
-  spec: claimSpecSchema,
+  spec: claimSpecSchema.prefault({}),
 });
 
 /** Validates the spec of a claim, also in a template. */
@@ -64,3 +67,24 @@ export function validateClaimSpec(spec: ClaimSpec, path: string): Cause[] {
   if (wrong !== undefined) causes.push(invalid(`${path}.storageClassName`, name, wrong));
   return causes;
 }
+
+/** The newer rules, for the names of other objects. */
+export function validateClaimSources(spec: ClaimSpec, path: string): Cause[] {
+  return [
+    ...validateText(spec.volumeAttributesClassName || undefined, dnsSubdomain, `${path}.volumeAttributesClassName`),
+    ...(["dataSource", "dataSourceRef"] as const).flatMap((field) => {
+      const { apiGroup = "", kind = "PersistentVolumeClaim" } = spec[field] ?? {};
+      if (apiGroup !== "") return validateText(apiGroup, dnsSubdomain, `${path}.${field}.apiGroup`);
+      if (kind === "PersistentVolumeClaim" || field === "dataSource") return [];
+      return [
+        invalid(`${path}.${field}`, kind, "must be 'PersistentVolumeClaim' when referencing the default apiGroup"),
+      ];
+    }),
+  ];
+}
+
+export const attributesClassColumn: Column<{ readonly spec: Pick<ClaimSpec, "volumeAttributesClassName"> }> = {
+  name: "VolumeAttributesClass",
+  description: "The class of the volume's attributes.",
+  cell: ({ spec }) => spec.volumeAttributesClassName || "<unset>",
+};

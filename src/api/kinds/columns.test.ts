@@ -33,19 +33,21 @@ describe("columns", () => {
     Secret: "Name Type Data Age",
     ConfigMap: "Name Data Age",
     ServiceAccount: "Name Secrets Age",
-    PersistentVolume: "Name Capacity Access Modes Reclaim Policy Status Claim StorageClass Reason Age VolumeMode/wide",
-    PersistentVolumeClaim: "Name Status Volume Capacity Access Modes StorageClass Age VolumeMode/wide",
+    PersistentVolume:
+      "Name Capacity Access Modes Reclaim Policy Status Claim StorageClass VolumeAttributesClass Reason Age VolumeMode/wide",
+    PersistentVolumeClaim:
+      "Name Status Volume Capacity Access Modes StorageClass VolumeAttributesClass Age VolumeMode/wide",
     Deployment: "Name Ready Up-to-date Available Age Containers/wide Images/wide Selector/wide",
     ReplicaSet: "Name Desired Current Ready Age Containers/wide Images/wide Selector/wide",
     ReplicationController: "Name Desired Current Ready Age Containers/wide Images/wide Selector/wide",
     StatefulSet: "Name Ready Age Containers/wide Images/wide",
     PetSet: "Name Ready Age Containers/wide Images/wide",
     ControllerRevision: "Name Controller Revision Age",
-    Job: "Name Completions Duration Age Containers/wide Images/wide Selector/wide",
-    CronJob: "Name Schedule Suspend Active Last Schedule Age Containers/wide Images/wide Selector/wide",
+    Job: "Name Status Completions Duration Age Containers/wide Images/wide Selector/wide",
+    CronJob: "Name Schedule Timezone Suspend Active Last Schedule Age Containers/wide Images/wide Selector/wide",
     PodTemplate: "Name Containers Images Pod Labels",
     PodDisruptionBudget: "Name Min Available Max Unavailable Allowed Disruptions Age",
-    PriorityClass: "Name Value Global-Default Age",
+    PriorityClass: "Name Value Global-Default Age PreemptionPolicy",
     FlowSchema: "Name PriorityLevel MatchingPrecedence DistinguisherMethod Age MissingPL",
     PriorityLevelConfiguration: "Name Type NominalConcurrencyShares Queues HandSize QueueLengthLimit Age",
     RuntimeClass: "Name Handler Age",
@@ -58,7 +60,7 @@ describe("columns", () => {
     ValidatingWebhookConfiguration: "Name Webhooks Age",
     APIService: "Name Service Available Age",
     HorizontalPodAutoscaler: "Name Reference Targets MinPods MaxPods Replicas Age",
-    CertificateSigningRequest: "Name Age SignerName Requestor Condition",
+    CertificateSigningRequest: "Name Age SignerName Requestor RequestedDuration Condition",
     Ingress: "Name Class Hosts Address Ports Age",
     IngressClass: "Name Controller Parameters Age",
     NetworkPolicy: "Name Pod-Selector Age",
@@ -66,7 +68,14 @@ describe("columns", () => {
     Service: "Name Type Cluster-IP External-IP Port(s) Age Selector/wide",
     Endpoints: "Name Endpoints Age",
     LimitRange: "Name Created At",
-    ResourceQuota: "Name Age Request Limit",
+    ResourceQuota: "Name Request Limit Age",
+    IPAddress: "Name ParentRef",
+    ServiceCIDR: "Name CIDRs Age",
+    CSIDriver: "Name AttachRequired PodInfoOnMount StorageCapacity TokenRequests RequiresRepublish Modes Age",
+    CSINode: "Name Drivers Age",
+    CSIStorageCapacity: "Name StorageClassName Capacity",
+    VolumeAttachment: "Name Attacher PV Node Attached Age",
+    VolumeAttributesClass: "Name DriverName Age",
     Lease: "Name Holder Age",
     Role: "Name Created At",
     ClusterRole: "Name Created At",
@@ -175,7 +184,12 @@ describe("a pod's row", () => {
   ];
   it.each(cases)("%s", (_, podSpec, status, text, readyText, restarts) => {
     const row = cells(podResource, { metadata, spec: podSpec, status });
-    expect([row["Status"], row["Ready"], row["Restarts"], row["Age"]]).toEqual([text, readyText, restarts, "5m3s"]);
+    expect([row["Status"], row["Ready"], row["Restarts"], row["Age"]]).toEqual([
+      text,
+      readyText,
+      `${restarts}`,
+      "5m3s",
+    ]);
   });
 
   it("being deleted", () => {
@@ -245,7 +259,7 @@ describe("rows of other kinds", () => {
       "Last Seen": "3s",
       Object: "pod/a",
       Source: "agent, b1",
-      Count: "1",
+      Count: 1,
     });
     const volume = {
       metadata: { name: "v" },

@@ -39,7 +39,7 @@ export const configMapResource: Resource<ConfigMap> = defineResource<ConfigMap>(
     {
       name: "Data",
       description: "How many keys there are.",
-      cell: ({ data, binaryData }) => `${keyCount(data, binaryData)}`,
+      cell: ({ data, binaryData }) => keyCount(data, binaryData),
     },
     ageColumn,
   ],

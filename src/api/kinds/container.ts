@@ -1,8 +1,10 @@
 /** A container of a pod, as desired. */
+
 import { z } from "zod";
 import { quantitySchema } from "../meta/quantity.ts";
 import {
   atomic,
+  choiceText,
   define,
   definitionPrefix,
   flag,
@@ -10,6 +12,7 @@ import {
   int32Value,
   mergeList,
   requiredText,
+  setOf,
   text,
   textList,
 } from "../meta/schema.ts";
@@ -43,6 +46,14 @@ const envVarSchema = define(
       resourceFieldRef: resourceFieldSelectorSchema.optional(),
       configMapKeyRef: configMapKeySelectorSchema.optional(),
       secretKeyRef: secretKeySelectorSchema.optional(),
+      fileKeyRef: atomic(
+        define(`${prefix}.FileKeySelector`, "Selects a key of a file in one of the pod's volumes.", {
+          volumeName: requiredText,
+          path: requiredText,
+          key: requiredText,
+          optional: flag,
+        }),
+      ).optional(),
     }).optional(),
   },
   {
@@ -80,6 +91,8 @@ const containerPortSchema = define(
 );
 export type ContainerPort = z.infer<typeof containerPortSchema>;
 
+export const mountPropagations = ["Bidirectional", "HostToContainer", "None"];
+
 const volumeMountSchema = define(
   `${prefix}.VolumeMount`,
   "One of the pod's volumes within a container.",
@@ -89,7 +102,7 @@ const volumeMountSchema = define(
     recursiveReadOnly: text,
     mountPath: requiredText,
     subPath: text,
-    mountPropagation: text,
+    mountPropagation: choiceText(mountPropagations),
     subPathExpr: text,
   },
   {
@@ -103,6 +116,14 @@ export type VolumeMount = z.infer<typeof volumeMountSchema>;
 const volumeDeviceSchema = define(`${prefix}.VolumeDevice`, "A block volume within a container.", {
   name: requiredText,
   devicePath: requiredText,
+});
+
+const restartRuleSchema = define(`${prefix}.ContainerRestartRule`, "What is done when a container ends in one way.", {
+  action: requiredText,
+  exitCodes: define(`${prefix}.ContainerRestartRuleOnExitCodes`, "Exit codes that the rule is for.", {
+    operator: requiredText,
+    values: setOf(int32Value).optional(),
+  }).optional(),
 });
 
 /** `latest`, and an image without a tag, is pulled always; anything else only where it is missing. */
@@ -131,6 +152,7 @@ const shape = {
   resources: resourceRequirementsSchema.default({}),
   resizePolicy: z.array(containerResizePolicySchema).optional(),
   restartPolicy: text,
+  restartPolicyRules: z.array(restartRuleSchema).optional(),
   volumeMounts: mergeList(volumeMountSchema, "mountPath").optional(),
   volumeDevices: mergeList(volumeDeviceSchema, "devicePath").optional(),
   livenessProbe: probeSchema.optional(),

@@ -20,7 +20,6 @@ const podDefaults = {
   dnsPolicy: "ClusterFirst",
   securityContext: {},
   schedulerName: "default-scheduler",
-  enableServiceLinks: true,
 };
 const containerDefaults = {
   resources: {},
@@ -40,6 +39,7 @@ describe("a minimal object", () => {
       metadata: { ...metadata, generation: 1 },
       spec: {
         ...podDefaults,
+        enableServiceLinks: true,
         volumes: [{ name: "v", emptyDir: {} }],
         containers: [
           {

@@ -54,7 +54,7 @@ const endpointsSchema = define(
 );
 export type Endpoints = z.infer<typeof endpointsSchema>;
 
-export const endpointsResource: Resource<Endpoints> = defineResource<Endpoints>({
+const resource = defineResource<Endpoints>({
   group: "",
   version: "v1",
   kind: "Endpoints",
@@ -69,6 +69,12 @@ export const endpointsResource: Resource<Endpoints> = defineResource<Endpoints>(
   ],
   validate: validateEndpoints,
 });
+
+export const endpointsResource: Resource<Endpoints> = {
+  ...resource,
+  deprecationWarning: "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice",
+  deprecatedSinceMinor: 33,
+};
 
 const shownMax = 3;
 

@@ -7,6 +7,7 @@ import { typeMeta } from "../meta/type-meta.ts";
 import { age } from "../printing.ts";
 import type { Resource } from "../resource.ts";
 import { type Cause, invalid } from "../validation/cause.ts";
+import { pathSegment } from "../validation/names.ts";
 import { objectReferenceSchema } from "./references.ts";
 
 const prefix = definitionPrefix.core;
@@ -19,7 +20,7 @@ export const eventSchema = define(
   {
     ...typeMeta("v1", "Event"),
     metadata: objectMetaSchema,
-    involvedObject: objectReferenceSchema,
+    involvedObject: objectReferenceSchema.default({}),
     reason: text,
     message: text,
     source: eventSourceSchema.default({}),
@@ -70,7 +71,7 @@ const eventColumns: readonly Column<Event>[] = [
     wide: true,
     cell: (event, nowMs) => age(event.firstTimestamp ?? event.eventTime, nowMs),
   },
-  { name: "Count", description: "How often it happened.", wide: true, cell: (event) => `${countOf(event)}` },
+  { name: "Count", description: "How often it happened.", wide: true, cell: countOf },
   { name: "Name", description: "The event's name.", wide: true, cell: ({ metadata }) => metadata.name },
 ];
 
@@ -101,6 +102,7 @@ export const eventResource: Resource<Event> = defineResource<Event>({
   namespaced: true,
   schema: eventSchema,
   backing: "events",
+  nameRule: pathSegment,
   columns: eventColumns,
   fields: {
     "involvedObject.kind": ({ involvedObject }) => involvedObject.kind,

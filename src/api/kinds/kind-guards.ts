@@ -15,6 +15,7 @@ import type {
 import type { CustomResourceDefinition } from "./apiextensions/custom-resource-definition.ts";
 import type { ApiService } from "./apiregistration/api-service.ts";
 import type { CertificateSigningRequest } from "./certificates/certificate-signing-request.ts";
+import type { ConfigMap } from "./config-map.ts";
 import type { Endpoints } from "./endpoints.ts";
 import type { LimitRange } from "./limit-range.ts";
 import type { Namespace } from "./namespace.ts";
@@ -41,6 +42,7 @@ function guard<T extends ApiObject>(apiVersion: T["apiVersion"], kind: T["kind"]
   return (object: ApiObject): object is T => object.kind === kind && object.apiVersion === apiVersion;
 }
 
+export const isConfigMap = guard<ConfigMap>("v1", "ConfigMap");
 export const isPod = guard<Pod>("v1", "Pod");
 export const isNamespace = guard<Namespace>("v1", "Namespace");
 export const isNode = guard<Node>("v1", "Node");

@@ -1,5 +1,8 @@
 import { z } from "zod";
 import { define, definitionPrefix, int32Value, pointerText, text } from "../meta/schema.ts";
+import type { Cause } from "../validation/cause.ts";
+import { validateEach } from "../validation/checks.ts";
+import { validateIpAddress } from "../validation/network.ts";
 
 const prefix = definitionPrefix.core;
 
@@ -24,3 +27,14 @@ export const loadBalancerStatusSchema = define(`${prefix}.LoadBalancerStatus`, "
     .optional(),
 });
 export type LoadBalancerStatus = z.infer<typeof loadBalancerStatusSchema>;
+
+/** Of a Service or an Ingress. */
+export function validateBalancerAddresses({
+  ingress,
+}: {
+  readonly ingress?: readonly { readonly ip?: string | undefined }[] | undefined;
+}): Cause[] {
+  return validateEach(ingress, "status.loadBalancer.ingress", ({ ip }, path) =>
+    ip === undefined ? [] : validateIpAddress(ip, `${path}.ip`),
+  );
+}

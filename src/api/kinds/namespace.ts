@@ -7,7 +7,8 @@ import { time } from "../meta/time.ts";
 import { typeMeta } from "../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
-import { dnsLabel } from "../validation/names.ts";
+import { validateText } from "../validation/checks.ts";
+import { dnsLabel, labelKey } from "../validation/names.ts";
 
 const prefix = definitionPrefix.core;
 const nameLabel = "kubernetes.io/metadata.name";
@@ -38,7 +39,7 @@ const namespaceSchema = define(
 );
 export type Namespace = z.infer<typeof namespaceSchema>;
 
-export const namespaceResource: Resource<Namespace> = defineResource<Namespace>({
+const resource = defineResource<Namespace>({
   group: "",
   version: "v1",
   kind: "Namespace",
@@ -55,9 +56,17 @@ export const namespaceResource: Resource<Namespace> = defineResource<Namespace>(
   ],
   fields: { "status.phase": ({ status }) => status.phase },
   initialStatus: () => ({ phase: "Active" }),
+  validateSubmitted: ({ spec }) =>
+    (spec.finalizers ?? []).flatMap((name) => validateText(name, labelKey, "spec.finalizers")),
   // The name as a label lets selectors of namespaces choose one by name.
   derive: (namespace) => {
     const { metadata } = namespace;
     return { ...namespace, metadata: { ...metadata, labels: { ...metadata.labels, [nameLabel]: metadata.name } } };
   },
 });
+
+/** No single request may delete them all. */
+export const namespaceResource: Resource<Namespace> = {
+  ...resource,
+  verbs: resource.verbs.filter((verb) => verb !== "deletecollection"),
+};

@@ -75,6 +75,17 @@ export const nodeStatusSchema = define(
       .optional(),
     volumesInUse: textList,
     volumesAttached: z.array(attachedVolumeSchema).optional(),
+    runtimeHandlers: z
+      .array(
+        define(`${prefix}.NodeRuntimeHandler`, "A runtime that the board has.", {
+          name: z.string().default(""),
+          features: define(`${prefix}.NodeRuntimeHandlerFeatures`, "What the runtime can do.", {
+            recursiveReadOnlyMounts: flag,
+            userNamespaces: flag,
+          }).optional(),
+        }),
+      )
+      .optional(),
     features: define(`${prefix}.NodeFeatures`, "What the board's runtime can do.", {
       supplementalGroupsPolicy: flag,
     }).optional(),

@@ -7,11 +7,18 @@ import { typeMeta } from "../meta/type-meta.ts";
 import { ageColumn, nameColumn, orNone } from "../printing.ts";
 import type { Resource } from "../resource.ts";
 import { type Cause, duplicate, forbidden, invalid } from "../validation/cause.ts";
+import { validateUnique } from "../validation/checks.ts";
 import { labelKey, labelValue } from "../validation/names.ts";
 import { nodeStatusSchema } from "./node-status.ts";
 import { taintSchema } from "./taint.ts";
 
 const prefix = definitionPrefix.core;
+
+/** The two fields are one. */
+function withBothRanges<S extends { podCIDR?: string | undefined; podCIDRs?: string[] | undefined }>(spec: S): S {
+  const { podCIDRs = [], podCIDR = podCIDRs[0] } = spec;
+  return podCIDR === undefined ? spec : { ...spec, podCIDR, podCIDRs: podCIDRs.length === 0 ? [podCIDR] : podCIDRs };
+}
 
 export const nodeSchema = define(
   `${prefix}.Node`,
@@ -44,7 +51,9 @@ export const nodeSchema = define(
         unschedulable: "Keeps new pods away; set by `kubectl cordon`.",
         taints: "Keep pods away that do not tolerate them.",
       },
-    ).default({}),
+    )
+      .overwrite(withBothRanges)
+      .default({}),
     status: nodeStatusSchema.prefault({}),
   },
   { spec: "Desired state.", status: "Current state; written by the fleet." },
@@ -139,6 +148,7 @@ export const nodeResource: Resource<Node> = defineResource<Node>({
   // A board registers itself together with its status.
   initialStatus: ({ status }) => status,
   validate: validateNode,
+  validateSubmitted: ({ spec }) => validateUnique(spec.podCIDRs ?? [], () => "spec.podCIDRs"),
   validateUpdate: validateNodeUpdate,
 });
 

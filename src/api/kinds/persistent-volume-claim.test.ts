@@ -6,6 +6,7 @@ const claimOf = (storage: string) =>
   parseOrRefuse(persistentVolumeClaimResource, {
     metadata: { name: "data", namespace: "default" },
     spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage } } },
+    status: { phase: "Bound" },
   });
 
 it.each([

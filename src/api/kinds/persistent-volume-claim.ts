@@ -11,7 +11,13 @@ import { typeMeta } from "../meta/type-meta.ts";
 import { accessModesText, ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
 import { type Cause, forbidden } from "../validation/cause.ts";
-import { accessModeSchema, claimSpecSchema, validateClaimSpec } from "./claim-spec.ts";
+import {
+  accessModeSchema,
+  attributesClassColumn,
+  claimSpecSchema,
+  validateClaimSources,
+  validateClaimSpec,
+} from "./claim-spec.ts";
 import { resourceList } from "./resource-requirements.ts";
 
 const prefix = definitionPrefix.core;
@@ -36,6 +42,14 @@ export const claimStatusSchema = define(
     allocatedResources: resourceList,
     allocatedResourceStatuses: stringMap,
     currentVolumeAttributesClassName: pointerText,
+    modifyVolumeStatus: define(
+      `${prefix}.ModifyVolumeStatus`,
+      "How far a change of the volume's attributes has come.",
+      {
+        targetVolumeAttributesClassName: text,
+        status: z.enum(["InProgress", "Infeasible", "Pending"]),
+      },
+    ).optional(),
   },
 );
 
@@ -45,7 +59,7 @@ export const persistentVolumeClaimSchema = define(
   {
     ...typeMeta("v1", "PersistentVolumeClaim"),
     metadata: objectMetaSchema,
-    spec: claimSpecSchema,
+    spec: claimSpecSchema.prefault({}),
     status: claimStatusSchema.default({}),
   },
   { spec: "Desired state.", status: "Current state; written by the fleet." },
@@ -79,22 +93,27 @@ export const persistentVolumeClaimResource: Resource<PersistentVolumeClaim> = de
       cell: ({ spec, status }) => (spec.volumeName === undefined ? "" : accessModesText(status.accessModes)),
     },
     { name: "StorageClass", description: "The class of storage.", cell: ({ spec }) => spec.storageClassName ?? "" },
+    attributesClassColumn,
     ageColumn,
     { name: "VolumeMode", description: "Filesystem or Block.", wide: true, cell: ({ spec }) => spec.volumeMode },
   ],
   initialStatus: () => ({ phase: "Pending" }),
   validate: ({ spec }) => validateClaimSpec(spec, "spec"),
+  validateSubmitted: ({ spec }) => validateClaimSources(spec, "spec"),
+  answersWithDeleted: true,
   validateUpdate: validateClaimUpdate,
 });
 
 /** A claim may be bound, and given its default class once. Admission decides whether it may ask for more. */
 function validateClaimUpdate(next: PersistentVolumeClaim, current: PersistentVolumeClaim): Cause[] {
   const causes: Cause[] = [];
-  const mutable = { resources: undefined, volumeAttributesClassName: undefined };
+  const isBound = current.status.phase === "Bound";
+  const mutable = isBound ? { resources: undefined, volumeAttributesClassName: undefined } : {};
   const bindable = current.spec.volumeName === undefined ? { volumeName: undefined } : {};
   const classable = current.spec.storageClassName === undefined ? { storageClassName: undefined } : {};
   const kept = { ...mutable, ...bindable, ...classable };
-  if (!sameJson({ ...next.spec, ...kept }, { ...current.spec, ...kept }))
+  const fixedPart = ({ spec }: PersistentVolumeClaim) => ({ ...spec, ...kept, limits: spec.resources.limits });
+  if (!sameJson(fixedPart(next), fixedPart(current)))
     causes.push(
       forbidden(
         "spec",

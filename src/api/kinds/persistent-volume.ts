@@ -9,7 +9,11 @@ import { typeMeta } from "../meta/type-meta.ts";
 import { accessModesText, ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
 import { type Cause, forbidden, invalid, required } from "../validation/cause.ts";
+import { validateText } from "../validation/checks.ts";
+import { dnsSubdomain } from "../validation/names.ts";
 import { immutable } from "../validation/object-meta.ts";
+import { boardLabel } from "../volume-names.ts";
+import { attributesClassColumn } from "./claim-spec.ts";
 import { persistentVolumeSourceNames, persistentVolumeSpecSchema } from "./persistent-volume-spec.ts";
 import { validateNodeSelector } from "./validate-affinity.ts";
 import { validateHostPath, validateNfs } from "./validate-volumes.ts";
@@ -22,7 +26,7 @@ export const persistentVolumeSchema = define(
   {
     ...typeMeta("v1", "PersistentVolume"),
     metadata: objectMetaSchema,
-    spec: persistentVolumeSpecSchema,
+    spec: persistentVolumeSpecSchema.prefault({}),
     status: define(`${prefix}.PersistentVolumeStatus`, "Whether the volume serves a claim.", {
       phase: z.enum(["Pending", "Available", "Bound", "Released", "Failed"]).optional(),
       message: text,
@@ -66,13 +70,19 @@ export const persistentVolumeResource: Resource<PersistentVolume> = defineResour
     },
     { name: "Claim", description: "The claim that the volume serves.", cell: claimText },
     { name: "StorageClass", description: "The class of storage.", cell: ({ spec }) => spec.storageClassName ?? "" },
+    attributesClassColumn,
     { name: "Reason", description: "Why the volume is in its state.", cell: ({ status }) => status.reason ?? "" },
     ageColumn,
     { name: "VolumeMode", description: "Filesystem or Block.", wide: true, cell: ({ spec }) => spec.volumeMode },
   ],
   initialStatus: () => ({ phase: "Pending" }),
+  answersWithDeleted: true,
   validate: validatePersistentVolume,
+  validateSubmitted: ({ spec }) => validateText(spec.storageClassName, dnsSubdomain, "spec.storageClassName"),
   validateUpdate: (next, current) => [
+    ...(mayMove(current, next)
+      ? []
+      : immutable("spec.nodeAffinity", next.spec.nodeAffinity, current.spec.nodeAffinity)),
     ...immutable("spec.volumeMode", next.spec.volumeMode, current.spec.volumeMode),
     ...persistentVolumeSourceNames.flatMap((name) =>
       immutable(`spec.${name}`, sourceOf(next, name), sourceOf(current, name)).map(({ field }) =>
@@ -81,6 +91,12 @@ export const persistentVolumeResource: Resource<PersistentVolume> = defineResour
     ),
   ],
 });
+
+/** `bramble volume move` takes the fleet's own volumes to another board. */
+function mayMove(current: PersistentVolume, next: PersistentVolume): boolean {
+  const isOwn = ({ metadata }: PersistentVolume) => ownValue(metadata.labels, boardLabel) !== undefined;
+  return current.spec.nodeAffinity === undefined || isOwn(current) || isOwn(next);
+}
 
 function claimText({ spec: { claimRef } }: PersistentVolume): string {
   return claimRef === undefined ? "" : `${claimRef.namespace ?? ""}/${claimRef.name ?? ""}`;

@@ -16,6 +16,7 @@ export function withPodDefaults(spec: PodSpec): PodSpec {
   const { initContainers, resources } = spec;
   return {
     ...spec,
+    enableServiceLinks: spec.enableServiceLinks ?? true,
     containers: spec.containers.map(complete),
     ...(initContainers === undefined ? {} : { initContainers: initContainers.map(complete) }),
     ...(resources === undefined ? {} : { resources: requestLimits(resources) }),
@@ -23,8 +24,8 @@ export function withPodDefaults(spec: PodSpec): PodSpec {
 }
 
 /**
- * Empty text and 0 stand for the default where they mean nothing themselves. Templates keep them, so that a template's
- * name does not change with what is read into it.
+ * Empty text and 0 stand for the default where they mean nothing themselves. Templates of earlier releases have
+ * them, and keep them, so that their hashes do not change.
  */
 export function withFilledDefaults(spec: PodSpec): PodSpec {
   const fill = (container: Container): Container => {

@@ -1,7 +1,9 @@
 /** The spec of a pod: its containers, its volumes, and the nodes it may run on. */
+
 import { z } from "zod";
 import {
   atomicMap,
+  choiceText,
   define,
   definitionPrefix,
   flag,
@@ -83,8 +85,8 @@ export const podSpecSchema = define(
       )
       .optional(),
     runtimeClassName: pointerText,
-    enableServiceLinks: z.boolean().default(true),
-    preemptionPolicy: text,
+    enableServiceLinks: flag,
+    preemptionPolicy: choiceText(["Never", "PreemptLowerPriority"]),
     overhead: resourceList,
     topologySpreadConstraints: mergeList(topologySpreadConstraintSchema, "topologyKey", {
       listMapKeys: ["topologyKey", "whenUnsatisfiable"],

@@ -1,4 +1,5 @@
 /** The status of a pod, as its board reports it. */
+
 import { z } from "zod";
 import { conditionStatusSchema } from "../meta/condition.ts";
 import {
@@ -9,6 +10,7 @@ import {
   int32Value,
   int64,
   int64Value,
+  mapList,
   mergeList,
   requiredText,
   text,
@@ -81,6 +83,16 @@ const containerStatusSchema = define(`${prefix}.ContainerStatus`, "What became o
       supplementalGroups: z.array(int64Value).optional(),
     }).optional(),
   }).optional(),
+  allocatedResourcesStatus: mergeList(
+    define(`${prefix}.ResourceStatus`, "The devices that the container has for one request.", {
+      name: requiredText,
+      resources: mapList(
+        define(`${prefix}.ResourceHealth`, "Whether a device works.", { resourceID: requiredText, health: text }),
+        "resourceID",
+      ).optional(),
+    }),
+    "name",
+  ).optional(),
   stopSignal: text,
 });
 export type ContainerStatus = z.infer<typeof containerStatusSchema>;
@@ -115,6 +127,20 @@ export const podStatusSchema = define(
       }),
       "name",
       { retainKeys: true },
+    ).optional(),
+    extendedResourceClaimStatus: define(
+      `${prefix}.PodExtendedResourceClaimStatus`,
+      "The claim that was made for the pod's extended resources.",
+      {
+        requestMappings: z.array(
+          define(`${prefix}.ContainerExtendedResourceRequest`, "Which request of the claim serves a container.", {
+            containerName: requiredText,
+            resourceName: requiredText,
+            requestName: requiredText,
+          }),
+        ),
+        resourceClaimName: requiredText,
+      },
     ).optional(),
   },
   {

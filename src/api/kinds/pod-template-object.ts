@@ -25,6 +25,7 @@ export const podTemplateResource: Resource<PodTemplate> = defineResource<PodTemp
   plural: "podtemplates",
   namespaced: true,
   schema: podTemplateSchema,
+  answersWithDeleted: true,
   columns: [
     nameColumn,
     { ...containersColumn<PodTemplate>(({ template }) => template), wide: false },

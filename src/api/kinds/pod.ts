@@ -1,11 +1,14 @@
 import type { z } from "zod";
 import { type Column, defineResource } from "../define-resource.ts";
+import { hostnameWarnings } from "../effects/typing-warnings.ts";
 import { isConditionTrue } from "../meta/condition.ts";
 import { objectMetaSchema } from "../meta/object-meta.ts";
 import { define, definitionPrefix } from "../meta/schema.ts";
 import { typeMeta } from "../meta/type-meta.ts";
 import { ageColumn, nameColumn, orNone } from "../printing.ts";
 import type { Resource } from "../resource.ts";
+import { validateEach } from "../validation/checks.ts";
+import { validateIpAddress } from "../validation/network.ts";
 import { ofGeneration } from "./pod-conditions.ts";
 import { withFilledDefaults, withPodDefaults } from "./pod-defaults.ts";
 import { podSpecSchema } from "./pod-spec.ts";
@@ -31,7 +34,7 @@ const podColumns: readonly Column<Pod>[] = [
   nameColumn,
   { name: "Ready", description: "Ready containers of all.", cell: readyText },
   { name: "Status", description: "What the pod does, or what keeps it from running.", cell: podStatusText },
-  { name: "Restarts", type: "integer", description: "How often containers were restarted.", cell: restartCount },
+  { name: "Restarts", description: "How often containers were restarted.", cell: (pod) => `${restartCount(pod)}` },
   ageColumn,
   { name: "IP", description: "The pod's address.", wide: true, cell: ({ status }) => orNone(status.podIP) },
   { name: "Node", description: "The pod's board.", wide: true, cell: ({ spec }) => orNone(spec.nodeName) },
@@ -145,12 +148,14 @@ export const podResource: Resource<Pod> = defineResource<Pod>({
   columns: podColumns,
   fields: {
     "spec.nodeName": ({ spec }) => spec.nodeName,
+    "spec.host": ({ spec }) => spec.nodeName,
     "spec.restartPolicy": ({ spec }) => spec.restartPolicy,
     "spec.schedulerName": ({ spec }) => spec.schedulerName,
     "spec.serviceAccountName": ({ spec }) => spec.serviceAccountName,
     "spec.hostNetwork": ({ spec }) => String(spec.hostNetwork ?? false),
     "status.phase": ({ status }) => status.phase,
     "status.podIP": ({ status }) => status.podIP,
+    "status.podIPs": ({ status }) => status.podIP,
     "status.nominatedNodeName": ({ status }) => status.nominatedNodeName,
   },
   desired: ({ spec }) => spec,
@@ -160,6 +165,10 @@ export const podResource: Resource<Pod> = defineResource<Pod>({
     qosClass: qosClassOf(pod),
     ...(isGated(pod) && { conditions: [ofGeneration(pod.metadata.generation, gatedCondition)] }),
   }),
+  answersWithDeleted: true,
   validate: validatePod,
+  validateSubmitted: ({ status }) =>
+    validateEach(status.podIPs, "status.podIPs", ({ ip }, path) => validateIpAddress(ip, path)),
+  warnings: hostnameWarnings,
   validateUpdate: validatePodUpdate,
 });

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { parseOrRefuse } from "../parse-object.ts";
 import { cells, created, createErrors, kindUnderTest, updateErrors } from "../testing/kind-under-test.ts";
 import { tokenRequestSchema, validateTokenRequest } from "./authentication/token-request.ts";
 
@@ -169,9 +170,8 @@ describe("a CertificateSigningRequest", () => {
 
   it("stays what was asked", () => {
     const other = { metadata: fleet, spec: { ...spec, usages: ["server auth"] } };
-    expect(updateErrors(signing, { metadata: fleet, spec }, other)).toEqual([
-      expect.stringMatching(/^spec: Invalid value: .*: field is immutable$/),
-    ]);
+    const [current, next] = [parseOrRefuse(signing, { metadata: fleet, spec }), parseOrRefuse(signing, other)];
+    expect(signing.prepareForUpdate(next, current)).toMatchObject({ spec: { usages: spec.usages } });
   });
 
   it.each([

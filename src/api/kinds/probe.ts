@@ -33,7 +33,12 @@ const httpGetActionSchema = define(
     host: text,
     scheme: z.enum(["HTTP", "HTTPS"]).default("HTTP"),
     httpHeaders: z
-      .array(define(`${prefix}.HTTPHeader`, "A header of the request.", { name: requiredText, value: z.string() }))
+      .array(
+        define(`${prefix}.HTTPHeader`, "A header of the request.", {
+          name: requiredText,
+          value: z.string().default(""),
+        }),
+      )
       .optional(),
   },
   { host: "The address to ask; the pod's own where absent.", port: "The port's number or name." },
@@ -78,7 +83,7 @@ export type Probe = z.infer<typeof probeSchema>;
 
 const lifecycleHandlerSchema = define(`${prefix}.LifecycleHandler`, "What is done at a turn of a container's life.", {
   ...handlers,
-  sleep: define(`${prefix}.SleepAction`, "Waits.", { seconds: int64Value }).optional(),
+  sleep: define(`${prefix}.SleepAction`, "Waits.", { seconds: int64Value.default(0) }).optional(),
 });
 export type LifecycleHandler = z.infer<typeof lifecycleHandlerSchema>;
 

@@ -1,5 +1,6 @@
 import type { z } from "zod";
 import { defineResource } from "../define-resource.ts";
+import { hostnameWarnings } from "../effects/typing-warnings.ts";
 import { objectMetaSchema } from "../meta/object-meta.ts";
 import { atomicMap, count, define, definitionPrefix, int32, int32Value, int64 } from "../meta/schema.ts";
 import { typeMeta } from "../meta/type-meta.ts";
@@ -98,6 +99,7 @@ export const replicationControllerResource: Resource<ReplicationController> = de
   fields: { "status.replicas": ({ status }) => `${status.replicas}` },
   desired: ({ spec }) => spec,
   initialStatus: () => ({ replicas: 0 }),
+  warnings: hostnameWarnings,
   validate: validateReplicationController,
 });
 

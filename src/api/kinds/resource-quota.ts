@@ -69,11 +69,12 @@ export const resourceQuotaResource: Resource<ResourceQuota> = defineResource<Res
   schema: resourceQuotaSchema,
   columns: [
     nameColumn,
-    ageColumn,
     { name: "Request", description: "What is used of what may be requested.", cell: (quota) => usage(quota, false) },
     { name: "Limit", description: "What is used of what may be limited to.", cell: (quota) => usage(quota, true) },
+    ageColumn,
   ],
   initialStatus: () => ({}),
+  answersWithDeleted: true,
   validate: validateResourceQuota,
   validateUpdate: validateResourceQuotaUpdate,
 });

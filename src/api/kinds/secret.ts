@@ -1,12 +1,13 @@
 import { z } from "zod";
+import { ownValue } from "../../lib/own-value.ts";
 import { defineResource } from "../define-resource.ts";
-import { base64OfText } from "../meta/base64.ts";
+import { base64OfText, textOfBase64 } from "../meta/base64.ts";
 import { objectMetaSchema } from "../meta/object-meta.ts";
-import { bytesMap, define, definitionPrefix, flag, stringMap } from "../meta/schema.ts";
+import { bytesMap, define, definitionPrefix, flag, isPlainObject, stringMap } from "../meta/schema.ts";
 import { typeMeta } from "../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
-import { type Cause, required } from "../validation/cause.ts";
+import { type Cause, invalid, required } from "../validation/cause.ts";
 import { keyCount, validateBase64, validateImmutable, validateSize } from "../validation/keyed-data.ts";
 import { immutable } from "../validation/object-meta.ts";
 
@@ -40,13 +41,15 @@ export const secretResource: Resource<Secret> = defineResource<Secret>({
   columns: [
     nameColumn,
     { name: "Type", description: "What the secret is for.", cell: ({ type }) => type },
-    { name: "Data", description: "How many keys there are.", cell: ({ data }) => `${keyCount(data)}` },
+    { name: "Data", description: "How many keys there are.", cell: ({ data }) => keyCount(data) },
     ageColumn,
   ],
   fields: { type: ({ type }) => type },
   complete: (secret) => ({ ...secret, type: secret.type || "Opaque" }),
   derive: withStringData,
   validate: validateSecret,
+  validateSubmitted: validateContent,
+  warnings: pemWarnings,
   validateUpdate: (next, current) => [
     ...immutable("type", next.type, current.type),
     ...validateImmutable(next, current, ["data"]),
@@ -76,4 +79,42 @@ function validateSecret({ data, type }: Secret): Cause[] {
     ...validateSize(undefined, data, "data"),
     ...missing.map((key) => required(`data[${key}]`)),
   ];
+}
+
+/** Messages never show the content. */
+function validateContent({ data, type }: Secret): Cause[] {
+  if (type === "kubernetes.io/basic-auth") {
+    const keys = ["username", "password"];
+    return keys.some((key) => ownValue(data, key) !== undefined) ? [] : keys.map((key) => required(`data[${key}]`));
+  }
+  const [key = ""] = type.startsWith("kubernetes.io/docker") ? (keysOfTypes.get(type) ?? []) : [];
+  const content = ownValue(data, key);
+  if (content === undefined || isJsonObject(textOfBase64(content))) return [];
+  return [
+    invalid(
+      `data[${key}]`,
+      "<secret contents redacted>",
+      "must be a JSON object, as `kubectl create secret docker-registry` makes it",
+    ),
+  ];
+}
+
+/** Boards also read JSON that an editor saved with a byte order mark, or as UTF-16. */
+function isJsonObject(text: string): boolean {
+  try {
+    return isPlainObject(JSON.parse(text.replace(/^[^{]{0,4}|\0/g, "")));
+  } catch {
+    return false;
+  }
+}
+
+function pemWarnings(secret: Secret): string[] {
+  if (secret.type !== "kubernetes.io/tls") return [];
+  const { data } = withStringData(secret);
+  return ["tls.crt", "tls.key"].flatMap((key) => {
+    const content = ownValue(data, key) ?? "";
+    return content === "" || textOfBase64(content).includes("-----BEGIN ")
+      ? []
+      : `data[${key}]: failed to find any PEM data`;
+  });
 }

@@ -1,8 +1,23 @@
 /** Privileges and identities of pods and their containers. */
+
 import { z } from "zod";
-import { define, definitionPrefix, flag, int64, int64Value, requiredText, text, textList } from "../meta/schema.ts";
+import {
+  choiceText,
+  define,
+  definitionPrefix,
+  flag,
+  int64,
+  int64Value,
+  requiredText,
+  text,
+  textList,
+} from "../meta/schema.ts";
 
 const prefix = definitionPrefix.core;
+
+export const procMounts = ["Default", "Unmasked"];
+export const groupPolicies = ["Merge", "Strict"];
+export const fsGroupChangePolicies = ["Always", "OnRootMismatch"];
 
 const seLinuxOptionsSchema = define(`${prefix}.SELinuxOptions`, "SELinux labels of a container.", {
   user: text,
@@ -49,7 +64,7 @@ export const securityContextSchema = define(
     runAsNonRoot: flag,
     readOnlyRootFilesystem: flag,
     allowPrivilegeEscalation: flag,
-    procMount: text,
+    procMount: choiceText(procMounts),
     seccompProfile: seccompProfileSchema.optional(),
     appArmorProfile: appArmorProfileSchema.optional(),
   },
@@ -73,12 +88,17 @@ export const podSecurityContextSchema = define(
     runAsGroup: int64,
     runAsNonRoot: flag,
     supplementalGroups: z.array(int64Value).optional(),
-    supplementalGroupsPolicy: text,
+    supplementalGroupsPolicy: choiceText(groupPolicies),
     fsGroup: int64,
     sysctls: z
-      .array(define(`${prefix}.Sysctl`, "A kernel parameter of the pod.", { name: requiredText, value: z.string() }))
+      .array(
+        define(`${prefix}.Sysctl`, "A kernel parameter of the pod.", {
+          name: requiredText,
+          value: z.string().default(""),
+        }),
+      )
       .optional(),
-    fsGroupChangePolicy: text,
+    fsGroupChangePolicy: choiceText(fsGroupChangePolicies),
     seccompProfile: seccompProfileSchema.optional(),
     appArmorProfile: appArmorProfileSchema.optional(),
     seLinuxChangePolicy: text,

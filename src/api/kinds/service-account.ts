@@ -30,12 +30,13 @@ export const serviceAccountResource: Resource<ServiceAccount> = defineResource<S
   namespaced: true,
   schema: serviceAccountSchema,
   subresources: ["token"],
+  answersWithDeleted: true,
   columns: [
     nameColumn,
     {
       name: "Secrets",
       description: "How many secrets the account has.",
-      cell: ({ secrets = [] }) => `${secrets.length}`,
+      cell: ({ secrets = [] }) => secrets.length,
     },
     ageColumn,
   ],

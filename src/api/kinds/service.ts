@@ -10,7 +10,7 @@ import { dns1035Label } from "../validation/names.ts";
 import { loadBalancerStatusSchema } from "./load-balancer-status.ts";
 import { restoreService } from "./restore-service.ts";
 import { serviceSpecSchema } from "./service-spec.ts";
-import { validateService, validateServiceUpdate } from "./validate-service.ts";
+import { validateService, validateServiceUpdate, validateSubmittedService } from "./validate-service.ts";
 
 const prefix = definitionPrefix.core;
 
@@ -76,7 +76,13 @@ export const serviceResource: Resource<Service> = defineResource<Service>({
   columns: serviceColumns,
   fields: { "spec.clusterIP": ({ spec }) => spec.clusterIP, "spec.type": ({ spec }) => spec.type },
   initialStatus: () => ({ loadBalancer: {} }),
+  answersWithDeleted: true,
   restore: restoreService,
   validate: validateService,
+  validateSubmitted: validateSubmittedService,
+  warnings: ({ spec }) =>
+    spec.externalName !== undefined && spec.type !== "ExternalName"
+      ? ['spec.externalName is ignored when spec.type is not "ExternalName"']
+      : [],
   validateUpdate: validateServiceUpdate,
 });

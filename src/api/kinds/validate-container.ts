@@ -1,9 +1,11 @@
 /** Validates the containers of a pod. */
+
 import { parseQuantity } from "../meta/quantity.ts";
 import { type Cause, duplicate, forbidden, invalid, notFound, notSupported, required } from "../validation/cause.ts";
 import { dnsLabel, envVarName, labelKey, portName } from "../validation/names.ts";
 import type { Container, EnvVar } from "./container.ts";
 import type { LifecycleHandler, Probe } from "./probe.ts";
+import type { ResourceRequirements } from "./resource-requirements.ts";
 import { validateResizePolicy } from "./validate-resize.ts";
 import type { Volume } from "./volume.ts";
 
@@ -42,7 +44,7 @@ export function validateContainer(
     ...validateEnvFrom(container, path),
     ...validateMounts(container, path, volumes),
     ...validateDevices(container, path, volumes),
-    ...validateResources(container, path),
+    ...validateResources(container.resources, `${path}.resources`),
     ...validateResizePolicy(container, path),
     ...validateProbes(container, path),
     ...validateSecurity(container, `${path}.securityContext`),
@@ -80,6 +82,8 @@ function validateVariable({ name, value, valueFrom }: EnvVar, path: string): Cau
   if (wrong !== undefined) causes.push(invalid(`${path}.name`, name, wrong));
   if (valueFrom === undefined) return causes;
   const at = `${path}.valueFrom`;
+  if (valueFrom.fileKeyRef !== undefined)
+    return [forbidden(`${at}.fileKeyRef`, "boards cannot read variables from files: use a ConfigMap or a Secret")];
   const sources = Object.values(valueFrom).filter((source) => source !== undefined).length;
   if (sources === 0)
     causes.push(
@@ -154,14 +158,14 @@ function validateDevices(container: Container, path: string, volumes: readonly V
   return causes;
 }
 
-function validateResources({ resources }: Container, path: string): Cause[] {
+export function validateResources(resources: ResourceRequirements, path: string): Cause[] {
   const causes: Cause[] = [];
   for (const list of ["limits", "requests"] as const)
     for (const [name, text] of Object.entries(resources[list] ?? {})) {
-      const at = `${path}.resources.${list}`;
+      const at = `${path}.${list}`;
       if (!standardResources.has(name) && !name.startsWith("hugepages-")) {
         const wrong = labelKey(name) ?? (name.includes("/") ? undefined : "must be a standard resource for containers");
-        if (wrong !== undefined) causes.push(invalid(at, name, wrong));
+        if (wrong !== undefined) causes.push(invalid(`${at}[${name}]`, name, wrong));
       }
       if ((parseQuantity(text)?.nano ?? 0n) < 0n)
         causes.push(invalid(`${at}[${name}]`, text, "must be greater than or equal to 0"));
@@ -170,9 +174,7 @@ function validateResources({ resources }: Container, path: string): Cause[] {
     const limit = Object.hasOwn(resources.limits ?? {}, name) ? resources.limits?.[name] : undefined;
     if (limit === undefined) continue;
     if ((parseQuantity(request)?.nano ?? 0n) > (parseQuantity(limit)?.nano ?? 0n))
-      causes.push(
-        invalid(`${path}.resources.requests`, request, `must be less than or equal to ${name} limit of ${limit}`),
-      );
+      causes.push(invalid(`${path}.requests`, request, `must be less than or equal to ${name} limit of ${limit}`));
   }
   return causes;
 }

@@ -33,7 +33,10 @@ export function validatePodSpec(spec: PodSpec, path: string): Cause[] {
     );
   if (spec.dnsPolicy === "None" && (spec.dnsConfig?.nameservers ?? []).length === 0)
     causes.push(
-      required(`${path}.dnsConfig.nameservers`, "must provide at least one DNS nameserver when `dnsPolicy` is None"),
+      required(
+        `${path}.dnsConfig${spec.dnsConfig === undefined ? "" : ".nameservers"}`,
+        "must provide at least one DNS nameserver when `dnsPolicy` is None",
+      ),
     );
   return causes;
 }

@@ -16,9 +16,12 @@ export function validateSelectedTemplate(
   ofPods: string,
 ): Cause[] {
   const causes = validateLabelSelector(selector, "spec.selector");
-  if (Object.keys(selector.matchLabels ?? {}).length + (selector.matchExpressions ?? []).length === 0)
+  if (
+    causes.length === 0 &&
+    Object.keys(selector.matchLabels ?? {}).length + (selector.matchExpressions ?? []).length === 0
+  )
     causes.push(invalid("spec.selector", selector, `empty selector is invalid for ${word}`));
-  else if (!matchesLabelSelector(selector, template.metadata.labels))
+  else if (causes.length === 0 && !matchesLabelSelector(selector, template.metadata.labels))
     causes.push(
       invalid(
         `${templatePath}.metadata.labels`,

@@ -1,9 +1,13 @@
 /** Validates Services and their updates. */
+
 import { sameJson } from "../../lib/same-json.ts";
 import { type Cause, forbidden, invalid, required } from "../validation/cause.ts";
-import { dnsSubdomain } from "../validation/names.ts";
+import { validateChoice, validateText } from "../validation/checks.ts";
+import { dnsSubdomain, labelKey } from "../validation/names.ts";
 import { validateCidr } from "../validation/network.ts";
 import { validateLabels } from "../validation/object-meta.ts";
+import type { LoadBalancerStatus } from "./load-balancer-status.ts";
+import { validateBalancerAddresses } from "./load-balancer-status.ts";
 import { checksHealth } from "./service-needs.ts";
 import { isReachedFromOutside, type ServiceSpec } from "./service-spec.ts";
 import { validateServiceAddresses } from "./validate-service-addresses.ts";
@@ -34,6 +38,18 @@ export function validateService({ spec }: WithSpec): Cause[] {
       ),
     );
   return causes;
+}
+
+export function validateSubmittedService({
+  spec,
+  status,
+}: WithSpec & { readonly status: { readonly loadBalancer: LoadBalancerStatus } }): Cause[] {
+  const distributions = ["PreferClose", "PreferSameZone", "PreferSameNode"];
+  return [
+    ...validateText(spec.loadBalancerClass, labelKey, "spec.loadBalancerClass"),
+    ...validateChoice(spec.trafficDistribution, distributions, "spec.trafficDistribution"),
+    ...validateBalancerAddresses(status.loadBalancer),
+  ];
 }
 
 function validateExternalName({
@@ -84,7 +100,18 @@ function validateTraffic(spec: ServiceSpec): Cause[] {
 
 /** A Service keeps its allocated addresses and ports as long as it needs them. */
 export function validateServiceUpdate(next: WithSpec, current: WithSpec): Cause[] {
-  return [...keptAddress(next.spec, current.spec), ...keptHealthPort(next.spec, current.spec)];
+  return [
+    ...keptAddress(next.spec, current.spec),
+    ...keptHealthPort(next.spec, current.spec),
+    ...keptClass(next.spec, current.spec),
+  ];
+}
+
+function keptClass(next: ServiceSpec, current: ServiceSpec): Cause[] {
+  const { loadBalancerClass } = next;
+  const isKept =
+    next.type !== "LoadBalancer" || current.type !== "LoadBalancer" || loadBalancerClass === current.loadBalancerClass;
+  return isKept ? [] : [invalid("spec.loadBalancerClass", loadBalancerClass, "may not change once set")];
 }
 
 function keptAddress(next: ServiceSpec, current: ServiceSpec): Cause[] {

@@ -1,10 +1,10 @@
 /** Validates the topology spread constraints of a pod. */
-import { type Cause, duplicate, forbidden, invalid, notSupported } from "../validation/cause.ts";
-import { validateLabelSelector } from "../validation/label-selector.ts";
-import { labelKey } from "../validation/names.ts";
-import type { TopologySpreadConstraint } from "./affinity.ts";
 
-const policies = ["Honor", "Ignore"];
+import { type Cause, duplicate, forbidden, invalid } from "../validation/cause.ts";
+import { validateChoice } from "../validation/checks.ts";
+import { validateLabelSelector } from "../validation/label-selector.ts";
+import type { TopologySpreadConstraint } from "./affinity.ts";
+import { spreadPolicies } from "./affinity.ts";
 
 export function validateSpread(constraints: readonly TopologySpreadConstraint[], path: string): Cause[] {
   const known = new Set<string>();
@@ -20,10 +20,8 @@ export function validateSpread(constraints: readonly TopologySpreadConstraint[],
 }
 
 function validateConstraint(constraint: TopologySpreadConstraint, path: string): Cause[] {
-  const { maxSkew, topologyKey, minDomains, whenUnsatisfiable, labelSelector, matchLabelKeys = [] } = constraint;
+  const { maxSkew, minDomains, whenUnsatisfiable, labelSelector, matchLabelKeys = [] } = constraint;
   const causes = validateLabelSelector(labelSelector, `${path}.labelSelector`);
-  const wrong = labelKey(topologyKey);
-  if (wrong !== undefined) causes.push(invalid(`${path}.topologyKey`, topologyKey, wrong));
   if (maxSkew < 1) causes.push(invalid(`${path}.maxSkew`, maxSkew, "must be greater than zero"));
   if (minDomains !== undefined && minDomains < 1)
     causes.push(invalid(`${path}.minDomains`, minDomains, "must be greater than 0"));
@@ -31,11 +29,8 @@ function validateConstraint(constraint: TopologySpreadConstraint, path: string):
     const detail = `can only use minDomains if whenUnsatisfiable=DoNotSchedule, not ${whenUnsatisfiable}`;
     causes.push(invalid(`${path}.minDomains`, minDomains, detail));
   }
-  for (const field of ["nodeAffinityPolicy", "nodeTaintsPolicy"] as const) {
-    const policy = constraint[field];
-    if (policy !== undefined && !policies.includes(policy))
-      causes.push(notSupported(`${path}.${field}`, policy, policies));
-  }
+  for (const field of ["nodeAffinityPolicy", "nodeTaintsPolicy"] as const)
+    causes.push(...validateChoice(constraint[field], spreadPolicies, `${path}.${field}`));
   if (matchLabelKeys.length > 0 && labelSelector === undefined)
     causes.push(forbidden(`${path}.matchLabelKeys`, "must not be specified when labelSelector is not set"));
   return causes;

@@ -1,6 +1,7 @@
 /** Validates the volumes of a pod. */
+
 import { type Cause, duplicate, forbidden, invalid, notSupported, required } from "../validation/cause.ts";
-import { configKey, dnsLabel } from "../validation/names.ts";
+import { dnsLabel } from "../validation/names.ts";
 import { validateClaimSpec } from "./claim-spec.ts";
 import { type Volume, volumeSourceNames } from "./volume.ts";
 
@@ -94,22 +95,18 @@ interface File {
 }
 
 function validateFiles(files: readonly File[], defaultMode: number, path: string): Cause[] {
-  const causes: Cause[] = [];
-  if (!isMode(defaultMode)) causes.push(invalid(`${path}.defaultMode`, defaultMode, modeDetail));
+  const causes = validateMode(defaultMode, `${path}.defaultMode`);
   for (const [index, file] of files.entries()) {
     const at = `${path}.items[${index}]`;
-    const wrong = file.key === undefined ? undefined : configKey(file.key);
-    if (wrong !== undefined) causes.push(invalid(`${at}.key`, file.key, wrong));
     if (file.path.startsWith("/")) causes.push(invalid(`${at}.path`, file.path, "must be a relative path"));
     if (file.path.split("/").includes("..")) causes.push(invalid(`${at}.path`, file.path, "must not contain '..'"));
     else if (file.path.startsWith("..")) causes.push(invalid(`${at}.path`, file.path, "must not start with '..'"));
-    if (file.mode !== undefined && !isMode(file.mode)) causes.push(invalid(`${at}.mode`, file.mode, modeDetail));
+    causes.push(...validateMode(file.mode ?? 0, `${at}.mode`));
   }
   return causes;
 }
 
-const modeDetail = "must be a number between 0 and 0777 (octal), both inclusive";
-
-function isMode(mode: number): boolean {
-  return mode >= 0 && mode <= modeMax;
+export function validateMode(mode: number, path: string): Cause[] {
+  if (mode >= 0 && mode <= modeMax) return [];
+  return [invalid(path, mode, "must be a number between 0 and 0777 (octal), both inclusive")];
 }

@@ -265,7 +265,7 @@ describe("other kinds", () => {
     ],
     ["v1", "ConfigMap", { metadata, data: { a: "" }, binaryData: { a: "" } }, ["data[a]: Invalid value"]],
     ["v1", "ConfigMap", { metadata, data: { a: "x".repeat(1_048_577) } }, ["Too long"]],
-    ["v1", "Secret", { metadata, data: { a: "no base64" } }, ["data[a]: Invalid value"]],
+    ["v1", "Secret", { metadata, data: { a: "no base64" } }, ["data.a: Invalid value"]],
     [
       "v1",
       "Secret",

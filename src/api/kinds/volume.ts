@@ -63,6 +63,14 @@ const projectionSchema = define(`${prefix}.VolumeProjection`, "One of several so
     optional: flag,
     path: requiredText,
   }).optional(),
+  podCertificate: define(`${prefix}.PodCertificateProjection`, "A key and a certificate for the pod.", {
+    signerName: requiredText,
+    keyType: requiredText,
+    maxExpirationSeconds: int32,
+    credentialBundlePath: text,
+    keyPath: text,
+    certificateChainPath: text,
+  }).optional(),
 });
 export type VolumeProjection = z.infer<typeof projectionSchema>;
 

@@ -28,3 +28,21 @@ export function base64OfBytes(bytes: Uint8Array): string {
   }
   return parts.join("");
 }
+
+/** The bytes of valid base64 as UTF-8. */
+export function textOfBase64(base64: string): string {
+  return new TextDecoder().decode(bytesOfBase64(base64));
+}
+
+export function bytesOfBase64(base64: string): Uint8Array {
+  const bytes = new Uint8Array(Math.max(0, base64ByteLength(base64)));
+  for (let [at, bits, count, place] = [0, 0, 0, 0]; place < bytes.length; at += 1) {
+    bits = ((bits << 6) | alphabet.indexOf(base64.charAt(at))) & 0xffff;
+    count += 6;
+    if (count < 8) continue;
+    count -= 8;
+    bytes[place] = bits >> count;
+    place += 1;
+  }
+  return bytes;
+}

@@ -2,7 +2,9 @@
  * The building blocks of API schemas: zod for shape and defaults, with annotations for OpenAPI and strategic merge
  * patches.
  */
+
 import { z } from "zod";
+import { isBase64 } from "./base64.ts";
 
 /** How a strategic merge patch treats a list or an object; without one, lists are replaced and objects merged. */
 export type PatchStrategy = "merge" | "replace" | "retainKeys";
@@ -134,6 +136,13 @@ export const text = z
   .string()
   .transform((value) => (value === "" ? undefined : value))
   .optional();
+/** As `text`, with these values in OpenAPI. Validation checks them, so that an object with another one can still be changed. */
+export function choiceText(choices: readonly string[]) {
+  return annotate(z.string(), { openapi: { type: "string", enum: choices } })
+    .transform((value) => (value === "" ? undefined : value))
+    .optional();
+}
+
 /** A string whose empty value means something other than its absence. */
 export const pointerText = z.string().optional();
 export const requiredText = z.string().min(1);
@@ -186,7 +195,9 @@ export function isPlainObject(value: unknown): value is Record<string, unknown> 
 }
 
 /** Bytes in base64. */
-export const bytes = annotate(z.string(), { openapi: { type: "string", format: "byte" } });
+export const bytes = annotate(z.string().refine(isBase64, { error: "must be base64", params: { malformed: true } }), {
+  openapi: { type: "string", format: "byte" },
+});
 /** Bytes in base64 by key. */
 export const bytesMap = mapOf(bytes).optional();
 export const stringMap = mapOf(z.string()).optional();

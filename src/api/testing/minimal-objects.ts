@@ -7,6 +7,7 @@ const template = { metadata: { labels }, spec: { containers: [container] } };
 const jobTemplate = { spec: { containers: [container], restartPolicy: "Never" } };
 const scaleTargetRef = { kind: "Deployment", name: "web", apiVersion: "apps/v1" };
 const selector = { matchLabels: labels };
+const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
 const roleRef = { kind: "ClusterRole", name: "view" };
 const webhook = {
   ...{ name: "a.b.example.com", clientConfig: { url: "https://a.example.com/" } },
@@ -33,6 +34,24 @@ const apiService = {
 
 /** By `apiVersion/kind`. */
 export const minimalObjects: Readonly<Record<string, object>> = {
+  "networking.k8s.io/v1/IPAddress": {
+    metadata: { name: "10.43.0.7" },
+    spec: { parentRef: { resource: "services", name: "web" } },
+  },
+  "networking.k8s.io/v1/ServiceCIDR": { metadata: fleet, spec: { cidrs: ["10.44.0.0/24"] } },
+  "storage.k8s.io/v1/CSIDriver": { metadata: fleet },
+  "storage.k8s.io/v1/CSINode": { metadata: fleet },
+  "storage.k8s.io/v1/CSIStorageCapacity": { metadata, storageClassName: "local" },
+  "storage.k8s.io/v1/VolumeAttachment": {
+    metadata: fleet,
+    spec: { attacher: "example.com", nodeName: "b1", source: { persistentVolumeName: "web" } },
+  },
+  "storage.k8s.io/v1/VolumeAttributesClass": {
+    metadata: fleet,
+    driverName: "example.com",
+    parameters: { speed: "high" },
+  },
+  "v1/Binding": { metadata, target: { name: "b1" } },
   "v1/ComponentStatus": { metadata: fleet },
   "v1/ConfigMap": { metadata },
   "v1/Endpoints": { metadata, subsets: [{ addresses: [{ ip: "10.42.1.7" }], ports: [{ port: 80 }] }] },
@@ -46,7 +65,7 @@ export const minimalObjects: Readonly<Record<string, object>> = {
   },
   "v1/PersistentVolumeClaim": {
     metadata,
-    spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+    spec: claim,
   },
   "v1/Pod": { metadata, spec: { containers: [container] } },
   "v1/PodTemplate": { metadata, template },
@@ -61,7 +80,7 @@ export const minimalObjects: Readonly<Record<string, object>> = {
   "apps/v1/ReplicaSet": { metadata, spec: { selector, template } },
   "apps/v1/StatefulSet": {
     metadata,
-    spec: { selector, template, volumeClaimTemplates: [{ metadata: { name: "data" } }] },
+    spec: { selector, template, volumeClaimTemplates: [{ metadata: { name: "data" }, spec: claim }] },
   },
   "batch/v1/CronJob": { metadata, spec: { schedule: "*/5 * * * *", jobTemplate: { spec: { template: jobTemplate } } } },
   "batch/v1/Job": { metadata: { ...metadata, uid: "u" }, spec: { template: jobTemplate } },

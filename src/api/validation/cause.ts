@@ -21,6 +21,13 @@ export interface Cause extends StatusCause {
   readonly message: string;
   /** `spec.containers[0].image` */
   readonly field: string;
+  /** See `tolerated`. */
+  readonly isTolerated?: true;
+}
+
+/** For input that Kubernetes refuses, and with which an earlier release did something sensible: it gets a warning. */
+export function tolerated(causes: readonly Cause[]): Cause[] {
+  return causes.map((cause) => ({ ...cause, isTolerated: true }));
 }
 
 const shownCharactersMax = 256;

@@ -90,3 +90,19 @@ export const portName: TextRule = (text) => {
   if (text.startsWith("-") || text.endsWith("-")) return "must not begin or end with a hyphen";
   return undefined;
 };
+
+/** `example.com/ingress`: who does something. */
+export const domainPath: TextRule = (text) => {
+  const [domain = "", ...rest] = text.split("/");
+  const isPath = dnsSubdomain(domain) === undefined && rest.join("/") !== "";
+  return isPath ? undefined : 'must be a domain-prefixed path (such as "acme.io/foo")';
+};
+
+/** A path that stays within the directory that it begins in. */
+export const innerPath: TextRule = (text) => {
+  if (text.startsWith("/")) return "must be a relative path";
+  return text.split("/").includes("..") ? "must not contain '..'" : undefined;
+};
+
+/** A CSI driver, whose name may have capitals. */
+export const driverName: TextRule = (text) => (text.length > 63 ? tooLong(63) : dnsSubdomain(text.toLowerCase()));

@@ -1,7 +1,9 @@
 /** Validates an object's metadata, and changes of it. */
+
 import { sameJson } from "../../lib/same-json.ts";
 import type { ObjectMeta, TemplateMeta } from "../meta/object-meta.ts";
-import { type Cause, forbidden, invalid, required, tooLong } from "./cause.ts";
+import { type Cause, forbidden, invalid, required, tolerated, tooLong } from "./cause.ts";
+import { validateEach } from "./checks.ts";
 import { dnsLabel, labelKey, labelValue, type TextRule } from "./names.ts";
 
 const annotationsBytesMax = 256 * 1024;
@@ -22,6 +24,21 @@ export function validateObjectMeta(meta: ObjectMeta, namespaced: boolean, nameRu
   causes.push(...validateLabelsAndAnnotations(meta, "metadata"), ...validateOwners(meta));
   for (const finalizer of meta.finalizers ?? []) check("metadata.finalizers", finalizer, labelKey, causes);
   return causes;
+}
+
+const standardFinalizers = ["kubernetes", "orphan", "foregroundDeletion"];
+
+export function validateSubmittedMeta({ finalizers }: ObjectMeta): Cause[] {
+  if (finalizers === undefined) return [];
+  const causes = tolerated(validateEach(finalizers, "metadata.finalizers", validateFinalizer));
+  if (!finalizers.includes("orphan") || !finalizers.includes("foregroundDeletion")) return causes;
+  const detail = "finalizer orphan and foregroundDeletion cannot be both set";
+  return [...causes, invalid("metadata.finalizers", finalizers, detail)];
+}
+
+function validateFinalizer(name: string, path: string): Cause[] {
+  if (name.includes("/") || standardFinalizers.includes(name)) return [];
+  return [invalid(path, name, "name is neither a standard finalizer name nor is it fully qualified")];
 }
 
 function check(field: string, value: string, rule: TextRule, causes: Cause[]): void {

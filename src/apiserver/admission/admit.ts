@@ -2,6 +2,7 @@
  * Admission: additions to objects that need more than the object itself, and refusals that depend on the rest of the
  * fleet.
  */
+
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { guardProviderSettings } from "../authentication/oidc/guard-provider-settings.ts";
@@ -18,6 +19,7 @@ import {
   type SideWrites,
   type ValidatingStep,
 } from "./admission.ts";
+import { checkFleetNames } from "./check-fleet-names.ts";
 import { checkPolicyTypes } from "./check-policy-types.ts";
 import { claimExpansion } from "./claim-expansion.ts";
 import { classOfIngress } from "./class-of-ingress.ts";
@@ -33,12 +35,14 @@ import { firstServiceAccount, serviceAccountOfPod } from "./service-account.ts";
 import { allocateToService } from "./service-allocation.ts";
 import { warnOfEffects } from "./warn-of-effects.ts";
 import { warnOfIngresses } from "./warn-of-ingresses.ts";
+import { warnOfMissingNames } from "./warn-of-missing-names.ts";
 
 /** In this order: each sees what those before it made of the object. */
 const mutatingSteps: readonly MutatingStep[] = [
   classOfIngress,
   warnOfEffects,
   warnOfIngresses,
+  warnOfMissingNames,
   nameRequester,
   contentFinalizer,
   defaultStorageClass,
@@ -60,6 +64,7 @@ const validatingSteps: readonly ValidatingStep[] = [
   oneDefaultPriority,
   podSecurity,
   claimExpansion,
+  checkFleetNames,
   limitBounds,
 ];
 

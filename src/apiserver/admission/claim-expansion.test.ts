@@ -15,7 +15,7 @@ beforeEach(async () => {
 
 it.each([
   ["grows", "Bound", 200, undefined],
-  ["grows", "Pending", 403, /Only bound persistent volume claims can be expanded/],
+  ["grows", "Pending", 422, /immutable after creation except resources.requests .* for bound claims/],
   ["fixed", "Bound", 403, /only dynamically provisioned pvc can be resized and the storageclass/],
 ])("a claim of the class %s that is %s may grow: %i", async (storageClassName, phase, status, message) => {
   const spec = (storage: string) => ({

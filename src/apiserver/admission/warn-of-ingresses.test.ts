@@ -24,7 +24,7 @@ it("warns of annotations that the boards do not obey, in every class that they s
     [middlewares]: "default-password@kubernetescrd",
     "haproxy.org/timeout-server": "5s",
     "cert-manager.io/cluster-issuer": "letsencrypt",
-    "nginx.ingress.kubernetes.io/app-root": "/admin",
+    "nginx.ingress.kubernetes.io/enable-opentelemetry": "/admin",
     "nginx.ingress.kubernetes.io/proxy-body-size": "much",
     "nginx.ingress.kubernetes.io/proxy-read-timeout": "31536000",
     "nginx.ingress.kubernetes.io/affinity": "cookie",
@@ -33,7 +33,7 @@ it("warns of annotations that the boards do not obey, in every class that they s
     "haproxy.org/timeout-server has no effect: it is for another Ingress controller",
     "nginx.ingress.kubernetes.io/proxy-read-timeout is too large: the maximum of 2147483 seconds applies",
     "nginx.ingress.kubernetes.io/proxy-body-size has no effect: its value must be a size such as 8m, or 0 for no limit",
-    "nginx.ingress.kubernetes.io/app-root has no effect: it is not supported",
+    "nginx.ingress.kubernetes.io/enable-opentelemetry has no effect: it is not supported",
     `requests are refused, because ${middlewares} may restrict access and cannot be obeyed: remove the annotation, or correct its value. To serve the site without this protection, annotate the Ingress with ingress.bramble.io/serve-without=${middlewares}`,
   ]);
   expect(await create("foreign", "nginx", annotations)).toBeUndefined();

@@ -1,4 +1,5 @@
 /** Warns of what the boards do not obey in the Ingresses that they serve, and in the Services behind them. */
+
 import { isIngress, isIngressClass, isService } from "../../api/kinds/kind-guards.ts";
 import { type Ingress, ingressResource } from "../../api/kinds/networking/ingress.ts";
 import { ingressClassResource } from "../../api/kinds/networking/ingress-class.ts";
@@ -6,7 +7,7 @@ import { serviceResource } from "../../api/kinds/service.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../api/resource.ts";
 import { guardsOfService } from "../../api/rules/ingress/foreign-guards.ts";
-import { classOf, isOwnClass } from "../../api/rules/ingress/ingress-class.ts";
+import { classOf, isOwnClass, missingClassMessage } from "../../api/rules/ingress/ingress-class.ts";
 import { nameOf } from "../../api/rules/ingress/ingress-routes.ts";
 import { ingressWarnings } from "../../api/rules/ingress/ingress-warnings.ts";
 import { type ObjectStore, readCollection } from "../storage/object-store.ts";
@@ -35,7 +36,8 @@ async function addedWarnings(
   const warningsOf = (ingress: Ingress, services: readonly ApiObject[]) => {
     const guardsOf = (_: Ingress, name: string) =>
       guardsOfService(services.find(({ metadata }) => metadata.name === name)?.metadata.annotations);
-    return isOwnClass(classOf(ingress, classes)) ? ingressWarnings(ingress, guardsOf) : [];
+    if (isOwnClass(classOf(ingress, classes))) return ingressWarnings(ingress, guardsOf);
+    return [missingClassMessage(ingress, classes) ?? []].flat();
   };
   const added = (now: readonly string[], before: readonly string[]) => now.filter((text) => !before.includes(text));
   if (isIngress(object)) {

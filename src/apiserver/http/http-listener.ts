@@ -2,6 +2,7 @@
  * The HTTPS listener: TLS with the fleet's certificates, and limits for each connection. It opens its port before the
  * rest of a voter starts, and answers 503 until the voter is ready.
  */
+
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type ServerOptions } from "node:https";
@@ -13,6 +14,7 @@ import type { Logger } from "../../lib/logger.ts";
 import { distrust } from "../authentication/authenticate.ts";
 import { type RemovedBoards, removedReason } from "../joining/removed-boards.ts";
 import { upgradeProtocol } from "../streams/upgrade.ts";
+import { limitHeaders } from "./header-limit.ts";
 import { apiReply, sendReply } from "./send-reply.ts";
 
 export interface TlsFiles {
@@ -57,7 +59,6 @@ export interface HttpListener {
 }
 
 const connectionsMax = 2000;
-const headerBytesMax = 16 * 1024;
 const headersMsMax = 10_000;
 /** For the whole request to arrive, its body included. */
 const requestMsMax = 60_000;
@@ -88,6 +89,7 @@ export function createHttpListener({ tls, address, port, clock, removed, log }: 
     (request, response) => void handlers.handle(request, response),
   );
   server.maxConnections = connectionsMax;
+  limitHeaders(server);
   server.on("secureConnection", (socket) => {
     const end = socket.getPeerX509Certificate()?.validTo;
     if (clock !== undefined && end !== undefined && Date.parse(end) < clock.nowMs()) distrust(socket);
@@ -142,7 +144,6 @@ const serverOptions: ServerOptions = {
   // Requests without a certificate are refused later, because joining and health checks need none.
   rejectUnauthorized: false,
   ALPNProtocols: ["http/1.1"],
-  maxHeaderSize: headerBytesMax,
   headersTimeout: headersMsMax,
   requestTimeout: requestMsMax,
   keepAliveTimeout: idleMsMax,

@@ -37,7 +37,7 @@ export interface Route<Access extends keyof Callers = keyof Callers> {
 }
 type SomeRoute = { [Access in keyof Callers]: Route<Access> }[keyof Callers];
 
-const healthPaths = ["/healthz", "/livez", "/readyz"];
+const healthPaths = ["/healthz", "/livez", "/readyz"].flatMap((path) => [path, `${path}/ping`]);
 const operationsPrefix = "/bramble/v1/";
 /** A certificate request and a few names. */
 const joinBytesMax = 16 * 1024;

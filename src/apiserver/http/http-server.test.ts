@@ -250,7 +250,7 @@ describe("answers", () => {
     expect(resources).toContainEqual(
       expect.objectContaining({ name: "pods/binding", kind: "Binding", verbs: ["create"] }),
     );
-    expect((await server.ask("/version")).json).toMatchObject({ major: "1", gitVersion: "v1.32.0+bramble.0.0.0" });
+    expect((await server.ask("/version")).json).toMatchObject({ major: "1", gitVersion: "v1.34.0+bramble.0.0.0" });
   });
 
   it("hold OpenAPI in both encodings", async () => {
@@ -349,3 +349,10 @@ it("says which port is in use, and what to do", async () => {
 function pemBytes(pem: string): Buffer {
   return Buffer.from(pem.replace(/-----[^-]+-----/g, ""), "base64");
 }
+
+it("takes a URL of nearly a megabyte, and refuses a longer one with a Status", async () => {
+  const ask = (length: number) => server.ask(`/api/v1/namespaces?command=${"x".repeat(length)}`);
+  expect((await ask(900_000)).status).toBe(200);
+  const refusal = await ask(1_100_000);
+  expect([refusal.status, JSON.stringify(refusal)]).toEqual([431, expect.stringContaining("more than 1024 kB")]);
+});

@@ -4,7 +4,7 @@ import { ApiError } from "../../api/api-error.ts";
 import type { ApiRequest } from "../../api/exchange.ts";
 import { decodeKubernetesProtobuf, protobufContentType } from "../../api-machinery/protobuf/decode-envelope.ts";
 import { MalformedProtobufError } from "../../api-machinery/protobuf/wire-reader.ts";
-import { textOfBytes, UnreadableTextError } from "../../api-machinery/yaml/text-of-bytes.ts";
+import { textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
 import { parseMediaType } from "./accept.ts";
 import { MalformedTextError, parseJsonBody, patchValuesMax } from "./json-text.ts";
 import { largeBytesMin } from "./request-limits.ts";

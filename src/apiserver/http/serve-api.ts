@@ -1,7 +1,9 @@
 /** Serves the Kubernetes API over HTTP: reads bodies, renders answers in the requested form, and streams watches. */
+
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiRequest, Identity } from "../../api/exchange.ts";
+import { scaleResource } from "../../api/kinds/autoscaling/scale.ts";
 import type { AnyResource } from "../../api/resource.ts";
 import type { ServedKinds } from "../custom-kinds/served-kinds.ts";
 import { type Rendering, renderBody, renderEvents } from "../rendering/render-body.ts";
@@ -100,10 +102,13 @@ export function asksForList(method: ApiRequest["method"], { path, query }: Reque
   return route?.type === "resource" && route.path.name === undefined;
 }
 
-/** The kind whose objects can be shown as rows; a subresource answers with what no table shows. */
+/** The kind whose objects can be shown as rows. */
 async function shownResource(kinds: ServedKinds, path: string): Promise<AnyResource | undefined> {
   const route = parseRoute(path);
-  return route?.type === "resource" && route.path.subresource === undefined ? kinds.findAt(route.path) : undefined;
+  if (route?.type !== "resource") return undefined;
+  const { subresource = "status" } = route.path;
+  if (subresource === "scale") return scaleResource;
+  return subresource === "status" ? kinds.findAt(route.path) : undefined;
 }
 
 function negotiateRendering({ request, target }: HttpExchange, resource: AnyResource | undefined): Rendering {

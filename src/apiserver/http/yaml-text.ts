@@ -1,7 +1,7 @@
 /** Parses YAML of untrusted clients: one document, with bounds on size, aliases and depth. */
 import type { DuplicateField } from "../../api/exchange.ts";
-import { UnreadableTextError } from "../../api-machinery/yaml/text-of-bytes.ts";
 import type { YamlDocument } from "../../api-machinery/yaml/yaml-document.ts";
+import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
 import { MalformedTextError, parseJsonText } from "./json-text.ts";
 
 /** Some thousand fields. Each costs kilobytes and dozens of microseconds; larger objects can be sent as JSON. */

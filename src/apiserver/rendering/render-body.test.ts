@@ -17,17 +17,17 @@ function tableRow(included: IncludedObject) {
 
 describe("a row of a Table", () => {
   it.each<[IncludedObject, unknown]>([
-    ["None", [{ cells: ["a", "1", "<unknown>"] }]],
+    ["None", [{ cells: ["a", 1, "<unknown>"] }]],
     [
       "Metadata",
       [
         {
-          cells: ["a", "1", "<unknown>"],
+          cells: ["a", 1, "<unknown>"],
           object: { kind: "PartialObjectMetadata", apiVersion: "meta.k8s.io/v1", metadata: { name: "a" } },
         },
       ],
     ],
-    ["Object", [{ cells: ["a", "1", "<unknown>"], object }]],
+    ["Object", [{ cells: ["a", 1, "<unknown>"], object }]],
   ])("carries %s of its object", (included, rows) => {
     expect(tableRow(included)).toHaveProperty("rows", rows);
   });

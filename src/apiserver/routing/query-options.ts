@@ -1,5 +1,7 @@
-/** Query parameters as Kubernetes clients send them, checked and typed. All functions throw `ApiError` (400). */
+/** Query parameters as Kubernetes clients send them, checked and typed. All functions throw `ApiError`. */
+
 import { ApiError } from "../../api/api-error.ts";
+import { notSupported } from "../../api/validation/cause.ts";
 import { type Revision, revision } from "../../store/types.ts";
 
 export type Query = Readonly<Record<string, string>>;
@@ -33,7 +35,10 @@ export function resourceVersionOption(query: Query): Revision | undefined {
 /** `dryRun=All` is the only kind of dry run there is. */
 export function dryRunOption(query: Query): boolean {
   const value = query["dryRun"] ?? "";
-  if (value !== "" && value !== "All") throw ApiError.badRequest(`dryRun: "${value}" is not supported: use "All"`);
+  if (value !== "" && value !== "All")
+    throw ApiError.invalid({ group: "meta.k8s.io", kind: "CreateOptions" }, "", [
+      notSupported("dryRun", value, ["All"]),
+    ]);
   return value === "All";
 }
 

@@ -1,4 +1,5 @@
 /** Server-side apply: an object as its applier wants it, created where it is missing. */
+
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiReply } from "../../api/exchange.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
@@ -17,7 +18,7 @@ import { fieldsToTakeOver, withLastApplied, withoutTakenOver } from "./last-appl
 import type { Merge } from "./merge.ts";
 import { requireCreation } from "./put-rules.ts";
 import { applyRecorder, liveManagers } from "./record-managers.ts";
-import { parseSubmitted } from "./submitted-object.ts";
+import { checkIdentity, parseSubmitted } from "./submitted-object.ts";
 import { isMissing, updateObject } from "./update-object.ts";
 import type { ObjectRequest, ServerContext } from "./verb-context.ts";
 
@@ -77,6 +78,7 @@ async function createApplied(
 ): Promise<ApiObject> {
   const { resource, name } = request;
   const submitted = parseSubmitted(request, applied);
+  checkIdentity(request, submitted);
   const { uid } = submitted.metadata;
   if (uid !== undefined) {
     throw ApiError.conflict(

@@ -1,4 +1,5 @@
 /** POST to a pod's `binding`: the one way in which a pod gets its board, and gets it once. */
+
 import { ApiError } from "../../api/api-error.ts";
 import { type Binding, bindingSchema } from "../../api/kinds/binding.ts";
 import { isPod } from "../../api/kinds/kind-guards.ts";
@@ -10,9 +11,11 @@ import type { ApiStatus } from "../../api/meta/status.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { parseBody } from "../../api/parse-object.ts";
 import { causesText } from "../../api/validation/cause.ts";
+import { pathSegment } from "../../api/validation/names.ts";
 import { admit } from "../admission/admit.ts";
 import { changeObject } from "../storage/change-object.ts";
 import { checkPreconditions } from "./submitted-object.ts";
+import type { VerbRequest } from "./verb-context.ts";
 import { admissionOf, type ObjectRequest, type ServerContext, writeOptions } from "./verb-context.ts";
 
 /** Throws `ApiError`; 409 where the pod has a board, or is being deleted. */
@@ -31,6 +34,14 @@ export async function bindPod(context: ServerContext, request: ObjectRequest): P
     return { type: "put", ...admitted, object: complete(admitted.object) };
   });
   return { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", code: 201 };
+}
+
+/** POST to `bindings`, the older path. Throws as `bindPod`. */
+export function createBinding(context: ServerContext, request: VerbRequest): Promise<ApiStatus> {
+  const { name } = parseBinding(request.body).metadata;
+  if (name === "" || pathSegment(name) !== undefined)
+    throw ApiError.badRequest("Binding: metadata.name: must name a pod");
+  return bindPod(context, { ...request, resource: podResource, subresource: "binding", name });
 }
 
 function parseBinding(body: unknown): Binding {

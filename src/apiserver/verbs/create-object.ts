@@ -7,7 +7,6 @@ import { isMirrorPod } from "../../api/kinds/mirror-pod.ts";
 import { namespaceResource } from "../../api/kinds/namespace.ts";
 import { validateDeletionCost } from "../../api/kinds/pod-deletion-cost.ts";
 import { validateNewGates } from "../../api/kinds/scheduling-gates.ts";
-import { validateSubmittedPod } from "../../api/kinds/validate-submitted-pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import type { AnyResource } from "../../api/resource.ts";
@@ -24,7 +23,7 @@ import { objectKey } from "../storage/object-key.ts";
 import { fencedError, fenceOf, type WriteOptions } from "../storage/object-store.ts";
 import { checkManagerOptions } from "./field-manager.ts";
 import { recordCreation } from "./record-managers.ts";
-import { parseSubmitted } from "./submitted-object.ts";
+import { newerCauses, parseSubmitted, refuseCauses, withoutClientZeros } from "./submitted-object.ts";
 import { admissionOf, type ServerContext, type VerbRequest, writeOptions } from "./verb-context.ts";
 
 const attemptsMax = 20;
@@ -51,13 +50,14 @@ export async function createFrom(
   if (resource.isTerminating) throw ApiError.kindTerminating(resource);
   checkPlace(resource, submitted, namespace);
   const isNamed = submitted.metadata.name !== "";
+  const sent = { object: withoutClientZeros(request, resource.derive?.(submitted) ?? submitted) };
   let birth = newBirth(context, submitted);
   for (let attempts = 0; attempts < attemptsMax; attempts += 1) {
     // Before the lock: a slow webhook must not delay other objects.
     const admitted = await newObject(context, request, submitted, birth);
     const created = await createCharged(context, request, admitted.charge, async (charges) => {
       const { compares, mutations } = allWrites(admitted, charges);
-      const object = admitted.complete(recordCreation(context, request, admitted.object, applied));
+      const object = admitted.complete(recordCreation(context, request, admitted.object, applied ?? sent));
       return writeNew(context, request, { object, compares, mutations, isNamed }, options);
     });
     if (typeof created === "object") return created;
@@ -73,6 +73,7 @@ export async function createFrom(
 }
 
 function checkPlace(resource: AnyResource, { metadata }: ApiObject, namespace: string | undefined): void {
+  if (resource.namespaced && namespace === undefined) throw ApiError.methodNotAllowed(resource, "POST");
   if (metadata.namespace !== undefined && metadata.namespace !== namespace && resource.namespaced) {
     throw ApiError.badRequest(
       `the namespace of the object (${metadata.namespace}) does not match the namespace of the request (${namespace})`,
@@ -100,17 +101,13 @@ async function newObject(
 ): Promise<Uncharged> {
   const { resource, namespace } = request;
   const given = { namespace: resource.namespaced ? namespace : undefined, ...birth, selfLink: undefined };
-  const settle = (next: ApiObject) => resource.prepareForCreate({ ...next, metadata: { ...next.metadata, ...given } });
+  const settle = (next: ApiObject) =>
+    resource.prepareForCreate(withoutClientZeros(request, { ...next, metadata: { ...next.metadata, ...given } }));
   const object = settle({ ...submitted, metadata: { ...submitted.metadata, name } });
   return admitUncharged(context, admissionOf(request, { operation: "CREATE", object, settle }), async (object) => {
-    // Controllers, whose writes are fenced, copy stored templates; boards copy static pods that already run.
-    const isCopy = request.fence !== undefined || isMirrorPod(object);
-    const causes = [
-      ...resource.validate(object),
-      ...causesAtBirth(object),
-      ...(isCopy ? [] : validateSubmittedPod(resource, object)),
-    ];
-    if (causes.length > 0) throw ApiError.invalid(resource, object.metadata.name, causes);
+    // Boards copy static pods that already run.
+    const newer = isMirrorPod(object) ? [] : newerCauses(request, object);
+    refuseCauses(request, object.metadata.name, [...resource.validate(object), ...causesAtBirth(object), ...newer]);
     await requireRules(request, object);
   });
 }

@@ -1,10 +1,12 @@
 /** DELETE of one object or of a collection. */
+
 import { ApiError } from "../../api/api-error.ts";
 import { type DeleteOptions, deleteOptionsSchema } from "../../api/meta/delete-options.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { ApiStatus } from "../../api/meta/status.ts";
 import { parseBody } from "../../api/parse-object.ts";
 import type { AnyResource } from "../../api/resource.ts";
+import { qualifiedPlural } from "../../api/resource.ts";
 import { type Cause, causesText, invalid, notSupported } from "../../api/validation/cause.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import { noSideWrites, type SideWrites } from "../admission/admission.ts";
@@ -20,15 +22,22 @@ import { admissionOf, type ObjectRequest, type ServerContext, type VerbRequest, 
 /** The number of objects of a collection that are deleted at a time. */
 const deletionsMax = 16;
 
-/** The object while it waits to vanish, a `Status` once it is gone. Throws `ApiError`. */
+/** The object while it waits to vanish, for most kinds a `Status` once it is gone. Throws `ApiError`. */
 export async function deleteObject(context: ServerContext, request: ObjectRequest): Promise<ApiObject | ApiStatus> {
-  const { type, object } = await changeByDeletion(context, request, parseDeleteOptions(request));
-  return type === "delete" ? goneStatus(request.resource, object) : object;
+  const options = parseDeleteOptions(request);
+  warnOfOrphans(request, options);
+  const { type, object } = await changeByDeletion(context, request, options);
+  return type === "delete" && request.resource.answersWithDeleted !== true
+    ? goneStatus(request.resource, object)
+    : object;
 }
 
 /** The deleted objects. One that vanishes in between counts as deleted. */
 export async function deleteCollection(context: ServerContext, request: VerbRequest): Promise<ObjectList> {
+  const { resource } = request;
+  if (!resource.verbs.includes("deletecollection")) throw ApiError.methodNotAllowed(resource, "deletecollection");
   const options = parseDeleteOptions(request);
+  warnOfOrphans(request, options);
   const list = await listObjects(context, request);
   await inParallel(list.items, deletionsMax, async ({ metadata }) => {
     // With answers of its own: their keys are whole reviews, and those of a large collection would fill the memory.
@@ -41,6 +50,11 @@ export async function deleteCollection(context: ServerContext, request: VerbRequ
     }
   });
   return list;
+}
+
+function warnOfOrphans({ resource, warn }: VerbRequest, { propagationPolicy, orphanDependents }: DeleteOptions): void {
+  if (qualifiedPlural(resource) !== "jobs.batch" || (propagationPolicy ?? orphanDependents) !== undefined) return;
+  warn("child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them");
 }
 
 async function isGone(

@@ -1,9 +1,11 @@
 /** PATCH: applies a client's changes to the current object, again at every attempt. */
+
 import type { z } from "zod";
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiReply } from "../../api/exchange.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { isPlainObject } from "../../api/meta/schema.ts";
+import { invalid } from "../../api/validation/cause.ts";
 import { applyJsonPatch } from "../../api-machinery/patch/json-patch.ts";
 import { applyMergePatch } from "../../api-machinery/patch/merge-patch.ts";
 import { applyStrategicMergePatch } from "../../api-machinery/patch/strategic-merge-patch.ts";
@@ -27,8 +29,18 @@ export async function patchObject(context: ServerContext, request: ObjectRequest
     throw ApiError.unsupportedMediaType(strategicType, typesOfCustomKinds);
   const apply = patchFunction(request, request.resource.schema);
   const base = concernsManagers(request) ? (current: ApiObject) => current : withoutManagers;
-  const submit = (current: ApiObject) => parseSubmitted(request, apply(base(current)));
+  const submit = (current: ApiObject) => parsePatched(request, apply(base(current)));
   return { status: 200, body: await updateObject(context, request, submit, merge) };
+}
+
+/** The request itself is well formed, so a result that cannot be read is invalid (422), and no bad request. */
+function parsePatched(request: ObjectRequest, patched: unknown): ApiObject {
+  try {
+    return parseSubmitted(request, patched);
+  } catch (thrown) {
+    if (!(thrown instanceof ApiError) || thrown.reason !== "BadRequest") throw thrown;
+    throw ApiError.invalid(request.resource, request.name, [invalid("patch", "…", thrown.message)]);
+  }
 }
 
 /** Applies the patch to an object of `schema`. Throws `ApiError` (415). */

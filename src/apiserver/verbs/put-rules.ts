@@ -12,6 +12,7 @@ const createdByPut: ReadonlySet<string> = new Set([
   "clusterroles.rbac.authorization.k8s.io",
   "endpoints",
   "events",
+  "events.events.k8s.io",
   "leases.coordination.k8s.io",
   "limitranges",
   "rolebindings.rbac.authorization.k8s.io",

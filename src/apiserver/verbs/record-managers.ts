@@ -55,31 +55,28 @@ export function applyRecorder(
   };
 }
 
-/** For a new object: its creator owns all of its fields, an applier only the applied ones. */
+/** The applied fields, or the object as its creator sent it, with defaults. */
+export type SentFields = FieldSet | { readonly object: ApiObject };
+
+/** For a new object: its creator owns what it sent, and nothing that admission added. */
 export function recordCreation(
   context: ServerContext,
   request: VerbRequest,
   object: ApiObject,
-  applied?: FieldSet,
+  sent: SentFields,
 ): ApiObject {
   if (!recordsManagers(request.resource)) return object;
   const { managedFields: _, ...metadata } = object.metadata;
-  const born = { ...object, metadata };
-  return { ...born, metadata: { ...metadata, managedFields: firstManagers(request, born, applied, now(context)) } };
+  return { ...object, metadata: { ...metadata, managedFields: firstManagers(request, sent, now(context)) } };
 }
 
-function firstManagers(
-  request: VerbRequest,
-  born: ApiObject,
-  applied: FieldSet | undefined,
-  time: string,
-): NonNullable<ManagedFields> {
+function firstManagers(request: VerbRequest, sent: SentFields, time: string): NonNullable<ManagedFields> {
   const { resource } = request;
-  if (applied === undefined) {
-    const text = creatorFields(born, fieldTypeOf(resource.schema), hasStatus(resource));
+  if ("object" in sent) {
+    const text = creatorFields(sent.object, fieldTypeOf(resource.schema), hasStatus(resource));
     return text === "" ? [] : [writeCreator(managerOf(request, "Update"), time, text)];
   }
-  const fields = ownableFields(applied, "", hasStatus(resource));
+  const fields = ownableFields(sent, "", hasStatus(resource));
   return writeManagers(trackApply([], managerOf(request, "Apply"), fields, noDifferences, time));
 }
 

@@ -70,7 +70,7 @@ describe("fieldValidation", () => {
       headers: merge,
       body: patch,
     });
-    expect(strict.status).toBe(400);
+    expect(strict.status).toBe(422);
     const replaced = await server.ask(`${pods}/y?fieldValidation=Strict`, {
       method: "PUT",
       headers: json,

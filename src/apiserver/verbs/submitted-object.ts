@@ -1,10 +1,15 @@
 /** Parses a submitted object, reports its unknown and duplicate fields, and compares it with the path and the stored one. */
+
 import { ApiError } from "../../api/api-error.ts";
+import { allCauses } from "../../api/further-causes.ts";
+import { validateSubmittedPod } from "../../api/kinds/validate-submitted-pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { parseOrRefuse } from "../../api/parse-object.ts";
 import type { AnyResource } from "../../api/resource.ts";
 import { unknownFields } from "../../api/unknown-fields.ts";
-import { notSupported } from "../../api/validation/cause.ts";
+import type { Cause } from "../../api/validation/cause.ts";
+import { causesText, notSupported } from "../../api/validation/cause.ts";
+import { withoutZeros } from "../../api-machinery/zero-values.ts";
 import type { StoredObject } from "../storage/object-store.ts";
 import type { ObjectRequest, VerbRequest } from "./verb-context.ts";
 
@@ -12,7 +17,7 @@ type FieldValidation = "Ignore" | "Warn" | "Strict";
 
 /** `body` is the request's own, or what its patch made. Throws `ApiError`. */
 export function parseSubmitted(request: VerbRequest, body: unknown): ApiObject {
-  const object = parseOrRefuse(request.resource, body);
+  const object = parseOrRefuse(request.resource, body, allCauses);
   const validation = fieldValidation(request);
   const faults = validation === "Ignore" ? [] : faultsOf(request, body);
   if (validation === "Strict" && faults.length > 0) {
@@ -72,4 +77,28 @@ export function checkPreconditions(
   if (resourceVersion !== undefined && resourceVersion !== "0" && resourceVersion !== String(current.modRevision)) {
     throw ApiError.conflict(resource, name);
   }
+}
+
+/** Controllers, whose writes are fenced, copy stored templates, and later compare their copies with these. Statuses are compared, too. */
+export function withoutClientZeros(
+  { resource, fence, subresource }: VerbRequest,
+  object: ApiObject,
+  current?: ApiObject,
+): ApiObject {
+  const isLeft = fence !== undefined || resource.isCustom === true || subresource === "status";
+  return isLeft ? object : withoutZeros(resource.schema, object, current);
+}
+
+/** Mistakes by rules that earlier releases did not have. What controllers make of stored objects is not judged by them. */
+export function newerCauses({ resource, fence, subresource }: VerbRequest, object: ApiObject): readonly Cause[] {
+  if (fence !== undefined) return [];
+  const ofPod = subresource === "status" ? [] : validateSubmittedPod(resource, object);
+  return [...ofPod, ...(resource.validateSubmitted?.(object) ?? [])];
+}
+
+/** Warns of the causes that are tolerated. Throws `ApiError` (422) for the others. */
+export function refuseCauses({ resource, warn }: VerbRequest, name: string, causes: readonly Cause[]): void {
+  const refused = causes.filter(({ isTolerated }) => isTolerated !== true);
+  if (refused.length > 0) throw ApiError.invalid(resource, name, refused);
+  for (const cause of causes) warn(`${causesText([cause])} (accepted here, refused by Kubernetes)`);
 }

@@ -2,9 +2,7 @@
 
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiReply } from "../../api/exchange.ts";
-import { validateSubmittedPod } from "../../api/kinds/validate-submitted-pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../api/resource.ts";
 import type { Cause } from "../../api/validation/cause.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { type Admitted, admit } from "../admission/admit.ts";
@@ -17,7 +15,14 @@ import { checkManagerOptions } from "./field-manager.ts";
 import { type Merge, mergeWhole } from "./merge.ts";
 import { isCreatedByPut, requireCreation, requireVersion } from "./put-rules.ts";
 import { type Recorder, updateRecorder } from "./record-managers.ts";
-import { checkIdentity, checkPreconditions, parseSubmitted } from "./submitted-object.ts";
+import {
+  checkIdentity,
+  checkPreconditions,
+  newerCauses,
+  parseSubmitted,
+  refuseCauses,
+  withoutClientZeros,
+} from "./submitted-object.ts";
 import { admissionOf, type ObjectRequest, type ServerContext, writeOptions } from "./verb-context.ts";
 
 /** PUT of a whole object, which creates some kinds where they are missing. Throws `ApiError`. */
@@ -71,7 +76,8 @@ export async function updateObject(
       const submitted = submit(current.object);
       checkIdentity(request, submitted);
       checkPreconditions(resource, current, submitted.metadata);
-      const settle = (next: ApiObject) => keepPlace(merge(resource, next, current.object), current.object);
+      const settle = (next: ApiObject) =>
+        keepPlace(merge(resource, withoutClientZeros(request, next, current.object), current.object), current.object);
       const { object, complete, ...writes } = await admitUpdate(context, request, settle(submitted), current, settle);
       const next = complete(record(object, current.object, submitted.metadata.managedFields));
       // A deleted object waits for its finalizers, and goes with the last of them.
@@ -95,15 +101,15 @@ async function admitUpdate(
   const { resource, name } = request;
   const update = admissionOf(request, { operation: "UPDATE", object, oldObject: current.object, settle });
   return admit(context, update, async (object) => {
-    const causes = [...newCauses(resource, object, current.object), ...resource.validateUpdate(object, current.object)];
-    if (causes.length > 0) throw ApiError.invalid(resource, name, causes);
+    const causes = [...newCauses(request, object, current.object), ...resource.validateUpdate(object, current.object)];
+    refuseCauses(request, name, causes);
     await requireRules(request, object, current.object);
   });
 }
 
 /** Mistakes that the stored object does not have: a rule may be newer than it, and must not prevent other changes. */
-function newCauses(resource: AnyResource, next: ApiObject, current: ApiObject): readonly Cause[] {
-  const validate = (object: ApiObject) => [...resource.validate(object), ...validateSubmittedPod(resource, object)];
+function newCauses(request: ObjectRequest, next: ApiObject, current: ApiObject): readonly Cause[] {
+  const validate = (object: ApiObject) => [...request.resource.validate(object), ...newerCauses(request, object)];
   const causes = validate(next);
   if (causes.length === 0) return causes;
   const known = validate(current);

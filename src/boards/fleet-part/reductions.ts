@@ -72,8 +72,9 @@ export function endpointSliceForBoards(slice: EndpointSlice): SliceObject | unde
 
 /** The annotations that say which class an Ingress has, and how requests are treated. */
 const isIngressAnnotation: IsKept = (key, value) => key === olderClassAnnotation || affectsSettings(key, value);
-/** Likewise for an IngressClass: whether it is the default, which boards serve it, and how they answer its issuer. */
-const classAnnotations = /^(ingressclass\.kubernetes\.io\/is-default-class|bramble\.io\/(boards|acme-thumbprint))$/;
+/** Likewise for an IngressClass: whether it is the default, which boards serve it, and how. */
+const classAnnotations =
+  /^(ingressclass\.kubernetes\.io\/is-default-class|bramble\.io\/(boards|acme-thumbprint|also-serves|ipv6|trusted-proxies))$/;
 
 export function ingressForBoards({ metadata, spec }: Ingress): SliceObject {
   return reduced("networking.k8s.io/v1", "Ingress", metadata, agedMetadata(metadata, isIngressAnnotation), { spec });

@@ -1,4 +1,5 @@
 /** Provides the objects for slices from informers, and reports which boards each change concerns. */
+
 import { configMapResource } from "../../api/kinds/config-map.ts";
 import { namespaceResource } from "../../api/kinds/namespace.ts";
 import { ingressResource } from "../../api/kinds/networking/ingress.ts";
@@ -11,6 +12,7 @@ import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { secretResource } from "../../api/kinds/secret.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { type ReferencedKind, referencesOf } from "../../api/pod-references.ts";
+import { fleetNamesMap } from "../../api/rules/fleet-names.ts";
 import { servedIngresses } from "../../api/rules/ingress/ingress-class.ts";
 import { secretsOfIngress } from "../../api/rules/ingress/ingress-routes.ts";
 import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
@@ -94,6 +96,9 @@ export function informerSource(
   for (const kind of ["ConfigMap", "Secret", "PersistentVolumeClaim"] as const) {
     referenced[kind].onChange(({ object: { metadata } }) => touchUsersOf(kind, metadata.namespace, metadata.name));
   }
+  referenced.ConfigMap.onChange(({ key }) => {
+    if (key === `${fleetNamesMap.namespace}/${fleetNamesMap.name}`) touchAll();
+  });
   referenced.Secret.onChange(({ object }) => {
     if (ingressesBySecret.get(objectKey(object)).length > 0) touchAll();
   });
@@ -121,7 +126,7 @@ export function informerSource(
     referenced: (kind, namespace, name) => referenced[kind].cache.get(`${namespace}/${name}`),
     volume: (name) => volumes.cache.get(name),
     volumesOn: (board) => volumesByBoard.get(board),
-    certificatesFor(board) {
+    ingressSecretsFor(board) {
       const labels = nodes.cache.get(board)?.metadata.labels;
       const served = servedIngresses(labels, ingresses.cache.values(), Array.from(classes.cache.values()));
       const secrets = new Set(served.flatMap(secretsOfIngress));

@@ -37,7 +37,7 @@ function worldOf(content: Content): SliceSource {
     referenced: (kind, namespace, name) => referenced[`${kind} ${namespace}/${name}`],
     volume: (name) => volumes.find((volume) => volume.metadata.name === name),
     volumesOn: (board) => volumes.filter((volume) => volume.metadata.labels?.["bramble.io/board"] === board),
-    certificatesFor: () => [],
+    ingressSecretsFor: () => [],
     voters: () => [{ node: "b1", address: "10.99.0.1:8883" }],
     namespace: (name) => namespaces.find(({ metadata }) => metadata.name === name),
     policiesIn: (namespace) => policies.filter(({ metadata }) => metadata.namespace === namespace),

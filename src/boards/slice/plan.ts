@@ -2,6 +2,7 @@
  * Computes the slice of a board: its pods with all objects that they refer to, its volumes, the certificates that it
  * serves, and the Nodes of the other boards. Pure.
  */
+
 import { isClaim } from "../../api/kinds/kind-guards.ts";
 import type { Namespace } from "../../api/kinds/namespace.ts";
 import type { NetworkPolicy } from "../../api/kinds/networking/network-policy.ts";
@@ -10,6 +11,7 @@ import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { type ReferencedKind, referencesOf } from "../../api/pod-references.ts";
+import { fleetNamesMap } from "../../api/rules/fleet-names.ts";
 import { selectsPod } from "../../api/rules/network-policy/pod-isolation.ts";
 import { type SliceObject, sliceInventory, sliceKey } from "../../protocol/board-link.ts";
 import { lineOf, type Peers, type SliceChange } from "./peers.ts";
@@ -34,8 +36,8 @@ export interface SliceSource {
   volume(name: string): PersistentVolume | undefined;
   /** Volumes with a directory on the board, whether in use or not. */
   volumesOn(board: string): readonly PersistentVolume[];
-  /** Secrets with certificates for the Ingresses that the board serves. */
-  certificatesFor(board: string): readonly ApiObject[];
+  /** Secrets with certificates and passwords for the Ingresses that the board serves. */
+  ingressSecretsFor(board: string): readonly ApiObject[];
   voters(): readonly FleetVoter[];
   namespace(name: string): Namespace | undefined;
   policiesIn(namespace: string): readonly NetworkPolicy[];
@@ -55,7 +57,9 @@ export function planSlice(board: string, source: SliceSource): Slice {
   const node = source.node(board);
   if (node !== undefined) add(whole(node));
   for (const volume of source.volumesOn(board)) add(volumeForBoard(volume));
-  for (const secret of source.certificatesFor(board)) add(whole(secret));
+  for (const secret of source.ingressSecretsFor(board)) add(whole(secret));
+  const names = source.referenced("ConfigMap", fleetNamesMap.namespace, fleetNamesMap.name);
+  if (names !== undefined) add(whole(names));
   for (const pod of source.podsOn(board)) {
     add(podForBoard(pod));
     const namespace = pod.metadata.namespace ?? "";

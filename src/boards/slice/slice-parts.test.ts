@@ -59,7 +59,7 @@ describe("a slice that is larger than many brokers take", () => {
       referenced: (kind) => (kind === "ConfigMap" ? map : undefined),
       volume: () => undefined,
       volumesOn: () => [],
-      certificatesFor: () => [],
+      ingressSecretsFor: () => [],
       voters: () => [],
       namespace: () => undefined,
       policiesIn: () => [],

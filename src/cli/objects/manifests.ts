@@ -1,10 +1,10 @@
 /** Reads manifests: files, directories, and standard input; YAML with several documents, JSON, and lists of objects. */
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { extname, join } from "node:path";
-import { textOfBytes, UnreadableTextError } from "../../api-machinery/yaml/text-of-bytes.ts";
 import { parseYaml } from "../../api-machinery/yaml/yaml-document.ts";
 import { yamlValue } from "../../api-machinery/yaml/yaml-value.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
+import { textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
 import { manifestObject, type PlainObject } from "./plain-object.ts";
 
 const extensions = [".yaml", ".yml", ".json"];

@@ -89,18 +89,16 @@ it("an Ingress is told of what it names and what is not there", () => {
   );
 });
 
-it("an Ingress of a class that does not exist is told so", () => {
-  const [unknown, older] = [
-    anIngress("a", { ingressClassName: "traefik", rules: [] }),
-    anIngress("b", { rules: [] }, { annotations: { "kubernetes.io/ingress.class": "traefik" } }),
-  ];
-  expect(planIngresses(worldOf({ ingresses: [unknown, older] })).problems).toEqual([
-    {
-      ingress: unknown,
-      reason: "IngressClassNotFound",
-      message:
-        "nobody serves this Ingress, because there is no IngressClass traefik: set spec.ingressClassName to one of bramble, nginx, or install the controller of that class",
-    },
+it("an Ingress of a class that does not exist is told so, unless its controller may need none", () => {
+  const named = (name: string) =>
+    anIngress(name, { rules: [] }, { annotations: { "kubernetes.io/ingress.class": name } });
+  const [unknown, older] = [anIngress("a", { ingressClassName: "traefik", rules: [] }), named("Traefik")];
+  const message = expect.stringMatching(
+    /there is no IngressClass traefik: name one of bramble, nginx .*also-serves=traefik$/i,
+  );
+  expect(planIngresses(worldOf({ ingresses: [unknown, older, named("gce")] })).problems).toEqual([
+    { ingress: unknown, reason: "IngressClassNotFound", message },
+    { ingress: older, reason: "IngressClassNotFound", message },
   ]);
 });
 

@@ -1,4 +1,5 @@
 /** Computes where Ingresses are reached, and what is wrong with them. */
+
 import type { Ingress } from "../../api/kinds/networking/ingress.ts";
 import type { IngressClass } from "../../api/kinds/networking/ingress-class.ts";
 import type { Node } from "../../api/kinds/node.ts";
@@ -10,16 +11,19 @@ import {
   classOf,
   ingressPortsAnnotation,
   isOwnClass,
+  missingClassMessage,
   servesClass,
 } from "../../api/rules/ingress/ingress-class.ts";
 import {
+  certificateSecrets,
   type IngressProblem,
   type IngressRoute,
   ingressRoutes,
-  secretsOfIngress,
 } from "../../api/rules/ingress/ingress-routes.ts";
 import { orderedCertificates } from "../../api/rules/ingress/ordered-certificates.ts";
+import { readPasswords } from "../../api/rules/ingress/password-file.ts";
 import { externalServer, findServicePort } from "../../api/rules/ingress/service-port.ts";
+import { findSignInService } from "../../api/rules/ingress/sign-in-service.ts";
 import { lacksNetwork } from "../../api/rules/scheduling/board-taints.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
 import { parseAddress } from "../../lib/ipv4.ts";
@@ -50,14 +54,23 @@ export function planIngresses(world: IngressWorld): IngressPlan {
     isOwnClass(ingressClass) ? [{ ingressClass, ingresses: ingresses.toSorted(byAge) }] : [],
   );
   const statuses = own.flatMap(({ ingressClass, ingresses }) => {
-    const boards = balancerAddresses(boardsServing(ingressClass, world.nodes));
+    const serving = boardsServing(ingressClass, world.nodes);
     const service = world.service(ingressServiceKey(ingressClass.metadata.name));
     // A person may have a Service of that name.
     const isForIngresses = service !== undefined && classOfService(service) !== undefined;
-    const own = isForIngresses && boards.length > 0 ? lanAddressOf(service) : undefined;
-    const addresses = addressesOf(own, boards).map((ip) => ({ ip }));
-    const status = { loadBalancer: addresses.length === 0 ? {} : { ingress: addresses } };
-    return ingresses.flatMap((ingress) => (sameJson(ingress.status, status) ? [] : [{ ingress, status }]));
+    const own = isForIngresses && serving.length > 0 ? lanAddressOf(service) : undefined;
+    const statusWith = (boards: readonly Node[]) => {
+      const addresses = addressesOf(own, balancerAddresses(boards)).map((ip) => ({ ip }));
+      return { loadBalancer: addresses.length === 0 ? {} : { ingress: addresses } };
+    };
+    const withTls = statusWith(serving);
+    const plain = statusWith(
+      serving.filter(({ metadata }) => metadata.annotations?.[ingressPortsAnnotation] !== "443"),
+    );
+    return ingresses.flatMap((ingress) => {
+      const status = (ingress.spec.tls ?? []).length > 0 ? withTls : plain;
+      return sameJson(ingress.status, status) ? [] : [{ ingress, status }];
+    });
   });
   const problems = own.flatMap(({ ingresses }) => problemsOf(ingresses, world));
   return {
@@ -76,13 +89,9 @@ function addressesOf(own: string | undefined, boards: readonly string[]): readon
   return boards.some((address) => address.startsWith(lan)) ? [own] : [own, ...boards];
 }
 
-/** An Ingress with the older annotation may belong to a controller that has no IngressClass. */
 function classProblem(ingress: Ingress, { classes }: IngressWorld): readonly IngressProblem[] {
-  const { ingressClassName } = ingress.spec;
-  if (ingressClassName === undefined) return [];
-  const names = classes.map(({ metadata }) => metadata.name).join(", ");
-  const message = `nobody serves this Ingress, because there is no IngressClass ${ingressClassName}: set spec.ingressClassName to one of ${names}, or install the controller of that class`;
-  return [{ ingress, reason: "IngressClassNotFound", message }];
+  const message = missingClassMessage(ingress, classes);
+  return message === undefined ? [] : [{ ingress, reason: "IngressClassNotFound", message }];
 }
 
 /** Those whose proxies listen for Ingresses of this class, and can reach pods. */
@@ -101,10 +110,32 @@ function problemsOf(ingresses: readonly Ingress[], world: IngressWorld): readonl
   return [
     ...problems,
     ...routes.flatMap((route) => serviceProblem(route, world) ?? []),
+    ...routes.flatMap((route) => accessProblems(route, routes, world)),
     ...ingresses.flatMap((ingress) =>
-      secretsOfIngress(ingress).flatMap((key) => certificateProblem(ingress, key, world) ?? []),
+      certificateSecrets(ingress).flatMap((key) => certificateProblem(ingress, key, world) ?? []),
     ),
   ];
+}
+
+function accessProblems(
+  route: IngressRoute,
+  routes: readonly IngressRoute[],
+  world: IngressWorld,
+): readonly IngressProblem[] {
+  const { ingress, settings } = route;
+  const { password, signIn } = settings.access;
+  const secret = password && world.secret(`${ingress.metadata.namespace ?? ""}/${password.secretName}`);
+  const passwords = password && readPasswords(secret && (secret.data ?? {}), password);
+  const asked = signIn && findSignInService(signIn.url, route, routes, (key) => world.service(key) !== undefined);
+  const problem = (reason: string, why: string) => [{ ingress, reason, message: `requests get 503, because ${why}` }];
+  if (typeof passwords === "string") return problem("PasswordsUnusable", passwords);
+  if (typeof asked === "string") return problem("SignInUnusable", `auth-url cannot be asked: ${asked}`);
+  if (asked === undefined || "external" in asked) return [];
+  const inNamespace = { ...ingress, metadata: { ...ingress.metadata, namespace: asked.namespace } };
+  const found = serviceProblem({ ...route, ingress: inNamespace, service: asked.service }, world);
+  return found === undefined
+    ? []
+    : [{ ingress, reason: "SignInUnusable", message: `${found.message}, which auth-url names` }];
 }
 
 function serviceProblem({ ingress, service }: IngressRoute, world: IngressWorld): IngressProblem | undefined {

@@ -46,7 +46,8 @@ export function ingressController(
     for (const ingress of all) {
       for (const reason of reasons) {
         const found = plan.problems.filter((problem) => problem.ingress === ingress && problem.reason === reason);
-        const message = found.length === 0 ? undefined : found.map((problem) => problem.message).join("; ");
+        const message =
+          found.length === 0 ? undefined : Array.from(new Set(found.map((problem) => problem.message))).join("; ");
         events.report(ingress, { type: "Warning", reason }, message);
       }
     }

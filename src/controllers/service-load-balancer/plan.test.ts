@@ -114,7 +114,7 @@ describe("assignAddresses", () => {
     expect(assign(services, ["192.168.1.1"])).toEqual({
       a: "192.168.1.241",
       b: "192.168.1.240",
-      c: `cannot assign the address 192.168.1.240: the Service default/b has it; ${advice}`,
+      c: `cannot assign the address 192.168.1.240: the Service default/b has it (to share it, give both the same annotation bramble.io/share-address); ${advice}`,
       d: `cannot assign the address 10.0.0.1: it is not in the range ${range}; ${advice}`,
       e: `cannot assign the address none: it is not in the range ${range}; ${advice}`,
       f: `cannot assign the address 192.168.1.1: it is a board's own address; ${advice}`,
@@ -163,5 +163,46 @@ describe("parseRanges", () => {
       11, 16, 1,
     ]);
     expect(parseRanges(" ")).toEqual([]);
+  });
+});
+
+describe("Services with the same sharing key", () => {
+  const ranges = [{ first: 0xc0a801f0, last: 0xc0a801fa }];
+  const pihole = (name: string, port: number, protocol: string, annotations: object = {}, spec: object = {}) =>
+    makeService(name, {
+      metadata: {
+        uid: name,
+        annotations: {
+          "metallb.universe.tf/allow-shared-ip": "pihole",
+          "metallb.io/loadBalancerIPs": "fd00::249, 192.168.1.249",
+          ...annotations,
+        },
+      },
+      spec: {
+        type: "LoadBalancer",
+        externalTrafficPolicy: "Local",
+        selector: { app: "pihole" },
+        ports: [{ port, protocol }],
+        ...spec,
+      },
+    });
+  const assigned = (...services: Parameters<typeof assignAddresses>[0]) =>
+    Array.from(assignAddresses(services, ranges, new Set()).values(), (each) =>
+      each.kind === "assigned" ? each.address : each.reason,
+    );
+
+  it("share an address, whether they ask for it or not", () => {
+    const any = { "metallb.io/loadBalancerIPs": "" };
+    expect(assigned(pihole("a", 53, "TCP"), pihole("b", 53, "UDP"), pihole("c", 80, "TCP", any))).toEqual(
+      Array(3).fill("192.168.1.249"),
+    );
+  });
+
+  it.each([
+    [pihole("b", 53, "TCP"), "the Service default/a has it with port 53/TCP"],
+    [pihole("b", 80, "TCP", { "metallb.universe.tf/allow-shared-ip": "other" }), "give both the same annotation"],
+    [pihole("b", 80, "TCP", {}, { selector: { app: "other" } }), "the same pods"],
+  ])("do not where one of them would lose its traffic: %#", (other, reason) => {
+    expect(assigned(pihole("a", 53, "TCP"), other)).toEqual(["192.168.1.249", expect.stringContaining(reason)]);
   });
 });

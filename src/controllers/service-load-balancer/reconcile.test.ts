@@ -12,7 +12,7 @@ const ending = new AbortController();
 const client = new ApiClient(server.api.asTransport(administrator));
 const environment = { clock: server.clock, random: seededRandom(1), log: silentLogger };
 const context = { ...environment, client, informers: new SharedInformers(client, environment) };
-const running = runControllers(context, [serviceLoadBalancerController(context)], ending.signal);
+const running = runControllers(context, [serviceLoadBalancerController(context, [22])], ending.signal);
 afterAll(async () => {
   ending.abort();
   await running;
@@ -92,4 +92,50 @@ it("leaves the Ingresses no address that another Service has just given up", asy
   await expect.poll(addressOfIngresses).toBeUndefined();
   await ask("192.168.1.9");
   await expect.poll(addressOfIngresses).toBe("192.168.1.9");
+});
+
+it("without a range, an address is shown only where it leads to the Service", async () => {
+  await server.send("DELETE", `${settings}/load-balancer`);
+  for (const { metadata } of (await server.get(services)).body.items)
+    await server.send("DELETE", `${services}/${metadata.name}`);
+  for (const name of ["b1", "b2"]) {
+    const status = {
+      conditions: [{ type: "Ready", status: "True" }],
+      addresses: [{ type: "InternalIP", address: `10.99.0.${name[1]}` }],
+    };
+    await server.send("POST", "/api/v1/nodes", {
+      metadata: { name, annotations: { "bramble.io/ingress-ports": "80,443" } },
+      status,
+    });
+  }
+  const expose = (name: string, port: number, more = {}) =>
+    server.send("POST", services, { metadata: { name }, spec: { type: "LoadBalancer", ports: [{ port }], ...more } });
+  const eventsOf = async (name: string) =>
+    JSON.stringify(
+      (await server.get(`/api/v1/namespaces/default/events?fieldSelector=involvedObject.name=${name}`)).body.items,
+    );
+  await expose("older", 1883);
+  await expect.poll(() => addressOf("older")).toBe("10.99.0.1");
+  for (const [name, port, holder] of [
+    ["later", 1883, "the Service default/older"],
+    ["pihole", 80, "the Ingresses"],
+    ["git", 22, "the boards themselves"],
+  ] as const) {
+    await expose(name, port);
+    await expect.poll(() => eventsOf(name)).toContain(`port ${port}/TCP of the boards' addresses belongs to ${holder}`);
+    expect(await addressOf(name)).toBeUndefined();
+  }
+  await server.send("DELETE", `${services}/older`);
+  await expect.poll(() => addressOf("later")).toBe("10.99.0.1");
+
+  await expose("local", 53, { externalTrafficPolicy: "Local" });
+  await server.send("POST", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices", {
+    metadata: { name: "local", labels: { "kubernetes.io/service-name": "local" } },
+    addressType: "IPv4",
+    endpoints: [
+      { addresses: ["10.42.1.2"], nodeName: "b1", conditions: { ready: false } },
+      { addresses: ["10.42.2.2"], nodeName: "b2" },
+    ],
+  });
+  await expect.poll(() => addressOf("local")).toBe("10.99.0.2");
 });

@@ -2,11 +2,16 @@
  * Writes the addresses of every LoadBalancer Service into its status: one from the fleet's range of the LAN, if the
  * ConfigMap `kube-system/load-balancer` names a range, or else those of the boards.
  */
+
 import { type ConfigMap, configMapResource } from "../../api/kinds/config-map.ts";
+import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
+import { endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
 import { eventResource } from "../../api/kinds/event.ts";
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { type Service, serviceResource } from "../../api/kinds/service.ts";
 import { formatTime } from "../../api/meta/time.ts";
+import { ingressPortsAnnotation } from "../../api/rules/ingress/ingress-class.ts";
+import { serviceNameLabel } from "../../api/services/service-endpoint.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, versionsOf, watch } from "../../client/define-controller.ts";
@@ -18,7 +23,10 @@ import { classOfService } from "../ingress-address/plan.ts";
 import { LastingEvents } from "../lasting-events.ts";
 import { StatusWriter } from "../status-writer.ts";
 import { parseRanges } from "./address-ranges.ts";
-import { type Assignment, assignAddresses, requestedAddress } from "./assign-addresses.ts";
+import { requestedAddress } from "./address-wishes.ts";
+import { type Assignment, assignAddresses } from "./assign-addresses.ts";
+import type { PortConflict } from "./board-ports.ts";
+import { portConflicts } from "./board-ports.ts";
 import { balancerAddresses, isBalanced, planLoadBalancer } from "./plan.ts";
 
 /** Delay after changes of nodes: boards that start together cause one write for each Service. */
@@ -28,11 +36,16 @@ const settingsKey = "kube-system/load-balancer";
 const leftToHolderMs = 60_000;
 const adviceWithoutRange = `the fleet has no addresses for Services, so the boards' own are used: create the ConfigMap ${settingsKey}, with a range of your LAN under the key addresses`;
 
-export function serviceLoadBalancerController(context: ControllerContext): Controller {
+/** `keptPorts`: those that the boards do not forward at their own addresses. */
+export function serviceLoadBalancerController(
+  context: ControllerContext,
+  keptPorts: readonly number[] = [],
+): Controller {
   const { client, clock, informers } = context;
   const services = informers.for(serviceResource);
   const nodes = informers.for(nodeResource);
   const configMaps = informers.for(configMapResource);
+  const slices = informers.for(endpointSliceResource);
   const status = new StatusWriter(client, serviceResource, services);
   const events = new LastingEvents(new EventRecorder(client, eventResource, "service-load-balancer", context));
   /** The Services of Ingresses that were refused an address, and since when one is free. */
@@ -44,7 +57,9 @@ export function serviceLoadBalancerController(context: ControllerContext): Contr
     if (service === undefined || service.metadata.deletionTimestamp !== undefined) return done;
     const ranges = rangesOf(configMaps.cache.get(settingsKey));
     if (ranges === "invalid") return done;
-    const boards = balancerAddresses(nodes.cache.values());
+    const conflict = ranges === undefined ? conflictOf(service) : undefined;
+    events.report(service, { type: "Warning", reason: "PortTaken" }, conflict?.reason);
+    const boards = conflict?.isServed === false ? [] : balancerAddresses(boardsFor(service));
     const assignment = ranges === undefined ? undefined : assignmentOf(service, ranges);
     const refusal = refusalOf(service, assignment);
     events.report(service, { type: "Warning", reason: "AllocationFailed" }, refusal);
@@ -53,6 +68,26 @@ export function serviceLoadBalancerController(context: ControllerContext): Contr
     if (leftMs > 0) return { kind: "after", delayMs: leftMs };
     const next = planLoadBalancer(service, boards, assignment, formatTime(clock.nowMs()));
     return status.write(service, next, undefined, signal);
+  }
+
+  function conflictOf(service: Service): PortConflict | undefined {
+    if (!isBalanced(service)) return undefined;
+    const rivals = balanced().filter((each) => classOfService(each) === undefined);
+    const held = {
+      ingress: new Set(Array.from(nodes.cache.values()).flatMap(ingressPortsOf)),
+      kept: new Set(keptPorts),
+    };
+    return portConflicts(rivals, held).get(service.metadata.uid ?? "");
+  }
+
+  /** With the policy `Local`, a board without a pod of the Service would drop its traffic. */
+  function boardsFor(service: Service): Iterable<Node> {
+    if (!isBalanced(service) || !isLocal(service)) return nodes.cache.values();
+    const own = Array.from(slices.cache.values()).filter((slice) => serviceKeyOf(slice) === objectKey(service));
+    const serving = own
+      .flatMap(({ endpoints }) => endpoints ?? [])
+      .filter(({ conditions }) => (conditions?.serving ?? conditions?.ready) !== false);
+    return serving.flatMap(({ nodeName = "" }) => nodes.cache.get(nodeName) ?? []);
   }
 
   /** Milliseconds for which the address that the Service would get is left to others. */
@@ -95,6 +130,7 @@ export function serviceLoadBalancerController(context: ControllerContext): Contr
     watches: [
       watch(nodes, (change) => (changesAddresses(change) ? all() : []), gatherMs),
       watch(configMaps, ({ key }) => (key === settingsKey ? all() : [])),
+      watch(slices, ({ object }) => (isLocal(services.cache.get(serviceKeyOf(object))) ? [serviceKeyOf(object)] : [])),
       // An address that another Service waits for may be free now.
       watch(services, (change) => (change.type !== "added" && versionsOf(change).some(isBalanced) ? all() : [])),
     ],
@@ -109,8 +145,19 @@ function refusalOf(service: Service, assignment: Assignment | undefined): string
 }
 
 function changesAddresses(change: Change<Node>): boolean {
-  const before =
-    change.type === "added" ? [] : balancerAddresses([change.type === "updated" ? change.old : change.object]);
-  const after = change.type === "deleted" ? [] : balancerAddresses([change.object]);
-  return !sameJson(before, after);
+  const offerOf = (node: Node) => [...balancerAddresses([node]), ...ingressPortsOf(node)];
+  const before = change.type === "added" ? [] : offerOf(change.type === "updated" ? change.old : change.object);
+  return !sameJson(before, change.type === "deleted" ? [] : offerOf(change.object));
+}
+
+function isLocal(service: Service | undefined): boolean {
+  return service?.spec.externalTrafficPolicy === "Local";
+}
+
+function serviceKeyOf({ metadata }: EndpointSlice): string {
+  return `${metadata.namespace}/${metadata.labels?.[serviceNameLabel]}`;
+}
+
+function ingressPortsOf({ metadata }: Node): readonly number[] {
+  return metadata.annotations?.[ingressPortsAnnotation]?.split(",").map(Number).filter(Boolean) ?? [];
 }

@@ -2,6 +2,7 @@
  * Decides the next step for a claim or a volume. Each step is one write, so that another leader can continue after any
  * of them.
  */
+
 import type { Node } from "../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
@@ -17,6 +18,7 @@ import {
   storageBytes,
 } from "../../api/rules/volumes/matching-volume.ts";
 import { boardsWithData, reclaimOf } from "../../api/rules/volumes/reclaiming.ts";
+import { missingStorageClassMessage, storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
 import { boardLabel, localProvisioner, selectedNodeAnnotation, usedOnAnnotation } from "../../api/volume-names.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { classMistake, localVolumeFor } from "./local-volume.ts";
@@ -110,7 +112,7 @@ function planUnbound(snapshot: ClaimSnapshot): ClaimStep {
   if (mine !== undefined) return { step: "bindClaim", volume: mine };
 
   const className = claim.spec.storageClassName ?? defaultClassName(classes);
-  const storageClass = classes.find(({ metadata }) => metadata.name === className);
+  const storageClass = storageClassNamed(className ?? "", classes);
   const consumer = pods.find((pod) => pod.spec.nodeName !== undefined && !isPodFinished(pod));
   const node = nodes.get(consumer?.spec.nodeName ?? claim.metadata.annotations?.[selectedNodeAnnotation] ?? "");
   const waits = storageClass?.volumeBindingMode === "WaitForFirstConsumer";
@@ -182,7 +184,7 @@ function defaultClassName(classes: readonly StorageClass[]): string | undefined 
 
 function explainMissingClass(className: string | undefined): ClaimStep {
   if (className !== undefined && className !== "") {
-    return warning("ProvisioningFailed", `storageclass.storage.k8s.io "${className}" not found`);
+    return warning("ProvisioningFailed", missingStorageClassMessage(className));
   }
   const message = "no persistent volumes available for this claim and no storage class is set";
   return { step: "explain", type: "Normal", reason: "FailedBinding", message };

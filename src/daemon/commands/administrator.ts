@@ -1,9 +1,9 @@
 /** Finds the administrator's kubeconfig and connects the `bramble` command to the fleet with it. */
 import { readFile } from "node:fs/promises";
 import { delimiter } from "node:path";
-import { textOfBytes } from "../../api-machinery/yaml/text-of-bytes.ts";
 import type { AdministratorFiles, ExecRequest, FleetConnection } from "../../cli/cli-actions.ts";
 import { FleetUnreachableError, messageOf, UsageError } from "../../lib/errors.ts";
+import { textOfBytes } from "../../lib/text-of-bytes.ts";
 import { executeInPod } from "../../platform/host/clients/exec-client.ts";
 import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
 import {

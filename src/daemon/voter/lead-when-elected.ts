@@ -1,9 +1,10 @@
 /** The work of the leader: initial objects, controllers and the scheduler. Its term fences every write. */
 
+import { keptPortsOf } from "../../api/services/kept-ports.ts";
 import { serviceRangeOf } from "../../api/services/service-range.ts";
 import type { ApiServer } from "../../apiserver/api-server.ts";
 import { ensureServiceAccountKey } from "../../apiserver/authentication/service-account-key.ts";
-import { ensureBootstrapObjects } from "../../apiserver/bootstrap-objects.ts";
+import { ensureBootstrapObjects, ensureServiceRange } from "../../apiserver/bootstrap-objects.ts";
 import type { Keyring } from "../../apiserver/encryption/keyring.ts";
 import { ensurePrimary } from "../../apiserver/encryption/primary-key.ts";
 import type { FleetPresence } from "../../boards/presence/fleet-presence.ts";
@@ -70,6 +71,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
     await recordOwnKey(options.store, board.identity.node, board.credentials.current.certificatePem);
     await ensureServiceAccountKey(options.store);
     await ensureBootstrapObjects(client.transport);
+    await ensureServiceRange(client.transport, serviceRangeOf(board.identity.serviceCidr).cidr);
   });
   if (signal.aborted) return;
   presence.lead(signal);
@@ -83,6 +85,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
     ...makeControllers(context, {
       timeZones: boardTimeZones(),
       presence,
+      keptPorts: keptPortsOf(board.identity.ports),
       podCidr: board.identity.podCidr,
       serviceRange: serviceRangeOf(board.identity.serviceCidr),
       caPem: board.credentials.current.caPem,

@@ -2,9 +2,9 @@
 import "../interpreted-schemas.ts";
 import { isMap, isScalar, isSeq, type Node } from "yaml";
 import { isPlainObject } from "../../api/meta/schema.ts";
-import { UnreadableTextError } from "../../api-machinery/yaml/text-of-bytes.ts";
 import { parseYaml, type YamlDocument } from "../../api-machinery/yaml/yaml-document.ts";
 import { yamlValue } from "../../api-machinery/yaml/yaml-value.ts";
+import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
 
 export interface Manifest {
   readonly apiVersion: string;

@@ -88,7 +88,7 @@ export function ApplyView({ edited }: { readonly edited?: WorkloadPlace }) {
   };
   const open = async (files: readonly File[]) => {
     try {
-      const { textOfBytes } = await import("../../api-machinery/yaml/text-of-bytes.ts");
+      const { textOfBytes } = await import("../../lib/text-of-bytes.ts");
       const texts = await Promise.all(files.map(async (file) => textOfBytes(new Uint8Array(await file.arrayBuffer()))));
       write(texts.join("\n---\n"));
     } catch (error) {

@@ -42,7 +42,15 @@ export function planLanAddresses(
   services: Iterable<BoardService>,
   { self, mayAnswer, links, boards }: LanView,
 ): readonly LanAddress[] {
-  return Array.from(services).flatMap((service) => {
+  // Of Services that share an address, every board goes by the same one.
+  const sharing = Map.groupBy(
+    Iterator.from(services).filter(({ lan }) => lan !== undefined),
+    ({ lan }) => lan?.address,
+  );
+  const first = Array.from(sharing.values(), (all) =>
+    all.reduce((one, other) => ((one.lan?.serviceUid ?? "") < (other.lan?.serviceUid ?? "") ? one : other)),
+  );
+  return first.flatMap((service) => {
     const { namespace, name, lan } = service;
     if (lan === undefined) return [];
     const { address, serviceUid: uid } = lan;

@@ -19,6 +19,7 @@ const knownMax = 16_384;
 export interface LineOptions {
   readonly follow: boolean;
   readonly timestamps: boolean;
+  readonly isVerbatim?: boolean;
 }
 
 interface Place {
@@ -49,7 +50,7 @@ export class LogLines {
     place.isInLine = !hasEnd && text.length >= pieceBytes;
     if (place.isRepeated) return [];
     const part = isStart && this.#options.timestamps ? bytes : text;
-    return hasEnd || place.isInLine ? [part] : [part, lineFeed];
+    return hasEnd || place.isInLine || this.#options.isVerbatim === true ? [part] : [part, lineFeed];
   }
 }
 

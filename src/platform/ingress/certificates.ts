@@ -1,7 +1,8 @@
 /** Reads the certificates of Ingresses. */
+
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { formatTime } from "../../api/meta/time.ts";
-import type { SecretData } from "../../ingress/ingress-view.ts";
+import type { SecretData } from "../../ingress/proxy-plan.ts";
 import { messageOf } from "../../lib/errors.ts";
 
 export type ReadCertificate =

@@ -13,15 +13,12 @@ import { isPortFree } from "./free-ports.ts";
 import { removeIngressProxy } from "./ingress-proxy.ts";
 import { changeServers } from "./proxy-socket.ts";
 import { aCertificate } from "./testing/a-certificate.ts";
-import { type Answer, anIngress, ProxyUnderTest, toService } from "./testing/proxy-under-test.ts";
+import { anIngress, nginx, ProxyUnderTest, seenByPod, toService } from "./testing/proxy-under-test.ts";
 
 const rule = (host: string | undefined, name: string, path = "/") => ({
   ...(host !== undefined && { host }),
   http: { paths: [{ path, pathType: "Prefix", backend: toService(name) }] },
 });
-const nginx = (settings: Readonly<Record<string, string>>) =>
-  Object.fromEntries(Object.entries(settings).map(([name, value]) => [`nginx.ingress.kubernetes.io/${name}`, value]));
-const read = ({ status, body }: Answer) => (status === 200 ? JSON.parse(body) : { status });
 
 const pods = { web: ["10.42.1.2"], api: ["10.42.1.3"], many: ["10.42.1.4", "10.42.2.4", "10.42.3.4"] };
 const secret = "default/site";
@@ -47,7 +44,7 @@ describe("hosts", () => {
       defaultBackend: toService("web"),
     });
     await proxy.serve([ingress], pods);
-    const served = async (host: string, path = "/") => read(await proxy.ask(host, { path })).service;
+    const served = async (host: string, path = "/") => seenByPod(await proxy.ask(host, { path })).service;
     expect(await served("A.example.org:80")).toBe("web");
     expect(await served("b.example.org")).toBe("api");
     expect(await served("b.c.example.org", "/every")).toBe("many");
@@ -95,7 +92,7 @@ describe("a certificate", () => {
   it("makes HTTP lead to HTTPS, for its hosts alone", async () => {
     const { status, headers } = await proxy.ask("a.example.org", { path: "/x?y=1" });
     expect([status, headers.location]).toEqual([308, "https://a.example.org/x?y=1"]);
-    const seen = read(await proxy.ask("a.example.org", { tls: true, headers: { "x-forwarded-for": "1.2.3.4" } }));
+    const seen = seenByPod(await proxy.ask("a.example.org", { tls: true, headers: { "x-forwarded-for": "1.2.3.4" } }));
     expect(seen.headers).toMatchObject({ "x-forwarded-proto": "https", "x-forwarded-for": "127.0.0.1" });
     expect((await proxy.ask("plain.example.org")).status).toBe(200);
   });
@@ -154,12 +151,12 @@ describe("annotations", () => {
       const answers = Array.from({ length: 8 }, () =>
         proxy.ask("a", { headers: { cookie: cookie.split(";")[0] ?? "" } }),
       );
-      return [...new Set((await Promise.all(answers)).map((answer) => read(answer).address))];
+      return [...new Set((await Promise.all(answers)).map((answer) => seenByPod(answer).address))];
     };
-    expect(await again()).toEqual([read(first).address]);
+    expect(await again()).toEqual([seenByPod(first).address]);
     await proxy.serve([], pods);
     await serve({ affinity: "cookie", "session-cookie-name": "place", "session-cookie-max-age": "60" });
-    expect(await again()).toEqual([read(first).address]);
+    expect(await again()).toEqual([seenByPod(first).address]);
   });
 
   it.each([
@@ -170,18 +167,18 @@ describe("annotations", () => {
     ["/v1/a%20c'\"%d$1", "/(.*)", "/x", "/v1/a%20c%27%22%25dx"],
   ])("rewrite-target %s with %s makes %s to %s", async (target, path, asked, expected) => {
     await serve({ "rewrite-target": target }, path, "ImplementationSpecific");
-    expect(read(await proxy.ask("a", { path: asked })).url).toBe(expected);
+    expect(seenByPod(await proxy.ask("a", { path: asked })).url).toBe(expected);
   });
 
-  it("proxy-body-size refuses larger bodies, and those of unknown length", async () => {
+  it("proxy-body-size refuses larger bodies", async () => {
     await serve({ "proxy-body-size": "20k" });
     const send = async (size: number, headers = {}) =>
       (await proxy.ask("a", { method: "POST", body: "x".repeat(size), headers })).status;
     const chunked = { "transfer-encoding": "chunked" };
     expect(await send(20_480)).toBe(200);
     expect(await send(20_481)).toBe(413);
-    expect(await send(9_000, chunked)).toBe(200);
-    expect(await send(19_000, chunked)).toBe(411);
+    expect(await send(20_480, chunked)).toBe(200);
+    expect(await send(20_481, chunked)).toBe(413);
   });
 
   it.each([
@@ -239,7 +236,7 @@ describe("what HAProxy refuses", () => {
     expect(await statuses()).toEqual([200, 503, 200]);
     const files = proxy.proxy.record?.files;
     await proxy.serve(sites, { ...pods, web: ["10.42.9.9"] }, new Map(), spoiling("default.api"));
-    expect([read(await proxy.ask("a")).address, proxy.proxy.record?.files]).toEqual(["10.42.9.9", files]);
+    expect([seenByPod(await proxy.ask("a")).address, proxy.proxy.record?.files]).toEqual(["10.42.9.9", files]);
     await proxy.serve(sites, pods);
     expect([await statuses(), proxy.states.at(-1)?.refusedIngresses.size]).toEqual([[200, 200, 200], 0]);
   });
@@ -280,7 +277,7 @@ describe("while things change", () => {
     const before = record()?.files;
     await proxy.restart();
     await proxy.serve([ingress], { web: ["10.42.9.9"] });
-    expect(read(await proxy.ask("a")).address).toBe("10.42.9.9");
+    expect(seenByPod(await proxy.ask("a")).address).toBe("10.42.9.9");
     await proxy.serve([ingress], { web: [] });
     expect((await proxy.ask("a")).status).toBe(503);
     expect(record()?.files).toBe(before);

@@ -2,9 +2,12 @@
  * Keeps one HAProxy running for the Ingresses of this board, and none where there are none. A configuration that HAProxy
  * refuses never replaces a working one, and an Ingress that it refuses is left out.
  */
+
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { SecretData, WantedProxy } from "../../ingress/ingress-view.ts";
+import type { WantedProxy } from "../../ingress/ingress-view.ts";
+import { servesIpv6 } from "../../ingress/proxy-config.ts";
+import type { SecretData } from "../../ingress/proxy-plan.ts";
 import { assignSlots, type ServerSlots, slotCommands } from "../../ingress/server-slots.ts";
 import { doublingMs } from "../../lib/backoff.ts";
 import { pulseMs } from "../../lib/clock.ts";
@@ -70,6 +73,8 @@ export interface IngressProxyOptions extends PartContext {
   readonly directory: string;
   /** The address to listen on; all of the board's by default. */
   readonly address?: string;
+  /** Likewise for IPv6. */
+  readonly ipv6Address?: string;
   /** See `ProxySettings`. */
   readonly nameServer: string;
   /** Undefined where the board serves none. */
@@ -211,7 +216,10 @@ export class IngressProxy {
     if (!isInstalled("haproxy")) await this.#install();
     const taken = await this.#takenPorts(forwarded);
     const free = (port: number | undefined) => (port === undefined || taken.has(port) ? undefined : port);
+    const ports = [free(httpPort), free(httpsPort)].flatMap((port) => port ?? []);
+    const ipv6 = servesIpv6(planWithout(new Set())) ? await this.#ipv6(ports) : {};
     const settings = {
+      ipv6Address: ipv6.address,
       socket: join(directory, proxyPaths.socket),
       ...(address !== undefined && { address }),
       nameServer,
@@ -223,10 +231,21 @@ export class IngressProxy {
       const plan = planWithout(new Set(leftOut));
       return { plan, slots: assignSlots(slotsOf(this.#record), plan.pools), certificates: usable, settings };
     };
-    const ports = [settings.httpPort, settings.httpsPort].flatMap((port) => port ?? []);
     if (ports.length > 0) await this.#applyAccepted(ingresses, contentWithout, ports);
     else await this.#end();
-    return taken.size === 0 ? undefined : portsTaken(taken);
+    if (taken.size > 0) return portsTaken(taken);
+    return ipv6.taken === undefined ? undefined : portsTaken(new Map([[ipv6.taken, "for IPv6, another program"]]));
+  }
+
+  /** Where the proxy can listen with IPv6, or the port that keeps it from that. Neither on a board without IPv6. */
+  async #ipv6(ports: readonly number[]): Promise<{ readonly address?: string; readonly taken?: number }> {
+    const { ipv6Address: address = "::" } = this.#options;
+    if (!(await isPortFree(0, address))) return {};
+    for (const port of ports) {
+      const isOwn = this.#record?.hasIpv6 === true && this.ports.includes(port);
+      if (!isOwn && !(await isPortFree(port, address))) return { taken: port };
+    }
+    return { address };
   }
 
   /** Applies all Ingresses, or those that HAProxy takes. */
@@ -270,7 +289,8 @@ export class IngressProxy {
     const files = this.#spareFiles;
     const { fault, refusedCertificates } = await writeFiles(this.#options.directory, files, content);
     if (fault !== undefined) return fault;
-    await this.#load({ ports: [...ports], digest, files, slots: recordedSlots(content.slots) });
+    const hasIpv6 = content.settings.ipv6Address !== undefined && servesIpv6(content.plan);
+    await this.#load({ ports: [...ports], hasIpv6, digest, files, slots: recordedSlots(content.slots) });
     this.#refusedCertificates = refusedCertificates;
     return undefined;
   }

@@ -10,6 +10,8 @@ const recordSchema = z.object({
   startedAt: z.string(),
   /** The ports on which it listens. */
   ports: z.array(z.int()),
+  /** Whether it listens there with IPv6, too. */
+  hasIpv6: z.boolean().optional(),
   /** The digest of its configuration without the servers. */
   digest: z.string(),
   /** The name of the directory with its files. */

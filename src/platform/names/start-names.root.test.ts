@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { decode, encode, type Packet, type RecordType } from "dns-packet";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { loopbackNetwork } from "../../../test/support/loopback-network.ts";
+import { readFleetNames } from "../../api/rules/fleet-names.ts";
 import type { BoardService } from "../../api/services/board-service.ts";
 import { partContext } from "../../lib/testing/part-context.ts";
 import { anEndpoint, aService } from "../../names/testing/services.ts";
@@ -179,5 +180,37 @@ describe("the board's name server", () => {
     // Nobody to ask: other names fail, and at once.
     expect(await ask("www.example.org")).toBe("SERVFAIL");
     expect((await readServerRecord(recordPath))?.servers).toHaveLength(2);
+  });
+});
+
+describe("the fleet's own names", () => {
+  it("are those of boards, of hosts and of stub domains", async () => {
+    const hosts =
+      "\uFEFF192.0.2.1 NAS.example.org. nas.home.arpa # disks\r\n192.0.2.2 *.example.org\nfd00::1 nas.example.org\n192.0.2.3 *.test";
+    const forward = `www.example.org ${upstreamAt().replace("@", ":")}`;
+    const { names: own, faults } = readFleetNames({ hosts, forward }, []);
+    expect(faults).toEqual([]);
+    const before = server;
+    names.setBoards([
+      { node: "b2", address: "192.168.1.12" },
+      { node: "web.default.svc", address: "192.168.1.13" },
+    ]);
+    names.setSettings({ ...settings([]), own });
+    await vi.waitUntil(() => server !== before, limit);
+    const asked = [
+      "b2.cluster.local",
+      "nas.example.org",
+      "nas.home.arpa",
+      "a.b.example.org",
+      "a.test",
+      "www.example.org",
+    ];
+    expect(await Promise.all(asked.map((name) => ask(name)))).toEqual(
+      ["192.168.1.12", "192.0.2.1", "192.0.2.1", "192.0.2.2", "192.0.2.3", "192.0.2.80"].map(
+        (address) => `NOERROR ${address}`,
+      ),
+    );
+    expect(await ask("nas.example.org", "AAAA")).toBe("NOERROR fd00::1");
+    expect(await inFleet("web")).not.toContain("192.168.1.13");
   });
 });

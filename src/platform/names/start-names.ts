@@ -28,11 +28,12 @@ export interface NamesOptions extends PartContext {
 }
 
 /** How the board looks from the name server. */
-export type NamesSettings = Pick<WantedServer, "address" | "clients" | "forwarders">;
+export type NamesSettings = Pick<WantedServer, "address" | "clients" | "forwarders" | "own">;
 
 export interface Names {
   /** The first change holds everything; the server of an earlier process goes on answering until it comes. */
   update(change: BoardServiceChange): void;
+  setBoards(boards: Parameters<FleetZones["setBoards"]>[0]): void;
   setSettings(settings: NamesSettings): void;
   /** The resolvers for names outside the fleet. */
   readonly forwarders: readonly string[];
@@ -87,6 +88,9 @@ export async function startNames(options: NamesOptions): Promise<Names> {
       isComplete = true;
       if (answering !== undefined) primary.tell(answering);
       if (isFirst) wantServer();
+    },
+    setBoards(boards) {
+      if (book.setBoards(boards).length > 0 && answering !== undefined) primary.tell(answering);
     },
     setSettings(next) {
       settings = next;

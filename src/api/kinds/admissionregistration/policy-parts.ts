@@ -1,44 +1,54 @@
 /** What admission policies that refuse and those that change objects have in common. */
+
 import { z } from "zod";
 import type { Column } from "../../define-resource.ts";
 import { labelSelectorSchema } from "../../meta/label-selector.ts";
-import { define, definitionPrefix, mergeList, requiredText, text } from "../../meta/schema.ts";
+import { atomic, define, definitionPrefix, mergeList, requiredText, text } from "../../meta/schema.ts";
 import { orNone } from "../../printing.ts";
 import { type Cause, required } from "../../validation/cause.ts";
+import { validateEach, validateText } from "../../validation/checks.ts";
+import type { TextRule } from "../../validation/names.ts";
+import { dns1035Label } from "../../validation/names.ts";
 import { type MatchCondition, validateMatchConditions } from "./match-condition.ts";
 import { type MatchResources, validateMatchResources } from "./match-resources.ts";
 
 const prefix = definitionPrefix.admissionregistration;
 
-export const paramKindSchema = define(`${prefix}.ParamKind`, "The kind of the policy's parameters.", {
-  apiVersion: text,
-  kind: text,
-}).optional();
+export const paramKindSchema = atomic(
+  define(`${prefix}.ParamKind`, "The kind of the policy's parameters.", {
+    apiVersion: text,
+    kind: text,
+  }),
+).optional();
 type ParamKind = z.infer<typeof paramKindSchema>;
 
 export const variablesSchema = mergeList(
-  define(
-    `${prefix}.Variable`,
-    "An expression that others use by its name.",
-    { name: requiredText, expression: requiredText },
-    { name: "`a` is `variables.a` in later expressions." },
+  atomic(
+    define(
+      `${prefix}.Variable`,
+      "An expression that others use by its name.",
+      { name: requiredText, expression: requiredText },
+      { name: "`a` is `variables.a` in later expressions." },
+    ),
   ),
   "name",
 ).optional();
 
-export const paramRefSchema = define(
-  `${prefix}.ParamRef`,
-  "The objects that the policy sees as `params`.",
-  {
-    name: text,
-    namespace: text,
-    selector: labelSelectorSchema.optional(),
-    parameterNotFoundAction: z.enum(["Allow", "Deny"]).optional(),
-  },
-  {
-    namespace: "The request's own namespace where absent.",
-    parameterNotFoundAction: "What becomes of requests while there is no such object: Allow or Deny.",
-  },
+export const paramRefSchema = atomic(
+  define(
+    `${prefix}.ParamRef`,
+    "The objects that the policy sees as `params`.",
+    {
+      name: text,
+      namespace: text,
+      selector: labelSelectorSchema.optional(),
+      parameterNotFoundAction: z.enum(["Allow", "Deny"]).optional(),
+    },
+    {
+      namespace: "The request's own namespace where absent.",
+      parameterNotFoundAction: "What becomes of requests while there is no such object: Allow or Deny.",
+    },
+  ),
 ).optional();
 type ParamRef = z.infer<typeof paramRefSchema>;
 
@@ -79,6 +89,20 @@ export function validatePolicyScope({ paramKind, matchConstraints, matchConditio
     causes.push(required("spec.matchConstraints.resourceRules"));
   if (matchConstraints !== undefined) causes.push(...validateMatchResources(matchConstraints, "spec.matchConstraints"));
   return [...causes, ...validateMatchConditions(matchConditions, "spec.matchConditions")];
+}
+
+interface NamingPolicy {
+  readonly spec: { readonly paramKind?: ParamKind; readonly variables?: z.infer<typeof variablesSchema> };
+}
+
+const identifier: TextRule = (name) => (/^[A-Za-z_]\w*$/.test(name) ? undefined : "must be a valid CEL identifier");
+
+export function validatePolicyNames({ spec: { paramKind, variables } }: NamingPolicy): Cause[] {
+  return [
+    ...validateText(paramKind?.apiVersion?.split("/").at(-1), dns1035Label, "spec.paramKind.apiVersion"),
+    ...validateText(paramKind?.kind?.toLowerCase(), dns1035Label, "spec.paramKind.kind"),
+    ...validateEach(variables, "spec.variables", ({ name }, path) => validateText(name, identifier, `${path}.name`)),
+  ];
 }
 
 interface BindingScope {

@@ -1,14 +1,16 @@
 /** ValidatingAdmissionPolicy: requests that are refused by expressions, without a webhook. */
+
 import { z } from "zod";
 import { defineResource } from "../../define-resource.ts";
 import { conditionSchema } from "../../meta/condition.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
-import { define, definitionPrefix, int64, mapList, requiredText, text } from "../../meta/schema.ts";
+import { define, definitionPrefix, int64, mapList, requiredText, setOf, text } from "../../meta/schema.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { type Cause, duplicate, invalid, required, tooMany } from "../../validation/cause.ts";
-import { labelKey } from "../../validation/names.ts";
+import { validateText } from "../../validation/checks.ts";
+import { dnsSubdomain, labelKey } from "../../validation/names.ts";
 import { matchConditionsSchema } from "./match-condition.ts";
 import { matchResourcesSchema } from "./match-resources.ts";
 import {
@@ -18,6 +20,7 @@ import {
   paramRefSchema,
   policyNameColumn,
   validateBindingScope,
+  validatePolicyNames,
   validatePolicyScope,
   variablesSchema,
 } from "./policy-parts.ts";
@@ -105,6 +108,7 @@ export type ValidatingAdmissionPolicy = z.infer<typeof policySchema>;
 export const validatingAdmissionPolicyResource: Resource<ValidatingAdmissionPolicy> =
   defineResource<ValidatingAdmissionPolicy>({
     ...{ group, version: "v1", kind: "ValidatingAdmissionPolicy", plural: "validatingadmissionpolicies" },
+    categories: ["api-extensions"],
     namespaced: false,
     schema: policySchema,
     columns: [
@@ -119,6 +123,7 @@ export const validatingAdmissionPolicyResource: Resource<ValidatingAdmissionPoli
     desired: ({ spec }) => spec,
     initialStatus: () => ({}),
     validate: validatePolicy,
+    validateSubmitted: validatePolicyNames,
   });
 
 function validatePolicy({ metadata, spec }: ValidatingAdmissionPolicy): Cause[] {
@@ -155,7 +160,7 @@ const bindingSchema = define(
         policyName: z.string().default(""),
         paramRef: paramRefSchema,
         matchResources: matchResourcesSchema.optional(),
-        validationActions: z.array(z.enum(["Audit", "Deny", "Warn"])).default([]),
+        validationActions: setOf(z.enum(["Audit", "Deny", "Warn"])).default([]),
       },
       {
         matchResources: "Restricts the requests of the policy further.",
@@ -169,11 +174,13 @@ export type ValidatingAdmissionPolicyBinding = z.infer<typeof bindingSchema>;
 export const validatingAdmissionPolicyBindingResource: Resource<ValidatingAdmissionPolicyBinding> =
   defineResource<ValidatingAdmissionPolicyBinding>({
     ...{ group, version: "v1", kind: "ValidatingAdmissionPolicyBinding", plural: "validatingadmissionpolicybindings" },
+    categories: ["api-extensions"],
     namespaced: false,
     schema: bindingSchema,
     columns: [nameColumn, policyNameColumn, paramRefColumn, ageColumn],
     desired: ({ spec }) => spec,
     validate: validateBinding,
+    validateSubmitted: ({ spec }) => validateText(spec.policyName || undefined, dnsSubdomain, "spec.policyName"),
   });
 
 function validateBinding({ spec }: ValidatingAdmissionPolicyBinding): Cause[] {

@@ -88,8 +88,8 @@ export const customVersionSchema = define(
   "One version of the kind.",
   {
     name: requiredText,
-    served: z.boolean(),
-    storage: z.boolean(),
+    served: z.boolean().default(false),
+    storage: z.boolean().default(false),
     deprecated: flag,
     deprecationWarning: pointerText,
     schema: define(`${prefix}.CustomResourceValidation`, "The shape of the objects.", {

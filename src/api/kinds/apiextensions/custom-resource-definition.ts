@@ -1,13 +1,15 @@
 import { z } from "zod";
 import { definitionWarnings } from "../../custom/definition-warnings.ts";
+import { validateSubmittedVersion } from "../../custom/validate-submitted-version.ts";
 import { defineResource } from "../../define-resource.ts";
 import { conditionStatusSchema } from "../../meta/condition.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
-import { define, definitionPrefix, int64, mapList, requiredText, text, textList } from "../../meta/schema.ts";
+import { define, definitionPrefix, int64, mapList, text, textList } from "../../meta/schema.ts";
 import { time } from "../../meta/time.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
 import { createdAtColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
+import { validateEach } from "../../validation/checks.ts";
 import { customResourceDefinitionSpecSchema } from "./custom-resource-definition-spec.ts";
 import {
   validateCustomResourceDefinition,
@@ -22,8 +24,9 @@ export const customResourceDefinitionStatusSchema = define(
   {
     conditions: mapList(
       define(`${prefix}.CustomResourceDefinitionCondition`, "A fact about the definition.", {
-        type: requiredText,
-        status: conditionStatusSchema,
+        // Kubernetes checks nothing here.
+        type: z.string().default(""),
+        status: conditionStatusSchema.catch("Unknown"),
         lastTransitionTime: time,
         reason: text,
         message: text,
@@ -75,6 +78,7 @@ const resource = defineResource<CustomResourceDefinition>({
     storedVersions: spec.versions.filter(({ storage }) => storage).map(({ name }) => name),
   }),
   validate: validateCustomResourceDefinition,
+  validateSubmitted: ({ spec }) => validateEach(spec.versions, "spec.versions", validateSubmittedVersion),
   warnings: definitionWarnings,
   validateUpdate: validateCustomResourceDefinitionUpdate,
 });

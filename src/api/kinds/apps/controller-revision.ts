@@ -25,7 +25,7 @@ const controllerRevisionSchema = define(
       mapType: "atomic",
       values: z.unknown(),
     }).optional(),
-    revision: int64Value,
+    revision: int64Value.default(0),
   },
   { data: "The state. Cannot be changed.", revision: "The higher, the later." },
 );
@@ -41,7 +41,7 @@ export const controllerRevisionResource: Resource<ControllerRevision> = defineRe
   columns: [
     nameColumn,
     { name: "Controller", description: "The workload.", cell: controllerText },
-    { name: "Revision", description: "The higher, the later.", cell: ({ revision }) => `${revision}` },
+    { name: "Revision", description: "The higher, the later.", cell: ({ revision }) => revision },
     ageColumn,
   ],
   validate: ({ data, revision }): Cause[] => [

@@ -1,5 +1,6 @@
 import type { z } from "zod";
 import { type Column, defineResource } from "../../define-resource.ts";
+import { hostnameWarnings } from "../../effects/typing-warnings.ts";
 import { conditionStatusSchema } from "../../meta/condition.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import { define, definitionPrefix, int32, int64, mergeList, requiredText, text } from "../../meta/schema.ts";
@@ -13,6 +14,7 @@ import { isZeroShare, validateNonnegative, validateShare, validateSurplus } from
 import { containersColumn, imagesColumn, selectorColumn } from "../template-columns.ts";
 import { validateSelectedTemplate } from "../validate-selected-template.ts";
 import { type DeploymentSpec, deploymentSpecSchema } from "./deployment-spec.ts";
+import { validateReplicaCounts } from "./validate-replica-counts.ts";
 import { workloadScale } from "./workload-scale.ts";
 
 const prefix = definitionPrefix.apps;
@@ -74,12 +76,12 @@ const deploymentColumns: readonly Column<Deployment>[] = [
   {
     name: "Up-to-date",
     description: "How many pods are of the current template.",
-    cell: ({ status }) => `${status.updatedReplicas ?? 0}`,
+    cell: ({ status }) => status.updatedReplicas ?? 0,
   },
   {
     name: "Available",
     description: "How many pods have been ready for long enough.",
-    cell: ({ status }) => `${status.availableReplicas ?? 0}`,
+    cell: ({ status }) => status.availableReplicas ?? 0,
   },
   ageColumn,
   containersColumn(({ spec }) => spec.template),
@@ -102,6 +104,8 @@ export const deploymentResource: Resource<Deployment> = defineResource<Deploymen
   desired: ({ spec, metadata }) => ({ spec, annotations: metadata.annotations }),
   initialStatus: () => ({}),
   validate: validateDeployment,
+  validateSubmitted: ({ status }) => validateReplicaCounts(status),
+  warnings: hostnameWarnings,
   validateUpdate: validateDeploymentUpdate,
 });
 

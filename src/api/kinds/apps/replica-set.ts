@@ -1,5 +1,6 @@
 import type { z } from "zod";
 import { defineResource } from "../../define-resource.ts";
+import { hostnameWarnings } from "../../effects/typing-warnings.ts";
 import { labelSelectorSchema } from "../../meta/label-selector.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import { count, define, definitionPrefix, int32, int32Value, int64 } from "../../meta/schema.ts";
@@ -67,6 +68,7 @@ export const replicaSetResource: Resource<ReplicaSet> = defineResource<ReplicaSe
   fields: { "status.replicas": ({ status }) => `${status.replicas}` },
   desired: ({ spec }) => spec,
   initialStatus: () => ({ replicas: 0 }),
+  warnings: hostnameWarnings,
   validate: validateReplicaSet,
   validateUpdate: (next, current) => immutable("spec.selector", next.spec.selector, current.spec.selector),
 });

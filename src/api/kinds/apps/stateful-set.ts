@@ -8,7 +8,10 @@ import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { unreachedBoardsText } from "../../rules/daemon-set/boards-reached.ts";
 import { type Cause, forbidden, invalid } from "../../validation/cause.ts";
+import { validateEach, validateText } from "../../validation/checks.ts";
+import { dnsLabel, dnsSubdomain } from "../../validation/names.ts";
 import { validateNonnegative, validateShare } from "../../validation/share.ts";
+import { validateClaimSources, validateClaimSpec } from "../claim-spec.ts";
 import type { PodTemplateSpec } from "../pod-template.ts";
 import { containersColumn, imagesColumn } from "../template-columns.ts";
 import { validateSelectedTemplate } from "../validate-selected-template.ts";
@@ -76,8 +79,21 @@ export const statefulSetResource: Resource<StatefulSet> = defineResource<Statefu
   },
   initialStatus: () => ({ replicas: 0, availableReplicas: 0 }),
   validate: validateStatefulSet,
+  validateSubmitted: validateSubmittedSet,
   validateUpdate: validateStatefulSetUpdate,
 });
+
+/** With such values no pod or claim could be made. */
+function validateSubmittedSet({ metadata, spec }: StatefulSet): Cause[] {
+  return [
+    ...(dnsSubdomain(metadata.name) === undefined ? validateText(metadata.name, dnsLabel, "metadata.name") : []),
+    ...validateText(spec.serviceName, dnsLabel, "spec.serviceName"),
+    ...validateEach(spec.volumeClaimTemplates, "spec.volumeClaimTemplates", (claim, path) => [
+      ...validateClaimSpec(claim.spec, `${path}.spec`),
+      ...validateClaimSources(claim.spec, `${path}.spec`),
+    ]),
+  ];
+}
 
 function validateStatefulSet({ spec }: StatefulSet): Cause[] {
   const { type, rollingUpdate } = spec.updateStrategy;

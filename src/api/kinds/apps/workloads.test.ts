@@ -184,8 +184,8 @@ describe("columns", () => {
     expect(cells(deployment, { metadata, spec: { ...spec, replicas: 3 }, status }, nowMs)).toEqual({
       Name: "web",
       Ready: "1/3",
-      "Up-to-date": "2",
-      Available: "1",
+      "Up-to-date": 2,
+      Available: 1,
       Age: "5m3s",
       ...wide,
     });
@@ -208,7 +208,7 @@ describe("columns", () => {
     const revision = kindUnderTest("apps/v1", "ControllerRevision");
     const owner = { apiVersion: "apps/v1", kind: "DaemonSet", name: "web", uid: "u", controller: true };
     const owned = { metadata: { ...metadata, ownerReferences: [owner] }, revision: 3, data: {} };
-    expect(cells(revision, owned, nowMs)).toMatchObject({ Controller: "daemonset.apps/web", Revision: "3" });
+    expect(cells(revision, owned, nowMs)).toMatchObject({ Controller: "daemonset.apps/web", Revision: 3 });
     expect(cells(revision, { metadata, revision: 3 }, nowMs)).toMatchObject({ Controller: "<none>" });
   });
 });

@@ -91,8 +91,8 @@ describe("a HorizontalPodAutoscaler", () => {
       Reference: "Deployment/web",
       Targets: "cpu: 12%/50%, <unknown>/5 (avg) + 1 more...",
       MinPods: "1",
-      MaxPods: "3",
-      Replicas: "2",
+      MaxPods: 3,
+      Replicas: 2,
     });
   });
 });

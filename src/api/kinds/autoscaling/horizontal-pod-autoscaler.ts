@@ -7,7 +7,7 @@ import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { autoscalerSpecSchema, autoscalerStatusSchema } from "./autoscaler-spec.ts";
 import type { MetricSpec, MetricStatus, MetricTarget, MetricValue } from "./metric.ts";
-import { validateAutoscaler } from "./validate-autoscaler.ts";
+import { validateAutoscaler, validateSubmittedAutoscaler } from "./validate-autoscaler.ts";
 
 const prefix = definitionPrefix.autoscaling;
 const autoscalerSchema = define(
@@ -32,8 +32,8 @@ const autoscalerColumns: readonly Column<HorizontalPodAutoscaler>[] = [
   },
   { name: "Targets", description: "What the metrics are, and what they shall be.", cell: targetsText },
   { name: "MinPods", description: "The fewest pods.", cell: ({ spec }) => `${spec.minReplicas}` },
-  { name: "MaxPods", description: "The most pods.", cell: ({ spec }) => `${spec.maxReplicas}` },
-  { name: "Replicas", description: "How many there are.", cell: ({ status }) => `${status.currentReplicas ?? 0}` },
+  { name: "MaxPods", description: "The most pods.", cell: ({ spec }) => spec.maxReplicas },
+  { name: "Replicas", description: "How many there are.", cell: ({ status }) => status.currentReplicas ?? 0 },
   ageColumn,
 ];
 
@@ -95,4 +95,5 @@ export const autoscalerResource: Resource<HorizontalPodAutoscaler> = defineResou
   desired: ({ spec }) => spec,
   initialStatus: () => ({ desiredReplicas: 0 }),
   validate: validateAutoscaler,
+  validateSubmitted: validateSubmittedAutoscaler,
 });

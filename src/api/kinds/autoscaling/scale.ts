@@ -1,9 +1,12 @@
 /** The `scale` subresource, the same for every workload: current and desired number of pods. */
+
 import type { z } from "zod";
+import { defineResource } from "../../define-resource.ts";
 import { type ApiObject, objectMetaSchema } from "../../meta/object-meta.ts";
 import { count, define, text } from "../../meta/schema.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
-import type { ScaleAccess } from "../../resource.ts";
+import { ageColumn, nameColumn } from "../../printing.ts";
+import type { Resource, ScaleAccess } from "../../resource.ts";
 
 const prefix = "io.k8s.api.autoscaling.v1";
 
@@ -36,3 +39,20 @@ export function scaleOf(access: ScaleAccess<ApiObject>, object: ApiObject): Scal
     status: { replicas: access.observed(object), selector: access.selector(object) },
   };
 }
+
+/** For its table alone: scales have no collection. */
+export const scaleResource: Resource<Scale> = defineResource<Scale>({
+  ...{ group: "autoscaling", version: "v1", kind: "Scale", plural: "scales", namespaced: true },
+  schema: scaleSchema,
+  columns: [
+    nameColumn,
+    {
+      name: "Desired",
+      type: "integer",
+      description: "How many replicas there shall be.",
+      cell: ({ spec }) => spec.replicas,
+    },
+    { name: "Available", type: "integer", description: "How many there are.", cell: ({ status }) => status.replicas },
+    ageColumn,
+  ],
+});

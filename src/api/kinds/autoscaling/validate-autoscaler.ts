@@ -1,7 +1,9 @@
 /** Validates HorizontalPodAutoscalers. */
+
 import { compareQuantities } from "../../meta/quantity.ts";
-import { type Cause, forbidden, invalid, required } from "../../validation/cause.ts";
-import { pathSegment } from "../../validation/names.ts";
+import { type Cause, forbidden, invalid, required, tolerated } from "../../validation/cause.ts";
+import { validateChoice, validateEach, validateText } from "../../validation/checks.ts";
+import { dnsLabel, pathSegment } from "../../validation/names.ts";
 import type { AutoscalerSpec } from "./autoscaler-spec.ts";
 import type { MetricSpec, MetricTarget } from "./metric.ts";
 import { validateScalingBehavior } from "./scaling-behavior.ts";
@@ -19,6 +21,25 @@ export function validateAutoscaler({ spec }: { readonly spec: AutoscalerSpec }):
   }
   for (const [index, metric] of metrics.entries()) causes.push(...validateMetric(metric, `spec.metrics[${index}]`));
   return [...causes, ...validateScalingBehavior(behavior, "spec.behavior")];
+}
+
+export function validateSubmittedAutoscaler({
+  spec: { scaleTargetRef, metrics },
+}: {
+  readonly spec: AutoscalerSpec;
+}): Cause[] {
+  const { apiVersion = "", kind } = scaleTargetRef;
+  const hasGroup = apiVersion.includes("/") || kind === "ReplicationController";
+  const wrong = hasGroup
+    ? []
+    : [invalid("spec.scaleTargetRef.apiVersion", apiVersion, "apiVersion must specify API group")];
+  return [
+    ...(apiVersion === "" || apiVersion === "v1" ? tolerated(wrong) : wrong),
+    ...validateEach(metrics, "spec.metrics", ({ containerResource: source }, path) => [
+      ...validateText(source?.container, dnsLabel, `${path}.containerResource.container`),
+      ...validateChoice(source?.name, ["cpu", "memory"], `${path}.containerResource.name`),
+    ]),
+  ];
 }
 
 const sources = {

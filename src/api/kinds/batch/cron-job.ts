@@ -1,20 +1,22 @@
 import { z } from "zod";
 import { type Column, defineResource } from "../../define-resource.ts";
 import { defineVersion } from "../../define-version.ts";
+import { hostnameWarnings } from "../../effects/typing-warnings.ts";
 import { objectMetaSchema, templateMetaSchema } from "../../meta/object-meta.ts";
 import { define, definitionPrefix, int32Value, int64, pointerText, requiredText } from "../../meta/schema.ts";
 import { time } from "../../meta/time.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
-import { age, ageColumn, nameColumn } from "../../printing.ts";
+import { age, ageColumn, nameColumn, orNone } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
-import { type Cause, invalid } from "../../validation/cause.ts";
+import { type Cause, invalid, tolerated } from "../../validation/cause.ts";
+import { validateText } from "../../validation/checks.ts";
 import { validateLabelsAndAnnotations } from "../../validation/object-meta.ts";
 import { validateNonnegative } from "../../validation/share.ts";
 import { objectReferenceSchema } from "../references.ts";
 import { containersColumn, imagesColumn, selectorColumn } from "../template-columns.ts";
 import { parseCronSchedule } from "./cron-schedule.ts";
 import { jobSpecSchema } from "./job-spec.ts";
-import { validateJobSpec } from "./validate-job.ts";
+import { validateJobSpec, validateSubmittedJobSpec } from "./validate-job.ts";
 
 const prefix = definitionPrefix.batch;
 
@@ -71,6 +73,7 @@ export type CronJob = z.infer<typeof cronJobSchema>;
 const cronJobColumns: readonly Column<CronJob>[] = [
   nameColumn,
   { name: "Schedule", description: "When Jobs are made.", cell: ({ spec }) => spec.schedule },
+  { name: "Timezone", description: "The zone that the schedule is in.", cell: ({ spec }) => orNone(spec.timeZone) },
   {
     name: "Suspend",
     type: "boolean",
@@ -108,6 +111,11 @@ export const cronJobResource: Resource<CronJob> = defineResource<CronJob>({
   desired: ({ spec }) => spec,
   initialStatus: () => ({}),
   validate: validateCronJob,
+  warnings: hostnameWarnings,
+  validateSubmitted: ({ spec }) => [
+    ...validateSubmittedJobSpec(spec.jobTemplate.spec, "spec.jobTemplate.spec"),
+    ...tolerated(validateText(spec.timeZone, zoneSpelling, "spec.timeZone")),
+  ],
 });
 
 /** The Jobs' names add eleven characters, and theirs become labels. */
@@ -133,6 +141,11 @@ function validateCronJob({ metadata, spec }: CronJob): Cause[] {
       ? [invalid("spec.jobTemplate.spec.manualSelector", true, "must be false or absent in a CronJob")]
       : []),
   ];
+}
+
+/** Kubernetes looks for a file of that name, and the parts of such names begin with capitals. */
+function zoneSpelling(name: string): string | undefined {
+  return /(^|\/)[a-z]/.test(name) ? "must be written as in the time zone database, such as Europe/Berlin" : undefined;
 }
 
 function isTimeZone(name: string): boolean {

@@ -56,7 +56,7 @@ export const jobSpecSchema = define(
     completions: int32,
     activeDeadlineSeconds: int64,
     podFailurePolicy: define(`${prefix}.PodFailurePolicy`, "What is done about pods that fail.", {
-      rules: z.array(failureRuleSchema),
+      rules: z.array(failureRuleSchema).default([]),
     }).optional(),
     successPolicy: define(`${prefix}.SuccessPolicy`, "When the Job is done before all its pods are.", {
       rules: z.array(successRuleSchema),

@@ -1,6 +1,7 @@
 import type { z } from "zod";
 import { type Column, defineResource } from "../../define-resource.ts";
-import { conditionStatusSchema } from "../../meta/condition.ts";
+import { hostnameWarnings } from "../../effects/typing-warnings.ts";
+import { conditionStatusSchema, isConditionTrue } from "../../meta/condition.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import {
   define,
@@ -16,10 +17,13 @@ import { parseTime, time } from "../../meta/time.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn, shortDuration } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
+import type { Cause } from "../../validation/cause.ts";
+import { required } from "../../validation/cause.ts";
+import { validateNonnegative } from "../../validation/share.ts";
 import { containersColumn, imagesColumn, selectorColumn } from "../template-columns.ts";
 import { withSelector } from "./job-selector.ts";
 import { defaultedJobSpecSchema } from "./job-spec.ts";
-import { validateJob, validateJobUpdate } from "./validate-job.ts";
+import { validateJob, validateJobUpdate, validateSubmittedJobSpec } from "./validate-job.ts";
 
 const prefix = definitionPrefix.batch;
 const uids = setOf(requiredText).optional();
@@ -74,6 +78,7 @@ export type Job = z.infer<typeof jobSchema>;
 
 const jobColumns: readonly Column<Job>[] = [
   nameColumn,
+  { name: "Status", description: "Whether the Job runs, waits or has ended.", cell: statusText },
   { name: "Completions", description: "Pods that ended well, of those that must.", cell: completionsText },
   { name: "Duration", description: "How long the Job has taken.", cell: durationText },
   ageColumn,
@@ -81,6 +86,28 @@ const jobColumns: readonly Column<Job>[] = [
   imagesColumn(({ spec }) => spec.template),
   selectorColumn(({ spec }) => spec.selector),
 ];
+
+function statusText({ metadata, status }: Job): string {
+  const holding = (...types: readonly string[]) => types.find((type) => isConditionTrue(status.conditions, type));
+  const deleted = metadata.deletionTimestamp === undefined ? undefined : "Terminating";
+  return (
+    holding("Complete", "Failed") ?? deleted ?? holding("Suspended", "FailureTarget", "SuccessCriteriaMet") ?? "Running"
+  );
+}
+
+/** A Job without labels has those of its pods, so that one selector finds both. */
+function withTemplateLabels(job: Job): Job {
+  const { labels = job.spec.template.metadata.labels } = job.metadata;
+  return labels === undefined ? job : { ...job, metadata: { ...job.metadata, labels } };
+}
+
+function validateStatus(status: JobStatus): Cause[] {
+  const counts = ["active", "succeeded", "failed", "ready", "terminating"] as const;
+  const causes = counts.flatMap((name) => validateNonnegative(status[name], `status.${name}`));
+  if (isConditionTrue(status.conditions, "Complete") && status.completionTime === undefined)
+    causes.push(required("status.completionTime", "completionTime is required for Complete jobs"));
+  return causes;
+}
 
 /** Without a number of its own a Job is done once one of its pods is. */
 function completionsText({ spec: { completions, parallelism = 0 }, status: { succeeded = 0 } }: Job): string {
@@ -109,6 +136,9 @@ export const jobResource: Resource<Job> = defineResource<Job>({
   desired: ({ spec }) => spec,
   initialStatus: () => ({}),
   complete: withSelector,
+  derive: withTemplateLabels,
   validate: validateJob,
+  validateSubmitted: ({ spec, status }) => [...validateSubmittedJobSpec(spec, "spec"), ...validateStatus(status)],
+  warnings: hostnameWarnings,
   validateUpdate: validateJobUpdate,
 });

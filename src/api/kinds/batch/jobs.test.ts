@@ -212,6 +212,7 @@ describe("a CronJob", () => {
     expect(cells(cronJob, { metadata, spec, status }, nowMs)).toEqual({
       Name: "sum",
       Schedule: "*/5 * * * *",
+      Timezone: "<none>",
       Suspend: "False",
       Active: 1,
       "Last Schedule": "3s",

@@ -1,11 +1,13 @@
 /** Validates Jobs and their updates. */
+
 import { ownValue } from "../../../lib/own-value.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
 import { matchesLabelSelector } from "../../selectors/label-selector.ts";
-import { type Cause, invalid, required } from "../../validation/cause.ts";
+import { type Cause, invalid, required, tooLong } from "../../validation/cause.ts";
+import { validateAtMost, validateEach, validateText } from "../../validation/checks.ts";
 import { validateLabelSelector } from "../../validation/label-selector.ts";
-import { dnsLabel } from "../../validation/names.ts";
+import { dnsLabel, domainPath } from "../../validation/names.ts";
 import { immutable } from "../../validation/object-meta.ts";
 import { validateNonnegative } from "../../validation/share.ts";
 import type { PodTemplateSpec } from "../pod-template.ts";
@@ -55,7 +57,7 @@ function validateSelector({ metadata, spec }: Job): Cause[] {
         causes.push(invalid("spec.template.metadata.labels", labels, `must be '${value}' for label '${key}'`));
     if (!sameJson(selector, { matchLabels: { [controllerUidLabel]: metadata.uid ?? "" } }))
       causes.push(invalid("spec.selector", selector, "`selector` not auto-generated"));
-  } else if (!matchesLabelSelector(selector, labels))
+  } else if (causes.length === 0 && !matchesLabelSelector(selector, labels))
     causes.push(invalid("spec.template.metadata.labels", labels, "`selector` does not match template `labels`"));
   return causes;
 }
@@ -85,6 +87,38 @@ export function validateJobSpec(spec: JobSpec, path: string): Cause[] {
   if (restartPolicy === "Always")
     causes.push(required(`${path}.template.spec.restartPolicy`, 'valid values: "OnFailure", "Never"'));
   return causes;
+}
+
+const managerLengthMax = 63;
+
+export function validateSubmittedJobSpec(spec: JobSpec, path: string): Cause[] {
+  const { managedBy = "", completions = Number.POSITIVE_INFINITY, successPolicy } = spec;
+  return [
+    ...validateText(spec.managedBy, domainPath, `${path}.managedBy`),
+    ...(managedBy.length > managerLengthMax ? [tooLong(`${path}.managedBy`, managerLengthMax)] : []),
+    ...validateAtMost(spec.maxFailedIndexes, completions, "completions", `${path}.maxFailedIndexes`),
+    ...validateEach(successPolicy?.rules, `${path}.successPolicy.rules`, ({ succeededIndexes, succeededCount }, at) => {
+      const count = succeededIndexes === undefined ? completions : countIndexes(succeededIndexes, completions);
+      const causes = validateAtMost(succeededCount, count ?? 0, "the number of indexes", `${at}.succeededCount`);
+      if (count !== undefined) return causes;
+      return [
+        invalid(`${at}.succeededIndexes`, succeededIndexes, "must be in increasing order, and less than completions"),
+        ...causes,
+      ];
+    }),
+  ];
+}
+
+/** How many numbers `1,3-5` names. Undefined unless they increase, and stay below `end`. */
+function countIndexes(text: string, end: number): number | undefined {
+  let [count, previous] = [0, -1];
+  for (const range of text.split(",")) {
+    const [first = Number.NaN, last = first] = range.split("-").map(Number);
+    if (!(previous < first && first <= last && last < end)) return undefined;
+    count += last - first + 1;
+    previous = last;
+  }
+  return count;
 }
 
 const lasting = [

@@ -1,17 +1,16 @@
 import type { z } from "zod";
 import { sameJson } from "../../../lib/same-json.ts";
 import { defineResource } from "../../define-resource.ts";
-import { base64OfText, isBase64 } from "../../meta/base64.ts";
+import { base64OfText } from "../../meta/base64.ts";
 import { conditionStatusSchema } from "../../meta/condition.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import { bytes, define, definitionPrefix, int32, mapList, requiredText, text, textList } from "../../meta/schema.ts";
 import { time } from "../../meta/time.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
-import { ageColumn, nameColumn } from "../../printing.ts";
+import { ageColumn, nameColumn, shortDuration } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { type Cause, duplicate, invalid, notSupported, required } from "../../validation/cause.ts";
-import { dnsSubdomain } from "../../validation/names.ts";
-import { immutable } from "../../validation/object-meta.ts";
+import { dnsSubdomain, pathSegment } from "../../validation/names.ts";
 import { extra } from "../authentication/user-info.ts";
 
 const prefix = definitionPrefix.certificates;
@@ -87,15 +86,24 @@ export const certificateSigningRequestResource: Resource<CertificateSigningReque
     namespaced: false,
     schema: certificateSigningRequestSchema,
     subresources: ["approval"],
+    nameRule: pathSegment,
     columns: [
       nameColumn,
       ageColumn,
       { name: "SignerName", description: "Who is to sign.", cell: ({ spec }) => spec.signerName },
       { name: "Requestor", description: "Who asks.", cell: ({ spec }) => spec.username ?? "" },
+      {
+        name: "RequestedDuration",
+        description: "How long the certificate should be valid.",
+        cell: ({ spec: { expirationSeconds: seconds } }) =>
+          seconds === undefined ? "<none>" : shortDuration(seconds * 1_000),
+      },
       { name: "Condition", description: "What has become of it.", cell: conditionText },
     ],
     fields: { "spec.signerName": ({ spec }) => spec.signerName },
     initialStatus: () => ({}),
+    // The server has added who asks, so that the original manifest differs from it.
+    restore: (next, { spec }) => ({ ...next, spec }),
     validate: validateSigningRequest,
     validateUpdate: validateSigningRequestUpdate,
   });
@@ -144,7 +152,7 @@ const heading = base64OfText("-----BEGIN CERTIFICATE REQUEST-----".slice(0, 33))
 function validateSigningRequest({ spec, status }: CertificateSigningRequest): Cause[] {
   const causes: Cause[] = [];
   if (spec.request === "") causes.push(required("spec.request"));
-  else if (!isBase64(spec.request) || !spec.request.startsWith(heading))
+  else if (!spec.request.startsWith(heading))
     causes.push(invalid("spec.request", "…", "PEM block type must be CERTIFICATE REQUEST"));
   causes.push(...validateSigner(spec.signerName));
   const { expirationSeconds } = spec;
@@ -191,7 +199,7 @@ function validateConditions({ conditions = [] }: CertificateSigningRequest["stat
 }
 
 function validateSigningRequestUpdate(next: CertificateSigningRequest, current: CertificateSigningRequest): Cause[] {
-  const causes = immutable("spec", next.spec, current.spec);
+  const causes: Cause[] = [];
   const { certificate } = current.status;
   if (certificate !== undefined && !sameJson(next.status.certificate, certificate))
     causes.push(invalid("status.certificate", "…", "updates may not remove or change the certificate"));

@@ -6,7 +6,8 @@ import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { type Cause, duplicate, invalid, required, tooMany } from "../../validation/cause.ts";
-import { dnsLabel, dnsSubdomain, labelKey } from "../../validation/names.ts";
+import { validateEach, validateText, validateUnique } from "../../validation/checks.ts";
+import { dnsLabel, dnsSubdomain, labelKey, labelValue } from "../../validation/names.ts";
 import { isIpAddress, validatePortNumber, validateTargetAddress } from "../../validation/network.ts";
 import { immutable } from "../../validation/object-meta.ts";
 import { type Endpoint, endpointPortSchema, endpointSchema } from "./endpoint.ts";
@@ -43,6 +44,9 @@ export const endpointSliceResource: Resource<EndpointSlice> = defineResource<End
   ],
   desired: ({ metadata: _, ...rest }) => rest,
   validate: validateEndpointSlice,
+  validateSubmitted: ({ endpoints }) => validateEach(endpoints, "endpoints", validateHints),
+  warnings: ({ addressType }) =>
+    addressType === "FQDN" ? ["addressType: FQDN endpoints are deprecated, and boards do not route to them"] : [],
   validateUpdate: validateEndpointSliceUpdate,
 });
 
@@ -88,6 +92,15 @@ function validateEndpoint(endpoint: Endpoint, addressType: EndpointSlice["addres
   const wrongNode = nodeName === undefined ? undefined : dnsSubdomain(nodeName);
   if (wrongNode !== undefined) causes.push(invalid(`${path}.nodeName`, nodeName, wrongNode));
   return causes;
+}
+
+function validateHints({ hints }: Endpoint, path: string): Cause[] {
+  const zones = (hints?.forZones ?? []).map(({ name }) => name);
+  const pathOf = (index: number) => `${path}.hints.forZones[${index}].name`;
+  return [
+    ...validateUnique(zones, pathOf),
+    ...zones.flatMap((zone, index) => validateText(zone, labelValue, pathOf(index))),
+  ];
 }
 
 function validateAddress(address: string, type: EndpointSlice["addressType"], path: string): Cause[] {

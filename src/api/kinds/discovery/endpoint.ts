@@ -17,7 +17,7 @@ import { objectReferenceSchema } from "../references.ts";
 const prefix = definitionPrefix.discovery;
 
 const places = (name: string, description: string) =>
-  z.array(define(`${prefix}.${name}`, description, { name: requiredText })).optional();
+  z.array(define(`${prefix}.${name}`, description, { name: z.string().default("") })).optional();
 
 const shared = {
   addresses: setOf(requiredText),

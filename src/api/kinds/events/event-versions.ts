@@ -1,4 +1,5 @@
 /** Event in `events.k8s.io/v1`: the events of `v1` with newer field names. */
+
 import type { z } from "zod";
 import { defineVersion } from "../../define-version.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
@@ -6,7 +7,9 @@ import { define, int32, text } from "../../meta/schema.ts";
 import { microTime, time } from "../../meta/time.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
 import type { Resource } from "../../resource.ts";
-import { type Cause, required } from "../../validation/cause.ts";
+import { type Cause, invalid, required } from "../../validation/cause.ts";
+import { validateChoice, validateText } from "../../validation/checks.ts";
+import { dnsSubdomain, labelKey } from "../../validation/names.ts";
 import { type Event, eventResource, eventSourceSchema } from "../event.ts";
 import { objectReferenceSchema } from "../references.ts";
 
@@ -98,6 +101,15 @@ export const newerEventResource: Resource<NewerEvent> = defineVersion<NewerEvent
     reportingComponent: "reportingController",
   },
   validate: validateNewerEvent,
+  validateSubmitted: ({ metadata, reportingController, type, series }) => [
+    ...validateText(metadata.name || undefined, dnsSubdomain, "metadata.name"),
+    ...validateText(reportingController, labelKey, "reportingController"),
+    ...validateChoice(type, ["Normal", "Warning"], "type"),
+    ...(series === undefined || (series.count ?? 0) > 1
+      ? []
+      : [invalid("series.count", series.count ?? 0, "should be at least 2")]),
+    ...(series === undefined || series.lastObservedTime !== undefined ? [] : [required("series.lastObservedTime")]),
+  ],
 });
 
 /** Events that were reported in `v1` are seen here too, and lack what this version demands of its own. */

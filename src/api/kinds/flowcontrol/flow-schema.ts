@@ -8,6 +8,8 @@ import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { type Cause, invalid, required } from "../../validation/cause.ts";
+import { validateText } from "../../validation/checks.ts";
+import { dnsSubdomain } from "../../validation/names.ts";
 
 const prefix = definitionPrefix.flowcontrol;
 const precedenceMax = 10_000;
@@ -123,6 +125,8 @@ export const flowSchemaResource: Resource<FlowSchema> = defineResource<FlowSchem
   desired: ({ spec }) => spec,
   initialStatus: () => ({}),
   validate: ({ spec }) => [...validateSpec(spec)],
+  validateSubmitted: ({ spec }) =>
+    validateText(spec.priorityLevelConfiguration.name, dnsSubdomain, "spec.priorityLevelConfiguration.name"),
 });
 
 function* validateSpec({ matchingPrecedence, rules = [] }: FlowSchema["spec"]): Generator<Cause> {

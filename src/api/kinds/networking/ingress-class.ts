@@ -5,8 +5,10 @@ import { define, definitionPrefix, pointerText, requiredText, text } from "../..
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
+import { validateClassSettings } from "../../rules/ingress/class-settings.ts";
 import { type Cause, forbidden, invalid, required } from "../../validation/cause.ts";
-import { dnsSubdomain } from "../../validation/names.ts";
+import { validateText } from "../../validation/checks.ts";
+import { dnsLabel, dnsSubdomain, domainPath } from "../../validation/names.ts";
 import { immutable } from "../../validation/object-meta.ts";
 
 const prefix = definitionPrefix.networking;
@@ -53,6 +55,11 @@ export const ingressClassResource: Resource<IngressClass> = defineResource<Ingre
   ],
   desired: ({ spec }) => spec,
   validate: validateIngressClass,
+  validateSubmitted: ({ metadata, spec: { parameters } }) => [
+    ...validateClassSettings({ metadata }),
+    ...validateText(parameters?.apiGroup, dnsSubdomain, "spec.parameters.apiGroup"),
+    ...validateText(parameters?.namespace, dnsLabel, "spec.parameters.namespace"),
+  ],
   validateUpdate: (next, current) => immutable("spec.controller", next.spec.controller, current.spec.controller),
 });
 
@@ -78,7 +85,5 @@ function validateController(controller: string): Cause[] {
   const path = "spec.controller";
   if (controller.length > controllerLengthMax)
     return [invalid(path, controller, `must be no more than ${controllerLengthMax} characters`)];
-  const [domain = "", ...rest] = controller.split("/");
-  if (dnsSubdomain(domain) === undefined && rest.join("/") !== "") return [];
-  return [invalid(path, controller, 'must be a domain-prefixed path (such as "acme.io/foo")')];
+  return validateText(controller, domainPath, path);
 }

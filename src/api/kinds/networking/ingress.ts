@@ -5,6 +5,7 @@ import { define, definitionPrefix } from "../../meta/schema.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn, orNone } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
+import { validateBalancerAddresses } from "../load-balancer-status.ts";
 import { ingressSpecSchema, ingressStatusSchema } from "./ingress-spec.ts";
 import { validateIngress } from "./validate-ingress.ts";
 
@@ -60,5 +61,6 @@ export const ingressResource: Resource<Ingress> = defineResource<Ingress>({
   columns: ingressColumns,
   desired: ({ spec }) => spec,
   initialStatus: () => ({ loadBalancer: {} }),
+  validateSubmitted: ({ status }) => validateBalancerAddresses(status.loadBalancer),
   validate: validateIngress,
 });

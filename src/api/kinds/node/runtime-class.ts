@@ -11,6 +11,7 @@ import { immutable, validateLabels } from "../../validation/object-meta.ts";
 import { tolerationSchema } from "../affinity.ts";
 import { resourceList } from "../resource-requirements.ts";
 import { validateTolerations } from "../validate-affinity.ts";
+import { validateResources } from "../validate-container.ts";
 
 const prefix = definitionPrefix.node;
 
@@ -51,6 +52,7 @@ export const runtimeClassResource: Resource<RuntimeClass> = defineResource<Runti
     ageColumn,
   ],
   validate: validateRuntimeClass,
+  validateSubmitted: ({ overhead }) => validateResources({ limits: overhead?.podFixed }, "overhead"),
   validateUpdate: (next, current) => immutable("handler", next.handler, current.handler),
 });
 

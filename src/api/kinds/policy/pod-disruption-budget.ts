@@ -11,6 +11,7 @@ import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { type Cause, invalid } from "../../validation/cause.ts";
 import { validateLabelSelector } from "../../validation/label-selector.ts";
+import { pathSegment } from "../../validation/names.ts";
 import { validateShare } from "../../validation/share.ts";
 
 const prefix = definitionPrefix.policy;
@@ -68,6 +69,7 @@ export const podDisruptionBudgetResource: Resource<PodDisruptionBudget> = define
   shortNames: ["pdb"],
   namespaced: true,
   schema: podDisruptionBudgetSchema,
+  nameRule: pathSegment,
   columns: [
     nameColumn,
     {

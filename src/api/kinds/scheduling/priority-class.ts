@@ -54,6 +54,11 @@ export const priorityClassResource: Resource<PriorityClass> = defineResource<Pri
       cell: ({ globalDefault }) => globalDefault ?? false,
     },
     ageColumn,
+    {
+      name: "PreemptionPolicy",
+      description: "Whether its pods may take the place of others.",
+      cell: ({ preemptionPolicy }) => preemptionPolicy,
+    },
   ],
   desired: (priorityClass) => ({ ...priorityClass, metadata: undefined }),
   validate: validatePriorityClass,

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { canonicalJson } from "../../../lib/canonical-json.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { defineResource } from "../../define-resource.ts";
@@ -7,7 +8,8 @@ import { atomic, define, definitionPrefix, flag, requiredText, stringMap, textLi
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
-import { type Cause, forbidden, invalid, notSupported } from "../../validation/cause.ts";
+import { type Cause, forbidden, invalid, notSupported, required } from "../../validation/cause.ts";
+import { validateEach, validateText, validateUnique } from "../../validation/checks.ts";
 import { labelKey } from "../../validation/names.ts";
 import { reclaimPolicySchema } from "../persistent-volume-spec.ts";
 
@@ -89,13 +91,30 @@ export const storageClassResource: Resource<StorageClass> = defineResource<Stora
     },
     ageColumn,
   ],
+  answersWithDeleted: true,
   validate: validateStorageClass,
+  validateSubmitted: validateTopologies,
   validateUpdate: (next, current) => [
     ...(["provisioner", "parameters", "reclaimPolicy", "volumeBindingMode"] as const).flatMap((field) =>
       sameJson(next[field], current[field]) ? [] : [forbidden(field, `updates to ${field} are forbidden.`)],
     ),
   ],
 });
+
+function validateTopologies({ allowedTopologies: terms = [] }: StorageClass): Cause[] {
+  return [
+    ...validateUnique(terms.map(canonicalJson), (index) => `allowedTopologies[${index}].matchLabelExpressions`),
+    ...validateEach(terms, "allowedTopologies", ({ matchLabelExpressions: expressions }, path) => {
+      if (expressions === undefined) return [required(`${path}.matchLabelExpressions`)];
+      return validateEach(expressions, `${path}.matchLabelExpressions`, ({ key, values }, at) => [
+        ...validateText(key, labelKey, `${at}.key`),
+        ...(values.length === 0
+          ? [required(`${at}.values`)]
+          : validateUnique(values, (index) => `${at}.values[${index}]`)),
+      ]);
+    }),
+  ];
+}
 
 function validateStorageClass({ provisioner, reclaimPolicy }: StorageClass): Cause[] {
   const wrong = labelKey(provisioner.toLowerCase());

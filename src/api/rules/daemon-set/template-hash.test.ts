@@ -7,9 +7,9 @@ import { type DaemonSet, daemonSetResource } from "../../kinds/apps/daemon-set.t
 import { parseOrRefuse } from "../../parse-object.ts";
 import { templateHash } from "./template-hash.ts";
 
-function daemonSet(resources: object, port: object) {
+function daemonSet(resources: object, port: object, more = {}) {
   const containers = [{ name: "a", image: "b:1", resources, ports: [{ containerPort: 80, ...port }] }];
-  const template = { metadata: { labels: { app: "a" } }, spec: { hostNetwork: true, containers } };
+  const template = { metadata: { labels: { app: "a" } }, spec: { hostNetwork: true, containers, ...more } };
   const spec = { selector: { matchLabels: { app: "a" } }, template };
   return parseOrRefuse(daemonSetResource, { metadata: { name: "a", namespace: "default" }, spec });
 }
@@ -17,7 +17,11 @@ function daemonSet(resources: object, port: object) {
 const limits = { memory: "512Mi", cpu: "1" };
 
 it("stays the same for a template that an earlier release stored with the defaults of pods in it", () => {
-  const stored = daemonSet({ limits, requests: { cpu: "100m", memory: "512Mi" } }, { hostPort: 80 });
+  const stored = daemonSet(
+    { limits, requests: { cpu: "100m", memory: "512Mi" } },
+    { hostPort: 80 },
+    { enableServiceLinks: true },
+  );
   const sentAgain = daemonSet({ limits, requests: { cpu: "100m" } }, {});
   expect(templateHash(sentAgain)).toBe(templateHash(stored));
   // The earlier release's own hash, which its pods are labelled with.

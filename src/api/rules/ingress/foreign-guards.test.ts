@@ -30,7 +30,7 @@ it.each(
     example.org/forwardAuth example.org/ipAllowList auth.example.org/enabled=true auth-url
   `),
 )("%s=%s closes a site", (key, value) => {
-  expect(readIngressSettings({ [key]: value }).unprotected).toEqual([key]);
+  expect(readIngressSettings({ annotations: { [key]: value } }).unprotected).toEqual([key]);
   expect(affectsSettings(key, value)).toBe(true);
 });
 
@@ -49,13 +49,16 @@ it.each(
     projectcontour.io/response-timeout alb.ingress.kubernetes.io/scheme=internet-facing ingress.bramble.io/afinity
   `),
 )("%s=%s leaves it open", (key, value) => {
-  expect(readIngressSettings({ [key]: value }).unprotected).toEqual([]);
+  expect(readIngressSettings({ annotations: { [key]: value } }).unprotected).toEqual([]);
 });
 
 it.each(
   annotations("traefik.ingress.kubernetes.io/router.entrypoints=websecure kubernetes.io/ingress.allow-http=false"),
 )("%s=%s keeps it to HTTPS", (key, value) => {
-  expect(readIngressSettings({ [key]: value })).toMatchObject({ settings: { redirect: "always" }, unprotected: [] });
+  expect(readIngressSettings({ annotations: { [key]: value } })).toMatchObject({
+    settings: { redirect: "always" },
+    unprotected: [],
+  });
   expect(affectsSettings(key, value)).toBe(true);
 });
 

@@ -1,14 +1,18 @@
 /** Decides which IngressClass an Ingress belongs to, and which boards serve a class. */
+
 import { ownValue } from "../../../lib/own-value.ts";
 import type { Ingress } from "../../kinds/networking/ingress.ts";
 import type { IngressClass } from "../../kinds/networking/ingress-class.ts";
 import { type Labels, matchesRequirements } from "../../selectors/label-selector.ts";
 import { parseLabelSelector } from "../../selectors/parse-label-selector.ts";
+import { alsoServesAnnotation, classSettings } from "./class-settings.ts";
 
 /** The class that every fleet has. */
 export const ownClassName = "bramble";
 /** The `spec.controller` of the classes that the boards serve themselves. */
 export const ownController = "bramble.io/ingress";
+/** What the class of a new fleet serves besides. An existing fleet is left as it is: it would publish sites. */
+export const usualOtherClasses = ["traefik", "nginx"] as const;
 /** On an Ingress: its class, as it was given before there was `spec.ingressClassName`. */
 export const olderClassAnnotation = "kubernetes.io/ingress.class";
 /** On an IngressClass: the labels of the boards that serve it, such as `site=home`. Without it, all boards do. */
@@ -26,10 +30,33 @@ export function defaultIngressClass(classes: readonly IngressClass[]): IngressCl
   return youngest;
 }
 
-export function classOf({ metadata, spec }: Ingress, classes: readonly IngressClass[]): IngressClass | undefined {
-  const name = spec.ingressClassName ?? ownValue(metadata.annotations, olderClassAnnotation);
+export function classOf(ingress: Ingress, classes: readonly IngressClass[]): IngressClass | undefined {
+  const name = classNameOf(ingress);
   if (name === undefined) return defaultIngressClass(classes);
-  return classes.find((each) => each.metadata.name === name);
+  const named = classes.find(({ metadata }) => metadata.name === name);
+  if (named !== undefined) return named;
+  const plain = name.trim().toLowerCase();
+  if (classes.some(({ metadata }) => metadata.name === plain)) return undefined;
+  return classes.filter((each) => isOwnClass(each) && classSettings(each).otherNames.includes(plain)).sort(byAge)[0];
+}
+
+function classNameOf({ metadata, spec }: Ingress): string | undefined {
+  return spec.ingressClassName ?? ownValue(metadata.annotations, olderClassAnnotation);
+}
+
+/** Why nobody serves the Ingress, with the remedies. Undefined if it has a class, or names none. */
+export function missingClassMessage(ingress: Ingress, classes: readonly IngressClass[]): string | undefined {
+  const name = classNameOf(ingress);
+  if (name === undefined || classOf(ingress, classes) !== undefined) return undefined;
+  // The older annotation may name a controller that has no IngressClass.
+  if (ingress.spec.ingressClassName === undefined && !/traefik|nginx/i.test(name)) return undefined;
+  const own = classes.find(({ metadata }) => metadata.name === ownClassName);
+  const names = [...classSettings(own).otherNames, name.trim().toLowerCase()].join(",");
+  const isPlain = /^[\w.,-]+$/.test(names);
+  const serve = isPlain
+    ? `, or let the boards serve it with kubectl annotate --overwrite ingressclass ${ownClassName} ${alsoServesAnnotation}=${names}`
+    : "";
+  return `the boards do not serve this Ingress, because there is no IngressClass ${name}: name one of ${classes.map(({ metadata }) => metadata.name).join(", ")} in its place, or install the controller of that class${serve}`;
 }
 
 /** Whether the boards serve Ingresses of this class, and not another controller. */

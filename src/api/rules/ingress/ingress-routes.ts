@@ -58,7 +58,7 @@ export function ingressRoutes(ingresses: readonly Ingress[], serviceGuards: Serv
 }
 
 function routesOf(ingress: Ingress, serviceGuards: ServiceGuards, problems: IngressProblem[]): readonly IngressRoute[] {
-  const { settings, unprotected } = readIngressSettings(ingress.metadata.annotations);
+  const { settings, unprotected, faults } = readIngressSettings(ingress.metadata);
   const complain = (reason: string, message: string) => problems.push({ ingress, reason, message });
   const waived = waivedGuards(ingress.metadata.annotations);
   const unwaived = (keys: readonly string[]) => keys.filter((key) => !waived.includes(key));
@@ -96,25 +96,34 @@ function routesOf(ingress: Ingress, serviceGuards: ServiceGuards, problems: Ingr
       else
         complain(
           "PathNotSupported",
-          `the path ${JSON.stringify(each.path)} is a regular expression that is not supported: write a prefix, if necessary with the ending (/|$)(.*)`,
+          `the path ${JSON.stringify(each.path)} is not served, because it is no regular expression, or one with references, named groups or a look backwards: correct it`,
         );
     }
     if (defaultBackend !== undefined && host !== anyHost) add(host, undefined, defaultBackend);
+    const [first] = http?.paths ?? [];
+    // The redirection needs a route, also where no path is about `/`.
+    if (settings.appRoot !== undefined && first !== undefined && !routes.some((each) => isRoot(each, host)))
+      add(host, readRoutePath({ ...first, path: "/", pathType: "Exact" }, false), first.backend);
   }
   if (defaultBackend !== undefined) add(anyHost, undefined, defaultBackend);
-  const closure = closureMessage(own, ofServices, waived);
+  const closure = closureMessage(own, faults, ofServices, waived);
   if (closure !== undefined) complain("AccessNotRestricted", closure);
   return routes;
+}
+
+function isRoot({ host, path }: IngressRoute, wanted: string): boolean {
+  return host === wanted && (path?.key === "" || path?.key === "%2F");
 }
 
 /** `own` and `ofServices`: keys of the annotations that close the site. Undefined if there are none. */
 function closureMessage(
   own: readonly string[],
+  faults: ReadonlyMap<string, string>,
   ofServices: ReadonlyMap<string, readonly string[]>,
   waived: readonly string[],
 ): string | undefined {
   const causes = [
-    ...own,
+    ...own.map((key) => (faults.has(key) ? `${key} (${faults.get(key)})` : key)),
     ...Array.from(ofServices).flatMap(([name, keys]) => keys.map((key) => `${key} of Service ${name}`)),
   ];
   if (causes.length === 0) return undefined;
@@ -143,10 +152,19 @@ export function certifiedHosts(ingresses: readonly Ingress[]): readonly Certifie
 }
 
 /** `<namespace>/<name>` of the Secrets with its certificates. */
-export function secretsOfIngress({ metadata, spec }: Ingress): readonly string[] {
+export function certificateSecrets({ metadata, spec }: Ingress): readonly string[] {
   return (spec.tls ?? []).flatMap(({ secretName }) =>
     secretName ? [`${metadata.namespace ?? ""}/${secretName}`] : [],
   );
+}
+
+/** Likewise, of all Secrets that its proxies need. */
+export function secretsOfIngress(ingress: Ingress): readonly string[] {
+  const { password } = readIngressSettings(ingress.metadata).settings.access;
+  return [
+    ...certificateSecrets(ingress),
+    ...(password ? [`${ingress.metadata.namespace ?? ""}/${password.secretName}`] : []),
+  ];
 }
 
 function placeOf({ host, path }: IngressRoute): string {

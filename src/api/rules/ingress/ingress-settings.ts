@@ -2,15 +2,23 @@
  * Reads an Ingress's settings from its annotations: `ingress.bramble.io/<name>`, and `nginx.ingress.kubernetes.io/<name>`
  * where the meaning is the same.
  */
-import { type Prefix, parseAddress, parsePrefix } from "../../../lib/ipv4.ts";
 import { ownValue } from "../../../lib/own-value.ts";
+import type { ObjectMeta } from "../../meta/object-meta.ts";
 import { dnsSubdomain } from "../../validation/names.ts";
+import {
+  type AccessAnnotation,
+  type AccessSettings,
+  isAccessSetting,
+  openAccess,
+  readAccess,
+} from "./access-settings.ts";
 import {
   asksForHttpsOnly,
   isForOtherProxy,
   mayRestrictAccess,
   readPrefixes,
   serveWithoutAnnotation,
+  waivedGuards,
 } from "./foreign-guards.ts";
 import { pathLengthMax } from "./route-path.ts";
 
@@ -18,6 +26,8 @@ import { pathLengthMax } from "./route-path.ts";
 const timeoutSecondsMax = 2_147_483;
 /** Some browsers count a cookie's life in 31 bits. */
 const cookieSecondsMax = 2 ** 31 - 1;
+/** Each request under way may fill two buffers of this size. */
+const headerBytesLimit = 256 << 10;
 
 export interface IngressSettings {
   /** Whether HTTP requests are redirected to HTTPS: for hosts with a certificate, for all, or for none. */
@@ -38,9 +48,11 @@ export interface IngressSettings {
   readonly cookiePath: string | undefined;
   readonly cookieSameSite: string | undefined;
   readonly protocol: BackendProtocol;
-  /** Clients outside of these get 403; everybody may come where it is undefined. */
-  readonly allowedSources: readonly string[] | undefined;
-  readonly deniedSources: readonly string[];
+  readonly access: AccessSettings;
+  /** Where requests for `/` are sent. */
+  readonly appRoot: string | undefined;
+  /** Of all headers of a request, or of an answer. */
+  readonly headerBytesMax: number;
   /** The `Host` that the application sees instead of the client's. */
   readonly upstreamHost: string | undefined;
   /** The name of the issuer of which Bramble orders the certificates; undefined if a person provides them. */
@@ -55,6 +67,8 @@ export interface ReadSettings {
   readonly ignored: readonly string[];
   /** Annotations that may restrict access and cannot be obeyed. Nobody may reach the application then. */
   readonly unprotected: readonly string[];
+  /** Why, for those of them that are obeyed with another value. */
+  readonly faults: ReadonlyMap<string, string>;
 }
 
 export const usualSettings: IngressSettings = {
@@ -70,8 +84,9 @@ export const usualSettings: IngressSettings = {
   cookiePath: undefined,
   cookieSameSite: undefined,
   protocol: "http",
-  allowedSources: undefined,
-  deniedSources: [],
+  access: openAccess,
+  appRoot: undefined,
+  headerBytesMax: 64 << 10,
   upstreamHost: undefined,
   certificateIssuer: undefined,
 };
@@ -91,6 +106,14 @@ const readers: Readonly<Record<string, Reader>> = {
       ? "a size such as 8m, or 0 for no limit"
       : { bodyBytesMax: bytes === 0 ? undefined : bytes };
   },
+  "proxy-buffer-size": (value) => {
+    const bytes = byteCount(value);
+    if (bytes === undefined) return "a size such as 128k";
+    return bytes > headerBytesLimit
+      ? { headerBytesMax: headerBytesLimit, limit: `the maximum of ${headerBytesLimit >> 10}k` }
+      : { headerBytesMax: Math.max(bytes, usualSettings.headerBytesMax) };
+  },
+  "app-root": (value) => (/^\/(?!\/)[!-~]+$/.test(value) && value.length <= pathLengthMax ? { appRoot: value } : aPath),
   "proxy-connect-timeout": (value) => seconds(value, timeoutSecondsMax, (connectSeconds) => ({ connectSeconds })),
   "proxy-read-timeout": (value) => seconds(value, timeoutSecondsMax, (readSeconds) => ({ readSeconds })),
   "rewrite-target": (value) =>
@@ -119,21 +142,18 @@ const readers: Readonly<Record<string, Reader>> = {
 
 const protocols: readonly BackendProtocol[] = ["http", "https", "grpc", "grpcs"];
 
-/** As `readers`, for settings that keep clients away: where they cannot be read, nobody may come. */
-const guards: Readonly<Record<string, Reader>> = {
-  "whitelist-source-range": (value) => sources(value, (allowedSources) => ({ allowedSources })),
-  "allowlist-source-range": (value) => sources(value, (allowedSources) => ({ allowedSources })),
-  "denylist-source-range": (value) => sources(value, (deniedSources) => ({ deniedSources })),
-};
-
 /** These ask for what happens anyway, or concern how nginx works inside. */
 const needless =
-  /^(proxy-(request-)?buffering|proxy-buffers?-(size|number)|proxy-busy-buffers-size|proxy-max-temp-file-size|proxy-http-version|proxy-send-timeout|proxy-next-upstream.*|client-body-buffer-size|websocket-services|affinity-mode|affinity-canary-behavior|session-cookie-(hash|change-on-failure|conditional-samesite-none|secure)|service-upstream|ssl-prefer-server-ciphers)$/;
+  /^(proxy-(request-)?buffering|proxy-buffers-(size|number)|auth-(cache|keepalive).*|auth-always-set-cookie|proxy-busy-buffers-size|proxy-max-temp-file-size|proxy-http-version|proxy-send-timeout|proxy-next-upstream.*|client-body-buffer-size|websocket-services|affinity-mode|affinity-canary-behavior|session-cookie-(hash|change-on-failure|conditional-samesite-none|secure)|service-upstream|ssl-prefer-server-ciphers)$/;
 
-export function readIngressSettings(annotations: Readonly<Record<string, string>> = {}): ReadSettings {
+export function readIngressSettings({
+  annotations = {},
+  namespace = "",
+}: Pick<ObjectMeta, "annotations" | "namespace">): ReadSettings {
   let settings = usualSettings;
   const ignored: string[] = [];
   const unprotected: string[] = [];
+  const guards: AccessAnnotation[] = [];
   // Other proxies' come first and Bramble's own last, so that these count.
   const entries = Object.entries(annotations)
     .sort(byKey)
@@ -141,20 +161,20 @@ export function readIngressSettings(annotations: Readonly<Record<string, string>
   for (const [key, value] of entries) {
     const name = prefixIndex(key) < 0 ? "" : key.slice(key.indexOf("/") + 1);
     if (needless.test(name) || key === serveWithoutAnnotation) continue;
-    const guard = ownValue(guards, name);
-    const read = (guard ?? ownValue(readers, name))?.(value.trim());
+    const read = ownValue(readers, name)?.(value.trim());
     if (typeof read === "object") {
       const { limit, ...more } = read;
       settings = { ...settings, ...more };
       if (limit !== undefined) ignored.push(`${key} is too large: ${limit} applies`);
-    } else if (guard !== undefined) unprotected.push(key);
+    } else if (isAccessSetting(name, value.trim())) guards.push({ key, name, value: value.trim() });
     else if (read !== undefined) ignored.push(`${key} has no effect: its value must be ${read}`);
     else if (asksForHttpsOnly(key, value)) settings = { ...settings, redirect: "always" };
     else if (mayRestrictAccess(key, value)) unprotected.push(key);
     else if (name !== "") ignored.push(`${key} has no effect: it is not supported`);
     else if (isForOtherProxy(key)) ignored.push(`${key} has no effect: it is for another Ingress controller`);
   }
-  return { settings, ignored, unprotected };
+  const { access, faults } = readAccess(guards, namespace, waivedGuards(annotations));
+  return { settings: { ...settings, access }, ignored, unprotected: [...unprotected, ...faults.keys()], faults };
 }
 
 /** Whether boards need the annotation to find an Ingress's settings. */
@@ -185,18 +205,4 @@ function byteCount(value: string): number | undefined {
   const [, digits = "", unit = ""] = /^(\d{1,9})([kmg]?)$/i.exec(value) ?? [];
   const factor = { "": 1, k: 1024, m: 1024 ** 2, g: 1024 ** 3 }[unit.toLowerCase()];
   return digits === "" || factor === undefined ? undefined : Number(digits) * factor;
-}
-
-function sources(
-  value: string,
-  use: (sources: readonly string[]) => Partial<IngressSettings>,
-): Partial<IngressSettings> | string {
-  const list = value.split(",").map((each) => each.trim());
-  return list.every((each) => addressBlock(each) !== undefined) ? use(list) : "addresses such as 192.168.1.0/24";
-}
-
-/** Also reads a single address. */
-function addressBlock(text: string): Prefix | undefined {
-  const base = parseAddress(text);
-  return base === undefined ? parsePrefix(text) : { base, bits: 32 };
 }

@@ -20,7 +20,7 @@ export interface OrderedCertificate {
 }
 
 export function orderedCertificates({ metadata, spec }: Ingress): readonly OrderedCertificate[] {
-  const issuer = readIngressSettings(metadata.annotations).settings.certificateIssuer;
+  const issuer = readIngressSettings(metadata).settings.certificateIssuer;
   if (issuer === undefined) return [];
   const { tls = [], rules = [] } = spec;
   return tls.flatMap(({ secretName, hosts }) =>

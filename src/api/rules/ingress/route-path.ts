@@ -1,11 +1,12 @@
 /** Reads the paths of Ingresses: which requests one is about, and the parts of a request's path that a rewrite may use. */
 import type { IngressPath } from "../../kinds/networking/ingress-spec.ts";
+import { readPathPattern } from "./path-pattern.ts";
 
 export interface RoutePath {
-  readonly kind: "exact" | "prefix";
+  readonly kind: "exact" | "prefix" | "pattern";
   /**
    * The path in one spelling: decoded, then everything but letters, digits and `-._~` encoded, slashes too. A prefix has no
-   * slash at its end.
+   * slash at its end. Of a pattern, as `readPathPattern` spells it.
    */
   readonly key: string;
   /** How many elements it has: `/shop/cart` has two. */
@@ -20,7 +21,7 @@ export type Capture = "slash" | "rest" | "slashAndRest";
 /** Encoded, a path may be nine times as long, and HAProxy reads lines of 16 kB from its maps. */
 export const pathLengthMax = 1024;
 
-/** Endings of regular expressions that people write for nginx, and their groups. No others are understood. */
+/** Endings of regular expressions that people write for nginx, and their groups. With these a pattern is a prefix. */
 const endings: readonly (readonly [ending: string, captures: readonly Capture[]])[] = [
   ["(/|$)(.*)", ["slash", "rest"]],
   ["(/.*)?", ["slashAndRest"]],
@@ -41,7 +42,9 @@ export function readRoutePath({ path = "", pathType }: IngressPath, isPattern: b
   const pattern = path.replace(/^\^/, "").replace(/(?<!\|)\$$/, "");
   const [ending = "", captures = []] = endings.find(([each]) => pattern.endsWith(each)) ?? [];
   const literal = pattern.slice(0, pattern.length - ending.length);
-  return /[\\^$*+?()[\]{}|]/.test(literal) ? undefined : prefixOf(literal, captures);
+  if (!/[\\^$*+?()[\]{}|]/.test(literal)) return prefixOf(literal, captures);
+  const key = readPathPattern(path);
+  return key === undefined ? undefined : { kind: "pattern", key, elements: 0, captures: [] };
 }
 
 function prefixOf(path: string, captures: readonly Capture[]): RoutePath {

@@ -15,6 +15,8 @@ it.each<[string, NetworkPolicyPeer, boolean]>([
   ["that of most manifests", { namespaceSelector: named("ingress-nginx") }, true],
   ["one of several namespaces", { namespaceSelector: oneOf("monitoring", "ingress-nginx") }, true],
   ["the controller in it", { namespaceSelector: named("ingress-nginx"), podSelector: app("ingress-nginx") }, true],
+  ["the Traefik of k3s", { namespaceSelector: named("kube-system"), podSelector: app("traefik") }, true],
+  ["all of kube-system", { namespaceSelector: named("kube-system") }, false],
   ["other pods in it", { namespaceSelector: named("ingress-nginx"), podSelector: app("web") }, false],
   ["another namespace", { namespaceSelector: named("monitoring") }, false],
   ["all namespaces", { namespaceSelector: {} }, false],

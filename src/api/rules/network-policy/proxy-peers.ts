@@ -6,8 +6,8 @@ import type { NetworkPolicyPeer } from "../../kinds/networking/network-policy.ts
 import { matchesLabelSelector } from "../../selectors/label-selector.ts";
 import type { NamedPeers } from "./policy-peers.ts";
 
-/** The namespaces in which the proxies count as pods: Bramble's own name, and that in most manifests. */
-export const proxyNamespaces = ["bramble-ingress", "ingress-nginx"] as const;
+/** The namespaces in which the proxies count as pods: Bramble's own name, and those in most manifests. */
+export const proxyNamespaces = ["bramble-ingress", "ingress-nginx", "traefik"] as const;
 
 /** The ids of the groups that the proxies are in, sorted. */
 export function groupsOfProxies({ groups }: NamedPeers): readonly string[] {
@@ -24,15 +24,24 @@ export function groupsOfProxies({ groups }: NamedPeers): readonly string[] {
 function namesProxies({ namespaceSelector, podSelector }: NetworkPolicyPeer): boolean {
   const { matchLabels = {}, matchExpressions = [] } = namespaceSelector ?? {};
   const isNamed = Object.keys(matchLabels).length > 0 || matchExpressions.some(({ operator }) => operator === "In");
-  return isNamed && proxyNamespaces.some((name) => isSelected(name, { namespaceSelector, podSelector }));
+  const peer = { namespaceSelector, podSelector };
+  if (isNamed && proxyNamespaces.some((name) => isSelected(name, name, peer))) return true;
+  // k3s has Traefik in kube-system, among other pods.
+  return namesTraefik(podSelector) && namespaceSelector !== undefined && isSelected("kube-system", "traefik", peer);
 }
 
-/** With the labels that the namespace and the pods of ingress-nginx have. */
-function isSelected(name: string, { namespaceSelector, podSelector }: NetworkPolicyPeer): boolean {
-  const shared = { "app.kubernetes.io/name": name, "app.kubernetes.io/instance": name };
+function namesTraefik({ matchLabels = {}, matchExpressions = [] }: NetworkPolicyPeer["podSelector"] = {}): boolean {
+  const values = matchExpressions.flatMap(({ operator, values }) => (operator === "In" ? (values ?? []) : []));
+  return [...Object.values(matchLabels), ...values].some((value) => value.startsWith("traefik"));
+}
+
+/** With the labels that the charts of ingress-nginx and Traefik give to namespace and pods. */
+function isSelected(namespace: string, name: string, { namespaceSelector, podSelector }: NetworkPolicyPeer): boolean {
+  const own = { "app.kubernetes.io/name": name, "app.kubernetes.io/instance": name };
+  const pod = { ...own, app: name, "app.kubernetes.io/component": "controller" };
+  const pods = [pod, { ...pod, "app.kubernetes.io/instance": `${name}-${namespace}` }];
   return (
-    matchesLabelSelector(namespaceSelector, { ...shared, name, "kubernetes.io/metadata.name": name }) &&
-    (podSelector === undefined ||
-      matchesLabelSelector(podSelector, { ...shared, "app.kubernetes.io/component": "controller" }))
+    matchesLabelSelector(namespaceSelector, { ...own, name: namespace, "kubernetes.io/metadata.name": namespace }) &&
+    (podSelector === undefined || pods.some((labels) => matchesLabelSelector(podSelector, labels)))
   );
 }

@@ -4,9 +4,9 @@ import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { isPlainObject } from "../../../api/meta/schema.ts";
 import { parseBody } from "../../../api/parse-object.ts";
 import { type Cause, duplicate, forbidden, invalid, required } from "../../../api/validation/cause.ts";
-import { UnreadableTextError } from "../../../api-machinery/yaml/text-of-bytes.ts";
 import { parseYaml } from "../../../api-machinery/yaml/yaml-document.ts";
 import { yamlValue } from "../../../api-machinery/yaml/yaml-value.ts";
+import { UnreadableTextError } from "../../../lib/text-of-bytes.ts";
 import { issuer as fleetIssuer } from "../token-claims.ts";
 import {
   type AuthenticationConfiguration,

@@ -18,6 +18,7 @@ const view = [
   ),
   rule(readVerbs, "events.k8s.io", "events"),
   rule(readVerbs, "discovery.k8s.io", "endpointslices"),
+  rule(readVerbs, "storage.k8s.io", "csistoragecapacities"),
   rule(
     readVerbs,
     "apps",

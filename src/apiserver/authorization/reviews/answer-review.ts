@@ -80,6 +80,7 @@ function asked<T extends ApiObject>(resource: Resource<T>, { body, namespace }: 
 
 async function reviewToken(access: Access, review: TokenReview): Promise<TokenReview> {
   const { token = "", audiences = [] } = review.spec;
+  if (token === "") throw ApiError.badRequest("token is required for TokenReview in authentication");
   const found = await tokenOwner(access, token, audiences.length === 0 ? [issuer] : audiences);
   const status: TokenReview["status"] =
     found === undefined

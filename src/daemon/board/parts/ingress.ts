@@ -1,7 +1,7 @@
 /** Serves Ingresses on a board: connects what the board is told of them to its proxy, and reports how that goes. */
 import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
 import { ingressPortsAnnotation } from "../../../api/rules/ingress/ingress-class.ts";
-import { nameOf, secretsOfIngress } from "../../../api/rules/ingress/ingress-routes.ts";
+import { certificateSecrets, nameOf } from "../../../api/rules/ingress/ingress-routes.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
 import { IngressView } from "../../../ingress/ingress-view.ts";
 import { IngressProxy, type ProxyProblem, type ProxyState } from "../../../platform/ingress/ingress-proxy.ts";
@@ -78,7 +78,7 @@ export function problemsOf(ingress: Ingress, state: ProxyState): readonly ProxyP
       reason: "IngressRefused",
       message: `requests get 503, because the proxy refuses Ingress ${nameOf(ingress)} (${refusal}): correct or remove the annotation or rule that this names`,
     });
-  for (const secret of new Set(secretsOfIngress(ingress))) {
+  for (const secret of new Set(certificateSecrets(ingress))) {
     const fault = state.refusedCertificates.get(secret);
     if (fault !== undefined)
       problems.push({

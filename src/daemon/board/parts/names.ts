@@ -1,4 +1,5 @@
 /** Name resolution on a board: its name server, the route to it, and the resolver settings of pods. */
+import { fleetNamesMap, readFleetNames } from "../../../api/rules/fleet-names.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { sameJson } from "../../../lib/same-json.ts";
@@ -9,11 +10,14 @@ import { type BoardResolvers, readBoardResolvers } from "../../../platform/host/
 import { resolversPart } from "../../../platform/names/resolvers-part.ts";
 import { type Names, startNames } from "../../../platform/names/start-names.ts";
 import { type BoardPartContext, type RunningPart, startLoop, together } from "../board-part.ts";
+import { boardsOfSlice } from "../read-slice.ts";
 
 interface NamesState {
   readonly resolvers: BoardResolvers;
   /** The prefix of this board's pods. */
   readonly podCidr: string | undefined;
+  /** `data` of the ConfigMap with the fleet's own names. */
+  readonly ownNames: Readonly<Record<string, string>> | undefined;
   /** Whether pods may rely on the board's name server. */
   readonly isTrusted: boolean;
   /** Another Service that has the name server's address. */
@@ -26,6 +30,7 @@ export async function startBoardNames(context: BoardPartContext): Promise<Runnin
   let state: NamesState = {
     resolvers: readBoardResolvers(),
     podCidr: undefined,
+    ownNames: undefined,
     isTrusted: false,
     holder: undefined,
   };
@@ -53,7 +58,11 @@ export async function startBoardNames(context: BoardPartContext): Promise<Runnin
     },
   });
   names = started;
-  desired.followSlice(({ view }) => change({ podCidr: view.node(node)?.spec.podCIDR }));
+  desired.followSlice(({ view, objects }) => {
+    const ownNames = view.configMap(fleetNamesMap.namespace, fleetNamesMap.name)?.data;
+    started.setBoards(boardsOfSlice(objects));
+    change({ podCidr: view.node(node)?.spec.podCIDR, ownNames });
+  });
   desired.services.subscribe((services) => {
     change({ holder: otherHolder(services, state.holder, dnsAddress) });
     health.set("name-address", state.holder === undefined ? [] : [addressTaken(state.holder, dnsAddress)]);
@@ -74,7 +83,7 @@ function apply(
   names: Names | undefined,
   found: BoardPartContext["found"],
 ): void {
-  const { resolvers, podCidr, isTrusted, holder } = state;
+  const { resolvers, podCidr, ownNames, isTrusted, holder } = state;
   const resolution = {
     clusterDns: isTrusted && holder === undefined ? dnsAddress : undefined,
     boardResolvConf: resolvers.forPods,
@@ -84,7 +93,8 @@ function apply(
   if (podCidr === undefined || holder !== undefined) return;
   const { address } = gatewayOf(podCidr);
   const forwarders = forwardersOf(resolvers.own, [dnsAddress, address], new Map(resolvers.interfaces));
-  names?.setSettings({ address, clients: podCidr, forwarders });
+  const own = ownNames && readFleetNames(ownNames, [dnsAddress]).names;
+  names?.setSettings({ address, clients: podCidr, forwarders, own });
 }
 
 function addressTaken(holder: string, address: string): Fault {

@@ -1,5 +1,7 @@
 /** How this board's pods reach others: the mesh, the rules of Services and policies, and the API at a voter that answers. */
+
 import { endpointAnnotation, publicKeyAnnotation } from "../../../api/mesh-annotations.ts";
+import { keptPortsOf } from "../../../api/services/kept-ports.ts";
 import { kubernetesServicePort } from "../../../api/services/kubernetes-service.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
 import { hostOf } from "../../../lib/endpoint.ts";
@@ -14,7 +16,6 @@ import { type BoardPartContext, type RunningPart, together } from "../board-part
 import { nodesOfSlice, ownVoterOf, votersOfSlice } from "../read-slice.ts";
 import { startNeighbours } from "./neighbours.ts";
 
-const sshPort = 22;
 /** Longer than the timeout of many NATs: a metered board may have to send the first packet. */
 const meteredKeepaliveSeconds = 600;
 const usualKeepaliveSeconds = 25;
@@ -29,7 +30,7 @@ export async function startBoardNetwork(context: BoardPartContext): Promise<Runn
     serviceCidr: serviceRangeOf(serviceCidr).cidr,
     dataDir: board.directory.path,
     listenPort: ports.wireguard,
-    keptPorts: [sshPort, ...Object.values(ports)],
+    keptPorts: keptPortsOf(ports),
     probes: networkProbes,
     onAnnotations: (annotations) => reporter.node.annotate(annotations),
     onRefusal: refusalEvents(context),

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import type { SecretData } from "../../../ingress/ingress-view.ts";
+import type { SecretData } from "../../../ingress/proxy-plan.ts";
 
 /** Self-signed, for one host. */
 export function aCertificate(host: string, key = "ec"): SecretData {

@@ -2,7 +2,14 @@
 
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
-import { createServer, type IncomingHttpHeaders, request, type Server } from "node:http";
+import {
+  createServer,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+  request,
+  type Server,
+  type ServerResponse,
+} from "node:http";
 import { request as requestTls } from "node:https";
 import { type AddressInfo, connect } from "node:net";
 import { tmpdir } from "node:os";
@@ -12,7 +19,7 @@ import type { IngressClass } from "../../../api/kinds/networking/ingress-class.t
 import { parseOrRefuse } from "../../../api/parse-object.ts";
 import { nameOf } from "../../../api/rules/ingress/ingress-routes.ts";
 import type { BoardService } from "../../../api/services/board-service.ts";
-import type { SecretData } from "../../../ingress/ingress-view.ts";
+import type { SecretData } from "../../../ingress/proxy-plan.ts";
 import { type ProxyPlan, planProxy } from "../../../ingress/proxy-plan.ts";
 import { partContext } from "../../../lib/testing/part-context.ts";
 import { anEndpoint, aService } from "../../../names/testing/services.ts";
@@ -21,6 +28,7 @@ import { IngressProxy, type ProxyState, removeIngressProxy } from "../ingress-pr
 import { TestNames } from "./test-names.ts";
 
 const port = { name: "http", protocol: "TCP", port: 80 } as const;
+const maxHeaderSize = 1 << 20;
 
 /** An Ingress of the namespace `default`; of several the first is the oldest. */
 export function anIngress(name: string, spec: object, annotations: Readonly<Record<string, string>> = {}): Ingress {
@@ -35,12 +43,21 @@ export interface Answer {
   readonly body: string;
 }
 
+/** Annotations with the prefix of ingress-nginx. */
+export const nginx = (settings: Readonly<Record<string, string>>) =>
+  Object.fromEntries(Object.entries(settings).map(([name, value]) => [`nginx.ingress.kubernetes.io/${name}`, value]));
+
+/** The request as the pod got it; only the status where no pod has answered. */
+export const seenByPod = ({ status, body }: Answer) => (status === 200 ? JSON.parse(body) : { status });
+
 export interface AskOptions {
   readonly path?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly method?: string;
   readonly body?: string;
   readonly tls?: boolean;
+  /** Of the proxy. */
+  readonly address?: string;
 }
 
 export interface ServeOptions {
@@ -56,6 +73,8 @@ export class ProxyUnderTest implements AsyncDisposable {
   readonly directory: string;
   proxy: IngressProxy;
   readonly states: ProxyState[] = [];
+  /** May give a pod's answer another status, or headers. */
+  onRequest: ((service: string, request: IncomingMessage, response: ServerResponse) => void) | undefined;
   /** By their address in the fleet. */
   readonly #pods = new Map<string, Server>();
 
@@ -86,7 +105,7 @@ export class ProxyUnderTest implements AsyncDisposable {
   async restart(): Promise<void> {
     await this.proxy?.stop();
     this.proxy = await IngressProxy.open({
-      ...{ directory: this.directory, address: this.address, httpPort: 80, httpsPort: 443 },
+      ...{ directory: this.directory, address: this.address, ipv6Address: "::1", httpPort: 80, httpsPort: 443 },
       nameServer: this.names,
       ...partContext(systemClock),
       onState: (state) => this.states.push(state),
@@ -110,15 +129,18 @@ export class ProxyUnderTest implements AsyncDisposable {
     }
     const before = this.states.length;
     const planWithout = (leftOut: ReadonlySet<string>) =>
-      alter(this.#onLoopback(planProxy(ingresses, services, classes, leftOut)));
+      alter(this.#onLoopback(planProxy(ingresses, { services, classes, secrets: certificates }, leftOut)));
     const wanted = { ingresses: ingresses.map(nameOf), planWithout, certificates, forwarded: new Map() };
     this.proxy.want(ingresses.length === 0 ? undefined : wanted);
     while (this.states.length === before) await new Promise((resolve) => setTimeout(resolve, 10));
   }
 
-  ask(host: string, { path = "/", headers = {}, method = "GET", body, tls = false }: AskOptions = {}): Promise<Answer> {
+  ask(
+    host: string,
+    { path = "/", headers = {}, method = "GET", body, tls = false, address = this.address }: AskOptions = {},
+  ): Promise<Answer> {
     return new Promise((resolve, reject) => {
-      const options = { host: this.address, path, method, headers: { host, ...headers }, agent: false };
+      const options = { host: address, path, method, headers: { host, ...headers }, agent: false, maxHeaderSize };
       const asked = tls
         ? requestTls({ ...options, port: 443, servername: host, rejectUnauthorized: false })
         : request({ ...options, port: 80 });
@@ -158,13 +180,14 @@ export class ProxyUnderTest implements AsyncDisposable {
 
   async #startPod(address: string, service: string): Promise<void> {
     if (this.#pods.has(address)) return;
-    const server = createServer((incoming, response) => {
+    const server = createServer({ maxHeaderSize }, (incoming, response) => {
       let size = 0;
       incoming.on("data", (part: Buffer) => {
         size += part.length;
       });
       incoming.on("end", () => {
         const { url, headers } = incoming;
+        this.onRequest?.(service, incoming, response);
         response.end(JSON.stringify({ service, address, url, headers, size }));
       });
     });

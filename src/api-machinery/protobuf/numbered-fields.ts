@@ -1,0 +1,30 @@
+/** Reads the table of Kubernetes' field numbers. */
+import { fieldNumbers } from "./field-numbers.ts";
+
+export interface NumberedField {
+  /** As in JSON; of an inlined message, the last part of its definition. */
+  readonly name: string;
+  readonly number: number;
+  /** A message whose fields JSON shows as the outer message's own. */
+  readonly inlined: string | undefined;
+  readonly isOmittedAtZero: boolean;
+}
+
+/** None for a definition that the table lacks. */
+export function numberedFields(definition: string): readonly NumberedField[] {
+  const numbers = Object.hasOwn(fieldNumbers, definition) ? (fieldNumbers[definition] ?? "") : "";
+  return Array.from(numbers.matchAll(/(\+?)([^ =]+)=(\d+)(\??)/gu), ([, plus, name = "", number, zero]) => ({
+    name,
+    number: Number(number),
+    inlined: plus === "+" ? definition.replace(/\w+$/u, name) : undefined,
+    isOmittedAtZero: zero === "?",
+  }));
+}
+
+/** The fields that Kubernetes' types hold by value and leave out of JSON where they are `false`, `0` or `""`. */
+export function omittedAtZero(definition: string): readonly string[] {
+  return numberedFields(definition).flatMap(({ name, inlined, isOmittedAtZero }) => {
+    if (inlined !== undefined) return omittedAtZero(inlined);
+    return isOmittedAtZero ? [name] : [];
+  });
+}

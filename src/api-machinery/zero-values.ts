@@ -1,0 +1,101 @@
+/**
+ * Kubernetes' types cannot tell `hostNetwork: false` or `nodeSelector: {}` from an absent field, so clients drop such values when
+ * they write an object back. Here they count as absent, too. An object that has one already keeps it: its hash must not change.
+ */
+import { z } from "zod";
+import { definitionPrefix, isPlainObject } from "../api/meta/schema.ts";
+import { fieldsOf, type Unwrapped, unwrap } from "../api/meta/schema-walk.ts";
+import { omittedAtZero } from "./protobuf/numbered-fields.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+
+interface FieldRule {
+  readonly schema: Unwrapped;
+  /** The field's value where a client leaves it out. Undefined for a field whose zero has a meaning of its own. */
+  readonly absent: { readonly value: unknown } | undefined;
+  /** What earlier releases stored where a client left the field out. */
+  readonly formerDefault: unknown;
+}
+
+const formerDefaults: Readonly<Record<string, Fields>> = {
+  [`${definitionPrefix.core}.PodSpec`]: { enableServiceLinks: true },
+};
+
+/** `object` is one that `schema` has parsed, and is not changed. `stored` is the object that it is to replace. */
+export function withoutZeros<T>(schema: z.core.$ZodType, object: T, stored?: T): T {
+  // Only fields whose schema allows it are removed or replaced.
+  return clean(unwrap(schema), object, stored) as T;
+}
+
+function clean(schema: Unwrapped, value: unknown, stored: unknown): unknown {
+  if (Array.isArray(value)) return cleanList(schema, value, Array.isArray(stored) ? stored : []);
+  if (!isPlainObject(value) || schema.def.type !== "object") return value;
+  const before = isPlainObject(stored) ? stored : undefined;
+  const rules = rulesOf(schema);
+  let result: Record<string, unknown> | undefined;
+  const put = (name: string, member: unknown) => {
+    result ??= { ...value };
+    if (member === undefined) delete result[name];
+    else result[name] = member;
+  };
+  for (const name in value) {
+    const [rule, member] = [rules.get(name), value[name]];
+    if (rule === undefined) continue;
+    const next =
+      rule.absent !== undefined && isZero(member) ? rule.absent.value : clean(rule.schema, member, before?.[name]);
+    if (next !== member) put(name, next);
+  }
+  for (const name in before) {
+    const [rule, kept] = [rules.get(name), before[name]];
+    if (rule !== undefined && saysTheSame(rule, kept, (result ?? value)[name])) put(name, kept);
+  }
+  return result ?? value;
+}
+
+/** Whether `kept` is another way to say what `next` says. */
+function saysTheSame({ absent, formerDefault }: FieldRule, kept: unknown, next: unknown): boolean {
+  if (kept === next || kept === undefined) return false;
+  if (kept === formerDefault) return next === undefined;
+  return absent !== undefined && isZero(kept) && next === absent.value;
+}
+
+function cleanList({ def, meta }: Unwrapped, list: readonly unknown[], stored: readonly unknown[]): unknown {
+  const element = def.type === "array" ? unwrap(def.element) : undefined;
+  if (element?.def.type !== "object") return list;
+  const { mergeKey = "" } = meta;
+  const keyOf = (item: unknown) => (isPlainObject(item) ? item[mergeKey] : undefined);
+  let byKey: ReadonlyMap<unknown, unknown> | undefined;
+  const cleaned = list.map((item, index) => {
+    if (stored.length === 0 || keyOf(item) === keyOf(stored[index])) return clean(element, item, stored[index]);
+    byKey ??= new Map(stored.map((other) => [keyOf(other), other]));
+    return clean(element, item, byKey.get(keyOf(item)));
+  });
+  return cleaned.every((item, index) => item === list[index]) ? list : cleaned;
+}
+
+function isZero(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return value === false || value === 0 || value === "";
+  for (const _ in value) return false;
+  return true;
+}
+
+const knownRules = new WeakMap<object, ReadonlyMap<string, FieldRule>>();
+
+function rulesOf(schema: Unwrapped): ReadonlyMap<string, FieldRule> {
+  const known = knownRules.get(schema.def);
+  if (known !== undefined) return known;
+  const { definition = "" } = schema.meta;
+  const omitted = omittedAtZero(definition);
+  const rules = new Map(
+    Object.entries(fieldsOf(schema) ?? {}).map(([name, field]): [string, FieldRule] => {
+      const inner = unwrap(field);
+      const isCollection = inner.def.type === "array" || (inner.meta.values !== undefined && !inner.meta.definition);
+      const isDropped = isCollection || (inner.def.type !== "object" && omitted.includes(name));
+      const parsed = isDropped ? z.safeParse(field, undefined) : undefined;
+      const absent = parsed?.success === true ? { value: parsed.data } : undefined;
+      return [name, { schema: inner, absent, formerDefault: formerDefaults[definition]?.[name] }];
+    }),
+  );
+  knownRules.set(schema.def, rules);
+  return rules;
+}

@@ -1,0 +1,52 @@
+/** What manifests for k3s, MetalLB, kube-vip and CoreDNS set in vain, and what to write here. */
+import { ownValue } from "../../lib/own-value.ts";
+import { isConfigMap, isService } from "../kinds/kind-guards.ts";
+import type { ApiObject } from "../meta/object-meta.ts";
+import { fleetNamesMap } from "../rules/fleet-names.ts";
+import { requestAnnotations, sharingAnnotations } from "../services/balancer-annotations.ts";
+
+const range =
+  "the fleet has one range of addresses, under the key addresses of the ConfigMap kube-system/load-balancer";
+const names = `boards run no CoreDNS: put host names under the key hosts, and stub domains under the key forward, of the ConfigMap ${fleetNamesMap.namespace}/${fleetNamesMap.name}`;
+
+const configMaps: Readonly<Record<string, string>> = {
+  "kube-system/coredns": names,
+  "kube-system/coredns-custom": names,
+  "kube-system/kube-dns": names,
+  "kube-system/kubevip": range,
+  "metallb-system/config": range,
+  "kube-system/local-path-config":
+    "to keep volumes elsewhere, create a StorageClass with the provisioner bramble.io/local and the parameter path",
+};
+
+const ofBalancers = /^(metallb\.(io|universe\.tf)|kube-vip\.io|svccontroller\.k3s\.cattle\.io)\//;
+
+export function otherClusterWarnings(object: ApiObject): readonly string[] {
+  const { namespace, name, annotations = {}, labels = {} } = object.metadata;
+  const instead = isConfigMap(object) ? ownValue(configMaps, `${namespace}/${name}`) : undefined;
+  if (instead !== undefined) return [`Bramble does not read this ConfigMap: ${instead}`];
+  if (!isService(object)) return [];
+  const vain = Object.keys({ ...annotations, ...labels })
+    .filter((key) => ofBalancers.test(key) && !requestAnnotations.includes(key) && !sharingAnnotations.includes(key))
+    .map((key) => `${key} has no effect: ${range}; ask for one of them with ${requestAnnotations[0]}`);
+  const { loadBalancerClass = "" } = object.spec;
+  if (!/metallb|kube-vip/i.test(loadBalancerClass)) return vain;
+  return [
+    ...vain,
+    `spec.loadBalancerClass: the Service waits for ${loadBalancerClass}; without this field, Bramble gives it an address`,
+  ];
+}
+
+const voters = "boards that keep the fleet's state have the label node-role.kubernetes.io/voter";
+const byHand = "label the boards that you mean: kubectl label node BOARD KEY=VALUE";
+
+/** Labels that nodes have in other clusters and not here, and what to write instead. */
+export const missingNodeLabels: Readonly<Record<string, string>> = {
+  "node-role.kubernetes.io/control-plane": voters,
+  "node-role.kubernetes.io/master": voters,
+  "node-role.kubernetes.io/etcd": voters,
+  "node-role.kubernetes.io/worker": `every board runs pods, so leave it out, or ${byHand}`,
+  "node.kubernetes.io/instance-type": `leave it out, or ${byHand}`,
+  "beta.kubernetes.io/instance-type": `leave it out, or ${byHand}`,
+  "k3s.io/hostname": "write kubernetes.io/hostname",
+};

@@ -1,0 +1,104 @@
+/**
+ * A body that its schema refuses has not been validated yet. So that one refusal names all that is wrong, the body is parsed once
+ * more with stand-ins for its faulty values, and validated with the values themselves, or with empty ones where they are missing.
+ */
+
+import type { z } from "zod";
+import { validateSubmittedPod } from "./kinds/validate-submitted-pod.ts";
+import type { ApiObject } from "./meta/object-meta.ts";
+import { isPlainObject } from "./meta/schema.ts";
+import { withoutNulls } from "./meta/without-nulls.ts";
+import { causeOf, parseFilled } from "./parse-object.ts";
+import type { AnyResource } from "./resource.ts";
+import { apiVersionOfResource } from "./resource.ts";
+import type { Cause } from "./validation/cause.ts";
+
+/** Each round reaches one level deeper into missing objects. */
+const roundsMax = 8;
+const faultsMax = 100;
+
+interface Fault {
+  readonly path: readonly PropertyKey[];
+  /** Accepted by the schema. */
+  readonly standIn: unknown;
+  /** What validation sees. Undefined for an object or a list, which stays as it is parsed. */
+  readonly value: unknown;
+  readonly cause: Cause;
+}
+
+/** For a body of the right types that `parseObject` has refused. Undefined if no more can be found out. */
+export function allCauses(
+  resource: AnyResource,
+  body: Readonly<Record<string, unknown>>,
+): readonly Cause[] | undefined {
+  const named = { metadata: {}, ...body, apiVersion: apiVersionOfResource(resource), kind: resource.kind };
+  const mended = structuredClone(withoutNulls(named, resource.schema)?.value);
+  const faults: Fault[] = [];
+  for (let round = 0; round < roundsMax && faults.length <= faultsMax; round += 1) {
+    const parsed = parseFilled(resource.schema, mended);
+    if (parsed.success) return withValidation(resource, structuredClone(parsed.data), faults);
+    for (const issue of parsed.error.issues) {
+      const fault = faultOf(issue);
+      if (fault === undefined) return undefined;
+      faults.push(fault);
+      setAt(mended, fault.path, structuredClone(fault.standIn));
+    }
+  }
+  return undefined;
+}
+
+const emptyValues: Readonly<Record<string, unknown>> = { object: {}, array: [], number: 0, int: 0, boolean: false };
+
+function faultOf(issue: z.core.$ZodIssue): Fault | undefined {
+  const known = { path: issue.path, cause: causeOf(issue) };
+  if (issue.code === "invalid_value") return { ...known, standIn: issue.values[0], value: issue.input ?? "" };
+  if (issue.input !== undefined && issue.input !== "") return undefined;
+  const expected =
+    issue.code === "invalid_type" ? issue.expected : issue.code === "invalid_union" ? "number" : "string";
+  if (expected === "string") return { ...known, standIn: "a", value: "" };
+  return expected in emptyValues ? { ...known, standIn: emptyValues[expected], value: undefined } : undefined;
+}
+
+function withValidation(
+  resource: AnyResource,
+  parsed: ApiObject,
+  faults: readonly Fault[],
+): readonly Cause[] | undefined {
+  for (const { path, value } of faults) if (value !== undefined) setAt(parsed, path, value);
+  const found = validationOf(resource, parsed);
+  if (found === undefined) return undefined;
+  const all = [...faults.map(({ cause }) => cause), ...found];
+  // A missing object is told by what it lacks.
+  const isToldWithin = ({ field }: Cause) => all.some((other) => other.field.startsWith(`${field}.`));
+  const own = faults
+    .filter(({ standIn, cause }) => !isPlainObject(standIn) || !isToldWithin(cause))
+    .map(({ cause }) => cause);
+  const fields = new Set(own.map(({ field }) => field));
+  return [...own, ...found.filter(({ field }) => !fields.has(field))];
+}
+
+function validationOf(resource: AnyResource, parsed: ApiObject): readonly Cause[] | undefined {
+  try {
+    const object = resource.prepareForCreate(parsed);
+    const causes = [
+      ...resource.validate(object),
+      ...validateSubmittedPod(resource, object),
+      ...(resource.validateSubmitted?.(object) ?? []),
+    ];
+    // The request's path gives these.
+    const isOfPlace = (field: string) =>
+      field === "metadata.namespace" || (field === "metadata.name" && object.metadata.name === "");
+    return causes.filter(({ field, isTolerated }) => isTolerated !== true && !isOfPlace(field));
+  } catch {
+    // Validation may rely on what its schema promises.
+    return undefined;
+  }
+}
+
+function setAt(root: unknown, path: readonly PropertyKey[], value: unknown): void {
+  const isHolder = (at: unknown): at is Record<PropertyKey, unknown> => typeof at === "object" && at !== null;
+  const parent = path
+    .slice(0, -1)
+    .reduce((at: unknown, step) => (isHolder(at) && Object.hasOwn(at, step) ? at[step] : undefined), root);
+  if (isHolder(parent)) parent[path.at(-1) ?? ""] = value;
+}

@@ -1,0 +1,22 @@
+/** The annotations of LoadBalancer Services that Bramble obeys: its own, and those of MetalLB, kube-vip and Cilium. */
+
+export const kubeVipAnnotation = "kube-vip.io/loadbalancerIPs";
+
+/** These ask for an address, as `spec.loadBalancerIP` does. */
+export const requestAnnotations: readonly string[] = [
+  "bramble.io/load-balancer-ip",
+  "metallb.io/loadBalancerIPs",
+  "metallb.universe.tf/loadBalancerIPs",
+  kubeVipAnnotation,
+  "lbipam.cilium.io/ips",
+  "io.cilium/lb-ipam-ips",
+];
+
+/** Services with the same value, and with different ports, may have the same address. */
+export const sharingAnnotations: readonly string[] = [
+  "bramble.io/share-address",
+  "metallb.io/allow-shared-ip",
+  "metallb.universe.tf/allow-shared-ip",
+  "lbipam.cilium.io/sharing-key",
+  "io.cilium/lb-ipam-sharing-key",
+];

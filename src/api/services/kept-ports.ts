@@ -1,0 +1,6 @@
+const sshPort = 22;
+
+/** No Service gets these at a board's own address. `fleetPorts`: those on which boards reach each other. */
+export function keptPortsOf(fleetPorts: Readonly<Record<string, number>>): readonly number[] {
+  return [sshPort, ...Object.values(fleetPorts)];
+}

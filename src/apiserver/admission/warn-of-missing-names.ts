@@ -1,0 +1,75 @@
+/** Warns when a new object names a StorageClass or a label of nodes that other clusters have, and this fleet has not. */
+
+import { missingNodeLabels } from "../../api/effects/other-clusters.ts";
+import { isClaim, isStorageClass, isVolume } from "../../api/kinds/kind-guards.ts";
+import { nodeResource } from "../../api/kinds/node.ts";
+import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
+import type { PodSpec } from "../../api/kinds/pod-spec.ts";
+import { storageClassResource } from "../../api/kinds/storage/storage-class.ts";
+import type { ApiObject } from "../../api/meta/object-meta.ts";
+import type { AnyResource } from "../../api/resource.ts";
+import { missingStorageClassMessage, storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
+import type { ObjectStore } from "../storage/object-store.ts";
+import { readCollection } from "../storage/object-store.ts";
+import type { MutatingStep } from "./admission.ts";
+
+/** The built-in kinds that have a pod's specification or claims' templates hold them at these places. */
+interface WorkloadSpec extends Partial<Pick<PodSpec, "nodeSelector" | "affinity">> {
+  readonly template?: { readonly spec?: WorkloadSpec };
+  readonly jobTemplate?: { readonly spec?: WorkloadSpec };
+  readonly volumeClaimTemplates?: readonly Pick<PersistentVolumeClaim, "spec">[];
+}
+
+export const warnOfMissingNames: MutatingStep = ({ fleet }, { resource, subresource, object, oldObject, warn }) => {
+  if (subresource !== undefined || resource.isCustom === true) return object;
+  const added = (namesOf: (object: ApiObject) => readonly string[]) =>
+    namesOf(object).filter((name) => oldObject === undefined || !namesOf(oldObject).includes(name));
+  const [labels, classes] = [added(knownLabels), added(storageClasses)];
+  if (labels.length + classes.length === 0) return object;
+  return warningsOf(fleet, labels, classes).then((warnings) => {
+    for (const text of warnings) warn(text);
+    return object;
+  });
+};
+
+async function warningsOf(
+  fleet: ObjectStore,
+  labels: readonly string[],
+  classNames: readonly string[],
+): Promise<readonly string[]> {
+  const read = async (resource: AnyResource, names: readonly string[]) =>
+    names.length === 0 ? [] : (await readCollection(fleet, resource, undefined)).map((found) => found.object);
+  const nodes = await read(nodeResource, labels);
+  const classes = (await read(storageClassResource, classNames)).filter(isStorageClass);
+  const missing = classNames.filter((name) => storageClassNamed(name, classes) === undefined);
+  const volumes = (await read(persistentVolumeResource, missing)).filter(isVolume);
+  return [
+    ...labels
+      .filter((label) => nodes.every(({ metadata }) => metadata.labels?.[label] === undefined))
+      .map((label) => `pods wait, because no board has the label ${label}: ${missingNodeLabels[label]}`),
+    ...missing
+      .filter((name) => volumes.every(({ spec }) => spec.storageClassName !== name))
+      .map(missingStorageClassMessage),
+  ];
+}
+
+function specOf(object: ApiObject): WorkloadSpec {
+  return (object as { readonly spec?: WorkloadSpec }).spec ?? {};
+}
+
+/** Those of `missingNodeLabels` that its pods require. */
+function knownLabels(object: ApiObject): readonly string[] {
+  const own = specOf(object);
+  const { nodeSelector, affinity } = (own.jobTemplate?.spec ?? own).template?.spec ?? own;
+  const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [];
+  const required = terms
+    .flatMap(({ matchExpressions }) => matchExpressions ?? [])
+    .flatMap(({ key, operator }) => (operator === "In" || operator === "Exists" ? key : []));
+  return [...Object.keys(nodeSelector ?? {}), ...required].filter((label) => Object.hasOwn(missingNodeLabels, label));
+}
+
+function storageClasses(object: ApiObject): readonly string[] {
+  const claims = isClaim(object) ? [object] : (specOf(object).volumeClaimTemplates ?? []);
+  return claims.flatMap(({ spec }) => (spec.volumeName === undefined && spec.storageClassName) || []);
+}

@@ -1,0 +1,49 @@
+/** Reads which address a LoadBalancer Service asks for, and with whom it would share it. */
+import type { Service } from "../../api/kinds/service.ts";
+import { kubeVipAnnotation, requestAnnotations, sharingAnnotations } from "../../api/services/balancer-annotations.ts";
+import { sameJson } from "../../lib/same-json.ts";
+
+/** Of a list for IPv4 and IPv6, the first IPv4 address. */
+export function requestedAddress({ metadata, spec }: Service): string | undefined {
+  const text =
+    requestAnnotations.map((name) => metadata.annotations?.[name]).find((each) => each) ?? spec.loadBalancerIP;
+  const addresses: readonly string[] = text?.match(/[^\s,]+/g) ?? [];
+  const asked = addresses.find((address) => !address.includes(":")) ?? addresses[0];
+  // kube-vip's way to ask for any address.
+  return asked === "0.0.0.0" ? undefined : asked;
+}
+
+export function sharingKey({ metadata: { annotations = {} } }: Service): string | undefined {
+  const key = sharingAnnotations.map((name) => annotations[name]?.trim()).find((each) => each);
+  // kube-vip shares an address among all Services that ask for it.
+  return key ?? annotations[kubeVipAnnotation];
+}
+
+/** Why the Service cannot have the address of `holder`, too; undefined if it can. */
+export function sharingObstacle(service: Service, holder: Service): string | undefined {
+  const has = `the Service ${holder.metadata.namespace}/${holder.metadata.name} has it`;
+  const key = sharingKey(service);
+  if (key === undefined || key !== sharingKey(holder))
+    return `${has} (to share it, give both the same annotation ${sharingAnnotations[0]})`;
+  const port = portsOf(service).find((each) => portsOf(holder).includes(each));
+  if (port !== undefined) return `${has} with port ${port}`;
+  return sameJson(localPods(service), localPods(holder))
+    ? undefined
+    : `${has}, and with externalTrafficPolicy Local both must have that policy and the same pods`;
+}
+
+/** One board answers for an address, and with this policy it must run a pod of the Service. */
+function localPods({ metadata, spec }: Service): unknown {
+  return spec.externalTrafficPolicy === "Local" ? [metadata.namespace, spec.selector ?? metadata.name] : null;
+}
+
+/** `53/UDP` */
+export function portsOf({ spec }: Service): readonly string[] {
+  return (spec.ports ?? []).map(({ port, protocol }) => `${port}/${protocol}`);
+}
+
+export function compareAge({ metadata: one }: Service, { metadata: other }: Service): number {
+  const key = ({ creationTimestamp, namespace, name }: Service["metadata"]) =>
+    `${creationTimestamp ?? ""} ${namespace} ${name}`;
+  return key(one) < key(other) ? -1 : 1;
+}

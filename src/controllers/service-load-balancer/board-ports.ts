@@ -1,0 +1,45 @@
+/** Decides which LoadBalancer Services are served at the boards' own addresses. Each port there leads to one of them. Pure. */
+import type { Service } from "../../api/kinds/service.ts";
+import { compareAge, portsOf } from "./address-wishes.ts";
+
+export interface HeldPorts {
+  /** The boards' proxies listen on these. */
+  readonly ingress: ReadonlySet<number>;
+  /** Boards never forward these, so that no Service locks people and other boards out. */
+  readonly kept: ReadonlySet<number>;
+}
+
+export interface PortConflict {
+  /** For an event. */
+  readonly reason: string;
+  /** Whether the Service goes on with its other ports. */
+  readonly isServed: boolean;
+}
+
+const remedy =
+  "choose another port, or give the fleet a range of addresses for Services in the ConfigMap kube-system/load-balancer";
+
+/** By the Services' uids. A Service that is served stays so; of the others the oldest comes first. */
+export function portConflicts(services: readonly Service[], held: HeldPorts): ReadonlyMap<string, PortConflict> {
+  const conflicts = new Map<string, PortConflict>();
+  const holders = new Map<string, string>();
+  const isShown = ({ status }: Service) => (status.loadBalancer.ingress ?? []).length > 0;
+  const ordered = services.toSorted(
+    (one, other) => Number(isShown(other)) - Number(isShown(one)) || compareAge(one, other),
+  );
+  for (const service of ordered) {
+    const { uid = "", namespace, name } = service.metadata;
+    const refuse = (port: string, holder: string, isServed = false) =>
+      conflicts.set(uid, { reason: `port ${port} of the boards' addresses belongs to ${holder}: ${remedy}`, isServed });
+    const ports = portsOf(service);
+    const taken = ports.find((port) => holders.has(port));
+    const ofSites = ports.find((port) => port.endsWith("/TCP") && held.ingress.has(Number.parseInt(port, 10)));
+    const kept = ports.find((port) => held.kept.has(Number.parseInt(port, 10)));
+    if (taken !== undefined) refuse(taken, `the Service ${holders.get(taken)}`);
+    else if (ofSites !== undefined && !isShown(service)) refuse(ofSites, "the Ingresses");
+    else if (kept !== undefined)
+      refuse(kept, "the boards themselves, for SSH or the fleet's own traffic", isShown(service));
+    if (conflicts.get(uid)?.isServed !== false) for (const port of ports) holders.set(port, `${namespace}/${name}`);
+  }
+  return conflicts;
+}
