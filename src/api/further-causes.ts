@@ -74,7 +74,12 @@ function withValidation(
     .filter(({ standIn, cause }) => !isPlainObject(standIn) || !isToldWithin(cause))
     .map(({ cause }) => cause);
   const fields = new Set(own.map(({ field }) => field));
-  return [...own, ...found.filter(({ field }) => !fields.has(field))];
+  // What a wrong `type` or `operator` allows beside it cannot be said.
+  const undecided = faults.flatMap(({ cause: { field } }) => /^(.*\.)(type|operator)$/.exec(field)?.[1] ?? []);
+  const follows = ({ field, reason }: Cause) =>
+    (reason === "FieldValueForbidden" || field.endsWith(".undefined")) &&
+    undecided.some((parent) => field.startsWith(parent) && !field.includes(".", parent.length));
+  return [...own, ...found.filter((cause) => !fields.has(cause.field) && !follows(cause))];
 }
 
 function validationOf(resource: AnyResource, parsed: ApiObject): readonly Cause[] | undefined {

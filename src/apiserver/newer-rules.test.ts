@@ -103,6 +103,15 @@ describe("what Kubernetes refuses", () => {
     const { body } = await server.send("POST", `${core}/pods`, { metadata, spec: { containers: [{}], hostname: "A" } });
     expect(fieldsOf(body)).toEqual(["spec.containers[0].name", "spec.containers[0].image", "spec.hostname"]);
   });
+
+  it("is not named again in what depends on it", async () => {
+    const spec = { selector: { matchExpressions: [{ key: "a", operator: "in", values: ["b"] }] } };
+    const { body } = await server.send("POST", "/apis/policy/v1/namespaces/default/poddisruptionbudgets", {
+      metadata,
+      spec,
+    });
+    expect(fieldsOf(body)).toEqual(["spec.selector.matchExpressions[0].operator"]);
+  });
 });
 
 describe("the answer", () => {

@@ -68,9 +68,7 @@ function among(
   networks: readonly string[],
 ): { readonly acls: readonly string[]; readonly condition: string } {
   const aclOf = (network: string) => (isIpv6Network(network) ? `${name}6` : name);
-  const terms = networks.map((network) =>
-    isIpv6Network(network) ? `${name}6 !{ var(txn.visitor) -m ip 0.0.0.0/0 }` : name,
-  );
+  const terms = networks.map((network) => (isIpv6Network(network) ? `${name}6 { var(txn.visitor) -m sub : }` : name));
   return {
     acls: networks.map((network) => `acl ${aclOf(network)} var(txn.visitor) -m ip ${network}`),
     condition: Array.from(new Set(terms)).join(" || "),

@@ -21,7 +21,7 @@ export function validateAffinity(affinity: Affinity | undefined, path: string): 
     node?.preferredDuringSchedulingIgnoredDuringExecution ?? []
   ).entries()) {
     const at = `${nodePath}.preferredDuringSchedulingIgnoredDuringExecution[${index}]`;
-    causes.push(...validateWeight(weight, at), ...validateTerm(preference, `${at}.preference`));
+    causes.push(...validateWeight(weight, at), ...validateTerm(preference, `${at}.preference`, false));
   }
   for (const name of ["podAffinity", "podAntiAffinity"] as const) {
     const pods = affinity?.[name];
@@ -57,7 +57,12 @@ export function validateNodeSelector({ nodeSelectorTerms }: NodeSelector, path: 
   return nodeSelectorTerms.flatMap((term, index) => validateTerm(term, `${path}.nodeSelectorTerms[${index}]`));
 }
 
-function validateTerm({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, path: string): Cause[] {
+/** A bound that is no number matches no node, which does no harm to a mere preference. */
+function validateTerm(
+  { matchExpressions = [], matchFields = [] }: NodeSelectorTerm,
+  path: string,
+  isRequired = true,
+): Cause[] {
   const causes: Cause[] = [];
   for (const [index, { key, operator, values = [] }] of matchExpressions.entries()) {
     const at = `${path}.matchExpressions[${index}]`;
@@ -69,7 +74,10 @@ function validateTerm({ matchExpressions = [], matchFields = [] }: NodeSelectorT
       causes.push(
         invalid(`${at}.values`, values, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"),
       );
-    if ((operator === "Gt" || operator === "Lt") && (values.length !== 1 || integerOf(values[0]) === undefined))
+    if (
+      (operator === "Gt" || operator === "Lt") &&
+      (values.length !== 1 || (isRequired && integerOf(values[0]) === undefined))
+    )
       causes.push(required(`${at}.values`, "must be specified single value when `operator` is 'Lt' or 'Gt'"));
   }
   for (const [index, { key, operator, values = [] }] of matchFields.entries()) {

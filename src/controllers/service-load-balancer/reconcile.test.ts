@@ -125,6 +125,14 @@ it("without a range, an address is shown only where it leads to the Service", as
     await expect.poll(() => eventsOf(name)).toContain(`port ${port}/TCP of the boards' addresses belongs to ${holder}`);
     expect(await addressOf(name)).toBeUndefined();
   }
+  await expose("forge", 22, {
+    ports: [
+      { name: "ssh", port: 22 },
+      { name: "web", port: 3000 },
+    ],
+  });
+  await expect.poll(() => addressOf("forge")).toBe("10.99.0.1");
+  await expect.poll(() => eventsOf("forge")).toContain("port 22/TCP");
   await server.send("DELETE", `${services}/older`);
   await expect.poll(() => addressOf("later")).toBe("10.99.0.1");
 

@@ -18,10 +18,11 @@ const serve = (settings: Readonly<Record<string, string>>, rules = [aRule(host, 
 
 it("an upload without a length passes below the limit, and is ended beyond", async () => {
   await serve({ "proxy-body-size": "1m" });
-  const upload = (size: number) =>
-    proxy.ask(host, { method: "PUT", headers: { "transfer-encoding": "chunked" }, body: "x".repeat(size) });
-  expect(seenByPod(await upload(1 << 20)).size).toBe(1 << 20);
-  await expect(upload((1 << 20) + 2)).rejects.toThrow(/hang up|ECONNRESET|EPIPE/);
+  const chunk = `10000\r\n${"x".repeat(0x10000)}\r\n`;
+  const head = `PUT / HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n`;
+  const upload = (chunks: number) => proxy.send(`${head}${chunk.repeat(chunks)}0\r\n\r\n`).catch(String);
+  expect(await upload(16)).toContain(`"size":${1 << 20}`);
+  expect(await upload(17)).toMatch(/^$|ECONNRESET|EPIPE/);
 });
 
 it.each([
