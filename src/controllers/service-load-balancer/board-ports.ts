@@ -34,12 +34,13 @@ export function portConflicts(services: readonly Service[], held: HeldPorts): Re
     const ports = portsOf(service);
     const taken = ports.find((port) => holders.has(port));
     const ofSites = ports.find((port) => port.endsWith("/TCP") && held.ingress.has(Number.parseInt(port, 10)));
-    const [kept, ...moreKept] = ports.filter((port) => held.kept.has(Number.parseInt(port, 10)));
+    const forwarded = ports.filter((port) => !held.kept.has(Number.parseInt(port, 10)));
+    const kept = ports.find((port) => !forwarded.includes(port));
     if (taken !== undefined) refuse(taken, `the Service ${holders.get(taken)}`);
     else if (ofSites !== undefined && !isShown(service)) refuse(ofSites, "the Ingresses");
     else if (kept !== undefined)
-      refuse(kept, "the boards themselves, for SSH or the fleet's own traffic", ports.length > moreKept.length + 1);
-    if (conflicts.get(uid)?.isServed !== false) for (const port of ports) holders.set(port, `${namespace}/${name}`);
+      refuse(kept, "the boards themselves, for SSH or the fleet's own traffic", forwarded.length > 0);
+    if (conflicts.get(uid)?.isServed !== false) for (const port of forwarded) holders.set(port, `${namespace}/${name}`);
   }
   return conflicts;
 }
