@@ -346,7 +346,15 @@ async function observeIdleFleet() {
     return writtenSoFar() === written;
   });
   // Its last part is the checkpoint that a busy voter makes after a minute without changes (docs/design/store.md).
-  await pause(65_000);
+  // A late change, such as the end of a toleration, begins that minute anew.
+  const logs = () =>
+    writtenSoFar()
+      .match(/^raft\/.*/gm)
+      ?.join();
+  for (let minutes = 0, last: string | undefined; minutes < 3 && (minutes === 0 || last !== logs()); minutes += 1) {
+    last = logs();
+    await pause(65_000);
+  }
   const before = await observe();
   await pause(idleSeconds * 1_000);
   return { before, after: await observe() };

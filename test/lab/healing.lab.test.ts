@@ -86,17 +86,18 @@ it("repairs its links, rules and frozen programs, restarts no pod for it, and sa
     "ip link del bramble0; ip link set bramble-wg down; sysctl -qw net.ipv4.ip_forward=0; nft flush ruleset",
   );
   const repaired = [
-    "mesh: the bridge",
-    "pod-links: ",
-    "names: the name server was frozen",
-    "ingress: haproxy was frozen",
-    "engine: ",
+    /mesh: the bridge/,
+    /pod-links: /,
+    /names: the name server was frozen/,
+    // A change of pods may meet the frozen proxy before the probe does.
+    /ingress: haproxy was frozen|haproxy .* did not load its configuration/,
+    /engine: /,
   ];
-  const isTold = async () => {
+  const untold = async () => {
     const told = await warnings();
-    return repaired.every((text) => told.includes(text));
+    return repaired.filter((text) => !text.test(told)).map((text) => `"${text}" is not in: ${told}`);
   };
-  await waitUntil("each repair has its event", timeoutMs, isTold, 2_000);
+  await expect.poll(untold, { timeout: timeoutMs, interval: 2_000 }).toEqual([]);
   await untilItWorks();
   expect(await nearGets("http://vault/")).toBe(false);
   expect(await containers("b2")).toBe(before);
