@@ -337,6 +337,11 @@ async function startsOn(board: string): Promise<string> {
 }
 
 /** The term and all writes, before and after the fleet was left alone for `idleSeconds`. */
+/** A board reports it for a minute after a pod has started, and the end of that is a write. */
+async function hasNoSilentResolver(): Promise<boolean> {
+  return !(await lab.kubectl(["get", "nodes", "-o", "json"])).includes("ResolverSilent");
+}
+
 async function observeIdleFleet() {
   const observe = async () => ({ term: (await leadershipOf(lab)).term, written: writtenSoFar() });
   // Work that earlier tests have caused ends first.
@@ -346,12 +351,13 @@ async function observeIdleFleet() {
     return writtenSoFar() === written;
   });
   // Its last part is the checkpoint that a busy voter makes after a minute without changes (docs/design/store.md).
-  // A late change, such as the end of a toleration, begins that minute anew.
+  // A late change begins that minute anew.
   const logs = () =>
     writtenSoFar()
       .match(/^raft\/.*/gm)
       ?.join();
   for (let minutes = 0, last: string | undefined; minutes < 3 && (minutes === 0 || last !== logs()); minutes += 1) {
+    await waitUntil("no board misses the resolver that the lab lacks", 120_000, hasNoSilentResolver, 2_000);
     last = logs();
     await pause(65_000);
   }
