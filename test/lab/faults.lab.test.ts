@@ -336,12 +336,12 @@ async function startsOn(board: string): Promise<string> {
   return lab.docker(board, "inspect", "--format", format, ...(await containersOn(lab, board)));
 }
 
-/** The term and all writes, before and after the fleet was left alone for `idleSeconds`. */
 /** A board reports it for a minute after a pod has started, and the end of that is a write. */
 async function hasNoSilentResolver(): Promise<boolean> {
   return !(await lab.kubectl(["get", "nodes", "-o", "json"])).includes("ResolverSilent");
 }
 
+/** The term and all writes, before and after the fleet was left alone for `idleSeconds`. */
 async function observeIdleFleet() {
   const observe = async () => ({ term: (await leadershipOf(lab)).term, written: writtenSoFar() });
   // Work that earlier tests have caused ends first.
