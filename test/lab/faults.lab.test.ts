@@ -301,6 +301,10 @@ describe("a fleet of three voters", () => {
     let idle = await observeIdleFleet();
     // On a busy machine the voters may elect a new leader. An election writes, and is the only excuse for a write.
     for (let again = 0; again < 2 && idle.after.term !== idle.before.term; again += 1) idle = await observeIdleFleet();
+    // Soon after its start, a process may be charged one page although no file changes. That must not happen again.
+    const files = ({ written }: typeof idle.before) => written.replace(/^b\d+ \d+$/gm, "");
+    if (idle.after.written !== idle.before.written && files(idle.after) === files(idle.before))
+      idle = await observeIdleFleet();
     expect(idle.after).toEqual(idle.before);
   });
 
