@@ -66,7 +66,7 @@ const packages = {
   agent: "zod|tar-stream",
   boards: "zod",
   telemetry: "zod",
-  cli: "commander|yaml|zod",
+  cli: "commander|uqr|yaml|zod",
   replication: "zod",
   store: "zod",
   network: "zod",
@@ -75,8 +75,8 @@ const packages = {
 };
 const builtins = {
   apiserver: "https|http|zlib|crypto|stream|net|tls|events",
-  agent: "fs|fs/promises|path|crypto|net|http|http2|https|stream",
-  cli: "process|fs|path",
+  agent: "fs|fs/promises|path|crypto|net|http|http2|https|stream|stream/promises",
+  cli: "process|fs|path|crypto",
   replication: "crypto|zlib",
   store: "crypto|zlib",
   boards: "crypto",

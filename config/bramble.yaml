@@ -21,3 +21,5 @@
 #imageGcLowThreshold: 80
 #systemReserved: memory=78Mi,ephemeral-storage=512Mi
 #containerLogMaxSize: 5M
+#keptLogsMaxSize: 100M
+#keptLogsMaxAge: 7d

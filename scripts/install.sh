@@ -337,6 +337,7 @@ step "done"
 if [ -e "$data/admin.kubeconfig" ]; then
   cat <<END
   See the fleet:           $bramble get nodes
+  In a browser:            $bramble dashboard
   With kubectl:            kubectl --kubeconfig $data/admin.kubeconfig get nodes
   Add a board, from here:  $bramble token create     (then install.sh --join … --token … there)
 END

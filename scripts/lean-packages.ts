@@ -24,6 +24,10 @@ export const leanPackages: Plugin = {
     );
     onLoad({ filter: /./, namespace: "unused" }, () => empty);
     onLoad({ filter: unusedFiles }, () => empty);
+    // mqtt makes this table, with `lru-cache`, for every broker that offers aliases of topics. It reads it only on request.
+    onLoad({ filter: /\/node_modules\/mqtt\/build\/lib\/topic-alias-send\.js$/ }, () => ({
+      contents: "module.exports = class {}",
+    }));
     // Version 4 is a copy of Node's own streams. docker-modem needs version 3, which does not destroy a stream at its end.
     onResolve({ filter: /^readable-stream$/ }, ({ importer }) =>
       /\/node_modules\/(mqtt|bl)\/(?!node_modules)/.test(importer)

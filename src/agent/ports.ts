@@ -35,6 +35,11 @@ export interface RuntimeContainer {
   /** Why the engine could not start the container; otherwise empty. */
   readonly error: string;
   readonly imageId: string;
+  /**
+   * Its log, one JSON object a line; the lines before that are in `<logFile>.1`. Absent before its start, and for a container
+   * that an earlier release made.
+   */
+  readonly logFile?: string;
   readonly createdAtMs: number;
   readonly startedAtMs: number | undefined;
   readonly finishedAtMs: number | undefined;

@@ -57,6 +57,8 @@ export interface AgentOptions {
   readonly boardCapacity: (() => Promise<BoardCapacity>) | undefined;
   /** What the files below a directory take, without other file systems. */
   readonly directoryUse: (directory: string) => Promise<DiskUse>;
+  /** Removes the logs of deleted pods, when the disk is full. */
+  readonly dropKeptLogs?: () => Promise<void>;
   /** At which pods find the API; undefined for that of `defaultServiceRange`. */
   readonly apiAddress: string | undefined;
   readonly nameResolution: Latest<NameResolution>;

@@ -37,6 +37,8 @@ import { autoscalerResource } from "./kinds/autoscaling/horizontal-pod-autoscale
 import { cronJobResource, olderCronJobResource } from "./kinds/batch/cron-job.ts";
 import { jobResource } from "./kinds/batch/job.ts";
 import { bindingResource } from "./kinds/binding.ts";
+import { alertReceiverResource } from "./kinds/bramble/alert-receiver.ts";
+import { telemetryExportResource } from "./kinds/bramble/telemetry-export.ts";
 import { certificateSigningRequestResource } from "./kinds/certificates/certificate-signing-request.ts";
 import { componentStatusResource } from "./kinds/component-status.ts";
 import { configMapResource } from "./kinds/config-map.ts";
@@ -158,6 +160,8 @@ export const resources: readonly AnyResource[] = [
   olderEndpointSliceResource,
   flowSchemaResource,
   priorityLevelConfigurationResource,
+  alertReceiverResource,
+  telemetryExportResource,
   ...olderVersions,
 ];
 

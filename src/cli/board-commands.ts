@@ -90,7 +90,7 @@ export function addBoardCommands(program: Command, actions: CliActions, io: CliC
 
   program
     .command("status")
-    .description("show whether this board has joined its fleet and is Ready")
+    .description("show whether this board is Ready, and how the applications are")
     .addOption(dataDirOption())
     .option("--wait <duration>", "wait until the board is Ready, at most this long", durationValue("--wait"))
     .action((flags: StatusFlags) => showStatus(actions, flags, io));

@@ -9,6 +9,8 @@ import type { DoctorReport } from "../doctor/finding.ts";
 import type { JoinToken } from "../lib/join-token.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
 import type { Random } from "../lib/random.ts";
+import type { BoardHardware } from "../protocol/board-hardware.ts";
+import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
 
 export interface BoardPorts {
@@ -131,6 +133,8 @@ export interface OwnNode {
   readonly ready: boolean;
   /** Why, where the Node says so. */
   readonly reason: string;
+  /** Absent if the voter is of an earlier release, or not ready to tell. */
+  readonly overview?: Overview | undefined;
 }
 
 /** Another board, as this board's WireGuard interface shows it. */
@@ -283,6 +287,12 @@ export interface CliActions {
   ownHealth(dataDir: string): Promise<readonly HealthRow[] | undefined>;
   /** Problems with the manifests of this board's static pods; needs no voter. */
   staticPodProblems(dataDir: string): Promise<readonly string[]>;
+  /** Of this machine, with or without a fleet. */
+  hardware(): Promise<BoardHardware>;
+  /** Bramble's own recent log on this machine. Throws where the system has no journal. */
+  journal(): Promise<string>;
+  /** Writes texts, by their names, into a new compressed archive that only its owner can read. */
+  writeArchive(path: string, files: ReadonlyMap<string, string>): Promise<void>;
   /** Needs root, and no voter. */
   meshPeers(): Promise<readonly MeshPeerStatus[]>;
   /** Needs root, and neither a voter nor a running bramble. */

@@ -6,7 +6,7 @@ import { z } from "zod";
 import { auditLevels, logLevels } from "./cli-actions.ts";
 import { durationValue, intervalValue, revisionsMax, revisionsMin, webAddressValue } from "./option-values.ts";
 import { type ReadSettings, readBy, readSettings } from "./settings-file.ts";
-import { evictionHardValue, logSizeValue, systemReservedValue } from "./upkeep-options.ts";
+import { evictionHardValue, logBudgetValue, logSizeValue, systemReservedValue } from "./upkeep-options.ts";
 
 const absolutePath = z.string().regex(/^\//, "must be an absolute path");
 const duration = (key: string) => readBy(durationValue(key));
@@ -79,6 +79,11 @@ export const configurationSchema = z
     containerLogMaxSize: readBy(logSizeValue("containerLogMaxSize")).meta({
       description: "The size at which a container's log file is replaced. Each container keeps two files.",
     }),
+    keptLogsMaxSize: readBy(logBudgetValue("keptLogsMaxSize")).meta({
+      description:
+        "The size of all [logs of deleted pods](guides/monitoring.md#logs) and earlier containers on this board; `0` keeps none.",
+    }),
+    keptLogsMaxAge: duration("keptLogsMaxAge").meta({ description: "How long these logs are kept." }),
   })
   .partial();
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { redeemLink } from "../apiserver/dashboard/redeem-link.ts";
 import { administrator, TestApi } from "../apiserver/testing/test-api.ts";
 import { brambleCommand, connectionTo } from "./testing/bramble-command.ts";
 
@@ -20,7 +21,7 @@ describe("bramble dashboard", () => {
         user: "system:serviceaccount:kube-system:dashboard-administrator",
       });
       expect(out).toContain("\n    https://10.99.0.1:6443/dashboard/\n\n");
-      expect(out).toContain(`\nhttps://10.99.0.1:6443/dashboard/#token=${token}\n`);
+      expect(out).toMatch(/\nhttps:\/\/10\.99\.0\.1:6443\/dashboard\/#code=[a-z2-7]{20}\n\n[█▀▄ \n]{400}/);
       expect(out).toMatch(/administrator until 2023-11-1[45]T/);
     }
     const path = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/dashboard-administrator";
@@ -31,5 +32,26 @@ describe("bramble dashboard", () => {
     const { code, err } = await brambleCommand("dashboard --ttl 1m", { actions: { connect } });
     expect(code).not.toBe(0);
     expect(err).toContain("expirationSeconds");
+  });
+});
+
+describe("its link", () => {
+  const codeOf = async () => /#code=(\w+)/.exec((await brambleCommand("dashboard", { actions: { connect } })).out)?.[1];
+  const redeem = (code: unknown) => redeemLink({ apiServer: fleet.api, clock: fleet.clock }, { code });
+
+  it("gives its token to one of those who bring it at once, and to nobody afterwards", async () => {
+    const code = await codeOf();
+    const outcomes = await Promise.allSettled([redeem(code), redeem(code), redeem(code)]);
+    const tokens = outcomes.flatMap((outcome) => (outcome.status === "fulfilled" ? [outcome.value.token] : []));
+    expect(tokens).toHaveLength(1);
+    expect(await fleet.api.access.readToken(tokens[0] ?? "")).toBeDefined();
+    for (const wrong of [code, "a".repeat(20), "../../x", 7])
+      await expect(redeem(wrong)).rejects.toMatchObject({ code: 401 });
+  });
+
+  it("ends after 15 minutes", async () => {
+    const code = await codeOf();
+    fleet.clock.advance(15 * 60_000 + 1_000);
+    await expect(redeem(code)).rejects.toThrow("was used already, or has expired");
   });
 });

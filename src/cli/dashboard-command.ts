@@ -1,13 +1,29 @@
-/** `bramble dashboard`: the dashboard's addresses, and a token to sign in with, created through the public API. */
+/** `bramble dashboard`: the dashboard's addresses, the ways to sign in, and the browsers that stay signed in. */
+import { createHash } from "node:crypto";
+import { renderUnicodeCompact } from "uqr";
 import { z } from "zod";
 import type { ApiTransport } from "../api/exchange.ts";
+import { formatTime } from "../api/meta/time.ts";
 import { successBody } from "../client/reply.ts";
 import { collectionPath, objectPath } from "../client/resource-path.ts";
+import { UsageError } from "../lib/errors.ts";
+import {
+  deviceSecretType,
+  expiresAnnotation,
+  linkSecretName,
+  linkSecretType,
+  dashboardNamespace as namespace,
+  type SignInRecord,
+  signInRecords,
+} from "../protocol/dashboard-sign-in.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
+import { textTable } from "./output.ts";
 
-const namespace = "kube-system";
 const name = "dashboard-administrator";
 const alreadyExists = 409;
+const linkMinutes = 15;
+const codeLetters = "abcdefghijklmnopqrstuvwxyz234567";
+const secrets = { group: "", version: "v1", plural: "secrets" };
 
 const nodesSchema = z.object({
   items: z.array(
@@ -30,21 +46,70 @@ export async function showDashboard(
   const [, port = "6443"] = /:(\d+)$/.exec(server) ?? [];
   const hosts = voters.length > 0 ? voters : [server.replace(/:\d+$/, "")];
   const pages = hosts.map((host) => `https://${host.includes(":") ? `[${host}]` : host}:${port}/dashboard/`);
+  const link = `${pages[0]}#code=${await createLink(api, token, Date.parse(expirationTimestamp) - ttlMs, io)}`;
   io.out(`${token}
 
-Sign in with it at any of:
+Sign in with this token at any of:
 
 ${pages.map((page) => `    ${page}`).join("\n")}
 
-Or open this link, which signs in automatically, also on a phone:
+Or open this link, or scan it with a phone. It works once, within ${linkMinutes} minutes:
 
-${pages[0]}#token=${token}
+${link}
+
+${renderUnicodeCompact(link, { border: 2 })}
 
 Browsers warn about the certificate, because it is signed by the fleet's own CA.
-Anyone with the token or the link is an administrator until ${expirationTimestamp}. To revoke it earlier:
+Anyone with the token or the link is an administrator until ${expirationTimestamp}. To revoke it earlier, together with all
+remembered devices:
 
     bramble delete serviceaccount ${name} -n ${namespace}
 `);
+}
+
+export async function listDevices({ api }: FleetConnection, io: CliContext): Promise<void> {
+  const devices = await recordsOf(api, deviceSecretType, io.nowMs());
+  if (devices.length === 0) io.err('No browser stays signed in. Tick "Remember this device" when you sign in.\n');
+  else
+    io.out(
+      textTable([
+        ["ID", "DEVICE", "SINCE", "EXPIRES"],
+        ...devices.map((each) => [each.id, each.device, each.since, each.expires]),
+      ]),
+    );
+}
+
+/** Its token ends at once; a page that is open is signed out within half a minute. Throws `UsageError`. */
+export async function revokeDevice({ api }: FleetConnection, id: string, io: CliContext): Promise<void> {
+  const device = (await recordsOf(api, deviceSecretType, io.nowMs())).find((each) => each.id === id);
+  if (device === undefined)
+    throw new UsageError(`there is no device ${JSON.stringify(id)}: see \`bramble dashboard devices\``);
+  successBody(await api.request({ method: "DELETE", path: objectPath(secrets, device) }));
+  io.out(`${device.device} is signed out\n`);
+}
+
+/** Leaves the token in the fleet for whoever brings the returned code, of 100 random bits. `nowMs` is by the fleet's clock. */
+async function createLink(api: ApiTransport, token: string, nowMs: number, io: CliContext): Promise<string> {
+  await recordsOf(api, linkSecretType, nowMs);
+  const code = Array.from({ length: 20 }, () => codeLetters[io.random.below(codeLetters.length)]).join("");
+  await ensure(api, collectionPath(secrets, namespace), {
+    metadata: {
+      name: linkSecretName(createHash("sha256").update(code).digest("hex")),
+      annotations: { [expiresAnnotation]: formatTime(nowMs + linkMinutes * 60_000) },
+    },
+    type: linkSecretType,
+    stringData: { token },
+  });
+  return code;
+}
+
+/** Deletes those that have expired. */
+async function recordsOf(api: ApiTransport, type: string, nowMs: number): Promise<SignInRecord[]> {
+  const query = { fieldSelector: `type=${type}` };
+  const all = signInRecords(successBody(await api.request({ method: "GET", path: collectionPath(secrets), query })));
+  const expired = all.filter(({ expires }) => Date.parse(expires) < nowMs);
+  for (const record of expired) await api.request({ method: "DELETE", path: objectPath(secrets, record) });
+  return all.filter((record) => !expired.includes(record));
 }
 
 async function voterAddresses(api: ApiTransport): Promise<readonly string[]> {

@@ -1,7 +1,7 @@
 /** Registers the commands for the fleet: its tokens, voters, boards, keys, snapshots and ways in. */
 import { type Command, Option } from "commander";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
-import { showDashboard } from "./dashboard-command.ts";
+import { listDevices, revokeDevice, showDashboard } from "./dashboard-command.ts";
 import { rotateEncryption, showEncryption } from "./encryption-commands.ts";
 import { durationValue, nameValue, voterValue } from "./option-values.ts";
 import { type OutputFormat, outputValue } from "./output.ts";
@@ -136,13 +136,23 @@ export function addAccessCommands(program: Command, actions: CliActions, io: Cli
       const { path, text } = await actions.kubeconfig(flags);
       io.out(flags.path ? `${path}\n` : text);
     });
-  administratorOptions(
-    program.command("dashboard").description("print the dashboard's address, and a token to sign in with"),
+  const dashboard = administratorOptions(
+    program.command("dashboard").description("print the dashboard's address, with a link and a QR code to sign in"),
   )
     .addOption(ttlOption("12h"))
     .action(async (flags: AdministratorFiles & { ttl: number }) =>
       showDashboard(await actions.connect(flags), { ttlMs: flags.ttl }, io),
     );
+  const connect = () => actions.connect(dashboard.opts<AdministratorFiles>());
+  dashboard
+    .command("devices")
+    .description("show the browsers that stay signed in")
+    .action(async () => listDevices(await connect(), io));
+  dashboard
+    .command("revoke")
+    .description("sign one of them out")
+    .argument("<id>", "as `bramble dashboard devices` shows it")
+    .action(async (id: string) => revokeDevice(await connect(), id, io));
 }
 
 function outputOption(): Option {

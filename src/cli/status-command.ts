@@ -1,9 +1,15 @@
 /**
- * `bramble status`: whether this board has joined its fleet and is Ready, and the faults of its parts, for people and for scripts that wait for it.
+ * `bramble status`: whether this board has joined its fleet and is Ready, the faults of its parts, and the verdicts
+ * of applications. The exit code tells only of this board, for scripts that wait for it.
  */
+
 import { messageOf, UsageError } from "../lib/errors.ts";
+import { oneLine } from "../lib/one-line.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
+import type { Overview } from "../protocol/telemetry/overview.ts";
+import { verdictText } from "../protocol/telemetry/verdict.ts";
 import type { CliActions, CliContext, OwnNode } from "./cli-actions.ts";
+import { textTable } from "./output.ts";
 
 export interface StatusFlags {
   readonly dataDir: string;
@@ -19,7 +25,7 @@ export async function showStatus(actions: CliActions, { dataDir, wait }: StatusF
   const deadlineMs = io.nowMs() + (wait ?? 0);
   let said = "";
   for (;;) {
-    const { isReady, text } = await readStatus(actions, dataDir);
+    const { isReady, text, overview } = await readStatus(actions, dataDir);
     const rows = (await actions.ownHealth(dataDir)) ?? [];
     // The Node of a copy is the original's, which may well be Ready.
     const isWell = isReady && !rows.some(({ condition }) => condition === "Ready");
@@ -27,6 +33,7 @@ export async function showStatus(actions: CliActions, { dataDir, wait }: StatusF
     if (isWell || io.nowMs() >= deadlineMs) {
       if (isWell) io.out(text);
       if (rows.length > 0) io.out(faultsText(rows));
+      if (wait === undefined && overview !== undefined) io.out(overviewText(overview));
       if (isWell) return;
       throw new UsageError(`${reason}; see journalctl -u bramble`);
     }
@@ -38,14 +45,40 @@ export async function showStatus(actions: CliActions, { dataDir, wait }: StatusF
 }
 
 /** A voter that does not answer yet is one more reason to wait. */
-async function readStatus(actions: CliActions, dataDir: string): Promise<{ isReady: boolean; text: string }> {
+async function readStatus(
+  actions: CliActions,
+  dataDir: string,
+): Promise<{ isReady: boolean; text: string } & Pick<OwnNode, "overview">> {
   try {
     const own = await actions.ownNode(dataDir);
-    if (own.ready) return { isReady: true, text: `${describeNode(own)}, and Ready.\n` };
-    return { isReady: false, text: `${describeNode(own)}, but not Ready: ${own.reason || "no reason given"}` };
+    const { overview } = own;
+    if (own.ready) return { overview, isReady: true, text: `${describeNode(own)}, and Ready.\n` };
+    return {
+      overview,
+      isReady: false,
+      text: `${describeNode(own)}, but not Ready: ${own.reason || "no reason given"}`,
+    };
   } catch (error) {
     return { isReady: false, text: messageOf(error) };
   }
+}
+
+const problemsMax = 20;
+
+function overviewText({ applications, attention }: Overview): string {
+  const rows = applications.map(({ namespace, resource, name, verdict, ready, desired, addresses: [address = ""] }) => [
+    ...[namespace, `${resource.replace(/s$/, "")}/${name}`, resource.endsWith("jobs") ? "-" : `${ready}/${desired}`],
+    ...[oneLine(verdictText(verdict)), oneLine(address)],
+  ]);
+  const problems = attention
+    .toSorted((one, other) => one.severity.localeCompare(other.severity))
+    .slice(0, problemsMax)
+    .map(({ severity, title, advice }) => `${severity}: ${oneLine(title)}\n    ${oneLine(advice)}\n`);
+  const more = attention.length > problemsMax ? `and ${attention.length - problemsMax} more\n` : "";
+  return [
+    rows.length === 0 ? "" : `\n${textTable([["NAMESPACE", "APPLICATION", "READY", "VERDICT", "ADDRESS"], ...rows])}`,
+    problems.length === 0 ? "" : `\n${problems.join("")}${more}`,
+  ].join("");
 }
 
 function faultsText(rows: readonly HealthRow[]): string {

@@ -3,12 +3,15 @@ import { join } from "node:path";
 import type { Command } from "commander";
 import { defaultTelemetryPort } from "../protocol/join-exchange.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
+import { addPublishCommands } from "./monitoring/publish-commands.ts";
 import { nameValue, portValue } from "./option-values.ts";
 import { administratorOptions } from "./shared-options.ts";
 import { grantTelemetry, listTelemetryGrants, revokeTelemetry } from "./telemetry-grants.ts";
 
 export function addTelemetryCommands(program: Command, actions: CliActions, io: CliContext): void {
-  const telemetry = program.command("telemetry").description("grant and revoke read access to the public MQTT topics");
+  const telemetry = program
+    .command("telemetry")
+    .description("let others read the public MQTT topics, or publish them on your own broker");
   administratorOptions(
     telemetry.command("grant").description("create a read-only token, and print a command that uses it"),
   )
@@ -24,4 +27,5 @@ export function addTelemetryCommands(program: Command, actions: CliActions, io: 
   administratorOptions(telemetry.command("revoke").description("revoke a grant"))
     .argument("<name>", "name of the reader", nameValue("the name"))
     .action(async (name: string, flags: AdministratorFiles) => revokeTelemetry(await actions.connect(flags), name, io));
+  addPublishCommands(telemetry, actions, io);
 }

@@ -9,6 +9,7 @@ import {
   type UpkeepSettings,
 } from "../api/rules/node-pressure/upkeep-settings.ts";
 import { messageOf, UsageError } from "../lib/errors.ts";
+import { durationValue } from "./option-values.ts";
 
 export interface UpkeepFlags {
   readonly evictionHard: UpkeepSettings["evictionHard"];
@@ -16,6 +17,8 @@ export interface UpkeepFlags {
   readonly imageGcLowThreshold: number;
   readonly systemReserved: UpkeepSettings["systemReserved"];
   readonly containerLogMaxSize: number;
+  readonly keptLogsMaxSize: number;
+  readonly keptLogsMaxAge: number;
 }
 
 const logBytesMin = 64 * 1024;
@@ -32,6 +35,11 @@ export function logSizeValue(option: string): (text: string) => number {
       `${option} ${JSON.stringify(text)} is not a size of 64Ki or more: use a number and Mi, as in 10Mi`,
     );
   };
+}
+
+/** The same, or `0` for none. */
+export function logBudgetValue(option: string): (text: string) => number {
+  return (text) => (text === "0" ? 0 : logSizeValue(option)(text));
 }
 
 function percentValue(option: string): (text: string) => number {
@@ -52,7 +60,7 @@ function readBy<Value>(option: string, parse: (text: string) => Value): (text: s
 }
 
 export function addUpkeepOptions(command: Command): Command {
-  const { evictionHard, imageGc, systemReserved, containerLog } = defaultUpkeep;
+  const { evictionHard, imageGc, systemReserved, containerLog, keptLogs } = defaultUpkeep;
   const thresholds = evictionSignals.map((signal) => `${signal}<${evictionHard[signal]}`).join(",");
   const add = (name: string, description: string) => new Option(name, description);
   return command
@@ -80,6 +88,16 @@ export function addUpkeepOptions(command: Command): Command {
       add("--container-log-max-size <size>", "size of a log file; each container keeps two")
         .argParser(logSizeValue("--container-log-max-size"))
         .default(containerLog.fileBytesMax, "5M"),
+    )
+    .addOption(
+      add("--kept-logs-max-size <size>", "size of all logs of deleted pods and earlier containers; 0 keeps none")
+        .argParser(logBudgetValue("--kept-logs-max-size"))
+        .default(keptLogs.bytesMax, "100M"),
+    )
+    .addOption(
+      add("--kept-logs-max-age <duration>", "how long these logs are kept")
+        .argParser(durationValue("--kept-logs-max-age"))
+        .default(keptLogs.ageMsMax, "7d"),
     );
 }
 
@@ -90,5 +108,6 @@ export function upkeepOf(flags: UpkeepFlags): UpkeepSettings {
     imageGc: { highPercent, lowPercent },
     systemReserved: flags.systemReserved,
     containerLog: { fileBytesMax: flags.containerLogMaxSize },
+    keptLogs: { bytesMax: flags.keptLogsMaxSize, ageMsMax: flags.keptLogsMaxAge },
   };
 }

@@ -40,6 +40,9 @@ const actions: CliActions = {
     // The second is that of a board without a fleet.
     return [...(await staticPodProblems(dataDir)), ...(await staticPodProblems(join(dataDir, "alone")))];
   },
+  hardware: async () => (await import("../platform/host/measurements/read-hardware.ts")).readHardware(),
+  journal: async () => (await import("./commands/report-files.ts")).readJournal(),
+  writeArchive: async (path, files) => (await import("./commands/report-files.ts")).writeArchive(path, files),
   meshPeers: async () => (await import("./commands/mesh-peers.ts")).readMeshPeers(),
   localPods: async (dataDir, warn) =>
     (await import("./commands/local-pods/open-local-pods.ts")).openLocalPods(dataDir, warn),

@@ -3,21 +3,28 @@
 export const podTabs = ["log", "events", "terminal"] as const;
 export type PodTab = (typeof podTabs)[number];
 
+export type ConfigKind = "configmaps" | "secrets";
+
 export type Route =
   | { readonly view: "fleet" }
   | { readonly view: "board"; readonly node: string }
   | { readonly view: "workloads" }
-  | ({ readonly view: "workload" } & WorkloadPlace)
+  | ({ readonly view: "workload" } & ObjectPlace)
   | { readonly view: "pods" }
   | { readonly view: "pod"; readonly namespace: string; readonly name: string; readonly tab: PodTab }
   | { readonly view: "mesh" }
+  | { readonly view: "services" }
+  | { readonly view: "ingresses" }
+  | { readonly view: "configs"; readonly resource: ConfigKind }
+  | { readonly view: "config"; readonly resource: ConfigKind; readonly namespace: string; readonly name: string }
+  | { readonly view: "devices" }
   | { readonly view: "storage" }
   | { readonly view: "attention" }
   | { readonly view: "add-board" }
   /** An object to edit; absent for a new manifest. */
-  | { readonly view: "apply"; readonly edited?: WorkloadPlace };
+  | { readonly view: "apply"; readonly edited?: ObjectPlace };
 
-export interface WorkloadPlace {
+export interface ObjectPlace {
   readonly namespace: string;
   readonly resource: string;
   readonly name: string;
@@ -36,6 +43,10 @@ function pathOf(route: Route): readonly string[] {
       return ["workloads", route.namespace, route.resource, route.name];
     case "pod":
       return ["pods", route.namespace, route.name, route.tab];
+    case "configs":
+      return [route.resource];
+    case "config":
+      return [route.resource, route.namespace, route.name];
     case "apply": {
       const { edited } = route;
       return edited === undefined ? ["apply"] : ["apply", edited.namespace, edited.resource, edited.name];
@@ -45,6 +56,9 @@ function pathOf(route: Route): readonly string[] {
     case "workloads":
     case "pods":
     case "mesh":
+    case "services":
+    case "ingresses":
+    case "devices":
     case "storage":
     case "attention":
       return [route.view];
@@ -68,11 +82,19 @@ export function routeOf(hash: string): Route {
       const tab = podTabs.find((each) => each === fourth) ?? "log";
       return second && third ? { view: "pod", namespace: second, name: third, tab } : { view: "pods" };
     }
+    case "configmaps":
+    case "secrets":
+      return second && third
+        ? { view: "config", resource: first, namespace: second, name: third }
+        : { view: "configs", resource: first };
     case "apply":
       return second && third && fourth
         ? { view: "apply", edited: { namespace: second, resource: third, name: fourth } }
         : { view: "apply" };
     case "mesh":
+    case "services":
+    case "ingresses":
+    case "devices":
     case "storage":
     case "attention":
     case "add-board":
@@ -82,9 +104,14 @@ export function routeOf(hash: string): Route {
   }
 }
 
-/** The token in an address like `#token=eyJ…`, as `bramble dashboard` prints it; undefined for any other. */
+/** The token in an address like `#token=eyJ…`; undefined for any other. */
 export function tokenIn(hash: string): string | undefined {
   return /^#\/?token=([\w.-]+)$/.exec(hash)?.[1];
+}
+
+/** The code in an address like `#code=k3…`, as `bramble dashboard` prints it; undefined for any other. */
+export function codeIn(hash: string): string | undefined {
+  return /^#\/?code=(\w+)$/.exec(hash)?.[1];
 }
 
 function decoded(segment: string): string {

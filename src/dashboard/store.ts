@@ -1,21 +1,22 @@
 /** The state of the page, as signals that views read; signing in and out. */
 import { computed, signal } from "@preact/signals";
+import { forgetDevice } from "./link/devices.ts";
 import type { FleetFacts } from "./link/fleet-facts.ts";
-import { keepToken, takeLinkToken } from "./link/kept-token.ts";
+import { forgetToken, keepToken, takeLinkCode, takeLinkToken } from "./link/kept-token.ts";
 import { knownNamespaces, rememberNamespace } from "./link/known-namespaces.ts";
-import { KubeApi, RefusedError } from "./link/kube-api.ts";
+import { KubeApi, RefusedError, unauthorized } from "./link/kube-api.ts";
 import { type Connection, LiveFeed } from "./link/live-feed.ts";
 import { heardNamespaces, hiddenSubjects, type Scope } from "./link/topic-filters.ts";
-import { type Route, routeOf } from "./routes.ts";
+import { codeIn, type Route, routeOf } from "./routes.ts";
 import { applyMessages } from "./state/apply-messages.ts";
 import { isCurrent, type Moment } from "./state/board-status.ts";
 import { sorted } from "./state/by-name.ts";
 import { emptyFleet, type FleetState } from "./state/fleet-state.ts";
 import { keepRetained } from "./state/keep-retained.ts";
-import { troubledByOwner } from "./state/pod-health.ts";
 
 export interface Session {
   readonly user: string;
+  readonly token: string;
   readonly api: KubeApi;
   readonly facts: FleetFacts;
 }
@@ -36,10 +37,9 @@ export const podsByName = computed(() =>
   Array.from(pods.value.values()).sort((one, other) => (one.key < other.key ? -1 : 1)),
 );
 
-/** The number of pods with problems, by the key of their workload. */
-export const troubledPods = computed(() => troubledByOwner(pods.value.values()));
-
 export const connection = signal<Connection>({ type: "connecting" });
+/** Whether all retained messages have arrived: an object that is missing then does not exist. */
+export const isLoaded = signal(false);
 const unlimited: Scope = { granted: [], refused: [] };
 const scope = signal<Scope>(unlimited);
 /** The subjects that this user's roles hide, such as `nodes` or `daemonsets`. */
@@ -49,6 +49,8 @@ export const seenNamespaces = computed(() => heardNamespaces(scope.value));
 /** The browser's clock in milliseconds, updated every second. */
 export const now = signal(Date.now());
 takeLinkToken();
+/** The code of the sign-in link that opened this page, until it is used. */
+export const linkCode = signal(takeLinkCode());
 const address = signal<Route>(routeOf(location.hash));
 /** The current view. Users who may not see nodes start with the workloads. */
 export const route = computed<Route>(() =>
@@ -64,7 +66,7 @@ window.setInterval(() => {
 }, 1000);
 window.addEventListener("hashchange", () => {
   // A sign-in link was opened in this tab.
-  if (takeLinkToken()) location.reload();
+  if (codeIn(location.hash) !== undefined || takeLinkToken()) location.reload();
   else address.value = routeOf(location.hash);
 });
 
@@ -86,14 +88,14 @@ const awayNames = computed(() => {
 export const awayBoards = computed<ReadonlySet<string>>(() => new Set(awayNames.value.split(" ")));
 
 /** Throws `RefusedError` for an invalid token, and `TypeError` if the voter is unreachable. */
-export async function signIn(token: string, facts: FleetFacts, isKept: boolean): Promise<void> {
+export async function signIn(token: string, facts: FleetFacts): Promise<void> {
   const api = new KubeApi(token);
   const user = await api.whoAmI().catch((error: unknown) => {
     // Otherwise reloading the page would try it again.
-    if (error instanceof RefusedError) keepToken(undefined);
+    if (error instanceof RefusedError && error.code === unauthorized) forgetToken(token);
     throw error;
   });
-  keepToken(isKept ? token : undefined);
+  keepToken(token);
   signInReason.value = undefined;
   fleet.value = emptyFleet;
   feed = new LiveFeed({
@@ -111,22 +113,27 @@ export async function signIn(token: string, facts: FleetFacts, isKept: boolean):
     },
     onWhole: (topics) => {
       fleet.value = keepRetained(fleet.value, facts.fleet, topics);
+      isLoaded.value = true;
     },
     onScope: (heard) => {
       scope.value = heard;
     },
   });
-  session.value = { user, api, facts };
+  session.value = { user, api, facts, token };
 }
 
 export function signOut(reason?: string): void {
   feed?.close();
   feed = undefined;
-  keepToken(undefined);
+  if (session.value !== undefined) {
+    void forgetDevice(session.value.api, session.value.token);
+    forgetToken(session.value.token);
+  }
   session.value = undefined;
   fleet.value = emptyFleet;
   connection.value = { type: "connecting" };
   scope.value = unlimited;
+  isLoaded.value = false;
   signInReason.value = reason;
 }
 

@@ -3,6 +3,7 @@
  * `attach`, `port-forward` and the proxy of nodes and pods travel on. Many at a time, each with its own credit.
  */
 import { z } from "zod";
+import { runFilterSchema } from "./log-runs.ts";
 
 /** A PersistentVolume, and its `spec.local.path`. */
 const volumeTarget = { volume: z.string(), path: z.string() };
@@ -21,6 +22,18 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
     /** Milliseconds since 1970. */
     sinceMs: z.number().optional(),
     limitBytes: z.int().positive().optional(),
+  }),
+  /** The runs that the board has logs of, as JSON on channel 1; see `log-runs.ts`. */
+  z.object({ type: z.literal("logRuns"), namespace: z.string(), filter: runFilterSchema }),
+  /** The log of one of them. */
+  z.object({
+    type: z.literal("logRun"),
+    namespace: z.string(),
+    pod: z.string(),
+    run: z.string(),
+    timestamps: z.boolean(),
+    tailLines: z.int().nonnegative().optional(),
+    sinceMs: z.number().optional(),
   }),
   z.object({
     type: z.literal("exec"),
@@ -47,6 +60,8 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("usage") }),
   /** The board's own figures, as one text in Prometheus' form on channel 1. */
   z.object({ type: z.literal("metrics") }),
+  /** JSON on channel 1; see `board-hardware.ts`. */
+  z.object({ type: z.literal("hardware") }),
   /** The content of a volume as an archive on channel 1, with notes (`volume-copy.ts`) on channel 2. `live`: pods may use it. */
   z.object({ type: z.literal("volumeRead"), ...volumeTarget, partial: z.boolean(), live: z.boolean() }),
   /** An archive on channel 0 that replaces the content, with notes of the board on 1 and of the voter on 2. */

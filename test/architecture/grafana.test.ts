@@ -6,7 +6,7 @@ import { z } from "zod";
 import { RequestMeters } from "../../src/apiserver/metrics/request-meters.ts";
 import { openMeteredVoter } from "../../src/apiserver/testing/metered-voter.ts";
 import { Controller } from "../../src/client/controller.ts";
-import { registerTelemetryMetrics } from "../../src/daemon/voter/voter-telemetry.ts";
+import { registerTelemetryMetrics, registerVerdictMetrics } from "../../src/daemon/voter/voter-telemetry.ts";
 import { silentLogger } from "../../src/lib/logger.ts";
 import { MetricRegistry } from "../../src/lib/metrics.ts";
 import { HealthTable } from "../../src/lib/parts/health-table.ts";
@@ -28,6 +28,7 @@ async function shownNames(): Promise<ReadonlySet<string>> {
   const registry = new MetricRegistry();
   new RequestMeters(registry, clock).begin({ method: "GET", url: "/api" } as IncomingMessage)(200);
   registerTelemetryMetrics(registry, { readerCount: 0, messagesSent: 0 }, { connected: new Set() });
+  registerVerdictMetrics(registry, { overview: () => ({ applications: [], attention: [] }) });
   const environment = { clock, random: seededRandom(1), log: silentLogger, metrics: registry };
   new Controller({ ...environment, name: "test", reconcile: async () => ({ kind: "done" }) });
   const board = await boardMetrics(boardGauge("/tmp"), {

@@ -27,6 +27,8 @@ function lookUp(line: string): { command: Command; options: string[] } | undefin
     .filter((word) => word !== "" && word !== "\\");
   while (command.commands.length > 0) {
     const next = command.commands.find((each) => each.name() === words[0]);
+    // A command with options of its own also works without one of its subcommands.
+    if (next === undefined && command.parent && command.options.length > 0 && !/^[a-z]/.test(words[0] ?? "")) break;
     if (next === undefined) return undefined;
     command = next;
     words = words.slice(1);

@@ -5,6 +5,7 @@ import { createRequire } from "node:module";
 import type { AxeResults } from "axe-core";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { makeDeployment } from "../../src/client/testing/objects.ts";
 import { samplePod, sampleStatus, sampleWorkload } from "../../src/dashboard/testing/sample-messages.ts";
 import { actingTests } from "./acting-tests.ts";
 import { Browser, signIn, violations, type WatchedPage } from "./browser.ts";
@@ -47,6 +48,7 @@ const views = [
     "#/storage",
   ],
   ...["#/pods/default/hello-0001/log", "#/attention", "#/apply", "#/add-board"],
+  ...["#/services", "#/ingresses", "#/configmaps", "#/secrets", "#/secrets/default/db", "#/devices"],
 ];
 
 const row = (name: string) => page.locator("tr", { has: page.getByRole("link", { name, exact: true }) });
@@ -59,16 +61,35 @@ describe("signing in", () => {
     expect(await page.getByRole("navigation").count()).toBe(0);
   });
 
-  it("shows the fleet, and keeps the token nowhere but in the page where the person wants it so", async () => {
-    await page.getByLabel("Stay signed in until this tab is closed").uncheck();
+  it("shows the fleet, and keeps the token only for this tab", async () => {
     await page.getByLabel("Token").fill(administrator);
     await page.getByRole("button", { name: "Sign in" }).click();
     await row("pi-6").getByText("ready").waitFor();
     await row("pi-1").getByText("leader").waitFor();
-    const kept = await page.evaluate("JSON.stringify([{ ...localStorage }, { ...sessionStorage }, document.cookie])");
-    expect(kept).not.toContain(administrator.slice(-40));
-    await page.reload();
-    await page.getByLabel("Token").waitFor();
+    expect(await page.evaluate("JSON.stringify([{ ...localStorage }, document.cookie])")).not.toContain("eyJ");
+    await page.getByRole("button", { name: "Sign out" }).click();
+  });
+
+  it("remembers a device with a token of its own, which signing out ends, and only if the roles allow one", async () => {
+    const remembering = async (token: string) => {
+      await page.getByLabel("Remember this device").check();
+      await page.getByLabel("Token").fill(token);
+      await page.getByRole("button", { name: "Sign in" }).click();
+    };
+    await remembering(administrator);
+    await row("pi-1").waitFor();
+    const own: string = await page.evaluate("JSON.parse(localStorage.getItem('bramble.device')).token");
+    const { readToken } = fixture.https.fleet.api.access;
+    expect([own === administrator, (await readToken(own))?.user]).toEqual([
+      false,
+      "system:serviceaccount:default:administrator",
+    ]);
+    await page.getByRole("button", { name: "Sign out" }).click();
+    await expect.poll(() => readToken(own)).toBeUndefined();
+    await remembering(await fixture.token("visitor", mayReadPods));
+    await page.getByText(/This device cannot be remembered: .* is forbidden/).waitFor();
+    expect(await page.evaluate("localStorage.getItem('bramble.device')")).toBeNull();
+    await page.getByRole("button", { name: "Sign out" }).click();
   });
 
   it("lasts until signing out or the end of the tab, and takes a link that holds the token", async () => {
@@ -212,7 +233,7 @@ describe("once signed in, the page", () => {
     await go("#/boards/pi-1");
     await page.getByRole("button", { name: "Cordon" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Cordon" }).click();
-    await page.getByText('nodes "pi-1" not found').waitFor();
+    await page.locator(".notices").getByText('nodes "pi-1" not found').first().waitFor();
   });
 
   it("shows markup in names and messages as what it is (hostile input 44)", async () => {
@@ -230,6 +251,57 @@ describe("once signed in, the page", () => {
     await page.getByRole("heading", { name: "onerror" }).waitFor();
     expect(await page.locator("main img, main script").count()).toBe(0);
     expect(await page.title()).toBe("Attention – Bramble");
+  });
+
+  it("shows Services, Ingresses, ConfigMaps and Secrets, a Secret's value only on request", async () => {
+    const place = "/api/v1/namespaces/default";
+    const spec = { type: "NodePort", selector: { app: "wbe" }, ports: [{ port: 80, nodePort: 30080 }] };
+    await fixture.create(`${place}/services`, { metadata: { name: "web" }, spec });
+    await fixture.create(`${place}/secrets`, { metadata: { name: "db" }, stringData: { password: "hunter2" } });
+    await fixture.create(`${place}/configmaps`, { metadata: { name: "page" }, data: { "index.html": markup } });
+    const defaultBackend = { service: { name: "web", port: { number: 80 } } };
+    await fixture.create("/apis/networking.k8s.io/v1/namespaces/default/ingresses", {
+      metadata: { name: "site" },
+      spec: { defaultBackend },
+    });
+    await go("#/services");
+    await page.locator("tr", { hasText: "http://10.0.0.0:30080" }).getByText("none has app=wbe").waitFor();
+    await page.getByRole("link", { name: "Ingresses" }).click();
+    await page.locator("tr", { hasText: "site" }).getByText("not served").waitFor();
+    await page.getByRole("link", { name: "Config" }).click();
+    await page.getByRole("link", { name: "page" }).click();
+    await page.getByText(markup).waitFor();
+    await go("#/secrets");
+    await page.getByRole("link", { name: "db" }).click();
+    await page.getByText("••••••••").waitFor();
+    expect(await page.content()).not.toContain("hunter2");
+    await page.getByRole("button", { name: "Show password" }).click();
+    await page.getByText("hunter2").waitFor();
+  });
+
+  it("stops an application, starts it as it was, deletes it, and undoes that", async () => {
+    const path = "/apis/apps/v1/namespaces/default/deployments";
+    const { spec } = makeDeployment("wiki", { spec: { replicas: 3 } });
+    await fixture.create(path, { metadata: { name: "wiki", labels: { room: "hall" } }, spec });
+    const topic = { about: "workload", namespace: "default", resource: "deployments", name: "wiki" } as const;
+    const stored = async () => (await fixture.https.fleet.get(`${path}/wiki`)).body;
+    const confirm = async (name: string) => {
+      await page.getByRole("button", { name, exact: true }).click();
+      await page.getByRole("dialog").getByRole("button", { name }).click();
+    };
+    fixture.say(topic, sampleWorkload({ addresses: ["javascript:alert(1)", "http://wiki.home"] }));
+    await go("#/workloads/default/deployments/wiki");
+    expect(await page.getByRole("link", { name: "Open wiki" }).getAttribute("href")).toBe("http://wiki.home");
+    expect(await page.locator("a[href^=javascript]").count()).toBe(0);
+    await confirm("Stop");
+    await expect.poll(stored).toMatchObject({ spec: { replicas: 0 } });
+    fixture.say(topic, sampleWorkload({ verdict: { state: "Stopped" }, desired: 0 }));
+    await page.getByRole("button", { name: "Start", exact: true }).click();
+    await expect.poll(stored).toMatchObject({ spec: { replicas: 3 } });
+    await confirm("Delete");
+    await expect.poll(stored).toMatchObject({ code: 404 });
+    await page.getByRole("button", { name: "Undo" }).click();
+    await expect.poll(stored).toMatchObject({ metadata: { labels: { room: "hall" } }, spec: { replicas: 3 } });
   });
 
   actingTests(() => ({ page, fixture }));
@@ -280,7 +352,7 @@ describe("once signed in, the page", () => {
     await page.keyboard.press("Enter");
     await page.keyboard.press("Tab");
     expect(await focused()).toBe("Add a node");
-    for (let presses = 0; presses < 12 && (await focusedLabel()) !== "Filter nodes"; presses += 1) {
+    for (let presses = 0; presses < 40 && (await focusedLabel()) !== "Filter nodes"; presses += 1) {
       await page.keyboard.press("Tab");
     }
     expect(await focusedLabel()).toBe("Filter nodes");
@@ -304,6 +376,7 @@ describe("once signed in, the page", () => {
       for (const colorScheme of ["light", "dark"] as const) {
         await page.emulateMedia({ colorScheme });
         await go(hash);
+        await page.getByText("Loading…").first().waitFor({ state: "detached" });
         expect(await objections(page), `${hash} in ${colorScheme}`).toEqual([]);
       }
     }

@@ -47,6 +47,7 @@ export function sampleFleet(fixture: FixtureFleet, boards: number, pods: number)
       voters: voters.map((node, index) => ({ node, address: `10.0.0.${index}`, role: "voter" })),
       nodes: { total: boards, ready: boards, offline: 0 },
       pods: { total: pods, ready: pods, failed: 0 },
+      problems: 0,
     },
   );
   const measure = (some: readonly string[] = nodes) => {

@@ -8,6 +8,7 @@
 set -e
 mount -t proc proc /proc
 mount -t tmpfs -o mode=755 board /run
+mount -t tmpfs -o mode=755 board /var/log
 # A sysfs of this network namespace over the machine's, with the machine's cgroups in their usual place.
 mkdir /run/cgroup
 mount --rbind /sys/fs/cgroup /run/cgroup

@@ -7,6 +7,7 @@ const longestFiles = [
   "kubectl-applications.lab.test.ts",
   "faults.lab.test.ts",
   "kubectl.lab.test.ts",
+  "monitoring.lab.test.ts",
   "healing.lab.test.ts",
   "guides.lab.test.ts",
   "moving.root.test.ts",

@@ -31,6 +31,8 @@ export interface DiskSpaceOptions {
   readonly neededImages: () => readonly string[] | undefined;
   /** Whether the pod has ended for good, so that its containers only serve to read their logs. */
   readonly hasEnded?: (uid: string) => boolean;
+  /** Removes the logs of deleted pods. */
+  readonly dropKeptLogs?: (() => Promise<void>) | undefined;
   /** When unused images are removed; a kubelet's values unless given. */
   readonly marks?: Marks;
   /** Whether the Node has the condition `DiskPressure`. */
@@ -88,7 +90,10 @@ export async function makeSpace(
   const room = await runtime.imageSpace();
   if (!needsSpace(room, isUrgent, marks)) return room;
   const after = await removeUnused(options, room, signal);
-  if (!needsSpace(after, true, marks) || !(await removeEnded(options, signal, keepsLogs ? logMsMin : 0))) return after;
+  if (!needsSpace(after, true, marks)) return after;
+  const hadEnded = await removeEnded(options, signal, keepsLogs ? logMsMin : 0);
+  if (!keepsLogs) await options.dropKeptLogs?.();
+  if (!hadEnded) return keepsLogs ? after : runtime.imageSpace();
   return removeUnused(options, await runtime.imageSpace(), signal);
 }
 
@@ -114,7 +119,7 @@ async function removeUnused(options: DiskSpaceOptions, before: DiskSpace, signal
   return room;
 }
 
-/** Their logs go with them. Returns whether there were any. */
+/** Returns whether there were any. */
 async function removeEnded(
   { runtime, clock, log, hasEnded }: DiskSpaceOptions,
   signal: AbortSignal,

@@ -1,7 +1,9 @@
 /** Converts a pod's containers into the engine's terms. Pure. */
+
 import type { Container } from "../../api/kinds/container.ts";
 import { runtimeHandlerAnnotation } from "../../api/kinds/node/runtime-class.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
+import { podOwner } from "../../api/rules/pod-owner.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import type { RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "../ports.ts";
@@ -166,10 +168,12 @@ export function containerSpec(
 }
 
 function podLabels(pod: Pod, role: ContainerRole): Record<string, string> {
+  const owner = podOwner(pod);
   return {
     [label.uid]: pod.metadata.uid ?? "",
     [label.namespace]: pod.metadata.namespace ?? "",
     [label.pod]: pod.metadata.name,
+    ...(owner !== undefined && { [label.workload]: `${owner.resource}/${owner.name}` }),
     [label.role]: role,
     [label.graceSeconds]: `${pod.spec.terminationGracePeriodSeconds}`,
   };

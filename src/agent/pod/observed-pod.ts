@@ -6,6 +6,8 @@ export const label = {
   uid: "bramble.io/pod-uid",
   namespace: "bramble.io/pod-namespace",
   pod: "bramble.io/pod-name",
+  /** `deployments/web`; absent for a pod without a workload. */
+  workload: "bramble.io/workload",
   role: "bramble.io/role",
   container: "bramble.io/container",
   image: "bramble.io/image",

@@ -11,8 +11,9 @@ import { UsageMeter } from "../usage/usage-meter.ts";
 import { VolumeCopies } from "../volumes/volume-copies.ts";
 import { serveStreams } from "./serve-streams.ts";
 import { StreamAcceptor } from "./stream-acceptor.ts";
+import type { StreamContext } from "./stream-context.ts";
 
-export interface StreamPorts {
+export interface StreamPorts extends Pick<StreamContext, "hardware" | "keptLogs"> {
   readonly carrier: HomeStreamCarrier;
   readonly dialler: PodDialler;
   readonly meter: BoardMeter;

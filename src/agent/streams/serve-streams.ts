@@ -14,19 +14,46 @@ import { StreamRefusal } from "./stream-refusal.ts";
 export function serveStreams(context: StreamContext): StreamHandler {
   return async (stream, request, signal) => {
     try {
-      if (request.type === "usage") await serveUsage(context, stream);
-      else if (request.type === "metrics") await serveMetrics(context, stream);
-      else if (request.type === "log") await serveLog(context, stream, request, signal);
-      else if (request.type === "connect") await serveConnect(context, stream, request, signal);
-      else if (request.type === "exec" || request.type === "attach")
-        await serveSession(context, stream, request, signal);
-      else await serveVolume(context.copies, stream, request, signal);
+      await serve(context, stream, request, signal);
     } catch (thrown) {
       if (signal.aborted) return;
       context.log.debug("stream failed", { type: request.type, pod: podOf(request), reason: messageOf(thrown) });
       stream.end(failureOf(thrown));
     }
   };
+}
+
+async function serve(
+  context: StreamContext,
+  stream: StreamEndpoint,
+  request: StreamRequest,
+  signal: AbortSignal,
+): Promise<void> {
+  switch (request.type) {
+    case "usage":
+      return answer(stream, JSON.stringify(await context.usage.measure()));
+    case "metrics":
+    case "hardware": {
+      const read = context[request.type];
+      if (read === undefined) throw new StreamRefusal("NotFound", `this board has no ${request.type}`);
+      return answer(stream, await read());
+    }
+    case "log":
+      return serveLog(context, stream, request, signal);
+    case "logRuns":
+      return answer(stream, JSON.stringify(await (await import("./serve-log-runs.ts")).listRuns(context, request)));
+    case "logRun":
+      return (await import("./serve-log-runs.ts")).serveRun(context, stream, request, signal);
+    case "connect":
+      return serveConnect(context, stream, request, signal);
+    case "exec":
+    case "attach":
+      return serveSession(context, stream, request, signal);
+    case "volumeRead":
+    case "volumeWrite":
+    case "volumeRemove":
+      return serveVolume(context.copies, stream, request, signal);
+  }
 }
 
 function podOf(request: StreamRequest): string | undefined {
@@ -40,17 +67,8 @@ function failureOf(thrown: unknown): StreamFailure {
   return { type: "failed", reason: "Internal", message };
 }
 
-async function serveMetrics({ metrics }: StreamContext, stream: StreamEndpoint): Promise<void> {
-  if (metrics === undefined) throw new StreamRefusal("NotFound", "this board has no metrics");
-  const text = await metrics();
+async function answer(stream: StreamEndpoint, text: string): Promise<void> {
   stream.accept();
   await stream.write(1, new TextEncoder().encode(text));
-  stream.end({ type: "closed" });
-}
-
-async function serveUsage({ usage }: StreamContext, stream: StreamEndpoint): Promise<void> {
-  const measured = await usage.measure();
-  stream.accept();
-  await stream.write(1, new TextEncoder().encode(JSON.stringify(measured)));
   stream.end({ type: "closed" });
 }

@@ -12,6 +12,10 @@ export interface StreamContext {
   readonly usage: UsageMeter;
   /** The board's metrics in Prometheus' format; undefined if it has none. */
   readonly metrics?: () => Promise<string>;
+  /** The board's hardware, as JSON; undefined if it does not tell. */
+  readonly hardware?: () => Promise<string>;
+  /** The directory with the logs of removed containers; undefined if none are kept. */
+  readonly keptLogs?: () => Promise<string>;
   readonly slice: () => SliceView;
   /** The board's own address, for pods on the host network. */
   readonly hostAddress: string | undefined;

@@ -7,11 +7,13 @@ import { messageOf } from "../../lib/errors.ts";
 import type { BoardTelemetry, HomeTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
 import { nodeMesh, nodeMetrics } from "./plan.ts";
 import type { BoardGauge, BoardReading, MeshGauge } from "./ports.ts";
+import type { VolumeGauge } from "./volume-gauge.ts";
 
 export interface MeasurementSenderOptions extends Environment {
   readonly carrier: HomeTelemetryCarrier;
   readonly gauge: BoardGauge;
   readonly mesh: MeshGauge;
+  readonly volumes?: Pick<VolumeGauge, "read">;
   /** Number of pods that run on the board. */
   readonly podCount: () => number;
   readonly intervalMs: number;
@@ -71,7 +73,12 @@ export class MeasurementSender {
     const [reading, peers] = await Promise.all([gauge.read(), withMesh ? mesh.peers() : undefined]);
     const metrics = nodeMetrics(reading, this.#before, { pods: podCount(), nowMs: clock.nowMs() });
     this.#before = reading;
-    return { metrics, ...(peers !== undefined && { mesh: nodeMesh(peers, clock.nowMs()) }) };
+    const volumes = (await this.#options.volumes?.read()) ?? [];
+    return {
+      metrics,
+      ...(peers !== undefined && { mesh: nodeMesh(peers, clock.nowMs()) }),
+      ...(volumes.length > 0 && { volumes: [...volumes] }),
+    };
   }
 }
 

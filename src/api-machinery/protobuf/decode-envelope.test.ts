@@ -132,9 +132,9 @@ describe("hostile bodies in Protocol Buffers", () => {
 describe("field numbers", () => {
   /** Without a message in Kubernetes, or with another shape there. */
   const exceptions = new Set<string>([]);
-  /** Clients send these as JSON alone: the one through their dynamic client, the other from before Protocol Buffers. */
+  /** Clients send these as JSON alone: the groups through their dynamic client, the version from before Protocol Buffers. */
   const isSent = ({ group, version }: { readonly group: string; readonly version: string }) =>
-    group !== "apiextensions.k8s.io" && version !== "v2beta2";
+    group !== "apiextensions.k8s.io" && group !== "bramble.io" && version !== "v2beta2";
   // Versions of older books come from files.
   const written = resources.filter(({ verbs, isHidden }) => verbs.includes("create") && !isHidden);
   const schemas = [...written, ...bodyKinds].filter(isSent).map(({ kind, schema }) => [kind, schema] as const);

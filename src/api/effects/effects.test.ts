@@ -12,7 +12,7 @@ const source = join(import.meta.dirname, "../..");
 
 /** What describes, judges or shows fields without giving them an effect. */
 const describing =
-  /^(api\/(effects|kinds|rules\/pod-security|validation)|api-machinery|cli|dashboard|doctor|telemetry)\//;
+  /^(api\/(effects|kinds|rules\/pod-security|validation)|api-machinery|cli|dashboard|doctor|telemetry(?!\/(alerts|destinations)))\//;
 
 /** The program's text without comments, as far as it acts upon objects. */
 const acting = readdirSync(source, { recursive: true, encoding: "utf8" })

@@ -69,6 +69,8 @@ describe("columns", () => {
     Endpoints: "Name Endpoints Age",
     LimitRange: "Name Created At",
     ResourceQuota: "Name Request Limit Age",
+    AlertReceiver: "Name Type Address/wide Open Silenced until Age Delivery",
+    TelemetryExport: "Name Address Age Delivery",
     IPAddress: "Name ParentRef",
     ServiceCIDR: "Name CIDRs Age",
     CSIDriver: "Name AttachRequired PodInfoOnMount StorageCapacity TokenRequests RequiresRepublish Modes Age",

@@ -61,6 +61,7 @@ export const definitionPrefix = {
   authorization: "io.k8s.api.authorization.v1",
   autoscaling: "io.k8s.api.autoscaling.v2",
   batch: "io.k8s.api.batch.v1",
+  bramble: "io.bramble.v1",
   certificates: "io.k8s.api.certificates.v1",
   coordination: "io.k8s.api.coordination.v1",
   discovery: "io.k8s.api.discovery.v1",

@@ -34,6 +34,8 @@ const apiService = {
 
 /** By `apiVersion/kind`. */
 export const minimalObjects: Readonly<Record<string, object>> = {
+  "bramble.io/v1/AlertReceiver": { metadata: fleet, spec: { type: "ntfy", url: "https://ntfy.example/home" } },
+  "bramble.io/v1/TelemetryExport": { metadata: fleet, spec: { url: "mqtt://192.168.1.5" } },
   "networking.k8s.io/v1/IPAddress": {
     metadata: { name: "10.43.0.7" },
     spec: { parentRef: { resource: "services", name: "web" } },

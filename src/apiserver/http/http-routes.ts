@@ -5,7 +5,9 @@
 import { ApiError } from "../../api/api-error.ts";
 import type { MetricRegistry } from "../../lib/metrics.ts";
 import { metricsContentType, renderMetrics } from "../../lib/render-metrics.ts";
+import { redeemPath } from "../../protocol/dashboard-sign-in.ts";
 import { joinPath } from "../../protocol/join-exchange.ts";
+import { namespaceOfLogRuns } from "../../protocol/log-runs.ts";
 import { renewPath } from "../../protocol/operations-exchange.ts";
 import {
   type Dashboard,
@@ -67,12 +69,19 @@ export function httpRoutes(services: HttpServices): readonly Route[] {
       limit: "none",
       serve: getOnly(() => apiReply(200, version)),
     },
-    ...(dashboard === undefined ? [] : dashboardRoutes(dashboard)),
+    ...(dashboard === undefined ? [] : dashboardRoutes(dashboard, services)),
     {
       match: ({ method, target }) => method === "POST" && target.path === renewPath,
       access: "anybody",
       limit: "requests",
       serve: ({ request }) => renewCertificate(request, operations),
+    },
+    {
+      match: ({ method, target }) => method === "GET" && namespaceOfLogRuns(target.path) !== undefined,
+      access: "authorized",
+      limit: "requests",
+      serve: (exchange) =>
+        streams.logRuns(namespaceOfLogRuns(exchange.target.path) ?? "", exchange.target.query, exchange),
     },
     {
       match: ({ target }) => target.path.startsWith(operationsPrefix),
@@ -111,8 +120,17 @@ export function httpRoutes(services: HttpServices): readonly Route[] {
   return routes;
 }
 
-function dashboardRoutes(dashboard: Dashboard): readonly Route<"anybody">[] {
+function dashboardRoutes(dashboard: Dashboard, services: HttpServices): readonly Route<"anybody">[] {
   return [
+    {
+      match: ({ method, target }) => method === "POST" && target.path === redeemPath,
+      access: "anybody",
+      limit: "joins",
+      async serve({ request }) {
+        const { redeemLink } = await import("../dashboard/redeem-link.ts");
+        return apiReply(200, await redeemLink(services, await readBody(request, joinBytesMax)));
+      },
+    },
     {
       match: ({ method, target, request }) => method === "GET" && wantsPage(target.path, request.headers),
       access: "anybody",

@@ -3,6 +3,7 @@ import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiRequest, Identity } from "../../api/exchange.ts";
+import { namespaceOfLogRuns } from "../../protocol/log-runs.ts";
 import { volumesPath } from "../../protocol/volume-copy.ts";
 import { authenticate, clientIdentity } from "../authentication/authenticate.ts";
 import { impersonated, requireImpersonation } from "../authentication/impersonate.ts";
@@ -81,7 +82,7 @@ async function identify(request: IncomingMessage, access: Access): Promise<Ident
 export async function admitRequest(request: IncomingMessage, access: Access): Promise<AdmittedRequest> {
   const line = requestLine(request);
   const { target, method } = line;
-  const attributes = attributesOf({ method, ...target });
+  const attributes = logRunsRight(line) ?? attributesOf({ method, ...target });
   const trail = access.audit?.trailOf(request);
   trail?.asked(attributes);
   const isUpgrade = request.headers.upgrade !== undefined;
@@ -97,6 +98,14 @@ export async function admitRequest(request: IncomingMessage, access: Access): Pr
     if (isUpgrade && thrown instanceof ApiError) trail?.complete(thrown.code);
     throw thrown;
   }
+}
+
+/** The log of a deleted pod needs the right that the pod's log needed. */
+function logRunsRight({ target, method }: RequestLine): RequestAttributes | undefined {
+  const namespace = method === "GET" ? namespaceOfLogRuns(target.path) : undefined;
+  if (namespace === undefined) return undefined;
+  const place = { group: "", version: "v1", resource: "pods", subresource: "log", namespace };
+  return { type: "resource", verb: "get", ...place, name: target.query["pod"] ?? "", fields: new Map() };
 }
 
 /** Lets a request in, and notes it in the audit log. Each throws `ApiError`. */

@@ -19,6 +19,7 @@ import {
   transferPath,
   votersPath,
 } from "../../protocol/operations-exchange.ts";
+import { type Overview, overviewPath } from "../../protocol/telemetry/overview.ts";
 import type { ProviderTokens } from "../authentication/oidc/provider-tokens.ts";
 import { encryptionStatus } from "../encryption/encryption-status.ts";
 import { type RotateKeyOptions, rotateKey } from "../encryption/rotate-key.ts";
@@ -39,7 +40,11 @@ export type OperationsOptions = RejoinOptions &
   RemoveBoardOptions &
   VoterOperationsOptions &
   WriteSnapshotOptions &
-  RotateKeyOptions & { readonly providerTokens: Pick<ProviderTokens, "report"> };
+  RotateKeyOptions & {
+    readonly providerTokens: Pick<ProviderTokens, "report">;
+    /** `board` is undefined for an administrator. Throws `ApiError`. */
+    readonly overview: (board: string | undefined) => Promise<Overview>;
+  };
 
 export interface OperationsRequest {
   readonly method: string;
@@ -92,6 +97,8 @@ export function createOperations(options: OperationsOptions): Operations {
     },
     async answer({ method, path, body, isAdministrator, board }) {
       const asked = `${method} ${path}`;
+      if (asked === `GET ${overviewPath}`)
+        return json(await options.overview(isAdministrator ? undefined : board?.node));
       const boardAction = Object.hasOwn(boards, asked) ? boards[asked] : undefined;
       if (boardAction !== undefined) {
         if (board === undefined) throw forbidden(path, "only a board may ask about itself");

@@ -13,6 +13,7 @@ import type { ApiServer } from "../api-server.ts";
 import { refusalOf } from "../error-reply.ts";
 import { admitRequest } from "../http/request-access.ts";
 import { boundInFlight } from "../http/request-limits.ts";
+import type { RequestTarget } from "../http/request-target.ts";
 import { connectionAt } from "./connect-options.ts";
 import { FleetObjects } from "./fleet-objects.ts";
 import { httpLogClient, openWebSocketLog } from "./log/log-clients.ts";
@@ -80,6 +81,11 @@ export class StreamServer {
         await this.#admit(request, place, identity, signal);
         return this.#proxy.respond(request, response, place, signal);
     }
+  }
+
+  /** The logs of all runs in a namespace, for a request that was let in. Throws `ApiError`. */
+  async logRuns(namespace: string, query: RequestTarget["query"], exchange: StreamExchange) {
+    return (await import("./log/serve-log-runs.ts")).serveLogRuns(this.#sources, namespace, query, exchange);
   }
 
   /** Takes the connection over; never rejects. What cannot be served is answered, and the connection closed. */

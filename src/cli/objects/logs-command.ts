@@ -39,7 +39,9 @@ export interface ContainerLog {
   read(flags: LogsFlags): AsyncIterable<Uint8Array>;
 }
 
-/** The logs in the fleet that the command asks for. Throws `UsageError` if there are none. */
+export class NoPodsError extends UsageError {}
+
+/** The logs in the fleet that the command asks for. Throws `NoPodsError` if there are none. */
 export async function findLogs(
   session: ObjectSession,
   words: readonly string[],
@@ -48,7 +50,7 @@ export async function findLogs(
   const logs = (await podsMeant(session, words, flags)).flatMap((pod) =>
     containersOf(pod, flags).map((container) => fleetLog(session, pod, container)),
   );
-  if (logs.length === 0) throw new UsageError("no pods match: see `bramble get pods`");
+  if (logs.length === 0) throw new NoPodsError("no pods match: see `bramble get pods`");
   return logs;
 }
 
@@ -81,6 +83,8 @@ async function podsMeant(
   const target = parseTarget(session.kinds, word.includes("/") ? [word] : ["pods", word]);
   const object = plainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
   if (target.kind.plural === "pods") return [object];
+  // Its pods are those of its Jobs, of which the boards' history has the last one.
+  if (target.kind.plural === "cronjobs") return [];
   const { matchLabels } = selectorSchema.parse(object).spec.selector;
   return list(
     Object.entries(matchLabels)

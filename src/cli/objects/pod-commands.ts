@@ -1,5 +1,7 @@
 /** Registers the commands for boards' maintenance and for pods. */
 import { type Command, Option } from "commander";
+import { isNotFound } from "../../client/refusal.ts";
+import { UsageError } from "../../lib/errors.ts";
 import type { CliActions } from "../cli-actions.ts";
 import { podNameOf } from "../local/local-session.ts";
 import type { FallBack } from "../local/without-fleet.ts";
@@ -8,8 +10,10 @@ import { administratorOptions } from "../shared-options.ts";
 import { setSchedulable } from "./cordon-command.ts";
 import { type DrainFlags, drainBoard } from "./drain-command.ts";
 import { ExitCode } from "./exit-code.ts";
-import { findLogs, type LogsFlags, printLogs } from "./logs-command.ts";
+import { findRuns, type HistoryFlags, printRuns, requireHistoryFlags } from "./log-history.ts";
+import { findLogs, type LogsFlags, NoPodsError, printLogs } from "./logs-command.ts";
 import { type Flags, graceOption, namespacedCommand, type Open, selectorOption } from "./object-options.ts";
+import type { ObjectSession } from "./object-session.ts";
 import { naturalValue, optionalDuration } from "./object-values.ts";
 
 export function addBoardMaintenanceCommands(program: Command, open: Open): void {
@@ -46,11 +50,17 @@ export interface ExecFlags {
 }
 
 export function addPodCommands(program: Command, actions: CliActions, open: Open, fallBack: FallBack): void {
-  const logs = namespacedCommand(program.command("logs").description("show the logs of a pod"));
-  logsOptions(logs.argument("[pod]", "a pod, or KIND/NAME of a workload")).action(
-    (pod: string | undefined, flags: Flags & GivenLogsFlags) =>
-      showLogs(pod, { ...flags, ...logsFlagsOf(flags) }, open, fallBack),
-  );
+  const logs = namespacedCommand(program.command("logs").description("show the logs of a pod, also of a deleted one"));
+  logsOptions(logs.argument("[pod]", "a pod, or KIND/NAME of a workload"))
+    .option("--history", "also earlier containers and deleted pods, from all boards, in the order of time", false)
+    .addOption(
+      new Option("--until <duration>", "with the history: only lines older than this")
+        .argParser(durationValue("--until"))
+        .implies({ history: true }),
+    )
+    .action((pod: string | undefined, flags: Flags & GivenLogsFlags & HistoryFlags) =>
+      (flags.history ? showHistory : showLogs)(pod, { ...flags, ...logsFlagsOf(flags) }, open, fallBack),
+    );
   execOptions(namespacedCommand(program.command("exec").description("run a command in a pod"))).action(
     async (pod: string, command: string[], flags: Flags & ExecFlags) => {
       const request = { ...flags, pod, command };
@@ -61,12 +71,14 @@ export function addPodCommands(program: Command, actions: CliActions, open: Open
 }
 
 /** Falls back to this board only before the first line is printed, so that no line is printed twice. */
-async function showLogs(pod: string | undefined, flags: Flags & LogsFlags, open: Open, fallBack: FallBack) {
+async function showLogs(pod: string | undefined, flags: Flags & HistoryFlags, open: Open, fallBack: FallBack) {
   let print: () => Promise<void>;
   try {
     const session = await open(flags);
-    const logs = await findLogs(session, pod === undefined ? [] : [pod], flags);
-    print = () => printLogs(logs, flags, session.io);
+    print = await findLogs(session, pod === undefined ? [] : [pod], flags).then(
+      (logs) => () => printLogs(logs, flags, session.io),
+      (error: unknown) => findLastRuns(session, pod, flags, error),
+    );
   } catch (error) {
     // A board does not have the workloads of its pods.
     if (pod !== undefined && podNameOf(pod) === undefined) throw error;
@@ -74,6 +86,25 @@ async function showLogs(pod: string | undefined, flags: Flags & LogsFlags, open:
     print = () => board.logs(pod, flags);
   }
   await print();
+}
+
+/** In place of pods that are gone. Throws `error` again if the boards have no log either. */
+async function findLastRuns(session: ObjectSession, word: string | undefined, flags: HistoryFlags, error: unknown) {
+  if (word === undefined || !(isNotFound(error) || error instanceof NoPodsError)) throw error;
+  const runs = await findRuns(session, word, flags).catch(() => []);
+  const [last] = runs;
+  if (last === undefined) throw error;
+  session.io.err(`the last log of ${word} is that of pod ${last.pod} on ${last.node}; --history shows all\n`);
+  return () => printRuns(session, runs, flags);
+}
+
+async function showHistory(word: string | undefined, flags: Flags & HistoryFlags, open: Open): Promise<void> {
+  const name = requireHistoryFlags(word, flags);
+  const session = await open(flags);
+  const runs = await findRuns(session, name, flags);
+  if (runs.length === 0)
+    throw new UsageError(`no board has a log of ${name} in namespace ${session.namespace} for this time`);
+  await printRuns(session, runs, flags);
 }
 
 export function logsOptions(command: Command): Command {

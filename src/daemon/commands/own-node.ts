@@ -9,6 +9,7 @@ import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
 import { directoryRoot } from "../../platform/host/doctor/directory-root.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { readHealthRecord } from "../../platform/host/health-record.ts";
+import { overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
 import { isFinal } from "../board/ask-voters.ts";
 import { serversOnLan } from "../board/lan-discovery.ts";
 
@@ -50,7 +51,9 @@ export async function readOwnNode(dataDir: string): Promise<OwnNode> {
       if (reply.status === 404) return { ...own, ready: false, reason: "it has not registered with the fleet yet" };
       if (reply.status >= 400) throw ApiError.fromReply(reply.status, reply.body);
       const ready = nodeSchema.parse(reply.body).status.conditions.find(({ type }) => type === "Ready");
-      return { ...own, ready: ready?.status === "True", reason: ready?.message ?? "" };
+      const answer = await transport.request({ method: "GET", path: overviewPath }).catch(() => undefined);
+      const overview = overviewSchema.safeParse(answer?.body).data;
+      return { ...own, ready: ready?.status === "True", reason: ready?.message ?? "", overview };
     } catch (error) {
       // Every voter would say the same: the board was removed.
       if (isFinal(error)) throw new UsageError(messageOf(error), { cause: error });

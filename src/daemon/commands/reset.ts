@@ -1,12 +1,19 @@
 /** `bramble reset`: removes this board's pods, network and data. */
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { removeDeadLinks, removeIfEmpty, systemLogDirectory } from "../../agent/logs/log-links.ts";
 import { pauseImage } from "../../agent/pause-image/pause-name.ts";
 import { label } from "../../agent/pod/observed-pod.ts";
 import { RuntimeUnavailableError } from "../../agent/ports.ts";
 import type { ResetOptions } from "../../cli/cli-actions.ts";
 import { TerminalError, UsageError } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/logger.ts";
-import { dockerRuntime, dockerSocketPath, removeImage } from "../../platform/docker/docker-runtime.ts";
+import {
+  dockerRuntime,
+  dockerSocketPath,
+  keptLogsDirectory,
+  removeImage,
+} from "../../platform/docker/docker-runtime.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { removeNetwork } from "../../platform/host/network/start-network.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
@@ -23,7 +30,7 @@ export async function resetBoard({ dataDir, keepsData = false, keepsPods = false
   const directory = new FleetDirectory(dataDir);
   const { ports } = await directory.readIdentity();
   await requireStopped(directory);
-  if (!keepsPods) await removePods();
+  if (!keepsPods) await removePods(keepsData);
   await removeServers(dataDir, ports.wireguard);
   await removeData({ dataDir, keepsData, keepsPods }, boardMounts);
 }
@@ -49,12 +56,15 @@ export async function requireStopped(directory: FleetDirectory): Promise<void> {
   }
 }
 
-async function removePods(): Promise<void> {
+async function removePods(keepsLogs: boolean): Promise<void> {
   const socketPath = dockerSocketPath(process.env);
   const runtime = dockerRuntime(socketPath);
   try {
     for (const { id } of await runtime.list(label.uid)) await runtime.remove(id);
     await removeImage(socketPath, pauseImage);
+    await removeDeadLinks(systemLogDirectory);
+    for (const folder of ["pods", "containers"]) await removeIfEmpty(join(systemLogDirectory, folder), 1);
+    if (!keepsLogs) await rm(await keptLogsDirectory(socketPath), { recursive: true, force: true });
   } catch (cause) {
     if (!(cause instanceof RuntimeUnavailableError)) throw cause;
     throw new UsageError(`${cause.message}: start it, so that the board's pods can be removed`, { cause });

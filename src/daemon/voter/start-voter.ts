@@ -11,7 +11,7 @@ import { openKeyring } from "./voter-keyring.ts";
 import { openVoterLinks } from "./voter-links.ts";
 import { openVoterState } from "./voter-state.ts";
 import { openTelemetryBroker, registerTelemetryMetrics, telemetryService } from "./voter-telemetry.ts";
-import { startVoterWork } from "./voter-work.ts";
+import { startVoterWork, type VoterWork } from "./voter-work.ts";
 
 export interface Voter {
   readonly store: ReplicatedStore;
@@ -64,9 +64,13 @@ async function startParts(
   await removed.read(state.store.reader);
   const api = createVoterApi(board, state, { links, audit, metrics }, opened);
   access.resolve(api.server.access);
-  await serveVoterApi(board, state, api, { http, telemetry: telemetryService(board, telemetry), metrics });
+  const work = Promise.withResolvers<VoterWork>();
+  const overview: VoterWork["overview"] = async (asker) => (await work.promise).overview(asker);
+  await serveVoterApi(board, state, api, { http, telemetry: telemetryService(board, telemetry), metrics, overview });
   const stopping = new AbortController();
-  startVoterWork(board, { state, api, links, telemetry, metrics, removed, fail }, stopping.signal, opened);
+  work.resolve(
+    startVoterWork(board, { state, api, links, telemetry, metrics, removed, fail }, stopping.signal, opened),
+  );
   environment.log.info("voter is up", {
     voter: id,
     api: `https://${identity.address}:${http.port}`,

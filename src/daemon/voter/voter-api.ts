@@ -9,7 +9,7 @@ import { createHttpListener, type HttpListener, type TlsFiles } from "../../apis
 import { serveHttp } from "../../apiserver/http/serve-http.ts";
 import { createJoinService } from "../../apiserver/joining/join-service.ts";
 import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
-import { createOperations } from "../../apiserver/operations/operations.ts";
+import { createOperations, type OperationsOptions } from "../../apiserver/operations/operations.ts";
 import type { TelemetryService } from "../../apiserver/telemetry/serve-telemetry.ts";
 import { VoterStreams } from "../../boards/streams/voter-streams.ts";
 import { ApiClient } from "../../client/api-client.ts";
@@ -90,12 +90,18 @@ export function createVoterApi(
   return { server, client, boardStreams };
 }
 
+interface HttpParts extends Pick<OperationsOptions, "overview"> {
+  readonly http: HttpListener;
+  readonly telemetry: TelemetryService;
+  readonly metrics: MetricRegistry;
+}
+
 /** From now on `http` answers. */
 export async function serveVoterApi(
   board: Board,
   { keyring, replicated, store }: VoterState,
   { server, client, boardStreams }: VoterApi,
-  { http, telemetry, metrics }: { http: HttpListener; telemetry: TelemetryService; metrics: MetricRegistry },
+  { http, telemetry, metrics, overview }: HttpParts,
 ): Promise<void> {
   const { identity, credentials, environment, time } = board;
   const { clock, log } = environment;
@@ -129,6 +135,7 @@ export async function serveVoterApi(
       ...joiningOptions,
       store: replicated,
       providerTokens: server.access.providerTokens,
+      overview,
       keyring,
       caPem,
       version: bramble.version,

@@ -6,17 +6,18 @@ import { ownHost } from "../../apiserver/http/foreign-pages.ts";
 import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
 import type { TelemetryService } from "../../apiserver/telemetry/serve-telemetry.ts";
 import { telemetryGate } from "../../apiserver/telemetry/telemetry-gate.ts";
-import type { ApiClient } from "../../client/api-client.ts";
+import { ApiClient } from "../../client/api-client.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
 import type { MetricRegistry } from "../../lib/metrics.ts";
 import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
-import { SharedOutlet } from "../../platform/mqtt/shared/shared-outlet.ts";
 import { TelemetryBroker } from "../../platform/mqtt/telemetry/telemetry-broker.ts";
+import type { Overview } from "../../protocol/telemetry/overview.ts";
+import { verdictStates } from "../../protocol/telemetry/verdict.ts";
 import type { ReplicatedStore, VoterId, VoterTransport } from "../../replication/ports.ts";
-import { combinedOutlet } from "../../telemetry/combined-outlet.ts";
+import { BrokerOutlet } from "../../telemetry/broker-outlet.ts";
+import { serveDestinations } from "../../telemetry/destinations/serve-destinations.ts";
 import type { FleetFacts } from "../../telemetry/fleet-topics.ts";
-import type { TelemetryOutlet } from "../../telemetry/ports.ts";
-import { startTelemetry } from "../../telemetry/start-telemetry.ts";
+import { Telemetry } from "../../telemetry/telemetry.ts";
 import type { Board } from "../board/board.ts";
 import { bramble } from "../release.ts";
 import { voterTelemetryCarrier } from "./voter-carriers.ts";
@@ -78,6 +79,21 @@ export function registerTelemetryMetrics(
   metrics.gauge("bramble_boards_connected", "Boards connected to this voter.", () => boards.connected.size);
 }
 
+/** One scrape reads all of these, and judges the fleet once. */
+export function registerVerdictMetrics(metrics: MetricRegistry, telemetry: Pick<Telemetry, "overview">): void {
+  let overview: Overview | undefined;
+  const current = () => {
+    if (overview === undefined) queueMicrotask(() => (overview = undefined));
+    overview ??= telemetry.overview(undefined);
+    return overview;
+  };
+  for (const state of verdictStates) {
+    const count = () => current().applications.filter(({ verdict }) => verdict.state === state).length;
+    metrics.gauge("bramble_applications", "Applications by their verdict.", count, { verdict: state });
+  }
+  metrics.gauge("bramble_problems", "Entries of attention.", () => current().attention.length);
+}
+
 /** The way in for browsers. */
 export function telemetryService(
   { credentials, telemetry: { serverNames } }: Board,
@@ -92,16 +108,14 @@ export function publishTelemetry(
   broker: TelemetryBroker,
   { self, store, transport, boards, shared, client, informers }: VoterTelemetryOptions,
   signal: AbortSignal,
-): void {
-  const outlets: TelemetryOutlet[] = [broker];
-  if (shared !== undefined) outlets.push(openSharedOutlet(shared, store, signal));
+): Telemetry {
   const facts = (): FleetFacts => {
     const { leadership, members } = store;
     const leader = leadership.role === "leader" ? members.find(({ id }) => id === self) : leadership.leader;
     const node = leader === undefined ? {} : { node: leader.node };
     return { leadership: { ...node, term: leadership.term }, voters: members };
   };
-  startTelemetry(
+  const published = new Telemetry(
     {
       timeZones: boardTimeZones(),
       ...environment,
@@ -111,7 +125,6 @@ export function publishTelemetry(
       self,
       client,
       informers,
-      homeAssistant: telemetry.homeAssistant,
       facts,
       onFactsChange(listener) {
         const ends = [store.onMembers(listener), store.onLeadership(listener)];
@@ -119,12 +132,43 @@ export function publishTelemetry(
           for (const end of ends) end();
         };
       },
-      outlet: combinedOutlet(outlets),
       boards,
       voters: voterTelemetryCarrier(self, transport, store),
     },
     signal,
   );
+  const traits = { homeAssistant: telemetry.homeAssistant, hasWill: false };
+  published.outlets.add(broker, traits);
+  if (shared !== undefined) published.outlets.add(openSharedOutlet(shared, store, signal), traits);
+  return published;
+}
+
+interface DestinationOptions extends Pick<VoterTelemetryOptions, "store" | "informers"> {
+  readonly apiServer: ApiServer;
+  readonly fail: (error: unknown) => void;
+}
+
+/** Whenever this voter leads, it sends alerts and publishes on users' own brokers, until the signal aborts. */
+export function serveDestinationsWhenElected(
+  { identity, environment }: Board,
+  telemetry: Telemetry,
+  { store, informers, apiServer, fail }: DestinationOptions,
+  signal: AbortSignal,
+): void {
+  const unsubscribe = store.onLeadership((leadership) => {
+    if (leadership.role !== "leader") return;
+    const transport = apiServer.asTransport(
+      { user: "system:bramble-alerts", groups: ["system:masters"] },
+      leadership.term,
+    );
+    const options = {
+      ...{ ...environment, log: environment.log.with({ room: "telemetry" }) },
+      ...{ fleet: identity.fleet, client: new ApiClient(transport), telemetry, informers, fail },
+      openCarrier: async () => (await import("../../platform/outside/outside-carrier.ts")).outsideCarrier,
+    };
+    serveDestinations(options, AbortSignal.any([signal, leadership.signal])).catch(fail);
+  });
+  signal.addEventListener("abort", unsubscribe, { once: true });
 }
 
 /** Only the leader publishes there, while it is connected. */
@@ -132,8 +176,8 @@ function openSharedOutlet(
   link: NonNullable<VoterLinks["shared"]>,
   store: ReplicatedStore,
   signal: AbortSignal,
-): SharedOutlet {
-  const outlet = new SharedOutlet(link);
+): BrokerOutlet {
+  const outlet = new BrokerOutlet(link);
   const look = () => {
     if (!signal.aborted) outlet.setSpeaking(link.connected && store.leadership.role === "leader");
   };

@@ -1,6 +1,8 @@
 /** What a voter does unasked: it looks after its boards, publishes telemetry, follows new keys, and leads when elected. */
+import { ApiError } from "../../api/api-error.ts";
 import { followKeys } from "../../apiserver/encryption/follow-keys.ts";
 import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
+import type { OperationsOptions } from "../../apiserver/operations/operations.ts";
 import { FleetPresence } from "../../boards/presence/fleet-presence.ts";
 import { startBoards } from "../../boards/start-boards.ts";
 import type { Environment } from "../../client/controller.ts";
@@ -15,7 +17,7 @@ import { missingKeyError } from "./voter-keyring.ts";
 import type { VoterLinks } from "./voter-links.ts";
 import { VoterPresence } from "./voter-presence.ts";
 import type { VoterState } from "./voter-state.ts";
-import { publishTelemetry } from "./voter-telemetry.ts";
+import { publishTelemetry, registerVerdictMetrics, serveDestinationsWhenElected } from "./voter-telemetry.ts";
 
 export interface VoterWorkOptions {
   readonly state: VoterState;
@@ -27,13 +29,17 @@ export interface VoterWorkOptions {
   readonly fail: (error: unknown) => void;
 }
 
+export type VoterWork = Pick<OperationsOptions, "overview">;
+
+const syncMsMax = 5_000;
+
 /** Ends with `signal`; disposing of `opened` waits for that. */
 export function startVoterWork(
   board: Board,
   { state, api, links, telemetry, metrics, removed, fail }: VoterWorkOptions,
   signal: AbortSignal,
   opened: AsyncDisposableStack,
-): void {
+): VoterWork {
   const { directory, environment, time } = board;
   const { clock, log } = environment;
   const { id, store, replicated, keyring } = state;
@@ -44,7 +50,8 @@ export function startVoterWork(
   const informers = new SharedInformers(client, work);
   const { transport, shared, boards } = links;
   const options = { self: id, store, transport, boards, client, informers, ...(shared !== undefined && { shared }) };
-  publishTelemetry(board, telemetry, options, signal);
+  const published = publishTelemetry(board, telemetry, options, signal);
+  registerVerdictMetrics(metrics, published);
   const serving = startBoards(
     {
       ...work,
@@ -69,4 +76,13 @@ export function startVoterWork(
   void removed.follow({ reader: store.reader, clock, log: log.with({ room: "joining" }) }, signal);
   const leading = leadWhenElected({ board, store, keyring, apiServer: api.server, presence, metrics, fail });
   opened.defer(() => leading.stop());
+  serveDestinationsWhenElected(board, published, { store, informers, apiServer: api.server, fail }, signal);
+  return {
+    async overview(asker) {
+      await informers.whenSynced(AbortSignal.any([signal, AbortSignal.timeout(syncMsMax)])).catch(() => {
+        throw ApiError.serviceUnavailable("this voter has not read the fleet's state yet: try again");
+      });
+      return published.overview(asker);
+    },
+  };
 }

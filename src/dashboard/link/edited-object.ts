@@ -1,9 +1,9 @@
-/** A workload as YAML for editing, without the fields that the server writes. */
+/** An object as YAML for editing, without the fields that the server writes. */
 import "../interpreted-schemas.ts";
 import { isPlainObject } from "../../api/meta/schema.ts";
 import { yamlText } from "../../api-machinery/yaml/yaml-text.ts";
-import type { WorkloadPlace } from "../routes.ts";
-import { type KubeApi, workloadPath } from "./kube-api.ts";
+import type { ObjectPlace } from "../routes.ts";
+import { type KubeApi, objectPath } from "./kube-api.ts";
 
 export interface EditedObject {
   readonly text: string;
@@ -14,8 +14,8 @@ export interface EditedObject {
 const ownFields = new Set(["managedFields", "resourceVersion", "uid", "generation", "creationTimestamp"]);
 
 /** Throws `RefusedError`. */
-export async function openObject(api: KubeApi, place: WorkloadPlace): Promise<EditedObject> {
-  const { body } = await api.ask({ method: "GET", path: workloadPath(place) });
+export async function openObject(api: KubeApi, place: ObjectPlace): Promise<EditedObject> {
+  const { body } = await api.ask({ method: "GET", path: objectPath(place) });
   const { status: _, ...object } = isPlainObject(body) ? body : {};
   const metadata = isPlainObject(object["metadata"]) ? object["metadata"] : {};
   const shown = Object.fromEntries(Object.entries(metadata).filter(([field]) => !ownFields.has(field)));

@@ -1,27 +1,56 @@
 /**
- * The token in the tab's storage, where it survives a reload but not the end of the tab. Sign-in links store it, too.
+ * Where the browser keeps a token: in the tab's storage, which survives a reload but not the end of the tab, or for a
+ * remembered device in the storage of all tabs.
  */
-import { tokenIn } from "../routes.ts";
+import { z } from "zod";
+import { codeIn, tokenIn } from "../routes.ts";
 
-const key = "bramble.token";
+const tabKey = "bramble.token";
+const deviceKey = "bramble.device";
+
+const deviceSchema = z.object({ token: z.string(), namespace: z.string(), name: z.string() });
+/** With the Secret that its token is bound to. */
+export type KeptDevice = z.infer<typeof deviceSchema>;
 
 export function keptToken(): string | undefined {
-  return sessionStorage.getItem(key) ?? undefined;
+  return sessionStorage.getItem(tabKey) ?? keptDevice()?.token;
 }
 
-export function keepToken(token: string | undefined): void {
-  if (token === undefined) sessionStorage.removeItem(key);
-  else sessionStorage.setItem(key, token);
+export function keepToken(token: string): void {
+  if (token === keptDevice()?.token) sessionStorage.removeItem(tabKey);
+  else sessionStorage.setItem(tabKey, token);
 }
 
-/**
- * Moves the token of a sign-in link from the address, where others could read it, to the storage. Returns whether there
- * was one.
- */
+export function forgetToken(token: string): void {
+  sessionStorage.removeItem(tabKey);
+  if (token === keptDevice()?.token) localStorage.removeItem(deviceKey);
+}
+
+export function keptDevice(): KeptDevice | undefined {
+  try {
+    return deviceSchema.parse(JSON.parse(localStorage.getItem(deviceKey) ?? ""));
+  } catch {
+    return undefined;
+  }
+}
+
+export function keepDevice(device: KeptDevice): void {
+  localStorage.setItem(deviceKey, JSON.stringify(device));
+}
+
+/** Moves the token of a link from the address, where others could read it, to the storage. Returns whether there was one. */
 export function takeLinkToken(): boolean {
-  const token = tokenIn(location.hash);
-  if (token === undefined) return false;
-  history.replaceState(null, "", location.pathname);
-  keepToken(token);
-  return true;
+  const token = takeFromAddress(tokenIn);
+  if (token !== undefined) keepToken(token);
+  return token !== undefined;
+}
+
+export function takeLinkCode(): string | undefined {
+  return takeFromAddress(codeIn);
+}
+
+function takeFromAddress(find: (hash: string) => string | undefined): string | undefined {
+  const found = find(location.hash);
+  if (found !== undefined) history.replaceState(null, "", location.pathname);
+  return found;
 }

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { manualJob } from "../../api/rules/cron-job/manual-job.ts";
 import { revisionResource, revisionsOf, type WorkloadRevision } from "../../api/rules/workload-revisions.ts";
-import type { WorkloadPlace } from "../routes.ts";
+import type { ObjectPlace } from "../routes.ts";
 
 const causeSchema = z.object({ field: z.string().default(""), message: z.string().default("") });
 const statusSchema = z.object({
@@ -11,6 +11,8 @@ const statusSchema = z.object({
 });
 /** One error in a request, with the path of the field if there is one. */
 export type RefusalCause = z.infer<typeof causeSchema>;
+
+export const unauthorized = 401;
 
 export class RefusedError extends Error {
   readonly code: number;
@@ -29,6 +31,9 @@ export interface KubeRequest {
   readonly query?: Readonly<Record<string, string>>;
   readonly body?: unknown;
   readonly contentType?: string;
+  readonly accept?: string;
+  /** For a request that may take longer than usual. */
+  readonly timeoutMs?: number;
 }
 
 export interface KubeReply {
@@ -41,30 +46,6 @@ const reviewSchema = z.object({ status: z.object({ userInfo: z.object({ username
 const accessSchema = z.object({ status: z.object({ allowed: z.boolean() }) });
 const namesSchema = z.object({ items: z.array(z.object({ metadata: z.object({ name: z.string() }) })) });
 const listSchema = z.object({ items: z.array(z.unknown()) });
-const eventsSchema = z.object({
-  items: z.array(
-    z.object({
-      metadata: z.object({ uid: z.string().default("") }),
-      type: z.string().default("Normal"),
-      reason: z.string().default(""),
-      message: z.string().default(""),
-      count: z.number().default(1),
-      lastTimestamp: z.string().nullish(),
-      eventTime: z.string().nullish(),
-    }),
-  ),
-});
-
-export interface PastEvent {
-  readonly uid: string;
-  readonly type: string;
-  readonly reason: string;
-  readonly message: string;
-  readonly count: number;
-  /** Milliseconds since 1970; absent if the event has no time. */
-  readonly timeMs?: number;
-}
-
 /** A verb and a resource, as in roles. */
 export interface Action {
   readonly verb: string;
@@ -106,47 +87,34 @@ export class KubeApi {
     return items.map(({ metadata }) => metadata.name);
   }
 
-  /** The events of one object, the newest last. */
-  async events(namespace: string, uid: string): Promise<readonly PastEvent[]> {
-    const query = new URLSearchParams({ fieldSelector: `involvedObject.uid=${uid}` });
-    const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/events?${query}`;
-    const { items } = eventsSchema.parse(await this.#json("GET", path));
-    return items
-      .map(({ metadata, lastTimestamp, eventTime, ...event }) => {
-        const time = lastTimestamp ?? eventTime;
-        return { ...event, uid: metadata.uid, ...(typeof time === "string" && { timeMs: Date.parse(time) }) };
-      })
-      .sort((one, other) => (one.timeMs ?? 0) - (other.timeMs ?? 0));
-  }
-
   async setCordoned(node: string, isCordoned: boolean): Promise<void> {
-    await this.#merge(`/api/v1/nodes/${encodeURIComponent(node)}`, { spec: { unschedulable: isCordoned || null } });
+    await this.merge(`/api/v1/nodes/${encodeURIComponent(node)}`, { spec: { unschedulable: isCordoned || null } });
   }
 
   /** Like `kubectl rollout restart`: a new annotation makes a new revision. */
-  async restart(workload: WorkloadPlace): Promise<void> {
+  async restart(workload: ObjectPlace): Promise<void> {
     const annotations = { "kubectl.kubernetes.io/restartedAt": new Date().toISOString() };
-    await this.#merge(workloadPath(workload), { spec: { template: { metadata: { annotations } } } });
+    await this.merge(objectPath(workload), { spec: { template: { metadata: { annotations } } } });
   }
 
-  async scale(workload: WorkloadPlace, replicas: number): Promise<void> {
-    await this.#merge(`${workloadPath(workload)}/scale`, { spec: { replicas } });
+  async scale(workload: ObjectPlace, replicas: number): Promise<void> {
+    await this.merge(`${objectPath(workload)}/scale`, { spec: { replicas } });
   }
 
   /** Suspends or resumes a Job or CronJob, or pauses the rollout of a Deployment. */
-  async setSuspended(workload: WorkloadPlace, isSuspended: boolean): Promise<void> {
+  async setSuspended(workload: ObjectPlace, isSuspended: boolean): Promise<void> {
     const spec = workload.resource === "deployments" ? { paused: isSuspended } : { suspend: isSuspended };
-    await this.#merge(workloadPath(workload), { spec });
+    await this.merge(objectPath(workload), { spec });
   }
 
   /** Like `kubectl create job --from=cronjob/<name>`. */
-  async runNow(cronJob: WorkloadPlace): Promise<void> {
-    const job = manualJob(await this.#json("GET", workloadPath(cronJob)), { generateName: `${cronJob.name}-manual-` });
+  async runNow(cronJob: ObjectPlace): Promise<void> {
+    const job = manualJob(await this.#json("GET", objectPath(cronJob)), { generateName: `${cronJob.name}-manual-` });
     await this.#json("POST", `/apis/batch/v1/namespaces/${encodeURIComponent(cronJob.namespace)}/jobs`, job);
   }
 
   /** Oldest first; empty for workloads without revisions. */
-  async revisions({ namespace, resource }: WorkloadPlace, uid: string): Promise<readonly WorkloadRevision[]> {
+  async revisions({ namespace, resource }: ObjectPlace, uid: string): Promise<readonly WorkloadRevision[]> {
     const kept = revisionResource(resource);
     if (kept === undefined) return [];
     const path = `/apis/apps/v1/namespaces/${encodeURIComponent(namespace)}/${kept}`;
@@ -154,9 +122,9 @@ export class KubeApi {
   }
 
   /** Like `kubectl rollout undo --to-revision`. */
-  async rollBack(workload: WorkloadPlace, { data }: WorkloadRevision): Promise<void> {
+  async rollBack(workload: ObjectPlace, { data }: WorkloadRevision): Promise<void> {
     const contentType = "application/strategic-merge-patch+json";
-    await this.ask({ method: "PATCH", path: workloadPath(workload), body: data, contentType });
+    await this.ask({ method: "PATCH", path: objectPath(workload), body: data, contentType });
   }
 
   async deletePod(namespace: string, name: string): Promise<void> {
@@ -178,23 +146,24 @@ export class KubeApi {
   }
 
   /** Throws `RefusedError`, and `TypeError` or `TimeoutError` if the voter does not answer. */
-  async ask({ method, path, query, body, contentType = "application/json" }: KubeRequest): Promise<KubeReply> {
+  async ask(request: KubeRequest): Promise<KubeReply> {
+    const { method, path, query, body, contentType = "application/json", accept = "application/json" } = request;
     const response = await fetch(query === undefined ? path : `${path}?${new URLSearchParams(query)}`, {
       method,
       headers: {
         ...this.#headers(),
-        accept: "application/json",
+        accept,
         ...(body !== undefined && { "content-type": contentType }),
       },
       ...(body !== undefined && { body: JSON.stringify(body) }),
-      signal: AbortSignal.timeout(requestMsMax),
+      signal: AbortSignal.timeout(request.timeoutMs ?? requestMsMax),
       cache: "no-store",
     });
     if (!response.ok) throw await refusal(response);
     return { body: await response.json(), warnings: warningsOf(response.headers.get("warning") ?? "") };
   }
 
-  async #merge(path: string, body: unknown): Promise<void> {
+  async merge(path: string, body: unknown): Promise<void> {
     await this.ask({ method: "PATCH", path, body, contentType: "application/merge-patch+json" });
   }
 
@@ -211,14 +180,22 @@ export function podPath(namespace: string, name: string): string {
   return `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}`;
 }
 
-export function workloadPath({ namespace, resource, name }: WorkloadPlace): string {
+export function objectPath({ namespace, resource, name }: ObjectPlace): string {
   const within = `namespaces/${encodeURIComponent(namespace)}/${encodeURIComponent(resource)}/${encodeURIComponent(name)}`;
-  return `/apis/${groupOf(resource)}/v1/${within}`;
+  return `${rootOf(resource)}/${within}`;
 }
 
-/** The API group of a workload. */
+/** `/apis/apps/v1` */
+export function rootOf(resource: string): string {
+  return groupOf(resource) === "" ? "/api/v1" : `/apis/${groupOf(resource)}/v1`;
+}
+
+/** The API group of one of the kinds that the page shows. */
 export function groupOf(resource: string): string {
-  return resource === "jobs" || resource === "cronjobs" ? "batch" : "apps";
+  if (/^(daemonset|deployment|statefulset|replicaset)s$/.test(resource)) return "apps";
+  if (resource === "endpointslices") return "discovery.k8s.io";
+  if (resource === "ingresses") return "networking.k8s.io";
+  return resource === "jobs" || resource === "cronjobs" ? "batch" : "";
 }
 
 async function refusal(response: Response): Promise<RefusedError> {

@@ -130,9 +130,11 @@ export class LiveFeed {
     }
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
+    // Timers take their delay modulo 2^32, which turns a very negative one into days.
+    const delayMs = Math.max(0, this.#flushedMs + pauseMs - Date.now());
     // Browsers give hidden pages no animation frames.
     if (document.hidden) window.setTimeout(() => this.#flush(), hiddenFlushMs);
-    else window.setTimeout(() => requestAnimationFrame(() => this.#flush()), this.#flushedMs + pauseMs - Date.now());
+    else window.setTimeout(() => requestAnimationFrame(() => this.#flush()), delayMs);
   }
 
   #awaitWhole(): void {

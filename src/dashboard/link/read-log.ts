@@ -1,4 +1,5 @@
 /** A container's log, line by line as it is written. */
+import { type LogRun, type LogRuns, logRunsPath, logRunsSchema } from "../../protocol/log-runs.ts";
 import { type KubeApi, podPath } from "./kube-api.ts";
 
 export interface LogSource {
@@ -7,9 +8,12 @@ export interface LogSource {
   readonly container: string;
   /** The log of the previous container. */
   readonly isPrevious: boolean;
+  /** One run from the boards' history, instead of a container of a pod that exists. */
+  readonly run?: LogRun | undefined;
 }
 
 const tailLines = 1000;
+const runsMsMax = 60_000;
 const wholeLogMsMax = 5 * 60_000;
 /** Longer lines are shown in pieces. */
 const lineLengthMax = 16 * 1024;
@@ -17,15 +21,13 @@ const lineLengthMax = 16 * 1024;
 /** Begins with no lines when the log is open, and ends with the container. Throws `RefusedError`, or the error that broke the connection. */
 export async function* readLog(
   api: KubeApi,
-  { namespace, pod, container, isPrevious }: LogSource,
+  source: LogSource,
   signal: AbortSignal,
 ): AsyncGenerator<readonly string[]> {
-  const query = new URLSearchParams({
-    container,
-    tailLines: String(tailLines),
-    ...(isPrevious ? { previous: "true" } : { follow: "true" }),
-  });
-  const stream = await api.stream(`${podPath(namespace, pod)}/log?${query}`, signal);
+  const stream = await api.stream(
+    pathOf(source, { tailLines: String(tailLines), ...(!source.isPrevious && { follow: "true" }) }),
+    signal,
+  );
   yield [];
   const reader = stream.getReader();
   const decoder = new TextDecoder();
@@ -55,8 +57,26 @@ function plainText(line: string): string {
 }
 
 /** The complete log that the node has, unchanged. Throws `RefusedError`. */
-export async function readWholeLog(api: KubeApi, { namespace, pod, container, isPrevious }: LogSource): Promise<Blob> {
-  const query = new URLSearchParams({ container, ...(isPrevious && { previous: "true" }) });
-  const stream = await api.stream(`${podPath(namespace, pod)}/log?${query}`, AbortSignal.timeout(wholeLogMsMax));
-  return new Response(stream).blob();
+export async function readWholeLog(api: KubeApi, source: LogSource): Promise<Blob> {
+  return new Response(await api.stream(pathOf(source, {}), AbortSignal.timeout(wholeLogMsMax))).blob();
+}
+
+/** The runs that the boards have logs of. Throws `RefusedError`. */
+export async function readRuns(
+  api: KubeApi,
+  namespace: string,
+  query: Readonly<Record<string, string>>,
+): Promise<LogRuns> {
+  return logRunsSchema.parse(
+    (await api.ask({ method: "GET", path: logRunsPath(namespace), query, timeoutMs: runsMsMax })).body,
+  );
+}
+
+function pathOf(
+  { namespace, pod, container, isPrevious, run }: LogSource,
+  options: Readonly<Record<string, string>>,
+): string {
+  if (run !== undefined)
+    return `${logRunsPath(namespace)}?${new URLSearchParams({ ...options, pod, node: run.node, run: run.run })}`;
+  return `${podPath(namespace, pod)}/log?${new URLSearchParams({ ...options, container, ...(isPrevious && { previous: "true" }) })}`;
 }

@@ -16,28 +16,45 @@ interface Notice {
   readonly number: number;
   readonly tone: "good" | "bad";
   readonly text: string;
+  readonly undo?: Undo | undefined;
 }
+
+type Undo = () => Promise<void>;
 
 const question = signal<Question | undefined>(undefined);
 const notices = signal<readonly Notice[]>([]);
 const noticeMs = 8_000;
+const undoMs = 60_000;
 let noticeNumber = 0;
 
-function tell(tone: Notice["tone"], text: string): void {
+export function tell(tone: Notice["tone"], text: string, undo?: Undo): void {
   noticeNumber += 1;
-  const notice = { number: noticeNumber, tone, text };
+  const notice = { number: noticeNumber, tone, text, undo };
   notices.value = [...notices.value.slice(-2), notice];
-  window.setTimeout(() => {
-    notices.value = notices.value.filter((each) => each !== notice);
-  }, noticeMs);
+  window.setTimeout(() => dismiss(notice), undo === undefined ? noticeMs : undoMs);
+}
+
+function dismiss(notice: Notice): void {
+  notices.value = notices.value.filter((each) => each !== notice);
+}
+
+/** The offer stays after a failure. */
+async function undoAction(notice: Notice): Promise<void> {
+  try {
+    await notice.undo?.();
+    dismiss(notice);
+    tell("good", "Undone.");
+  } catch (error) {
+    tell("bad", wordsOf(error));
+  }
 }
 
 export interface ActionButtonProps {
   readonly label: string;
   /** The right that the user needs. */
   readonly action: Action;
-  /** Throws the server's error. */
-  readonly run: () => Promise<void>;
+  /** Throws the server's error. May resolve with a function that undoes it, which is then offered for a minute. */
+  readonly run: () => Promise<unknown>;
   /** Shown when the action has succeeded. */
   readonly done: string;
   /** A question to confirm first, for actions that affect running pods. */
@@ -53,8 +70,8 @@ export function ActionButton({ label, action, run, done, confirm, isDestructive 
   const go = async () => {
     setBusy(true);
     try {
-      await run();
-      tell("good", done);
+      const outcome = await run();
+      tell("good", done, typeof outcome === "function" ? async () => outcome() : undefined);
     } catch (error) {
       tell("bad", wordsOf(error));
     } finally {
@@ -112,9 +129,14 @@ export function Dialogs() {
     <>
       {asked !== undefined && <Confirmation asked={asked} />}
       <div class="notices" role="status" aria-live="polite">
-        {notices.value.map(({ number, tone, text }) => (
-          <p key={number} class={`notice tone-${tone}`}>
-            {text}
+        {notices.value.map((notice) => (
+          <p key={notice.number} class={`notice tone-${notice.tone}`}>
+            {notice.text}
+            {notice.undo !== undefined && (
+              <button type="button" class="button small" onClick={() => void undoAction(notice)}>
+                Undo
+              </button>
+            )}
           </p>
         ))}
       </div>

@@ -84,11 +84,21 @@ function Chart({ Plot, what, lines, history, unit, range }: ChartProps) {
         hooks: { setCursor: [showLatest], setData: [showLatest] },
         scales: range === undefined ? {} : { y: { range } },
         axes: [
-          { ...axis, space: 90, values: (_, ticks) => ticks.map(clockTime) },
+          {
+            ...axis,
+            space: 90,
+            values: (_, ticks) =>
+              ticks.map((tick) =>
+                clockTime(
+                  tick,
+                  ticks.some((each) => each % 60 !== 0),
+                ),
+              ),
+          },
           { ...axis, size: 56, values: (_, ticks) => ticks.map((tick) => `${tick} ${unit}`) },
         ],
         series: [
-          { label: "Time", value: (_, second) => (second === null ? "–" : clockTime(second)) },
+          { label: "Time", value: (_, second) => (second === null ? "–" : clockTime(second, true)) },
           ...lines.map(({ name, colour: property }) => ({
             label: name,
             stroke: colour(property),
@@ -122,11 +132,11 @@ function showLatest(plot: Plot): void {
 }
 
 /** In local time. */
-function clockTime(epochSeconds: number): string {
+function clockTime(epochSeconds: number, withSeconds: boolean): string {
   return new Date(epochSeconds * 1000).toLocaleTimeString([], {
     hour: "2-digit",
     minute: "2-digit",
-    second: "2-digit",
+    ...(withSeconds && { second: "2-digit" }),
   });
 }
 

@@ -38,6 +38,25 @@ export function Page({ title, back, aside, children }: PageProps) {
   );
 }
 
+export interface TabsProps {
+  readonly label: string;
+  readonly tabs: readonly { readonly to: Route; readonly words: string }[];
+  readonly current: string;
+}
+
+/** Links to the views that belong together. */
+export function Tabs({ label, tabs, current }: TabsProps) {
+  return (
+    <nav class="tabs page-tabs" aria-label={label}>
+      {tabs.map(({ to, words }) => (
+        <a key={words} class="tab" href={hrefOf(to)} aria-current={words === current ? "page" : undefined}>
+          {words}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
 export interface FilterProps {
   readonly label: string;
   readonly value: string;

@@ -62,6 +62,8 @@ function learn(draft: Draft, news: TelemetryMessage, isRetained: boolean, nowMs:
     case "attention":
       draft.attention.set(news.id, { ...news.content, id: news.id });
       return;
+    case "nothing":
+      return;
     case "gone":
       forget(draft, news.topic);
   }
@@ -124,6 +126,7 @@ function forget(draft: Draft, topic: TelemetryTopic): void {
       draft.attention.delete(topic.id);
       return;
     case "fleet":
+    case "fleetAvailability":
     case "event":
       return;
   }

@@ -21,7 +21,7 @@ export interface BoardState {
   readonly lastMessageMs?: number;
   /** The longest interval between its latest measurements, in milliseconds; absent until there were two. */
   readonly rhythmMs?: number;
-  /** Measurements of the last hour and since the page was opened, oldest first. */
+  /** Measurements of the last day and since the page was opened, oldest first. */
   readonly history: readonly MetricSample[];
 }
 

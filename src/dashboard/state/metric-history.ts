@@ -1,5 +1,5 @@
 /**
- * A node's measurements of the last hour and since the page was opened. Older ones are thinned out to limit their
+ * A node's measurements of the last day and since the page was opened. Older ones are thinned out to limit their
  * number.
  */
 import type { NodeHistory, NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
@@ -14,8 +14,9 @@ export interface MetricSample {
   readonly temperatureCelsius?: number;
 }
 
-/** A full hour with a measurement every 10 s. */
 const samplesMax = 360;
+const recentMax = 120;
+const dayMs = 24 * 60 * 60_000;
 
 export function withSample(
   history: readonly MetricSample[],
@@ -54,10 +55,16 @@ export function withEarlier(
   return earlier.length === 0 ? history : [...earlier, ...history].slice(-samplesMax);
 }
 
-/** Removes every second sample of the older half. */
+/** Keeps the latest samples, and evenly spaced ones of the day before them. */
 function thinned(history: readonly MetricSample[]): readonly MetricSample[] {
-  const half = history.length / 2;
-  return history.filter((_, index) => index >= half || index % 2 === 0);
+  const lastMs = history.at(-1)?.atMs ?? 0;
+  const stepMs = Math.min(lastMs - (history[0]?.atMs ?? 0), dayMs) / (samplesMax / 2);
+  let keptMs = Number.NEGATIVE_INFINITY;
+  return history.filter(({ atMs }, index) => {
+    const isKept = lastMs - atMs <= dayMs && (index >= history.length - recentMax || atMs - keptMs >= stepMs);
+    if (isKept) keptMs = atMs;
+    return isKept;
+  });
 }
 
 /** 0 if the total is unknown. */

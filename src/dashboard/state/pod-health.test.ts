@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { samplePod } from "../testing/sample-messages.ts";
 import type { PodState } from "./fleet-state.ts";
 import { linkOf } from "./mesh-link.ts";
-import { isTroubled, podTone, troubledByOwner } from "./pod-health.ts";
+import { isTroubled, podTone } from "./pod-health.ts";
 
 const pod = (rest: Partial<PodState>): PodState => ({
   ...samplePod(),
@@ -18,7 +18,7 @@ it("counts a pod that fits no board as troubled, and not one that is about to ge
   const unfit = { ...unbound, message: "0/3 nodes are available: 3 Insufficient memory." };
   expect(podTone(unfit)).toBe("warning");
   expect(isTroubled(unfit)).toBe(true);
-  expect([...troubledByOwner([unfit, pod({}), unbound])]).toEqual([["default/daemonsets/hello", 1]]);
+  expect(isTroubled(unbound)).toBe(false);
 });
 
 it.each([

@@ -19,14 +19,3 @@ export function isTroubled(pod: PodState): boolean {
   const tone = podTone(pod);
   return tone === "bad" || tone === "warning";
 }
-
-/** The number of pods with problems, by the key of their workload. */
-export function troubledByOwner(pods: Iterable<PodState>): ReadonlyMap<string, number> {
-  const counts = new Map<string, number>();
-  for (const pod of pods) {
-    if (pod.owner === undefined || !isTroubled(pod)) continue;
-    const key = `${pod.namespace}/${pod.owner.resource}/${pod.owner.name}`;
-    counts.set(key, (counts.get(key) ?? 0) + 1);
-  }
-  return counts;
-}

@@ -33,6 +33,9 @@ export function readMessage(fleet: string, { topic: text, payload }: RawMessage)
   switch (topic.about) {
     case "fleet":
       return withContent({ about: "fleet" }, fleetSummarySchema, json(payload));
+    // The state of its own connection tells the page more.
+    case "fleetAvailability":
+      return { about: "nothing" };
     case "node":
       return nodeNews(topic.node, topic.what, payload);
     case "pod":

@@ -28,5 +28,6 @@ export type TelemetryMessage =
   | ({ readonly about: "claim"; readonly content: ClaimTelemetry } & Named)
   | { readonly about: "event"; readonly namespace: string; readonly content: EventNews }
   | { readonly about: "attention"; readonly id: string; readonly content: Attention }
+  | { readonly about: "nothing" }
   /** An empty message: the topic's object no longer exists. */
   | { readonly about: "gone"; readonly topic: TelemetryTopic };

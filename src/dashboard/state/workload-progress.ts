@@ -1,4 +1,5 @@
 /** The progress of a rollout, as a share and a text, and for each node where that matters. */
+import type { Verdict } from "../../protocol/telemetry/verdict.ts";
 import { byName } from "./by-name.ts";
 import type { PodState, WorkloadState } from "./fleet-state.ts";
 import type { Tone } from "./tone.ts";
@@ -12,52 +13,45 @@ export interface Progress {
   readonly tone: Tone;
 }
 
-/** `troubled` is the number of its pods with problems. */
-export function progressOf(workload: WorkloadState, troubled = 0): Progress {
-  switch (workload.resource) {
-    case "cronjobs":
-      return cronJobProgress(workload);
-    case "jobs":
-      return jobProgress(workload, troubled);
-    default:
-      return rolloutProgress(workload, troubled);
-  }
+const verdictTones: Readonly<Record<Verdict["state"], Tone>> = {
+  Running: "good",
+  Updating: "busy",
+  Degraded: "warning",
+  Down: "bad",
+  Stopped: "quiet",
+};
+
+export function verdictTone({ state }: Verdict): Tone {
+  return verdictTones[state];
 }
 
-function cronJobProgress({ desired, suspended }: WorkloadState): Progress {
-  if (desired > 0) return { share: 1, words: `${desired} running`, tone: "busy" };
-  return suspended === true
-    ? { share: 0, words: "suspended", tone: "quiet" }
-    : { share: 1, words: "scheduled", tone: "good" };
+/** How far a Job or a rollout is. Whether the application works is the verdict's business, which gives the colour. */
+export function progressOf(workload: WorkloadState): Progress {
+  const tone = verdictTone(workload.verdict);
+  return { ...(workload.resource === "jobs" ? jobProgress(workload) : rolloutProgress(workload)), tone };
 }
 
-function jobProgress({ desired, available, complete, suspended, reason }: WorkloadState, troubled: number): Progress {
-  const share = complete ? 1 : Math.min(available / Math.max(desired, 1), 1);
-  if (complete) return { share, words: "complete", tone: "good" };
-  const count = `${available} of ${desired} completed`;
-  if (reason !== undefined) return { share, words: `${count}, failed`, tone: "bad" };
-  if (suspended === true) return { share, words: `${count}, suspended`, tone: "quiet" };
-  return troubled > 0
-    ? { share, words: `${count}, ${troubled} with problems`, tone: "warning" }
-    : { share, words: count, tone: "busy" };
+function jobProgress({ desired, available, complete }: WorkloadState): Omit<Progress, "tone"> {
+  if (complete) return { share: 1, words: "complete" };
+  return { share: Math.min(available / Math.max(desired, 1), 1), words: `${available} of ${desired} completed` };
 }
 
-function rolloutProgress(workload: WorkloadState, troubled: number): Progress {
-  const { desired, updated, available, complete, boards, reason, suspended } = workload;
+function rolloutProgress(workload: WorkloadState): Omit<Progress, "tone"> {
+  const { desired, updated, available, complete, boards, suspended } = workload;
   const owed = boards?.filter(({ state }) => state === "offline").length ?? 0;
   const failed = boards?.filter(({ state }) => state === "failed").length ?? 0;
   const reachable = Math.max(desired - owed, 0);
   const done = Math.min(updated, available);
   const share = complete ? 1 : reachable === 0 ? 0 : Math.min(done / reachable, 1);
-  const isStuck = !complete && (reason !== undefined || failed > 0);
   const words = [
-    complete ? "complete" : `${done} of ${reachable} updated`,
+    complete
+      ? "complete"
+      : `${done} of ${reachable} ${updated >= desired && boards === undefined ? "available" : "updated"}`,
     ...(owed > 0 ? [`${owed} offline, updated when back`] : []),
     ...(failed > 0 ? [`${failed} failed`] : []),
-    ...(troubled > 0 && failed === 0 ? [`${troubled} with problems`] : []),
     ...(suspended === true ? ["paused"] : []),
   ].join(", ");
-  return { share, words, tone: isStuck ? "bad" : troubled > 0 ? "warning" : complete ? "good" : "busy" };
+  return { share, words };
 }
 
 const order: readonly BoardStep["state"][] = ["failed", "updating", "outdated", "offline", "updated"];

@@ -60,6 +60,7 @@ export function samplePod(rest: Partial<PodTelemetry> = {}): PodTelemetry {
 export function sampleWorkload(rest: Partial<WorkloadTelemetry> = {}): WorkloadTelemetry {
   return {
     uid: "6f0d7d1e-0000-4000-8000-000000000002",
+    verdict: { state: "Running" },
     desired: 3,
     updated: 3,
     ready: 3,
@@ -84,6 +85,7 @@ export function sampleSummary(rest: Partial<FleetSummary> = {}): FleetSummary {
     ],
     nodes: { total: 3, ready: 3, offline: 0 },
     pods: { total: 3, ready: 3, failed: 0 },
+    problems: 0,
     ...rest,
   };
 }

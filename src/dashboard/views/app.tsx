@@ -2,21 +2,21 @@
 import { useEffect, useState } from "preact/hooks";
 import { type FleetFacts, readFleetFacts } from "../link/fleet-facts.ts";
 import { keptToken } from "../link/kept-token.ts";
-import { session, signIn } from "../store.ts";
+import { linkCode, session, signIn } from "../store.ts";
 import { Shell } from "./shell.tsx";
 import { SignIn, signInWords } from "./sign-in.tsx";
 
 export function App() {
   const [facts, setFacts] = useState<FleetFacts | undefined>(undefined);
   const [trouble, setTrouble] = useState<string | undefined>(undefined);
-  const [isResuming, setResuming] = useState(keptToken() !== undefined);
+  const [isResuming, setResuming] = useState(resumedToken() !== undefined);
 
   useEffect(() => {
     const resume = async () => {
       const read = await readFleetFacts();
       setFacts(read);
-      const token = keptToken();
-      if (token !== undefined) await signIn(token, read, true);
+      const token = resumedToken();
+      if (token !== undefined) await signIn(token, read);
     };
     void resume()
       .catch((error: unknown) => setTrouble(signInWords(error)))
@@ -26,4 +26,9 @@ export function App() {
   if (session.value !== undefined) return <Shell session={session.value} />;
   if (isResuming) return <p class="waiting">Signing in…</p>;
   return <SignIn facts={facts} trouble={trouble} />;
+}
+
+/** A sign-in link comes before what the browser has kept. */
+function resumedToken(): string | undefined {
+  return linkCode.peek() === undefined ? keptToken() : undefined;
 }

@@ -6,7 +6,7 @@ import type { Manifest } from "../link/read-manifests.ts";
 import { wordsOf } from "../parts/actions.tsx";
 import { Page } from "../parts/page.tsx";
 import { showLine, TextEditor } from "../parts/text-editor.tsx";
-import type { WorkloadPlace } from "../routes.ts";
+import type { ObjectPlace, Route } from "../routes.ts";
 import { session } from "../store.ts";
 import { ApplyOutcome } from "./apply-outcome.tsx";
 
@@ -26,7 +26,7 @@ interface Round {
   readonly results: readonly { readonly manifest: Manifest; readonly outcome: Outcome }[];
 }
 
-export function ApplyView({ edited }: { readonly edited?: WorkloadPlace }) {
+export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
   const text = useSignal(edited === undefined ? draft.peek() : "");
   const namespace = useSignal("default");
   const round = useSignal<Round | undefined>(undefined);
@@ -102,7 +102,7 @@ export function ApplyView({ edited }: { readonly edited?: WorkloadPlace }) {
   const back =
     edited === undefined
       ? ({ to: { view: "workloads" }, label: "Workloads" } as const)
-      : ({ to: { view: "workload", ...edited }, label: edited.name } as const);
+      : ({ to: placeOf(edited), label: edited.name } as const);
   return (
     <Page title={edited === undefined ? "Apply YAML" : `Edit ${edited.name}`} back={back}>
       <section class="card" aria-label="Manifest">
@@ -218,4 +218,10 @@ async function inTurn(
     tell([...results]);
     if (outcome.type === "refused" && !options.isDryRun) return;
   }
+}
+
+function placeOf({ resource, ...place }: ObjectPlace): Route {
+  return resource === "configmaps" || resource === "secrets"
+    ? { view: "config", resource, ...place }
+    : { view: "workload", resource, ...place };
 }

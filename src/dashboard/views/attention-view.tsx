@@ -4,29 +4,21 @@ import { Age, Badge } from "../parts/figures.tsx";
 import { Nothing, Page } from "../parts/page.tsx";
 import { hrefOf, type Route } from "../routes.ts";
 import { byName } from "../state/by-name.ts";
-import type { AttentionState, NewsState } from "../state/fleet-state.ts";
+import type { AttentionState } from "../state/fleet-state.ts";
 import { isTroubled } from "../state/pod-health.ts";
-import { attention, hidden, news, podsByName, workloads } from "../store.ts";
+import { attention, hidden, podsByName, workloads } from "../store.ts";
+import { AllEvents } from "./event-list.tsx";
 import { PodTable } from "./pods-view.tsx";
 
-const newsShown = 100;
+const shownMax = 100;
 
 export function AttentionView() {
-  const latest = news.value;
   return (
     <Page title="Attention">
       {hidden.value.has("attention") ? <TroubledPods /> : <Asking />}
       <section class="card" aria-labelledby="news">
-        <h2 id="news">Events since this page was opened</h2>
-        {latest.length === 0 ? (
-          <Nothing>No events yet.</Nothing>
-        ) : (
-          <ul class="events">
-            {latest.slice(0, newsShown).map((each) => (
-              <NewsItem key={each.number} news={each} />
-            ))}
-          </ul>
-        )}
+        <h2 id="news">Events</h2>
+        <AllEvents />
       </section>
     </Page>
   );
@@ -43,9 +35,10 @@ function Asking() {
   if (asked.length === 0) return <Nothing>Nothing needs your attention.</Nothing>;
   return (
     <ul class="stack" aria-live="polite">
-      {asked.map((item) => (
+      {asked.slice(0, shownMax).map((item) => (
         <Item key={item.id} item={item} />
       ))}
+      {asked.length > shownMax && <li class="quiet">and {asked.length - shownMax} more</li>}
     </ul>
   );
 }
@@ -58,7 +51,7 @@ function TroubledPods() {
 }
 
 function Item({ item }: { readonly item: AttentionState }) {
-  const { severity, title, advice, command, since } = item;
+  const { severity, title, advice, impact, command, since } = item;
   const place = placeOf(item);
   const words = command === undefined ? advice : advice.slice(0, advice.lastIndexOf(command));
   return (
@@ -70,6 +63,7 @@ function Item({ item }: { readonly item: AttentionState }) {
           for <Age atMs={Date.parse(since)} />
         </span>
       </div>
+      {impact !== undefined && <p class="is-toned">{impact}</p>}
       <p>{words}</p>
       {command !== undefined && <Command text={command} />}
       {place !== undefined && (
@@ -88,27 +82,11 @@ export function placeOf(item: AttentionState): { readonly to: Route; readonly wo
     const tab = command?.startsWith("bramble logs") === true ? "log" : "events";
     return { to: { view: "pod", namespace, name, tab }, words: `${tab === "log" ? "Log" : "Events"} of ${name}` };
   }
+  if (kind === "Service") return { to: { view: "services" }, words: "Services" };
+  if (kind === "PersistentVolumeClaim") return { to: { view: "storage" }, words: "Storage" };
   const resource = `${kind?.toLowerCase()}s`;
   if (workloads.value.has(`${namespace}/${resource}/${name}`) && namespace !== undefined && name !== undefined) {
     return { to: { view: "workload", namespace, resource, name }, words: `${kind} ${name}` };
   }
   return node === undefined ? undefined : { to: { view: "board", node }, words: `Node ${node}` };
-}
-
-function NewsItem({ news }: { readonly news: NewsState }) {
-  const { type, reason, message, kind, namespace, name, time } = news;
-  return (
-    <li class="event">
-      <Badge tone={type === "Warning" ? "warning" : "quiet"}>{reason}</Badge>
-      <span class="event-message">
-        <span class="quiet">
-          {kind} {namespace}/{name}
-        </span>{" "}
-        {message}
-      </span>
-      <span class="quiet">
-        <Age atMs={Date.parse(time)} />
-      </span>
-    </li>
-  );
 }

@@ -1,5 +1,7 @@
 /** One node: its history, hardware, pods and network links. */
 import { useSignal } from "@preact/signals";
+import type { ComponentChildren } from "preact";
+import type { HealthRow } from "../../lib/parts/fault.ts";
 import { ActionButton, notAllowed, useMay } from "../parts/actions.tsx";
 import { BoardCharts } from "../parts/board-charts.tsx";
 import { Ago, Badge, BoardBadge } from "../parts/figures.tsx";
@@ -9,6 +11,7 @@ import type { BoardState } from "../state/fleet-state.ts";
 import { counted, formatAge, formatBytes } from "../state/format-values.ts";
 import { boards, moment, podsByName, session } from "../store.ts";
 import { BoardDrain, isDraining } from "./board-drain.tsx";
+import { Hardware } from "./board-hardware.tsx";
 import { Peers } from "./mesh-view.tsx";
 import { PodTable } from "./pods-view.tsx";
 
@@ -50,22 +53,15 @@ export function BoardView({ node }: { readonly node: string }) {
       </p>
       {status?.reason !== undefined && <p class="notice tone-warning">{status.reason}</p>}
       {status?.health?.map(
-        ({ part, reason, message, remedy, condition, isCritical }) =>
-          condition !== "Ready" && (
-            <p
-              key={`${part} ${reason} ${condition}`}
-              class={`notice ${isCritical || condition === "NetworkUnavailable" ? "tone-bad" : "tone-warning"}`}
-            >
-              <strong>{part}:</strong> {message}. <strong>Remedy:</strong> {remedy}
-            </p>
-          ),
+        (row) =>
+          row.condition !== "Ready" && <HealthNotice key={`${row.part} ${row.reason} ${row.condition}`} row={row} />,
       )}
       {(isDrainOpen.value || isDraining(node)) && (
         <BoardDrain node={node} onClose={() => (isDrainOpen.value = false)} />
       )}
       <div class={isCurrent(board, at) ? "stack" : "stack is-stale"}>
         <section class="card" aria-labelledby="figures">
-          <h2 id="figures">CPU and memory history</h2>
+          <h2 id="figures">CPU and memory, last day</h2>
           <BoardCharts history={board.history} />
         </section>
         <section class="card" aria-labelledby="board-facts">
@@ -73,6 +69,7 @@ export function BoardView({ node }: { readonly node: string }) {
           <BoardFacts board={board} />
         </section>
       </div>
+      {status?.state === "online" && <Hardware node={node} />}
       <section class="card" aria-labelledby="board-pods">
         <h2 id="board-pods">{counted(own.length, "pod")}</h2>
         <PodTable pods={own} label={`Pods on ${node}`} />
@@ -84,6 +81,16 @@ export function BoardView({ node }: { readonly node: string }) {
         </section>
       )}
     </Page>
+  );
+}
+
+export function HealthNotice({ row, children }: { readonly row: HealthRow; readonly children?: ComponentChildren }) {
+  const { part, message, remedy, condition, isCritical } = row;
+  return (
+    <p class={`notice ${isCritical || condition === "NetworkUnavailable" ? "tone-bad" : "tone-warning"}`}>
+      {children}
+      <strong>{part}:</strong> {message}. <strong>Remedy:</strong> {remedy}
+    </p>
   );
 }
 

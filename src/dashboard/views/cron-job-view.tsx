@@ -1,10 +1,12 @@
 /** One CronJob: its schedule, and its Jobs. */
 import { Age, Ago } from "../parts/figures.tsx";
 import { Facts, Nothing, Page } from "../parts/page.tsx";
+import { VerdictLine } from "../parts/verdict.tsx";
 import type { WorkloadState } from "../state/fleet-state.ts";
 import { counted, formatAge } from "../state/format-values.ts";
 import { jobsOf } from "../state/workload-progress.ts";
 import { now, workloads } from "../store.ts";
+import { EarlierLogs } from "./earlier-logs.tsx";
 import { WorkloadActions } from "./workload-actions.tsx";
 import { WorkloadTable } from "./workloads-view.tsx";
 
@@ -23,6 +25,9 @@ export function CronJobView({ cronJob, schedule }: CronJobViewProps) {
       back={{ to: { view: "workloads" }, label: "Workloads" }}
       aside={<WorkloadActions workload={cronJob} />}
     >
+      <p class="badges" role="status">
+        <VerdictLine verdict={cronJob.verdict} />
+      </p>
       <section class="card" aria-labelledby="schedule">
         <h2 id="schedule">Schedule</h2>
         <Facts
@@ -48,6 +53,7 @@ export function CronJobView({ cronJob, schedule }: CronJobViewProps) {
           <Nothing>No Jobs yet.</Nothing>
         )}
       </section>
+      <EarlierLogs key={cronJob.uid} namespace={namespace} of={{ resource: "cronjobs", name }} />
     </Page>
   );
 }

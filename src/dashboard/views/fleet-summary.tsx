@@ -7,7 +7,7 @@ export function FleetSummary({ boardStatuses }: { readonly boardStatuses: Readon
   const troubled = Array.from(boardStatuses).flatMap(([node, boardStatus]) => (boardStatus === "ready" ? [] : [node]));
   const ready = Array.from(boardStatuses.values()).filter((status) => status === "ready" || status === "degraded");
   const fleet = summary.value;
-  const running = podsByName.value.filter(({ phase }) => phase === "Running").length;
+  const meant = podsByName.value.filter(({ phase }) => phase !== "Succeeded" && phase !== "Failed").length;
   const asking = attention.value.size;
   return (
     <ul class="summary" aria-label="Summary">
@@ -18,7 +18,7 @@ export function FleetSummary({ boardStatuses }: { readonly boardStatuses: Readon
         isBad={ready.length < boardStatuses.size}
         to={troubled[0] === undefined ? undefined : { view: "board", node: troubled[0] }}
       />
-      <Figure name="Pods running" value={`${running}`} of={`${podsByName.value.length}`} to={{ view: "pods" }} />
+      <Figure name="Pods running" value={`${fleet?.pods.ready ?? "–"}`} of={`${meant}`} to={{ view: "pods" }} />
       <Figure
         name="Leader"
         value={fleet === undefined ? "–" : (fleet.leader ?? "none")}

@@ -1,5 +1,4 @@
-/** All nodes with their status, load and the time they were last seen. A small fleet also shows its workloads here. */
-
+/** The first page: what is wrong, the applications, and the nodes with their faults and load. */
 import { useSignal } from "@preact/signals";
 import { hotCelsius } from "../../lib/parts/hardware-faults.ts";
 import { Age, Badge, BoardBadge, Meter, Spark } from "../parts/figures.tsx";
@@ -13,12 +12,14 @@ import type { BoardState } from "../state/fleet-state.ts";
 import { shareOf } from "../state/metric-history.ts";
 import { attention, boardsByName, moment, workloads } from "../store.ts";
 import { byUrgency, placeOf } from "./attention-view.tsx";
+import { HealthNotice } from "./board-view.tsx";
 import { FleetSummary } from "./fleet-summary.tsx";
-import { NoWorkloads, WorkloadTable } from "./workloads-view.tsx";
+import { NoWorkloads, WorkloadTable, worstFirst } from "./workloads-view.tsx";
 
 const cardHeight = 150;
-/** With more nodes, the table alone fills a screen. */
-const smallMax = 8;
+/** More would push the nodes off the page. */
+const applicationsShown = 12;
+const faultsShown = 8;
 /** With fewer nodes, no filter is needed. */
 const filterMin = 4;
 
@@ -60,8 +61,11 @@ export function FleetView() {
         </a>
       }
     >
-      <FleetSummary boardStatuses={boardStatuses} />
       <Urgent />
+      <FleetSummary boardStatuses={boardStatuses} />
+      {boardStatuses.size > 0 && <Applications />}
+      <h2 class="section-head">Nodes</h2>
+      <Faults />
       {boardStatuses.size >= filterMin && (
         <div class="tools">
           <Filter label="Filter nodes" value={text.value} onChange={(value) => (text.value = value)} />
@@ -95,24 +99,50 @@ export function FleetView() {
           )}
         />
       )}
-      {boardStatuses.size > 0 && boardStatuses.size <= smallMax && <Applications />}
     </Page>
   );
 }
 
 function Applications() {
-  const all = Array.from(workloads.value.values());
+  const all = worstFirst(Array.from(workloads.value.values()).filter(({ owner }) => owner === undefined));
   return (
     <section aria-labelledby="applications">
       <h2 id="applications" class="section-head">
-        Workloads
+        Applications
       </h2>
-      {all.length === 0 ? <NoWorkloads /> : <WorkloadTable workloads={all} />}
+      {all.length === 0 ? (
+        <NoWorkloads />
+      ) : (
+        <WorkloadTable workloads={all.slice(0, applicationsShown)} label="Applications" />
+      )}
+      {all.length > applicationsShown && (
+        <p class="more">
+          <a href={hrefOf({ view: "workloads" })}>{all.length - applicationsShown} more</a>
+        </p>
+      )}
     </section>
   );
 }
 
-const urgentShown = 3;
+/** The rows of the nodes' health tables. */
+function Faults() {
+  const rows = boardsByName.value.flatMap(({ node, status }) => status?.health?.map((row) => ({ node, row })) ?? []);
+  if (rows.length === 0) return null;
+  return (
+    <ul class="faults" aria-label="Faults of nodes">
+      {rows.slice(0, faultsShown).map(({ node, row }) => (
+        <li key={`${node} ${row.part} ${row.reason} ${row.condition}`}>
+          <HealthNotice row={row}>
+            <a href={hrefOf({ view: "board", node })}>{node}</a>,{" "}
+          </HealthNotice>
+        </li>
+      ))}
+      {rows.length > faultsShown && <li class="quiet">and {rows.length - faultsShown} more</li>}
+    </ul>
+  );
+}
+
+const urgentShown = 5;
 
 /** The most urgent problems, each with a link to the place where it can be solved. */
 function Urgent() {

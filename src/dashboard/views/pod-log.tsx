@@ -1,5 +1,6 @@
 /** Follows the log of a container. Lines are always inserted as text, never as markup. */
 import { useEffect, useRef, useState } from "preact/hooks";
+import type { LogRun } from "../../protocol/log-runs.ts";
 import { RefusedError } from "../link/kube-api.ts";
 import { pause } from "../link/pause.ts";
 import { readLog, readWholeLog } from "../link/read-log.ts";
@@ -14,6 +15,8 @@ export interface PodLogProps {
   readonly pod: string;
   readonly container: string;
   readonly hasRestarted: boolean;
+  /** From the boards' history; such a log is not followed. */
+  readonly run?: LogRun;
 }
 
 const retryMs = 2_000;
@@ -21,14 +24,14 @@ const retryMs = 2_000;
 /** A connection breaks whenever the browser's machine changes its network, and a board may be away for a moment. */
 const mayPass = (error: unknown) => !(error instanceof RefusedError) || error.code >= 500;
 
-export function PodLog({ namespace, pod, container, hasRestarted }: PodLogProps) {
+export function PodLog({ namespace, pod, container, hasRestarted, run }: PodLogProps) {
   const place = useRef<HTMLPreElement>(null);
   const paper = useRef<LogOutput | undefined>(undefined);
   const [isPrevious, setPrevious] = useState(false);
   const [words, setWords] = useState("Loading…");
   const [wanted, setWanted] = useState("");
   const [found, setFound] = useState("");
-  const source = { namespace, pod, container, isPrevious };
+  const source = { namespace, pod, container, isPrevious, run };
 
   useEffect(() => {
     const { current } = place;
@@ -43,11 +46,11 @@ export function PodLog({ namespace, pod, container, hasRestarted }: PodLogProps)
       for await (const lines of readLog(api, source, stop.signal)) {
         // After a broken connection the last lines come again.
         if (isFirst) written.clear();
-        if (isFirst) setWords(isPrevious ? "" : "Following");
+        if (isFirst) setWords(isPrevious || run ? "" : "Following");
         isFirst = false;
         written.add(lines);
       }
-      setWords(isPrevious ? "Log of the previous container." : "The container has ended.");
+      if (run === undefined) setWords(isPrevious ? "Log of the previous container." : "The container has ended.");
     };
     const follow = async () => {
       while (!stop.signal.aborted) {

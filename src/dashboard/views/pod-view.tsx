@@ -4,11 +4,12 @@ import { ActionButton } from "../parts/actions.tsx";
 import { Age, PodBadge } from "../parts/figures.tsx";
 import { Facts, Nothing, Page } from "../parts/page.tsx";
 import { usePodUsage } from "../parts/use-pod-usage.ts";
-import { hrefOf, type PodTab, podTabs, type WorkloadPlace } from "../routes.ts";
+import { hrefOf, type ObjectPlace, type PodTab, podTabs } from "../routes.ts";
 import type { PodState } from "../state/fleet-state.ts";
 import { formatBytes, formatLoad } from "../state/format-values.ts";
-import { awayBoards, pods, session, workloads } from "../store.ts";
-import { PodEvents } from "./pod-events.tsx";
+import { awayBoards, isLoaded, pods, session, workloads } from "../store.ts";
+import { EarlierLogs } from "./earlier-logs.tsx";
+import { ObjectEvents } from "./event-list.tsx";
 import { PodLog } from "./pod-log.tsx";
 import { PodTerminal } from "./pod-terminal.tsx";
 
@@ -28,6 +29,7 @@ export function PodView({ namespace, name, tab }: PodViewProps) {
     return (
       <Page title={name} back={back}>
         <Nothing>There is no pod with this name.</Nothing>
+        {isLoaded.value && <EarlierLogs namespace={namespace} of={{ pod: name }} isOpen />}
       </Page>
     );
   }
@@ -84,7 +86,7 @@ function Tab({ tab, pod, container }: { readonly tab: PodTab; readonly pod: PodS
     case "log":
       return <PodLog namespace={namespace} pod={name} container={container} hasRestarted={pod.restarts > 0} />;
     case "events":
-      return <PodEvents pod={pod} />;
+      return <ObjectEvents {...pod} />;
     case "terminal":
       return <PodTerminal namespace={namespace} pod={name} container={container} />;
   }
@@ -112,7 +114,7 @@ function PodFacts({ pod }: { readonly pod: PodState }) {
 }
 
 /** ReplicaSets without a Deployment have no page of their own. */
-export function Owner({ place }: { readonly place: WorkloadPlace }) {
+export function Owner({ place }: { readonly place: ObjectPlace }) {
   const { namespace, resource, name } = place;
   if (!workloads.value.has(`${namespace}/${resource}/${name}`)) return <>{name}</>;
   return <a href={hrefOf({ view: "workload", ...place })}>{name}</a>;

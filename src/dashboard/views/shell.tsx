@@ -9,9 +9,12 @@ import { AddBoardView } from "./add-board-view.tsx";
 import { ApplyView } from "./apply-view.tsx";
 import { AttentionView } from "./attention-view.tsx";
 import { BoardView } from "./board-view.tsx";
+import { ConfigsView, ConfigView } from "./config-views.tsx";
 import { ConnectionBanner, ConnectionState } from "./connection.tsx";
+import { DevicesView } from "./devices-view.tsx";
 import { FleetView } from "./fleet-view.tsx";
 import { MeshView } from "./mesh-view.tsx";
+import { IngressesView, ServicesView } from "./network-views.tsx";
 import { PodView } from "./pod-view.tsx";
 import { PodsView } from "./pods-view.tsx";
 import { ScopeBanner } from "./scope-banner.tsx";
@@ -32,9 +35,11 @@ export function Shell({ session }: { readonly session: Session }) {
         </a>
         <ConnectionState />
         <span class="grow" />
-        <span class="user" title={`Signed in as ${session.user}`}>
-          {shortUser(session.user)}
-        </span>
+        <a class="button icon-button" href={hrefOf({ view: "devices" })} title={`Signed in as ${session.user}`}>
+          <Icon name="person" />
+          <span class="user">{shortUser(session.user)}</span>
+          <span class="unseen">Devices</span>
+        </a>
         <ThemeButton />
         <button type="button" class="button icon-button" onClick={() => signOut()}>
           <Icon name="leave" />
@@ -69,6 +74,16 @@ function View({ route: { ...at } }: { readonly route: Route }) {
       return <PodView key={`${at.namespace}/${at.name}`} {...at} />;
     case "mesh":
       return <MeshView />;
+    case "services":
+      return <ServicesView />;
+    case "ingresses":
+      return <IngressesView />;
+    case "configs":
+      return <ConfigsView {...at} />;
+    case "config":
+      return <ConfigView key={hrefOf(at)} {...at} />;
+    case "devices":
+      return <DevicesView />;
     case "storage":
       return <StorageView />;
     case "attention":
@@ -91,8 +106,9 @@ const places: readonly {
   { to: { view: "fleet" }, icon: "fleet", words: "Fleet", also: ["board", "add-board"], shows: "nodes" },
   { to: { view: "workloads" }, icon: "workloads", words: "Workloads", also: ["workload", "apply"] },
   { to: { view: "pods" }, icon: "pods", words: "Pods", also: ["pod"] },
-  { to: { view: "mesh" }, icon: "mesh", words: "Network", shows: "nodes" },
+  { to: { view: "services" }, icon: "mesh", words: "Network", also: ["ingresses", "mesh"] },
   { to: { view: "storage" }, icon: "storage", words: "Storage" },
+  { to: { view: "configs", resource: "configmaps" }, icon: "config", words: "Config", also: ["config"] },
   { to: { view: "attention" }, icon: "attention", words: "Attention" },
 ];
 

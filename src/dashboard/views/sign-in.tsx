@@ -1,12 +1,11 @@
-/** Signing in with a token, which is kept until the tab is closed unless the user decides otherwise. */
+/** Signing in with a token or a link, until the tab is closed or for good. A link waits for a click, so that no preview uses it up. */
 import { useEffect, useRef, useState } from "preact/hooks";
+import { redeemLink, rememberDevice } from "../link/devices.ts";
 import { type FleetFacts, readFleetFacts } from "../link/fleet-facts.ts";
-import { RefusedError } from "../link/kube-api.ts";
-import { wordsOf } from "../parts/actions.tsx";
+import { RefusedError, unauthorized } from "../link/kube-api.ts";
+import { tell, wordsOf } from "../parts/actions.tsx";
 import { Logo } from "../parts/logo.tsx";
-import { signIn, signInReason } from "../store.ts";
-
-const unauthorized = 401;
+import { linkCode, signIn, signInReason } from "../store.ts";
 
 export interface SignInProps {
   readonly facts: FleetFacts | undefined;
@@ -16,7 +15,8 @@ export interface SignInProps {
 
 export function SignIn({ facts, trouble }: SignInProps) {
   const [token, setToken] = useState("");
-  const [isKept, setKept] = useState(true);
+  const [isKept, setKept] = useState(false);
+  const code = linkCode.value;
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState<string | undefined>(undefined);
   const field = useRef<HTMLInputElement>(null);
@@ -29,9 +29,18 @@ export function SignIn({ facts, trouble }: SignInProps) {
     setBusy(true);
     setRefusal(undefined);
     try {
-      await signIn(token.trim(), facts ?? (await readFleetFacts()), isKept);
+      const known = facts ?? (await readFleetFacts());
+      const given = code === undefined ? token.trim() : await redeemLink(code);
+      await signIn(isKept ? await lastingToken(given) : given, known);
+      linkCode.value = undefined;
     } catch (error) {
-      setRefusal(signInWords(error));
+      const isSpent = code !== undefined && error instanceof RefusedError && error.code === unauthorized;
+      if (isSpent) linkCode.value = undefined;
+      setRefusal(
+        isSpent
+          ? "This link was used already, or has expired. Run bramble dashboard for a new one."
+          : signInWords(error),
+      );
       setBusy(false);
       field.current?.focus();
     }
@@ -51,38 +60,52 @@ export function SignIn({ facts, trouble }: SignInProps) {
           <Logo />
           <h1>{facts === undefined ? "Bramble" : facts.fleet}</h1>
         </div>
-        <label class="labelled">
-          <span>Token</span>
-          <input
-            ref={field}
-            class="field"
-            type="password"
-            name="token"
-            autocomplete="off"
-            spellcheck={false}
-            value={token}
-            aria-describedby="sign-in-words"
-            aria-invalid={refusal !== undefined}
-            onInput={({ currentTarget }) => setToken(currentTarget.value)}
-          />
-        </label>
+        {code !== undefined && <p>This link signs you in once.</p>}
+        {code === undefined && (
+          <label class="labelled">
+            <span>Token</span>
+            <input
+              ref={field}
+              class="field"
+              type="password"
+              name="token"
+              autocomplete="off"
+              spellcheck={false}
+              value={token}
+              aria-describedby="sign-in-words"
+              aria-invalid={refusal !== undefined}
+              onInput={({ currentTarget }) => setToken(currentTarget.value)}
+            />
+          </label>
+        )}
         <p id="sign-in-words" class={words === undefined ? "unseen" : "notice tone-bad"} role="alert">
           {words ?? ""}
         </p>
         <label class="check">
           <input type="checkbox" checked={isKept} onChange={({ currentTarget }) => setKept(currentTarget.checked)} />
-          Stay signed in until this tab is closed
+          Remember this device
         </label>
-        <button type="submit" class="button primary" disabled={isBusy || token.trim() === ""}>
+        <button type="submit" class="button primary" disabled={isBusy || (code === undefined && token.trim() === "")}>
           {isBusy ? "Signing in…" : "Sign in"}
         </button>
         <p class="hint">
-          Run <code>bramble dashboard</code> on a voter to get an administrator's token and a link that signs in by
-          itself. The token of any ServiceAccount works, too, with the rights of its roles.
+          Run <code>bramble dashboard</code> on a voter to get a link, a QR code and an administrator's token. The token
+          of any ServiceAccount works, too, with the rights of its roles.
         </p>
       </form>
     </main>
   );
+}
+
+/** The token itself if the user's roles do not allow another one. */
+async function lastingToken(token: string): Promise<string> {
+  try {
+    return await rememberDevice(token);
+  } catch (error) {
+    if (error instanceof RefusedError && error.code === unauthorized) throw error;
+    tell("bad", `This device cannot be remembered: ${wordsOf(error)}`);
+    return token;
+  }
 }
 
 export function signInWords(error: unknown): string {

@@ -10,7 +10,7 @@ import type { BoardState, ClaimState } from "../state/fleet-state.ts";
 import { counted, formatBytes } from "../state/format-values.ts";
 import { shareOf } from "../state/metric-history.ts";
 import type { Tone } from "../state/tone.ts";
-import { boards, claims, hidden, moment } from "../store.ts";
+import { attention, boards, claims, hidden, moment } from "../store.ts";
 
 const phaseTones: Readonly<Record<ClaimState["phase"], Tone>> = { Bound: "good", Pending: "busy", Lost: "bad" };
 
@@ -39,6 +39,7 @@ const columns: readonly Column<ClaimState>[] = [
   { key: "name", words: "Claim", sortBy: ({ name }) => name },
   { key: "namespace", words: "Namespace", sortBy: ({ namespace }) => namespace },
   { key: "state", words: "Status", sortBy: ({ phase }) => phase },
+  { key: "used", words: "Used", sortBy: ({ usedBytes }) => usedBytes, isLargestFirst: true },
   { key: "size", words: "Capacity", sortBy: sizeOf, isLargestFirst: true },
   { key: "board", words: "Node", sortBy: ({ node }) => node },
   { key: "class", words: "Storage class", sortBy: ({ storageClass }) => storageClass },
@@ -67,6 +68,9 @@ function Claims({ claims }: { readonly claims: readonly ClaimState[] }) {
             <td class="cell-state">
               <Badge tone={phaseTones[claim.phase]}>{claim.phase}</Badge>
             </td>
+            <td class="cell-number cell-used" data-label="Used">
+              <Used claim={claim} />
+            </td>
             <td class="cell-number cell-size" data-label="Capacity">
               {spokenSize(sizeOf(claim))}
             </td>
@@ -87,6 +91,15 @@ function Claims({ claims }: { readonly claims: readonly ClaimState[] }) {
         ))}
       </tbody>
     </table>
+  );
+}
+
+function Used({ claim: { namespace, name, usedBytes } }: { readonly claim: ClaimState }) {
+  const isFull = attention.value.has(`claim.${namespace}.${name}`);
+  return isFull && usedBytes !== undefined ? (
+    <Badge tone="warning">{`${formatBytes(usedBytes)}, full`}</Badge>
+  ) : (
+    spokenSize(usedBytes)
   );
 }
 

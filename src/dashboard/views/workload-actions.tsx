@@ -1,7 +1,9 @@
-/** What a user can do with a workload: scale, restart, suspend, run and edit it. */
+/** What a user can do with a workload: open, scale, restart, stop, suspend, run, edit and delete it. */
 import { useSignal } from "@preact/signals";
 import { groupOf } from "../link/kube-api.ts";
+import { deleteWorkload, setStopped } from "../link/stop-workload.ts";
 import { ActionButton, useMay } from "../parts/actions.tsx";
+import { isWeb, OpenLink } from "../parts/verdict.tsx";
 import { hrefOf } from "../routes.ts";
 import type { WorkloadState } from "../state/fleet-state.ts";
 import { counted } from "../state/format-values.ts";
@@ -15,6 +17,7 @@ export function WorkloadActions({ workload }: { readonly workload: WorkloadState
   const place = { group: groupOf(resource), resource, namespace, name };
   return (
     <div class="actions">
+      {workload.addresses?.some(isWeb) && <OpenLink name={name} urls={workload.addresses} isSmall={false} />}
       {scalable.has(resource) && <Scale workload={workload} />}
       {restartable.has(resource) && (
         <ActionButton
@@ -25,6 +28,7 @@ export function WorkloadActions({ workload }: { readonly workload: WorkloadState
           confirm={{ title: `Restart ${name}?`, text: "Its pods will be replaced, following its update strategy." }}
         />
       )}
+      {restartable.has(resource) && <Stop workload={workload} />}
       {resource === "cronjobs" && (
         <ActionButton
           label="Run now"
@@ -39,7 +43,45 @@ export function WorkloadActions({ workload }: { readonly workload: WorkloadState
       <a class="button" href={hrefOf({ view: "apply", edited: { namespace, resource, name } })}>
         Edit
       </a>
+      <Delete workload={workload} />
     </div>
+  );
+}
+
+function Stop({ workload }: { readonly workload: WorkloadState }) {
+  const { namespace, resource, name, verdict } = workload;
+  const isStopped = verdict.state === "Stopped";
+  const text = "Its pods will end. Its settings and claims stay, and Start brings it back as it was.";
+  return (
+    <ActionButton
+      label={isStopped ? "Start" : "Stop"}
+      action={{ verb: "patch", group: "apps", resource, namespace, name }}
+      run={async () => session.value && setStopped(session.value.api, workload, !isStopped)}
+      done={`${name} is ${isStopped ? "starting" : "stopping"}.`}
+      {...(!isStopped && { confirm: { title: `Stop ${name}?`, text } })}
+    />
+  );
+}
+
+function Delete({ workload }: { readonly workload: WorkloadState }) {
+  const { namespace, resource, name } = workload;
+  const claims =
+    resource === "statefulsets" ? "Its claims stay, unless its retention policy deletes them." : "Its claims stay.";
+  const run = async () => {
+    const undo = session.value && (await deleteWorkload(session.value.api, workload));
+    location.hash = hrefOf({ view: "workloads" });
+    // A Job that is created again would run again.
+    return resource === "jobs" ? undefined : undo;
+  };
+  return (
+    <ActionButton
+      label="Delete"
+      isDestructive
+      action={{ verb: "delete", group: groupOf(resource), resource, namespace, name }}
+      run={run}
+      done={`${name} is deleted.`}
+      confirm={{ title: `Delete ${name}?`, text: `Its pods and its earlier revisions will be deleted. ${claims}` }}
+    />
   );
 }
 

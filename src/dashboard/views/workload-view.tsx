@@ -1,27 +1,31 @@
-/** One workload: its rollout on each node, and its pods. */
+/** One workload: its verdict, its rollout on each node, its pods and their logs. */
 import { Age } from "../parts/figures.tsx";
 import { Facts, Nothing, Page } from "../parts/page.tsx";
 import { BoardSteps, ProgressBar } from "../parts/progress.tsx";
-import { hrefOf, type WorkloadPlace } from "../routes.ts";
+import { Addresses, VerdictLine } from "../parts/verdict.tsx";
+import { hrefOf, type ObjectPlace } from "../routes.ts";
 import type { PodState, WorkloadState } from "../state/fleet-state.ts";
 import { counted } from "../state/format-values.ts";
 import { isTroubled } from "../state/pod-health.ts";
 import { boardSteps, podsOf, progressOf } from "../state/workload-progress.ts";
-import { podsByName, workloads } from "../store.ts";
+import { isLoaded, podsByName, workloads } from "../store.ts";
 import { CronJobView } from "./cron-job-view.tsx";
+import { EarlierLogs } from "./earlier-logs.tsx";
+import { ObjectEvents } from "./event-list.tsx";
 import { Owner } from "./pod-view.tsx";
 import { PodTable } from "./pods-view.tsx";
 import { WorkloadActions } from "./workload-actions.tsx";
 import { WorkloadHistory } from "./workload-history.tsx";
 import { singular } from "./workloads-view.tsx";
 
-export function WorkloadView({ namespace, resource, name }: WorkloadPlace) {
+export function WorkloadView({ namespace, resource, name }: ObjectPlace) {
   const workload = workloads.value.get(`${namespace}/${resource}/${name}`);
   const back = { to: { view: "workloads" }, label: "Workloads" } as const;
   if (workload === undefined) {
     return (
       <Page title={name} back={back}>
         <Nothing>There is no workload with this name.</Nothing>
+        {isLoaded.value && <EarlierLogs namespace={namespace} of={{ resource, name }} />}
       </Page>
     );
   }
@@ -30,23 +34,24 @@ export function WorkloadView({ namespace, resource, name }: WorkloadPlace) {
   const steps = boardSteps(workload);
   const own = podsOf(podsByName.value, workload);
   const troubled = own.filter(isTroubled);
-  const progress = progressOf(workload, troubled.length);
+  const progress = progressOf(workload);
   return (
     <Page title={name} back={back} aside={<WorkloadActions workload={workload} />}>
+      <p class="badges" role="status">
+        <VerdictLine verdict={workload.verdict} />
+      </p>
       <Trouble workload={workload} troubled={troubled} />
       <section class="card" aria-labelledby="rollout">
         <h2 id="rollout">{resource === "jobs" ? "Progress" : "Rollout"}</h2>
         <div class="rollout">
           <ProgressBar progress={progress} />
-          <span class="unseen" role="status">
-            {progress.words}
-          </span>
         </div>
         {steps.length > 0 && <BoardSteps steps={steps} />}
         <Facts
           facts={[
             ["Kind", singular(resource)],
             ["Namespace", namespace],
+            ["Addresses", <Addresses key="addresses" urls={workload.addresses ?? []} />],
             ...(owner === undefined
               ? []
               : [["Controlled by", <Owner key="owner" place={{ namespace, ...owner }} />] as const]),
@@ -61,6 +66,11 @@ export function WorkloadView({ namespace, resource, name }: WorkloadPlace) {
       <section class="card" aria-labelledby="workload-pods">
         <h2 id="workload-pods">{counted(own.length, "pod")}</h2>
         <PodTable pods={own} label={`Pods of ${name}`} />
+      </section>
+      <EarlierLogs key={`logs ${workload.uid}`} namespace={namespace} of={{ resource, name }} />
+      <section class="card" aria-labelledby="workload-events">
+        <h2 id="workload-events">Events</h2>
+        <ObjectEvents {...workload} />
       </section>
     </Page>
   );

@@ -1,26 +1,28 @@
-/** All workloads; those with an unfinished rollout come first. */
+/** All workloads; those with the worst verdict come first. */
 import { useSignal } from "@preact/signals";
+import { byVerdict, verdictStates } from "../../protocol/telemetry/verdict.ts";
 import { Age } from "../parts/figures.tsx";
 import { LongName } from "../parts/long-name.tsx";
 import { LongTable } from "../parts/long-table.tsx";
 import { memo } from "../parts/memo.tsx";
 import type { Column } from "../parts/ordered-table.tsx";
 import { Filter, Nothing, Page } from "../parts/page.tsx";
-import { ProgressBar } from "../parts/progress.tsx";
+import { OpenLink, VerdictLine } from "../parts/verdict.tsx";
 import { hrefOf } from "../routes.ts";
 import { byName } from "../state/by-name.ts";
 import type { WorkloadState } from "../state/fleet-state.ts";
-import { progressOf, readyText } from "../state/workload-progress.ts";
-import { troubledPods, workloads } from "../store.ts";
+import { readyText } from "../state/workload-progress.ts";
+import { workloads } from "../store.ts";
 
 const columns: readonly Column<WorkloadState>[] = [
   { key: "name", words: "Workload", sortBy: ({ name }) => name },
   { key: "kind", words: "Kind", sortBy: ({ resource }) => singular(resource) },
   { key: "namespace", words: "Namespace", sortBy: ({ namespace }) => namespace },
-  { key: "progress", words: "Rollout", sortBy: (workload) => progressOf(workload).share },
+  { key: "verdict", words: "Status", sortBy: ({ verdict }) => verdictStates.indexOf(verdict.state) },
   { key: "ready", words: "Ready", sortBy: ({ ready }) => ready, isLargestFirst: true },
   { key: "image", words: "Image", sortBy: ({ images }) => shortImage(images[0] ?? "") },
   { key: "age", words: "Age", sortBy: ({ created }) => -Date.parse(created) },
+  { key: "open", words: "Address" },
 ];
 const cardHeight = 150;
 
@@ -63,31 +65,24 @@ export interface WorkloadTableProps {
   readonly label?: string;
 }
 
+export function worstFirst(workloads: readonly WorkloadState[]): readonly WorkloadState[] {
+  return workloads.toSorted((one, other) => byVerdict(one.verdict, other.verdict) || byName(one.key, other.key));
+}
+
 export function WorkloadTable({ workloads, label = "Workloads" }: WorkloadTableProps) {
-  const troubled = troubledPods.value;
-  const items = workloads.toSorted(
-    (one, other) => rank(one, troubled) - rank(other, troubled) || byName(one.key, other.key),
-  );
   return (
     <LongTable
       name="workloads"
       label={label}
       columns={columns}
-      items={items}
+      items={worstFirst(workloads)}
       cardHeight={cardHeight}
-      row={(workload) => (
-        <WorkloadRow key={workload.key} workload={workload} troubled={troubled.get(workload.key) ?? 0} />
-      )}
+      row={(workload) => <WorkloadRow key={workload.key} workload={workload} />}
     />
   );
 }
 
-/** Workloads with problems or an unfinished rollout come first. */
-function rank(workload: WorkloadState, troubled: ReadonlyMap<string, number>): number {
-  return workload.complete && !troubled.has(workload.key) ? 1 : 0;
-}
-
-const WorkloadRow = memo(({ workload, troubled }: { readonly workload: WorkloadState; readonly troubled: number }) => {
+const WorkloadRow = memo(({ workload }: { readonly workload: WorkloadState }) => {
   const { namespace, resource, name, images, created } = workload;
   return (
     <tr>
@@ -100,8 +95,8 @@ const WorkloadRow = memo(({ workload, troubled }: { readonly workload: WorkloadS
       <td class="cell-namespace" data-label="Namespace">
         {namespace}
       </td>
-      <td class="cell-progress">
-        <ProgressBar progress={progressOf(workload, troubled)} />
+      <td class="cell-verdict">
+        <VerdictLine verdict={workload.verdict} />
       </td>
       <td class="cell-number cell-ready" data-label="Ready">
         {readyText(workload)}
@@ -109,6 +104,9 @@ const WorkloadRow = memo(({ workload, troubled }: { readonly workload: WorkloadS
       <td class="cell-image">{images.map(shortImage).join(", ")}</td>
       <td class="cell-number cell-age" data-label="Age">
         <Age atMs={Date.parse(created)} />
+      </td>
+      <td class="cell-open">
+        <OpenLink name={name} urls={workload.addresses} />
       </td>
     </tr>
   );

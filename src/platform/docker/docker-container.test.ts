@@ -48,7 +48,7 @@ describe("what the engine is asked for", () => {
 
   it("is a log of two files at most, of the size that the board allows", () => {
     expect(hostConfig({ logFileBytesMax: 1_000_000 })?.LogConfig).toEqual({
-      Type: "local",
+      Type: "json-file",
       Config: { "max-file": "2", "max-size": "1000000", compress: "false" },
     });
   });

@@ -4,9 +4,10 @@ import { z } from "zod";
 import type { RuntimeContainer, RuntimeContainerSpec, RuntimeMount } from "../../agent/ports.ts";
 
 /**
- * Kept short: a container that talks too much must not wear out an SD card. The engine's own format takes a quarter of
- * the bytes that JSON adds to each line; what is rotated away soon is not worth being written once more to compress it.
+ * Kept short: a container that talks too much must not wear out an SD card. JSON is the engine's only format that log
+ * collectors read. What is rotated away soon is not worth being written once more to compress it.
  */
+const logDriver = "json-file";
 const logLimits = { "max-file": "2", compress: "false" };
 const logFileBytesMax = 5_000_000;
 
@@ -66,7 +67,10 @@ export function toCreateOptions(spec: RuntimeContainerSpec, abilities: EngineAbi
       ...(spec.group !== undefined && { CgroupParent: spec.group }),
       // The agent owns restarts: the engine would start members of a sandbox that is not there yet.
       RestartPolicy: { Name: "no" },
-      LogConfig: { Type: "local", Config: { ...logLimits, "max-size": `${spec.logFileBytesMax ?? logFileBytesMax}` } },
+      LogConfig: {
+        Type: logDriver,
+        Config: { ...logLimits, "max-size": `${spec.logFileBytesMax ?? logFileBytesMax}` },
+      },
       ...toLimits(resources),
       ...(resources.oomScoreAdjust !== undefined && {
         OomScoreAdj: abilities.isProtective ? resources.oomScoreAdjust : Math.max(0, resources.oomScoreAdjust),
@@ -155,6 +159,7 @@ const inspected = z.object({
     StartedAt: engineTime,
     FinishedAt: engineTime,
   }),
+  LogPath: z.string().catch(""),
   Config: z.object({ Labels: z.record(z.string(), z.string()).nullish() }),
 });
 
@@ -166,7 +171,7 @@ const unusableProgram = /: exec: "|executable file `/;
 
 /** Parses the Engine API's `GET /containers/<id>/json`. Throws `ZodError` on an engine that answers something else. */
 export function parseInspected(answer: unknown): RuntimeContainer {
-  const { Id, Created, Image, State, Config } = inspected.parse(answer);
+  const { Id, Created, Image, State, Config, LogPath } = inspected.parse(answer);
   // The engine shows it as created for ever. It has ended: another start would fail again.
   const isUnusable = State.Status === "created" && unusableProgram.test(State.Error);
   return {
@@ -178,6 +183,7 @@ export function parseInspected(answer: unknown): RuntimeContainer {
     outOfMemory: State.OOMKilled,
     error: State.Error,
     imageId: Image,
+    ...(LogPath.endsWith("-json.log") && { logFile: LogPath }),
     createdAtMs: Created ?? 0,
     startedAtMs: State.StartedAt,
     finishedAtMs: isUnusable ? Created : State.FinishedAt,

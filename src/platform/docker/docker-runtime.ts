@@ -1,5 +1,6 @@
 /** The `Runtime` port on a Docker engine behind its Unix socket. */
 import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
 import { z } from "zod";
@@ -60,6 +61,12 @@ export async function requireDocker(socketPath: string): Promise<void> {
 /** Removes an image, unless it is missing or in use by a container. */
 export async function removeImage(socketPath: string, reference: string): Promise<void> {
   await unlessStatus([404, 409], () => loadDockerode(socketPath).getImage(reference).remove());
+}
+
+/** Where logs stay after their containers: beside the engine's own, because a hard link cannot leave a file system. */
+export async function keptLogsDirectory(socketPath: string): Promise<string> {
+  const { DockerRootDir: dataRoot } = await asking(() => new EngineTraits(loadDockerode(socketPath)).info());
+  return join(dataRoot, "bramble-logs");
 }
 
 /** The engine at `socketPath`, which need not run yet. */

@@ -5,10 +5,21 @@
 import { z } from "zod";
 import { nodeMeshSchema, nodeMetricsSchema } from "./node-telemetry.ts";
 
+const volumeUseSchema = z.object({
+  /** The PersistentVolume's name. */
+  volume: z.string().max(253),
+  usedBytes: z.number().nonnegative(),
+  /** Of the file system that holds it. */
+  freeBytes: z.number().nonnegative(),
+});
+export type VolumeUse = z.infer<typeof volumeUseSchema>;
+
 /** `up/telemetry`, at most once. */
 export const boardTelemetrySchema = z.object({
   metrics: nodeMetricsSchema.optional(),
   mesh: nodeMeshSchema.optional(),
+  /** With `metrics`; absent on a board without volumes. */
+  volumes: z.array(volumeUseSchema).max(10_000).optional(),
 });
 export type BoardTelemetry = z.infer<typeof boardTelemetrySchema>;
 

@@ -34,6 +34,15 @@ export const telemetryCatalogue: readonly CataloguedTopic[] = [
     description: "The fleet as a whole: its leader and voters, and the numbers of boards and pods by state.",
   },
   {
+    pattern: "availability",
+    title: "fleet-availability",
+    schema: availabilitySchema,
+    retained: true,
+    plain: true,
+    description:
+      "`online`. On [your own broker](guides/monitoring.md#your-own-broker-and-home-assistant), a last will changes it to `offline`.",
+  },
+  {
     pattern: "nodes/<node>/availability",
     title: "availability",
     schema: availabilitySchema,
@@ -68,7 +77,8 @@ export const telemetryCatalogue: readonly CataloguedTopic[] = [
     title: "node-history",
     schema: nodeHistorySchema,
     retained: true,
-    description: "Measurements of the last hour, for new subscribers. Updated every five minutes.",
+    description:
+      "Measurements of the last day: one a minute for the last hour, and averages of 15 minutes before that. Updated every five minutes.",
   },
   {
     pattern: "namespaces/<namespace>/pods/<pod>",
@@ -82,7 +92,8 @@ export const telemetryCatalogue: readonly CataloguedTopic[] = [
     title: "workload",
     schema: workloadTelemetrySchema,
     retained: true,
-    description: "A workload and the progress of its rollout. An empty message follows when it is deleted.",
+    description:
+      "A workload, its verdict, and the progress of its rollout. An empty message follows when it is deleted.",
   },
   {
     pattern: "namespaces/<namespace>/claims/<claim>",

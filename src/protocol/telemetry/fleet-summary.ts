@@ -20,6 +20,11 @@ export const fleetSummarySchema = z.object({
     ready: z.int().nonnegative(),
     offline: z.int().nonnegative(),
   }),
-  pods: z.object({ total: z.int().nonnegative(), ready: z.int().nonnegative(), failed: z.int().nonnegative() }),
+  pods: z.object({
+    total: z.int().nonnegative(),
+    ready: z.int().nonnegative().meta({ description: "The number of ready pods on boards that are online." }),
+    failed: z.int().nonnegative(),
+  }),
+  problems: z.int().nonnegative().meta({ description: "The number of entries of `attention`." }),
 });
 export type FleetSummary = z.infer<typeof fleetSummarySchema>;

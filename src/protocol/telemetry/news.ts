@@ -1,5 +1,6 @@
 /** Events, and problems that need a person's attention. */
 import { z } from "zod";
+import { verdictSchema } from "./verdict.ts";
 
 export const eventNewsSchema = z.object({
   time: z.iso.datetime(),
@@ -23,6 +24,13 @@ export const attentionSchema = z.object({
   namespace: z.string().optional().meta({ description: "With `kind` and `name`, the object concerned." }),
   kind: z.string().optional(),
   name: z.string().optional(),
+  application: z
+    .object({ resource: z.string(), name: z.string(), verdict: verdictSchema })
+    .optional()
+    .meta({ description: "The workload in `namespace` that has the problem." }),
+  impact: z.string().optional().meta({
+    description: "The verdicts of the applications concerned, such as `default/web is Down: shed is offline`.",
+  }),
   since: z.iso.datetime(),
 });
 export type Attention = z.infer<typeof attentionSchema>;

@@ -29,7 +29,8 @@ describe("the rights that a filter takes", () => {
     ["namespaces/shop/claims/#", ["persistentvolumeclaims in shop"]],
     ["namespaces/shop/events", ["events in shop"]],
     ["namespaces/shop/+/+", ["pods in shop", "persistentvolumeclaims in shop"]],
-    ["+", ["nodes"]],
+    ["availability", ["nodes"]],
+    ["+", ["nodes", "nodes"]],
   ])("of %s are those to list %j", (filter, rights) => {
     expect(shown(`${root}/${filter}`)).toEqual(rights);
   });
@@ -39,7 +40,7 @@ describe("the rights that a filter takes", () => {
       ...["pods", "daemonsets.apps", "deployments.apps", "statefulsets.apps", "jobs.batch", "jobs.batch"],
       ...["persistentvolumeclaims", "events"],
     ];
-    expect(shown(`${root}/#`)).toEqual(["nodes", "nodes", "nodes", ...namespaced]);
+    expect(shown(`${root}/#`)).toEqual(["nodes", "nodes", "nodes", "nodes", ...namespaced]);
     expect(shown(`${root}/namespaces/#`)).toEqual(namespaced);
   });
 

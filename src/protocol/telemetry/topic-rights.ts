@@ -29,6 +29,7 @@ const family = (pattern: string, group: string, resource: string): Family => ({
 
 const families: readonly Family[] = [
   family("fleet", "", "nodes"),
+  family("availability", "", "nodes"),
   family("attention/+", "", "nodes"),
   family("nodes/+/+", "", "nodes"),
   family("namespaces/+/pods/+", "", "pods"),

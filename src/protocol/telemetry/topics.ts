@@ -9,6 +9,7 @@ export const discoveryRoot = "homeassistant";
 /** One topic below the root, by its subject. */
 export type TelemetryTopic =
   | { readonly about: "fleet" }
+  | { readonly about: "fleetAvailability" }
   | { readonly about: "node"; readonly node: string; readonly what: NodeTopicName }
   | { readonly about: "pod"; readonly namespace: string; readonly name: string }
   | { readonly about: "workload"; readonly namespace: string; readonly resource: string; readonly name: string }
@@ -33,6 +34,8 @@ function pathOf(topic: TelemetryTopic): string {
   switch (topic.about) {
     case "fleet":
       return "fleet";
+    case "fleetAvailability":
+      return "availability";
     case "node":
       return `nodes/${topic.node}/${topic.what}`;
     case "pod":
@@ -57,6 +60,7 @@ export function parseTelemetryTopic(fleet: string, text: string): TelemetryTopic
   const [first, second, third, fourth, fifth, ...more] = levels;
   if (more.length > 0) return undefined;
   if (first === "fleet" && second === undefined) return { about: "fleet" };
+  if (first === "availability" && second === undefined) return { about: "fleetAvailability" };
   if (first === "attention" && second !== undefined && third === undefined) return { about: "attention", id: second };
   if (first === "nodes" && second !== undefined && fourth === undefined) {
     const what = nodeTopicNames.find((word) => word === third);

@@ -1,5 +1,6 @@
 /** The topics of pods, of workloads with their rollouts, and of persistent volume claims. */
 import { z } from "zod";
+import { verdictSchema } from "./verdict.ts";
 
 export const podTelemetrySchema = z.object({
   uid: z.string(),
@@ -11,7 +12,10 @@ export const podTelemetrySchema = z.object({
   node: z.string().optional(),
   address: z.string().optional(),
   containers: z.array(z.object({ name: z.string(), image: z.string() })),
-  ready: z.int().nonnegative().meta({ description: "The number of ready containers." }),
+  ready: z
+    .int()
+    .nonnegative()
+    .meta({ description: "The number of ready containers, as its board has last reported it." }),
   restarts: z.int().nonnegative(),
   owner: z.object({ resource: z.string(), name: z.string() }).optional().meta({
     description: "The workload that the pod belongs to, such as daemonsets and hello.",
@@ -50,13 +54,17 @@ const autoscalerSchema = z.object({
 
 export const workloadTelemetrySchema = z.object({
   uid: z.string(),
+  verdict: verdictSchema.meta({ description: "Whether the application works." }),
   desired: z.int().nonnegative().meta({ description: "The desired number of pods. For CronJobs: of running Jobs." }),
   updated: z.int().nonnegative(),
-  ready: z.int().nonnegative(),
+  ready: z.int().nonnegative().meta({ description: "The number of ready pods on boards that are online." }),
   available: z.int().nonnegative(),
   complete: z.boolean().meta({ description: "Whether every reachable board runs the newest revision." }),
   reason: z.string().optional().meta({ description: "Why the rollout makes no progress, in a sentence." }),
   images: z.array(z.string()),
+  addresses: z.array(z.string()).optional().meta({
+    description: "Where it answers outside the fleet, such as `http://192.168.1.240` or `tcp://192.168.1.11:31883`.",
+  }),
   boards: z.array(boardProgressSchema).optional().meta({ description: "The progress on each board, for DaemonSets." }),
   suspended: z.boolean().optional().meta({
     description: "Whether a Job or CronJob is suspended, or a Deployment paused. Absent for other workloads.",
@@ -73,6 +81,9 @@ export const workloadTelemetrySchema = z.object({
 });
 export type WorkloadTelemetry = z.infer<typeof workloadTelemetrySchema>;
 
+/** What follows from the workload's own object. */
+export type RolloutTelemetry = Omit<WorkloadTelemetry, "verdict" | "addresses">;
+
 export const claimTelemetrySchema = z.object({
   phase: z.enum(["Pending", "Bound", "Lost"]),
   reason: z.string().optional().meta({ description: "Why the claim is `Pending`." }),
@@ -83,6 +94,11 @@ export const claimTelemetrySchema = z.object({
     .nonnegative()
     .optional()
     .meta({ description: "The volume's capacity, once there is a volume." }),
+  usedBytes: z
+    .number()
+    .nonnegative()
+    .optional()
+    .meta({ description: "The size of the volume's files, as its board has last counted them." }),
   storageClass: z.string().optional(),
   node: z.string().optional().meta({ description: "The board with the volume." }),
   created: z.iso.datetime(),

@@ -1,26 +1,37 @@
-/** Maintains the topics about problems that need a person's attention, while there are readers. */
+/** Keeps the problems that need a person's attention up to date, while somebody wants to know them. */
 import type { Clock } from "../../lib/clock.ts";
 import type { Attention } from "../../protocol/telemetry/news.ts";
 import { planAttention, type TroubleView } from "./plan.ts";
 
 /** Checking everything takes a while in a large fleet, and a short delay does no harm. */
 const gatherMs = 1_000;
+/** A clock may be wrong by years, which is more than a timer can wait. */
+const recheckMsMax = 10 * 60_000;
+
+/** By the id of their topic. */
+export type Attentions = ReadonlyMap<string, Attention>;
 
 export interface AttentionWatchOptions {
   readonly clock: Clock;
   readonly view: () => TroubleView;
-  /** Undefined withdraws it. */
-  readonly publish: (id: string, attention: Attention | undefined) => void;
+  /** Called after each look, with what was looked at and the problems of the look before. */
+  readonly onCheck: (view: TroubleView, before: Attentions) => void;
 }
 
 export class AttentionWatch {
   readonly #options: AttentionWatchOptions;
-  #attentions: ReadonlyMap<string, Attention> = new Map();
+  #attentions: Attentions = new Map();
+  /** While stopped, problems may end and begin again unseen. */
+  #isCurrent = false;
   #cancel: (() => void) | undefined;
   #cancelRecheck = () => {};
 
   constructor(options: AttentionWatchOptions) {
     this.#options = options;
+  }
+
+  get attentions(): Attentions {
+    return this.#isCurrent ? this.#attentions : new Map();
   }
 
   /** Something has changed. */
@@ -29,17 +40,24 @@ export class AttentionWatch {
   }
 
   look(): void {
-    const { clock, view, publish } = this.#options;
-    this.stop();
-    const { attentions, recheckMs } = planAttention(view(), this.#attentions);
-    for (const id of this.#attentions.keys()) if (!attentions.has(id)) publish(id, undefined);
-    for (const [id, attention] of attentions) publish(id, attention);
+    const { clock, onCheck } = this.#options;
+    this.#cancelTimers();
+    const [view, before] = [this.#options.view(), this.#attentions];
+    const { attentions, recheckMs } = planAttention(view, this.attentions);
+    this.#isCurrent = true;
     this.#attentions = attentions;
-    if (recheckMs !== undefined) this.#cancelRecheck = clock.after(recheckMs, () => this.look());
+    if (recheckMs !== undefined)
+      this.#cancelRecheck = clock.after(Math.min(recheckMs, recheckMsMax), () => this.look());
+    onCheck(view, before);
   }
 
   /** Looks no more until it is touched. */
   stop(): void {
+    this.#cancelTimers();
+    this.#isCurrent = false;
+  }
+
+  #cancelTimers(): void {
     this.#cancel?.();
     this.#cancel = undefined;
     this.#cancelRecheck();

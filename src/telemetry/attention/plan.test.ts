@@ -4,9 +4,11 @@ import { nodeResource } from "../../api/kinds/node.ts";
 import { persistentVolumeSchema } from "../../api/kinds/persistent-volume.ts";
 import { podResource } from "../../api/kinds/pod.ts";
 import { parseOrRefuse } from "../../api/parse-object.ts";
-import { makeCronJob, makeJob } from "../../client/testing/objects.ts";
+import { makeCronJob, makeJob, makePod, makeService } from "../../client/testing/objects.ts";
 import type { NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
-import type { WorkloadTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import type { Application } from "../verdicts/application.ts";
+import { failedRun } from "../verdicts/failed-run.ts";
 import { planAttention, type TroubleView } from "./plan.ts";
 
 const nowMs = Date.UTC(2026, 10, 30, 8, 0, 0);
@@ -88,9 +90,10 @@ function look(view: Partial<TroubleView>, before: ReturnType<typeof planAttentio
       metrics: () => ({ metrics: well, heardMs: nowMs }),
       isVoter: () => false,
       pods: [],
-      workloads: [],
-      cronJobs: [],
-      jobs: [],
+      applications: [],
+      services: [],
+      claims: [],
+      outlets: [],
       volumes: [],
       nowMs,
       ...view,
@@ -108,29 +111,33 @@ const offline = (minutes: number) => ({
   nodes: [node("Unknown")],
   presence: () => ({ state: "offline" as const, since: ago(minutes) }),
 });
-const rollout = (telemetry: Partial<WorkloadTelemetry>, reason?: string, canUndo = true): Partial<TroubleView> => ({
-  workloads: [
-    {
-      resource: "deployments",
-      kind: "Deployment",
-      namespace: "shop",
-      name: "till",
-      canUndo,
-      conditions: reason === undefined ? [] : [{ type: "Progressing", status: "False", reason }],
-      telemetry: {
-        uid: "u",
-        desired: 1,
-        updated: 1,
-        ready: 0,
-        available: 0,
-        complete: false,
-        images: [],
-        created: now,
-        ...telemetry,
-      },
-    },
-  ],
+const application = (rest: Partial<Application>, telemetry: Partial<RolloutTelemetry> = {}): Application => ({
+  ...{ resource: "deployments", kind: "Deployment", namespace: "shop", name: "till", canUndo: true, conditions: [] },
+  ...{
+    verdict: { state: "Updating" },
+    running: 0,
+    offline: [],
+    untilMs: undefined,
+    pods: [],
+    podLabels: { app: "till" },
+  },
+  rollout: {
+    uid: "u",
+    desired: 1,
+    updated: 1,
+    ready: 0,
+    available: 0,
+    complete: false,
+    images: [],
+    created: now,
+    ...telemetry,
+  },
+  ...rest,
 });
+const rollout = (telemetry: Partial<RolloutTelemetry>, reason?: string, canUndo = true): Partial<TroubleView> => {
+  const conditions = reason === undefined ? [] : [{ type: "Progressing", status: "False", reason }];
+  return { applications: [application({ canUndo, conditions }, telemetry)] };
+};
 
 /** A CronJob with a run that failed `minutes` ago. */
 function backup(minutes: number, status: object = {}, spec: object = {}): Partial<TroubleView> {
@@ -140,7 +147,9 @@ function backup(minutes: number, status: object = {}, spec: object = {}): Partia
     status: { conditions: [{ type: "Failed", status: "True", lastTransitionTime: ago(minutes) }] },
   });
   const metadata = { namespace: "shop", uid: "c" };
-  return { cronJobs: [makeCronJob("backup", { metadata, status: { ...status }, spec: { ...spec } })], jobs: [failed] };
+  const cronJob = makeCronJob("backup", { metadata, status: { ...status }, spec: { ...spec } });
+  const own = { resource: "cronjobs", kind: "CronJob", name: "backup", failedRun: failedRun(cronJob, [failed]) };
+  return { applications: [application(own)] };
 }
 
 const volumes = (persistentVolumeReclaimPolicy: string): Partial<TroubleView> => ({
@@ -229,7 +238,7 @@ describe("what a person should look at", () => {
       { ...offline(15), pods: [pending(15, { nodeName: "b1" })] },
       [`node.b1.offline warning ${ago(15)}`],
     ],
-    ["not a container that failed twice", { pods: [crashing(2)] }, []],
+    ["not a container that failed once", { pods: [crashing(1)] }, []],
     ["a container that fails again and again", { pods: [crashing(3)] }, [`pod.shop.web warning ${now}`]],
     ["not a rollout under way", rollout({}), []],
     [
@@ -302,4 +311,56 @@ describe("what a person should look at", () => {
     expect(attention?.command).toBe("bramble logs -n shop web --previous");
     expect(attention?.advice.endsWith(attention.command ?? "-")).toBe(true);
   });
+});
+
+describe("an application's verdict", () => {
+  const down = { state: "Down", reason: "b1 is offline" } as const;
+
+  it("stands with the board that has caused it", () => {
+    const { attentions } = look({ ...offline(0), applications: [application({ verdict: down, offline: ["b1"] })] });
+    expect([...attentions.keys()]).toEqual(["node.b1.offline"]);
+    expect(attentions.get("node.b1.offline")?.impact).toBe("shop/till is Down: b1 is offline");
+  });
+
+  it("is a problem of its own where nothing else tells why", () => {
+    const verdict = { state: "Degraded", reason: "it is not ready" } as const;
+    expect(
+      look({ applications: [application({ verdict })] }).attentions.get("application.shop.deployments.till"),
+    ).toMatchObject({
+      title: "shop/till is Degraded: it is not ready",
+      application: { resource: "deployments", name: "till", verdict },
+    });
+  });
+});
+
+it.each<[string, object, Partial<TroubleView>, boolean]>([
+  ["a mistyped selector", { selector: { app: "tll" } }, { applications: [application({})] }, true],
+  [
+    "a workload without pods, which has a verdict of its own",
+    { selector: { app: "till" } },
+    { applications: [application({})] },
+    false,
+  ],
+  [
+    "a pod without a workload",
+    {},
+    { pods: [makePod("a", { metadata: { namespace: "shop", labels: { app: "web" } } })] },
+    false,
+  ],
+  ["a pod in another namespace", {}, { pods: [makePod("a", { metadata: { labels: { app: "web" } } })] }, true],
+  ["no selector", { selector: undefined }, {}, false],
+])("a Service with %s", (_, spec, view, isTold) => {
+  const service = makeService("web", { metadata: { namespace: "shop", creationTimestamp: ago(1) }, spec: { ...spec } });
+  expect(look({ ...view, services: [service] }).attentions.has("service.shop.web")).toBe(isTold);
+});
+
+it("a claim is full from 90 % of its size until it is below 85 %, and when its disk is", () => {
+  const using = (usedBytes: number, freeBytes = 2 ** 30) => ({
+    claims: [{ namespace: "shop", name: "data", capacityBytes: 100, usedBytes, freeBytes }],
+  });
+  const { attentions } = look(using(90));
+  expect(summary(look(using(89)))).toEqual([]);
+  expect(summary(look(using(85), attentions))).toEqual([`claim.shop.data warning ${now}`]);
+  expect(summary(look(using(84), attentions))).toEqual([]);
+  expect(summary(look(using(1, 4096)))).toEqual([`claim.shop.data critical ${now}`]);
 });

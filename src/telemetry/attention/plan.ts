@@ -1,20 +1,21 @@
 /** Computes all current problems that need a person's attention, anew after each change. */
-
-import type { CronJob } from "../../api/kinds/batch/cron-job.ts";
-import type { Job } from "../../api/kinds/batch/job.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
+import type { Service } from "../../api/kinds/service.ts";
 import type { Attention } from "../../protocol/telemetry/news.ts";
-import type { WorkloadTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
-import type { BoardPresence } from "../topics/fleet-view.ts";
+import { byVerdict, isFailingVerdict, verdictText } from "../../protocol/telemetry/verdict.ts";
+import { type BoardPresence, isOfflineIn } from "../topics/fleet-view.ts";
+import { type Application, isOwnApplication } from "../verdicts/application.ts";
+import { containerFailure } from "../verdicts/container-failure.ts";
 import { boardTroubles, type HeardMetrics } from "./board-troubles.ts";
-import { scheduleTrouble } from "./schedule-troubles.ts";
+import { emptyServices } from "./empty-services.ts";
+import { fullClaim, type MeasuredClaim } from "./full-claims.ts";
+import { type Outlet, outletTrouble } from "./outlet-troubles.ts";
 import type { Trouble } from "./trouble.ts";
 import { unclaimedVolume } from "./unclaimed-volumes.ts";
 import { waitingPods } from "./waiting-pods.ts";
-import { podTrouble, rolloutTrouble, type WorkloadState } from "./workload-troubles.ts";
+import { podTrouble, rolloutTrouble, scheduleTrouble, verdictTrouble } from "./workload-troubles.ts";
 
 export interface TroubleView {
   readonly nodes: readonly Node[];
@@ -22,10 +23,11 @@ export interface TroubleView {
   readonly metrics: (node: string) => HeardMetrics | undefined;
   readonly isVoter: (node: string) => boolean;
   readonly pods: readonly Pod[];
-  readonly workloads: readonly (WorkloadState & { readonly telemetry: WorkloadTelemetry })[];
-  readonly cronJobs: readonly CronJob[];
-  readonly jobs: readonly Job[];
+  readonly applications: readonly Application[];
+  readonly services: readonly Service[];
   readonly volumes: readonly PersistentVolume[];
+  readonly claims: readonly MeasuredClaim[];
+  readonly outlets: readonly Outlet[];
   readonly nowMs: number;
 }
 
@@ -36,57 +38,123 @@ export interface AttentionPlan {
   readonly recheckMs: number | undefined;
 }
 
+/** The problems found so far, and the next moment at which time alone changes something. */
+interface Findings {
+  readonly troubles: Map<string, Trouble>;
+  readonly before: ReadonlyMap<string, Attention>;
+  recheckMs: number;
+}
+
+const impactsMax = 5;
+
 /**
  * A lasting problem keeps its date. Between two thresholds it remains, so that a fluctuating value does not alarm
  * repeatedly.
  */
 export function planAttention(view: TroubleView, before: ReadonlyMap<string, Attention>): AttentionPlan {
-  const attentions = new Map<string, Attention>();
-  const rechecks: number[] = [];
-  const now = new Date(view.nowMs).toISOString();
-  const note = (id: string, { since, ...trouble }: Trouble) =>
-    attentions.set(id, { ...trouble, since: since ?? before.get(id)?.since ?? now });
+  const found: Findings = { troubles: new Map(), before, recheckMs: Number.POSITIVE_INFINITY };
+  for (const find of [findInBoards, findInPods, findInWorkloads, findInOtherObjects]) find(view, found);
+  const applications = new Map(view.applications.map((each) => [placeOf(each.namespace, each), each]));
+  const applicationOf = ({ namespace, workload }: Trouble) => {
+    const own = workload && applications.get(placeOf(namespace, workload));
+    return own?.rollout.owner === undefined ? own : applications.get(placeOf(namespace, own.rollout.owner));
+  };
+  const explained = new Set(Array.from(found.troubles.values(), applicationOf));
+  const failing = view.applications.filter((each) => isOwnApplication(each) && isFailingVerdict(each.verdict));
+  for (const each of failing.filter((each) => !explained.has(each) && each.offline.length === 0))
+    found.troubles.set(`application.${placeOf(each.namespace, each)}`, verdictTrouble(each));
 
+  const now = new Date(view.nowMs).toISOString();
+  const attentions = Array.from(found.troubles, ([id, trouble]): [string, Attention] => {
+    const { since, workload: _, ...rest } = trouble;
+    const application = applicationOf(trouble);
+    const isLost = id === boardId(trouble.node ?? "", "offline");
+    const concerned = isLost
+      ? failing.filter(({ offline }) => offline.includes(trouble.node ?? ""))
+      : [application ?? []].flat();
+    // Pods and runs come and go while their problem lasts. A board's presence has a date of its own.
+    const began = (isLost ? since : undefined) ?? before.get(id)?.since ?? since ?? now;
+    return [id, { ...rest, ...(application && named(application)), ...impactOf(concerned), since: began }];
+  });
+  return { attentions: new Map(attentions), recheckMs: Number.isFinite(found.recheckMs) ? found.recheckMs : undefined };
+}
+
+function findInBoards(view: TroubleView, found: Findings): void {
   for (const node of view.nodes) {
     const { name } = node.metadata;
-    const found = boardTroubles({
+    const { troubles, recheckMs } = boardTroubles({
       node,
       presence: view.presence(name),
       metrics: view.metrics(name),
       isVoter: view.isVoter(name),
       nowMs: view.nowMs,
-      lasts: (kind) => before.has(boardId(name, kind)),
+      lasts: (kind) => found.before.has(boardId(name, kind)),
     });
-    for (const [kind, trouble] of found.troubles) note(boardId(name, kind), trouble);
-    if (found.recheckMs !== undefined) rechecks.push(found.recheckMs);
+    for (const [kind, trouble] of troubles) note(found, boardId(name, kind), trouble);
+    recheck(found, recheckMs);
   }
-  const isOffline = (node: string) => view.presence(node).state === "offline";
-  const waiting = waitingPods(view.pods, isOffline, view.nowMs);
-  for (const [id, trouble] of waiting.troubles) note(id, trouble);
-  if (waiting.recheckMs !== undefined) rechecks.push(waiting.recheckMs);
+}
+
+function findInPods(view: TroubleView, found: Findings): void {
+  const waiting = waitingPods(view.pods, isOfflineIn(view), view.nowMs);
+  for (const [id, trouble] of waiting.troubles) note(found, id, trouble);
+  recheck(found, waiting.recheckMs);
   for (const pod of view.pods) {
-    const trouble = podTrouble(pod);
-    if (trouble !== undefined) note(`pod.${pod.metadata.namespace ?? ""}.${pod.metadata.name}`, trouble);
+    const failure = containerFailure(pod, view.nowMs);
+    if (failure === undefined) continue;
+    note(found, `pod.${pod.metadata.namespace ?? ""}.${pod.metadata.name}`, podTrouble(pod, failure));
+    recheck(found, failure.untilMs && failure.untilMs - view.nowMs);
   }
-  for (const workload of view.workloads) {
-    const trouble = rolloutTrouble(workload, workload.telemetry, isOffline);
-    const { resource, namespace, name } = workload;
-    if (trouble !== undefined) note(`rollout.${namespace}.${resource}.${name}`, trouble);
+}
+
+function findInWorkloads(view: TroubleView, found: Findings): void {
+  for (const application of view.applications) {
+    const { namespace, name, untilMs } = application;
+    note(found, `rollout.${placeOf(namespace, application)}`, rolloutTrouble(application, isOfflineIn(view)));
+    note(found, `schedule.${namespace}.${name}`, scheduleTrouble(application));
+    recheck(found, untilMs && untilMs - view.nowMs);
   }
-  const jobsByOwner = Map.groupBy(view.jobs, (job) => controllerOf(job)?.uid);
-  for (const cronJob of view.cronJobs) {
-    const { uid, namespace = "", name } = cronJob.metadata;
-    const trouble = scheduleTrouble(cronJob, jobsByOwner.get(uid) ?? []);
-    const id = `schedule.${namespace}.${name}`;
-    // The problem began with the first of the runs that failed, which may be gone.
-    const since = before.get(id)?.since ?? trouble?.since;
-    if (trouble !== undefined) note(id, { ...trouble, ...(since !== undefined && { since }) });
+}
+
+function findInOtherObjects(view: TroubleView, found: Findings): void {
+  for (const { trouble, fromMs } of emptyServices(view.services, view.pods, view.applications)) {
+    if (fromMs > view.nowMs) recheck(found, fromMs - view.nowMs);
+    else note(found, `service.${trouble.namespace}.${trouble.name}`, trouble);
   }
-  for (const volume of view.volumes) {
-    const trouble = unclaimedVolume(volume);
-    if (trouble !== undefined) note(`volume.${volume.metadata.name}`, trouble);
+  for (const volume of view.volumes) note(found, `volume.${volume.metadata.name}`, unclaimedVolume(volume));
+  for (const claim of view.claims) {
+    const id = `claim.${claim.namespace}.${claim.name}`;
+    note(found, id, fullClaim(claim, found.before.has(id)));
   }
-  return { attentions, recheckMs: rechecks.length === 0 ? undefined : Math.min(...rechecks) };
+  for (const outlet of view.outlets) {
+    const [id, trouble] = outletTrouble(outlet);
+    note(found, id, trouble);
+  }
+}
+
+function note({ troubles }: Findings, id: string, trouble: Trouble | undefined): void {
+  if (trouble !== undefined) troubles.set(id, trouble);
+}
+
+function recheck(found: Findings, delayMs = Number.POSITIVE_INFINITY): void {
+  found.recheckMs = Math.min(found.recheckMs, delayMs);
+}
+
+function named({ resource, name, verdict }: Application): Pick<Attention, "application"> {
+  return { application: { resource, name, verdict } };
+}
+
+function impactOf(applications: readonly Application[]): Pick<Attention, "impact"> {
+  const lines = applications
+    .filter(({ verdict }) => isFailingVerdict(verdict))
+    .sort((one, other) => byVerdict(one.verdict, other.verdict))
+    .map(({ namespace, name, verdict }) => `${namespace}/${name} is ${verdictText(verdict)}`);
+  const more = lines.length > impactsMax ? [`${lines.length - impactsMax} more applications are concerned`] : [];
+  return lines.length === 0 ? {} : { impact: [...lines.slice(0, impactsMax), ...more].join("; ") };
+}
+
+function placeOf(namespace: string | undefined, { resource, name }: Pick<Application, "resource" | "name">): string {
+  return `${namespace}.${resource}.${name}`;
 }
 
 function boardId(node: string, kind: string): string {

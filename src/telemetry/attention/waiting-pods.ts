@@ -2,7 +2,7 @@
 import type { Pod } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { parseTime } from "../../api/meta/time.ts";
-import { podOwner } from "../topics/pod.ts";
+import { podOwner } from "../../api/rules/pod-owner.ts";
 import { failureOf } from "../topics/pod-trouble.ts";
 import type { Trouble } from "./trouble.ts";
 
@@ -89,21 +89,24 @@ function unscheduledTrouble({ namespace, resource, name, count, since, message }
     namespace,
     kind: kinds[resource] ?? "Pod",
     name,
+    workload: { resource, name },
     since,
   };
 }
 
-function slowTrouble({ metadata: { name, namespace = "" }, spec }: Pod, since: string): Trouble {
+function slowTrouble(pod: Pod, since: string): Trouble {
+  const { name, namespace = "" } = pod.metadata;
   const command = `bramble describe -n ${namespace} pod ${name}`;
   return {
     severity: "warning",
     title: `${namespace}/${name} has not started yet`,
     advice: `See what it waits for: ${command}`,
     command,
-    ...(spec.nodeName !== undefined && { node: spec.nodeName }),
+    ...(pod.spec.nodeName !== undefined && { node: pod.spec.nodeName }),
     namespace,
     kind: "Pod",
     name,
+    workload: podOwner(pod),
     since,
   };
 }

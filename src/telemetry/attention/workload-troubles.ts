@@ -1,31 +1,16 @@
-/** Problems of workloads: failing pods and stuck rollouts. Pure. */
+/** Problems of workloads: failing pods, stuck rollouts and failed runs. Pure. */
 import { type Pod, restartCount } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
-import type { WorkloadTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
-import { failureOf } from "../topics/pod-trouble.ts";
+import { podOwner } from "../../api/rules/pod-owner.ts";
+import { verdictText } from "../../protocol/telemetry/verdict.ts";
+import type { Application } from "../verdicts/application.ts";
+import { type ContainerFailure, restartsMin } from "../verdicts/container-failure.ts";
 import type { Trouble } from "./trouble.ts";
-
-export interface WorkloadState {
-  readonly resource: string;
-  readonly kind: string;
-  readonly namespace: string;
-  readonly name: string;
-  /** Whether there is an earlier revision to return to. */
-  readonly canUndo: boolean;
-  /** That of Deployments says when a rollout makes no progress. */
-  readonly conditions: readonly {
-    readonly type: string;
-    readonly status: string;
-    readonly reason?: string | undefined;
-  }[];
-}
-
-/** A container may well fail once or twice while what it needs comes up. */
-const restartsMin = 3;
 
 /** What a container that waits for such a reason says about its pod. */
 const failureWords: Readonly<Record<string, (pod: string) => string>> = {
   CrashLoopBackOff: (pod) => `${pod} keeps crashing`,
+  OOMKilled: (pod) => `${pod} was killed because it ran out of memory`,
   ImagePullBackOff: (pod) => `The image of ${pod} cannot be downloaded`,
   ErrImagePull: (pod) => `The image of ${pod} cannot be downloaded`,
   ErrImageNeverPull: (pod) => `The image of ${pod} is not on its board, and may not be downloaded`,
@@ -33,42 +18,65 @@ const failureWords: Readonly<Record<string, (pod: string) => string>> = {
   CreateContainerConfigError: (pod) => `${pod} cannot start: its configuration is incomplete`,
 };
 
-export function podTrouble(pod: Pod): Trouble | undefined {
-  const { name, namespace = "", deletionTimestamp } = pod.metadata;
-  const reason = failureOf(pod);
-  if (reason === undefined || deletionTimestamp !== undefined) return undefined;
+export function podTrouble(pod: Pod, { reason }: ContainerFailure): Trouble | undefined {
+  const { name, namespace = "" } = pod.metadata;
   const isCrashing = reason === "CrashLoopBackOff";
   if (isCrashing && restartCount(pod) < restartsMin) return undefined;
-  const since = findCondition(pod.status.conditions, "Ready")?.lastTransitionTime;
   const shown = `${namespace}/${name}`;
   const command = isCrashing
     ? `bramble logs -n ${namespace} ${name} --previous`
     : `bramble describe -n ${namespace} pod ${name}`;
+  const words =
+    reason === "OOMKilled" ? "Raise its memory limit, or free memory on its board. See its limits" : "See why";
   return {
     severity: "warning",
     title: failureWords[reason]?.(shown) ?? `${shown} cannot start: its container cannot be created`,
-    advice: isCrashing ? `See its last log lines: ${command}` : `See why: ${command}`,
+    advice: `${isCrashing ? "See its last log lines" : words}: ${command}`,
     command,
     ...(pod.spec.nodeName !== undefined && { node: pod.spec.nodeName }),
     namespace,
     kind: "Pod",
     name,
-    ...(since !== undefined && { since }),
+    workload: podOwner(pod),
+    since: findCondition(pod.status.conditions, "Ready")?.lastTransitionTime,
   };
 }
 
-export function rolloutTrouble(
-  workload: WorkloadState,
-  telemetry: WorkloadTelemetry,
-  isOffline: (node: string) => boolean,
-): Trouble | undefined {
-  const { namespace, name, kind, resource, conditions, canUndo } = workload;
-  const failed = telemetry.boards?.filter(({ state }) => state === "failed").map(({ node }) => node) ?? [];
+export function scheduleTrouble({ namespace, resource, kind, name, failedRun }: Application): Trouble | undefined {
+  if (failedRun === undefined) return undefined;
+  const { job, state } = failedRun;
+  const command = `bramble describe -n ${namespace} job ${job.metadata.name}`;
+  return {
+    severity: "warning",
+    title:
+      state === "failed" ? `The last run of ${namespace}/${name} failed` : `A run of ${namespace}/${name} is failing`,
+    advice: `See why: ${command}`,
+    command,
+    ...{ namespace, kind, name, workload: { resource, name } },
+    since: findCondition(job.status.conditions, "Failed")?.lastTransitionTime,
+  };
+}
+
+/** For an application that is Down or Degraded although no other problem tells why. */
+export function verdictTrouble({ namespace, resource, kind, name, verdict }: Application): Trouble {
+  const command = `bramble describe -n ${namespace} ${resource}/${name}`;
+  return {
+    severity: "warning",
+    title: `${namespace}/${name} is ${verdictText(verdict)}`,
+    advice: `See its events and those of its pods: ${command}`,
+    command,
+    ...{ namespace, kind, name, workload: { resource, name } },
+  };
+}
+
+export function rolloutTrouble(application: Application, isOffline: (node: string) => boolean): Trouble | undefined {
+  const { namespace, name, kind, resource, conditions, canUndo, rollout } = application;
+  const failed = rollout.boards?.filter(({ state }) => state === "failed").map(({ node }) => node) ?? [];
   const isOverdue = conditions.some(
     ({ type, status, reason }) => type === "Progressing" && status === "False" && reason === "ProgressDeadlineExceeded",
   );
-  if (telemetry.complete || (failed.length === 0 && !isOverdue)) return undefined;
-  const about = { severity: "warning", namespace, kind, name } as const;
+  if (rollout.complete || (failed.length === 0 && !isOverdue)) return undefined;
+  const about = { severity: "warning", namespace, kind, name, workload: { resource, name } } as const;
   const where = `${failed.slice(0, 3).join(", ")}${failed.length > 3 ? " and others" : ""}`;
   if (failed.length > 0 && failed.every(isOffline)) {
     return {

@@ -119,12 +119,12 @@ export class BoardStates {
     return this.#telemetry.get(board);
   }
 
-  #take(board: string, { metrics, mesh }: BoardTelemetry): void {
+  #take(board: string, { metrics, mesh, volumes }: BoardTelemetry): void {
     const before = this.#telemetry.get(board);
     const heardMs = this.#options.clock.nowMs();
     this.#telemetry.set(board, {
       ...before,
-      ...(metrics && { metrics, history: withMeasurement(before?.history, metrics, heardMs) }),
+      ...(metrics && { metrics, volumes, history: withMeasurement(before?.history, metrics, heardMs) }),
       ...(mesh && { mesh }),
       heardMs,
     });

@@ -8,7 +8,7 @@ import { formatTime } from "../../api/meta/time.ts";
 import { rolloutWait } from "../../api/rules/daemon-set/boards-reached.ts";
 import { placementOn } from "../../api/rules/daemon-set/placement.ts";
 import { hashLabel, templateHash } from "../../api/rules/daemon-set/template-hash.ts";
-import type { BoardProgress, WorkloadTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import type { BoardProgress, RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import { isFailing } from "./pod-trouble.ts";
 import { imagesOf } from "./workload.ts";
 
@@ -18,7 +18,7 @@ export function daemonSetTelemetry(
   nodes: Iterable<Node>,
   pods: readonly Pod[],
   isAway: (node: Node) => boolean,
-): WorkloadTelemetry {
+): RolloutTelemetry {
   const boards = boardProgress(set, nodes, pods, isAway);
   const { status, metadata, spec } = set;
   const reachable = boards.filter(({ state }) => state !== "offline");

@@ -1,14 +1,93 @@
-/** MQTT discovery for Home Assistant: each board is a device with one retained message. */
+/** MQTT discovery for Home Assistant: the fleet, each board and each application is a device with one retained message. */
 import type { Node } from "../../api/kinds/node.ts";
 import type { NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
-import { discoveryRoot, telemetryTopic } from "../../protocol/telemetry/topics.ts";
+import { discoveryRoot, type TelemetryTopic, telemetryTopic } from "../../protocol/telemetry/topics.ts";
+import { verdictStates } from "../../protocol/telemetry/verdict.ts";
 
-export function discoveryTopic(fleet: string, node: string): string {
-  return `${discoveryRoot}/device/${deviceId(fleet, node)}/config`;
+type WorkloadTopic = TelemetryTopic & { readonly about: "workload" };
+
+/** Matches the discovery topics of all devices, also those of other programs. */
+export const discoveryFilter = `${discoveryRoot}/device/+/config`;
+
+/** `subject` is a board's name or a workload; the fleet itself without one. */
+export function discoveryTopic(fleet: string, subject?: string | WorkloadTopic): string {
+  return `${discoveryRoot}/device/${deviceId(fleet, subject)}/config`;
+}
+
+export function isDiscoveryOf(fleet: string, topic: string): boolean {
+  return topic === discoveryTopic(fleet) || topic.startsWith(`${discoveryRoot}/device/${deviceId(fleet)}_`);
+}
+
+export function fleetDiscovery(fleet: string, version: string) {
+  const id = deviceId(fleet);
+  const state_topic = telemetryTopic(fleet, { about: "fleet" });
+  return {
+    device: { identifiers: [id], name: `Fleet ${fleet}`, manufacturer: "Bramble", sw_version: version },
+    origin: { name: "Bramble", sw_version: version },
+    availability_topic: telemetryTopic(fleet, { about: "fleetAvailability" }),
+    components: {
+      problem: {
+        ...{
+          platform: "binary_sensor",
+          unique_id: `${id}_fleet_problem`,
+          name: "Problem",
+          device_class: "problem",
+          state_topic,
+        },
+        value_template: "{{ 'ON' if value_json.problems > 0 else 'OFF' }}",
+      },
+      problems: {
+        ...{
+          platform: "sensor",
+          unique_id: `${id}_fleet_problems`,
+          name: "Problems",
+          state_class: "measurement",
+          state_topic,
+        },
+        value_template: "{{ value_json.problems }}",
+      },
+    },
+  };
+}
+
+export function applicationDiscovery(fleet: string, version: string, workload: WorkloadTopic) {
+  const id = deviceId(fleet, workload);
+  const { namespace, name } = workload;
+  const topic = telemetryTopic(fleet, workload);
+  return {
+    device: {
+      identifiers: [id],
+      name: namespace === "default" ? name : `${namespace}/${name}`,
+      manufacturer: "Bramble",
+      model: "Application",
+      via_device: deviceId(fleet),
+    },
+    origin: { name: "Bramble", sw_version: version },
+    availability_topic: telemetryTopic(fleet, { about: "fleetAvailability" }),
+    components: {
+      state: {
+        ...{
+          platform: "sensor",
+          unique_id: `${id}_state`,
+          name: "State",
+          device_class: "enum",
+          options: verdictStates,
+        },
+        ...{ state_topic: topic, value_template: "{{ value_json.verdict.state }}" },
+        ...{ json_attributes_topic: topic, json_attributes_template: "{{ value_json.verdict | tojson }}" },
+      },
+    },
+  };
 }
 
 /** `metrics` says which sensors the board has; those that every board has are always there. */
-export function discoveryMessage(fleet: string, version: string, node: Node, metrics: NodeMetrics | undefined) {
+export function boardDiscovery(
+  fleet: string,
+  version: string,
+  node: Node,
+  { metrics, hasWill }: { readonly metrics: NodeMetrics | undefined; readonly hasWill: boolean },
+) {
+  const fleetAvailability = telemetryTopic(fleet, { about: "fleetAvailability" });
   const { name, labels } = node.metadata;
   const topic = (what: "availability" | "status" | "metrics") =>
     telemetryTopic(fleet, { about: "node", node: name, what });
@@ -30,7 +109,10 @@ export function discoveryMessage(fleet: string, version: string, node: Node, met
       sw_version: node.status.nodeInfo.kubeletVersion,
     },
     origin: { name: "Bramble", sw_version: version },
-    availability_topic: topic("availability"),
+    // On a user's own broker, the boards' last states stay when all voters are off.
+    ...(hasWill
+      ? { availability: [{ topic: topic("availability") }, { topic: fleetAvailability }], availability_mode: "all" }
+      : { availability_topic: topic("availability") }),
     components: {
       cpu: sensor("cpu", {
         ...percent,
@@ -74,6 +156,9 @@ function shareOf(field: "memory" | "disk"): string {
   return `{{ value_json.${field}.usedBytes / value_json.${field}.totalBytes * 100 }}`;
 }
 
-function deviceId(fleet: string, node: string): string {
-  return `bramble_${fleet}_${node}`;
+/** Home Assistant allows no dots. Names have no underscores, so different subjects have different ids. */
+function deviceId(fleet: string, subject?: string | WorkloadTopic): string {
+  const names =
+    typeof subject === "object" ? [subject.namespace, subject.resource, subject.name] : [subject ?? []].flat();
+  return ["bramble", fleet, ...names].join("_").replaceAll(".", "_");
 }

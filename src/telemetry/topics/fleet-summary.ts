@@ -1,11 +1,11 @@
 import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodReady } from "../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import { hostOf } from "../../lib/endpoint.ts";
 import type { FleetSummary } from "../../protocol/telemetry/fleet-summary.ts";
-import type { FleetView } from "./fleet-view.ts";
+import { isKnownToRun } from "../verdicts/judge.ts";
+import { type FleetView, isOfflineIn } from "./fleet-view.ts";
 
-export function fleetSummary(view: FleetView, pods: Iterable<Pod>): FleetSummary {
+export function fleetSummary(view: FleetView, pods: Iterable<Pod>, problems: number): FleetSummary {
   const { name, version, leadership, voters, nodes, presence } = view;
   return {
     name,
@@ -23,15 +23,16 @@ export function fleetSummary(view: FleetView, pods: Iterable<Pod>): FleetSummary
       ).length,
       offline: nodes.filter(({ metadata }) => presence(metadata.name).state === "offline").length,
     },
-    pods: podCounts(pods),
+    pods: podCounts(pods, isOfflineIn(view)),
+    problems,
   };
 }
 
-function podCounts(pods: Iterable<Pod>): FleetSummary["pods"] {
+function podCounts(pods: Iterable<Pod>, isOffline: (node: string) => boolean): FleetSummary["pods"] {
   const counts = { total: 0, ready: 0, failed: 0 };
   for (const pod of pods) {
     counts.total += 1;
-    if (isPodReady(pod)) counts.ready += 1;
+    if (isKnownToRun(pod, isOffline)) counts.ready += 1;
     if (pod.status.phase === "Failed") counts.failed += 1;
   }
   return counts;

@@ -28,4 +28,10 @@ export interface FleetView {
   readonly voters: readonly FleetVoter[];
   readonly nodes: readonly Node[];
   readonly presence: (node: string) => BoardPresence;
+  /** By this voter's clock, in milliseconds since 1970. */
+  readonly nowMs: number;
+}
+
+export function isOfflineIn({ presence }: Pick<FleetView, "presence">): (node: string) => boolean {
+  return (node) => presence(node).state === "offline";
 }

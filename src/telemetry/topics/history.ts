@@ -1,8 +1,13 @@
-/** The recent history of each board: one measurement a minute for an hour, in a voter's memory, for new readers. */
+/** The recent history of each board: a day of measurements in a voter's memory, for new readers. */
 import type { NodeHistory, NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
 
-const samplesMax = 60;
+type Sample = NodeHistory["samples"][number];
+
 const stepMs = 55_000;
+/** For so long each sample is kept; after that, the average of each period. */
+const recentSeconds = 60 * 60;
+const periodSeconds = 15 * 60;
+const keptSeconds = 24 * 60 * 60;
 
 /** The same history where the last sample is too recent. `heardMs` is by this voter's clock. */
 export function withMeasurement(
@@ -11,13 +16,30 @@ export function withMeasurement(
   heardMs: number,
 ): NodeHistory {
   const last = history?.samples.at(-1)?.[0];
-  if (history !== undefined && last !== undefined && heardMs - last * 1000 < stepMs) return history;
+  if (history !== undefined && last !== undefined && Math.abs(heardMs - last * 1000) < stepMs) return history;
   const memoryShare = memory.totalBytes === 0 ? 0 : memory.usedBytes / memory.totalBytes;
-  const sample: NodeHistory["samples"][number] = [
+  const sample: Sample = [
     Math.round(heardMs / 1000),
     cpuShare === undefined ? null : Math.round(cpuShare * 100),
     Math.round(memoryShare * 100),
     temperatureCelsius === undefined ? null : Math.round(temperatureCelsius),
   ];
-  return { samples: [...(history?.samples ?? []), sample].slice(-samplesMax) };
+  return { samples: [...thinned(history?.samples ?? [], sample[0]), sample] };
+}
+
+/** A period is averaged once, when all of it has left the recent time. */
+function thinned(samples: readonly Sample[], nowSeconds: number): Sample[] {
+  const kept = samples.filter(([seconds]) => seconds > nowSeconds - keptSeconds && seconds < nowSeconds);
+  const periods = Map.groupBy(kept, ([seconds]) => Math.floor(seconds / periodSeconds));
+  return Array.from(periods).flatMap(([period, all]) =>
+    all.length > 1 && (period + 1) * periodSeconds <= nowSeconds - recentSeconds ? [averageOf(all)] : all,
+  );
+}
+
+function averageOf(samples: readonly Sample[]): Sample {
+  const mean = (column: number) => {
+    const values = samples.flatMap((sample) => sample[column] ?? []);
+    return values.length === 0 ? null : Math.round(values.reduce((sum, value) => sum + value) / values.length);
+  };
+  return [mean(0) ?? 0, mean(1), mean(2) ?? 0, mean(3)];
 }

@@ -1,7 +1,6 @@
 import { type Pod, podStatusText, readyCount, restartCount } from "../../api/kinds/pod.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import { templateHashLabel } from "../../api/rules/deployment/names.ts";
+import { podOwner } from "../../api/rules/pod-owner.ts";
 import type { PodTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 
 export function podTelemetry(pod: Pod): PodTelemetry {
@@ -21,25 +20,6 @@ export function podTelemetry(pod: Pod): PodTelemetry {
     ...(owner !== undefined && { owner }),
     created: metadata.creationTimestamp ?? formatTime(0),
   };
-}
-
-const plurals: Readonly<Record<string, string>> = {
-  DaemonSet: "daemonsets",
-  StatefulSet: "statefulsets",
-  Job: "jobs",
-  ReplicaSet: "replicasets",
-};
-
-/** The workload that a person made: a ReplicaSet that is a Deployment's stands for that one. */
-export function podOwner(pod: Pod): { readonly resource: string; readonly name: string } | undefined {
-  const owner = controllerOf(pod);
-  const resource = owner === undefined ? undefined : plurals[owner.kind];
-  if (owner === undefined || resource === undefined) return undefined;
-  const suffix = `-${pod.metadata.labels?.[templateHashLabel] ?? ""}`;
-  if (resource === "replicasets" && suffix !== "-" && owner.name.endsWith(suffix)) {
-    return { resource: "deployments", name: owner.name.slice(0, -suffix.length) };
-  }
-  return { resource, name: owner.name };
 }
 
 /** The first that something has to say about what went wrong. */

@@ -11,11 +11,11 @@ import { controllerOf } from "../../api/meta/owner.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { nextTime } from "../../api/rules/cron-job/schedule-times.ts";
 import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
-import type { WorkloadTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 
-type Figures = Pick<WorkloadTelemetry, "desired" | "updated" | "ready" | "available">;
+type Figures = Pick<RolloutTelemetry, "desired" | "updated" | "ready" | "available">;
 
-export function deploymentTelemetry({ metadata, spec, status }: Deployment): WorkloadTelemetry {
+export function deploymentTelemetry({ metadata, spec, status }: Deployment): RolloutTelemetry {
   const figures = {
     desired: spec.replicas ?? 1,
     updated: status.updatedReplicas ?? 0,
@@ -38,7 +38,7 @@ function stuckReason(conditions: Deployment["status"]["conditions"]): string | u
   return reason === "ProgressDeadlineExceeded" ? "no further pod became ready within the progress deadline" : undefined;
 }
 
-export function statefulSetTelemetry({ metadata, spec, status }: StatefulSet): WorkloadTelemetry {
+export function statefulSetTelemetry({ metadata, spec, status }: StatefulSet): RolloutTelemetry {
   // Without an update under way no pod counts as updated, although all are.
   const isUpToDate = status.updateRevision === status.currentRevision;
   const figures = {
@@ -54,7 +54,7 @@ export function statefulSetTelemetry({ metadata, spec, status }: StatefulSet): W
 }
 
 /** `available` are the pods that ended well, of which `desired` must. */
-export function jobTelemetry(job: Job): WorkloadTelemetry {
+export function jobTelemetry(job: Job): RolloutTelemetry {
   const { metadata, spec, status } = job;
   const figures = {
     desired: spec.completions ?? spec.parallelism ?? 1,
@@ -77,7 +77,7 @@ export function cronJobTelemetry(
   { metadata, spec, status }: CronJob,
   nowMs: number,
   timeZones: TimeZones,
-): WorkloadTelemetry {
+): RolloutTelemetry {
   const active = status.active?.length ?? 0;
   const figures = { desired: active, updated: active, ready: active, available: active };
   const { timeZone, suspend } = spec;
@@ -102,7 +102,7 @@ function telemetry(
   pod: PodSpec,
   figures: Figures,
   complete: boolean,
-): WorkloadTelemetry {
+): RolloutTelemetry {
   return { uid, ...figures, complete, images: imagesOf(pod), created: creationTimestamp ?? formatTime(0) };
 }
 

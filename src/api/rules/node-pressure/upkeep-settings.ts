@@ -23,6 +23,8 @@ export interface UpkeepSettings {
   readonly systemReserved: { readonly memoryBytes: number; readonly storageBytes: number };
   /** Each container keeps two files of this size. */
   readonly containerLog: { readonly fileBytesMax: number };
+  /** The budget for the logs of containers that were removed; 0 bytes for none. */
+  readonly keptLogs: { readonly bytesMax: number; readonly ageMsMax: number };
 }
 
 const mebibyte = 1024 ** 2;
@@ -40,6 +42,7 @@ export const defaultUpkeep: UpkeepSettings = {
   // With the threshold of an eviction, 128Mi: as much as before there were evictions, so that pods still fit.
   systemReserved: { memoryBytes: 78 * mebibyte, storageBytes: 512 * mebibyte },
   containerLog: { fileBytesMax: 5_000_000 },
+  keptLogs: { bytesMax: 100_000_000, ageMsMax: 7 * 24 * 60 * 60_000 },
 };
 
 /** The amount that must be left of `total`. */

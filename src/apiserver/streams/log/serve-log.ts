@@ -2,7 +2,7 @@
 import { ApiError } from "../../../api/api-error.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import type { Clock } from "../../../lib/clock.ts";
-import type { BoardStream, BoardStreams } from "../../../protocol/board-stream.ts";
+import type { BoardStream, BoardStreams, StreamRequest } from "../../../protocol/board-stream.ts";
 import { asRefusal, boardRefusal } from "../board-refusal.ts";
 import { boardOf, containerStatus, findContainer } from "../find-container.ts";
 import type { FleetObjects } from "../fleet-objects.ts";
@@ -43,7 +43,16 @@ export async function openLog(
   const why = logRefusal(pod, container, options.previous);
   if (why !== undefined) throw ApiError.badRequest(why);
   const { uid = "" } = pod.metadata;
-  const request = { type: "log" as const, namespace, pod: name, uid, container, ...options };
+  return openBoardLog(boards, board, { type: "log", namespace, pod: name, uid, container, ...options }, signal);
+}
+
+/** The same, for a log that has been found. */
+export async function openBoardLog(
+  boards: BoardStreams,
+  board: string,
+  request: Extract<StreamRequest, { readonly type: "log" | "logRun" }>,
+  signal: AbortSignal,
+): Promise<(client: LogClient) => Promise<void>> {
   const stream = await boards.open(board, request, signal).catch((thrown: unknown) => {
     throw asRefusal(thrown);
   });
@@ -51,7 +60,7 @@ export async function openLog(
   signal.addEventListener("abort", () => stream.close(), { once: true });
   const chunks = stream.read(1)[Symbol.asyncIterator]();
   // A board without the log reports that before any data, so that the answer can still have an error code.
-  const first = options.follow ? undefined : await chunks.next();
+  const first = request.type === "log" && request.follow ? undefined : await chunks.next();
   if (first?.done === true) {
     const end = await stream.ended;
     if (end.type === "failed") throw boardRefusal(end);

@@ -1,20 +1,26 @@
 /** The board's pods: connects the agent to this machine's engine, disks and network, and measures the board. */
+
+import { join } from "node:path";
+import { systemLogDirectory } from "../../../agent/logs/log-links.ts";
+import { PodLogs } from "../../../agent/logs/pod-logs.ts";
 import type { ManifestSource, PodNetwork } from "../../../agent/ports.ts";
 import { startAgent } from "../../../agent/start-agent.ts";
 import type { BoardGauge } from "../../../agent/telemetry/ports.ts";
 import { MeasurementSender } from "../../../agent/telemetry/send-measurements.ts";
+import { VolumeGauge } from "../../../agent/telemetry/volume-gauge.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
 import { defaultStaticPodPath } from "../../../cli/cli-actions.ts";
 import { assert } from "../../../lib/assert.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import { dockerRuntime, dockerSocketPath } from "../../../platform/docker/docker-runtime.ts";
+import { dockerRuntime, dockerSocketPath, keptLogsDirectory } from "../../../platform/docker/docker-runtime.ts";
 import { serveLocalCommands } from "../../../platform/host/local-commands.ts";
 import { readBoardCapacity } from "../../../platform/host/measurements/board-capacity.ts";
 import { boardGauge } from "../../../platform/host/measurements/board-gauge.ts";
 import { boardMeter } from "../../../platform/host/measurements/board-meter.ts";
 import { boardMetrics } from "../../../platform/host/measurements/board-metrics.ts";
-import { readDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
+import { readDiskSpace, readLocalDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
+import { hardwareReader } from "../../../platform/host/measurements/hardware-reader.ts";
 import { podDialler } from "../../../platform/host/network/pod-dialler.ts";
 import { boardMounts } from "../../../platform/host/volumes/board-mounts.ts";
 import { cloneRepository, removeInterruptedClones } from "../../../platform/host/volumes/clone-repository.ts";
@@ -37,14 +43,21 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
   removeInterruptedClones().catch((thrown: unknown) =>
     log.warn("cannot remove interrupted Git clones from /var/tmp", { error: messageOf(thrown) }),
   );
+  const socketPath = dockerSocketPath(process.env);
+  const logs = new PodLogs({
+    ...{ ...context, runtime: dockerRuntime(socketPath), budget: context.upkeep.keptLogs },
+    ...{ linkDirectory: systemLogDirectory, findKeptDirectory: () => keptLogsDirectory(socketPath) },
+  });
+  const [hardware, keptLogs] = [hardwareReader(clock), () => logs.keptDirectory()];
   const agent = await startAgent(
     { ...context, log: log.with({ room: "agent" }) },
     {
       ...{ dataDir, cloneRepository, directoryUse, mounts: boardMounts, archiver: tarArchiver },
       ...{ nameResolution: found.nameResolution, unreachable: found.unreachable },
-      runtime: dockerRuntime(dockerSocketPath(process.env)),
+      runtime: logs.runtime,
+      dropKeptLogs: () => logs.dropKept(),
       network: networkAfterNames(context),
-      streams: { carrier: link, dialler: podDialler(clock), meter: boardMeter, metrics },
+      streams: { carrier: link, dialler: podDialler(clock), meter: boardMeter, metrics, hardware, keptLogs },
       manifests: manifestSources(board.staticPods),
       dataSpace: () => readDiskSpace(dataDir),
       boardCapacity: async () => readBoardCapacity(),
@@ -60,7 +73,7 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
   return {
     async stop() {
       stopping.abort(new Error("the board is stopping"));
-      await Promise.all([agent[Symbol.asyncDispose](), serving]);
+      await Promise.all([agent[Symbol.asyncDispose](), serving, logs.stop()]);
     },
   };
 }
@@ -101,8 +114,13 @@ function startMeasuring(context: BoardPartContext, gauge: BoardGauge, signal: Ab
   const intervalMs = board.telemetry.telemetryIntervalMs;
   if (intervalMs === 0) return;
   const mesh = meshGauge({ traffic: async () => (await found.network.value?.traffic().catch(() => [])) ?? [] });
+  const volumes = new VolumeGauge({
+    ...{ clock: context.clock, diskSpace: readLocalDiskSpace, directoryUse },
+    volumesDirectory: join(board.directory.path, "volumes"),
+    volumes: () => context.desired.slice.value.view.persistentVolumes.filter(({ status }) => status.phase === "Bound"),
+  });
   const measuring = new MeasurementSender(
-    { ...context, carrier: link, gauge, mesh, podCount: () => podCount(context), intervalMs },
+    { ...context, carrier: link, gauge, mesh, volumes, podCount: () => podCount(context), intervalMs },
     signal,
   );
   isConnected.subscribe((connected) => connected && measuring.homeFound());

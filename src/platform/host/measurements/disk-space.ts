@@ -1,5 +1,6 @@
-import { stat, statfs } from "node:fs/promises";
+import { readFile, stat, statfs } from "node:fs/promises";
 import type { DiskSpace } from "../../../agent/ports.ts";
+import { isBelow, isServed, parseMountTable } from "../volumes/mount-table.ts";
 
 /** Of the file system that holds `path`, as far as programs other than root's may fill it. */
 export async function readDiskSpace(path: string): Promise<DiskSpace> {
@@ -11,4 +12,15 @@ export async function readDiskSpace(path: string): Promise<DiskSpace> {
     freeBytes: bavail * bsize,
     ...(files > 0 && { inodes: { total: files, free: ffree } }),
   };
+}
+
+/** The same, but rejects for a device, and for a directory of a file server, which may never answer. */
+export async function readLocalDiskSpace(directory: string): Promise<DiskSpace> {
+  const table = parseMountTable(await readFile("/proc/self/mountinfo", "utf8"));
+  const isRemote = table.some(
+    (mount) => isServed(mount) && (mount.path === directory || isBelow(directory, mount.path)),
+  );
+  if (isRemote || !(await stat(directory)).isDirectory())
+    throw new Error(`${directory} is no directory on a disk of this board`);
+  return readDiskSpace(directory);
 }

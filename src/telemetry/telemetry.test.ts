@@ -12,7 +12,7 @@ import { SharedInformers } from "../client/shared-informers.ts";
 import { makeCronJob, makeDeployment } from "../client/testing/objects.ts";
 import { silentLogger } from "../lib/logger.ts";
 import { seededRandom } from "../lib/random.ts";
-import { startTelemetry } from "./start-telemetry.ts";
+import { Telemetry } from "./telemetry.ts";
 
 const ending = new AbortController();
 const placeOf = (name: string) => ({ name, namespace: "default" });
@@ -24,16 +24,10 @@ it("tells a workload again when its autoscaler changes, and when a CronJob runs 
   const environment = { clock, random: seededRandom(3), log: silentLogger };
   const informers = new SharedInformers(client, environment);
   const said = new Map<string, string | undefined>();
-  startTelemetry(
+  const telemetry = new Telemetry(
     {
       ...environment,
-      ...{ self: "b1.00000001", fleet: "home", version: "0.1.0", client, informers, homeAssistant: false },
-      outlet: {
-        hasReaders: true,
-        onReadersChange: () => {},
-        retain: (topic, payload) => void said.set(topic.replace("bramble/home/telemetry/v1/", ""), payload),
-        publish: () => {},
-      },
+      ...{ self: "b1.00000001", fleet: "home", version: "0.1.0", client, informers },
       boards: {
         onTelemetry: () => {},
         onWill: () => {},
@@ -47,6 +41,15 @@ it("tells a workload again when its autoscaler changes, and when a CronJob runs 
       onFactsChange: () => () => {},
     },
     ending.signal,
+  );
+  telemetry.outlets.add(
+    {
+      hasReaders: true,
+      onReadersChange: () => {},
+      retain: (topic, payload) => void said.set(topic.replace("bramble/home/telemetry/v1/", ""), payload),
+      publish: () => {},
+    },
+    { homeAssistant: false, hasWill: false },
   );
   void informers.run(ending.signal);
   const soon = (resource: string) =>

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { SharedOutlet } from "../platform/mqtt/shared/shared-outlet.ts";
-import { combinedOutlet } from "./combined-outlet.ts";
+import { BrokerOutlet } from "./broker-outlet.ts";
+import { Outlets } from "./outlets.ts";
 
 function publisher() {
   const said: string[] = [];
@@ -11,13 +11,13 @@ function publisher() {
 
 it("tells each place that is heard, each state once, and all of it again to one that begins to be heard", () => {
   const [first, second] = [publisher(), publisher()];
-  const [one, other] = [new SharedOutlet(first), new SharedOutlet(second)];
-  const all = combinedOutlet([one, other]);
+  const [one, other] = [new BrokerOutlet(first), new BrokerOutlet(second)];
   const heard: boolean[] = [];
-  all.onReadersChange((hasReaders) => {
-    heard.push(hasReaders);
-    if (hasReaders) all.retain("fleet", "well");
+  const all: Outlets = new Outlets((begins) => {
+    heard.push(all.hasReaders);
+    if (begins) all.retain("fleet", "well");
   });
+  for (const outlet of [one, other]) all.add(outlet, { homeAssistant: false, hasWill: false });
   all.retain("fleet", "nobody hears");
   one.setSpeaking(true);
   all.retain("fleet", "well");
@@ -28,6 +28,6 @@ it("tells each place that is heard, each state once, and all of it again to one 
   all.retain("fleet", "ill");
   other.setSpeaking(false);
   expect(first.said).toEqual(["fleet well", "events news", "fleet"]);
-  expect(second.said).toEqual(["fleet well", "fleet", "fleet well", "fleet ill"]);
+  expect(second.said).toEqual(["fleet well", "fleet", "fleet ill"]);
   expect(heard).toEqual([true, true, true, false]);
 });

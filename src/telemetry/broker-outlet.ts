@@ -1,13 +1,13 @@
-/** Publishes the public topics on a shared broker. Only the leader publishes there. */
-import type { TelemetryOutlet } from "../../../telemetry/ports.ts";
+/** Publishes the public topics on a broker that is not a voter's own: a shared one, or a user's. */
+import type { TelemetryOutlet } from "./ports.ts";
 
 export interface RetainedPublisher {
-  /** Publishes a retained message, which replaces the previous one. An empty payload deletes it. */
+  /** An empty payload deletes the retained message. */
   publishRetained(topic: string, payload: Uint8Array): void;
-  publish(topic: string, payload: Uint8Array): boolean;
+  publish(topic: string, payload: Uint8Array): void;
 }
 
-export class SharedOutlet implements TelemetryOutlet {
+export class BrokerOutlet implements TelemetryOutlet {
   readonly #publisher: RetainedPublisher;
   readonly #handlers: ((hasReaders: boolean) => void)[] = [];
   readonly #retained = new Map<string, string>();
@@ -17,7 +17,7 @@ export class SharedOutlet implements TelemetryOutlet {
     this.#publisher = publisher;
   }
 
-  /** True while this voter publishes here. A shared broker does not tell whether anybody subscribes. */
+  /** True while this voter publishes here. Such a broker does not tell whether anybody subscribes. */
   get hasReaders(): boolean {
     return this.#hasReaders;
   }
@@ -33,6 +33,11 @@ export class SharedOutlet implements TelemetryOutlet {
     // The next publisher sends every topic again, and so does this one when it returns.
     this.#retained.clear();
     for (const handler of this.#handlers) handler(isSpeaking);
+  }
+
+  /** Whether this voter has published the topic since it began to. */
+  has(topic: string): boolean {
+    return this.#retained.has(topic);
   }
 
   retain(topic: string, payload: string | undefined): void {

@@ -1,0 +1,75 @@
+/**
+ * The logs of removed containers: hard links to the engine's files, so that no line is written twice. Their names say all
+ * that is known of them: `<namespace>/<resource>/<workload>/<pod>/<container>_<run>_<start>_<end>_<exit code>_<part>.log`.
+ */
+import { link, mkdir, readdir, stat } from "node:fs/promises";
+import { dirname, join, relative } from "node:path";
+import type { PodOwner } from "../../api/rules/pod-owner.ts";
+import { hasErrorCode } from "../../lib/errors.ts";
+import type { BoardRun } from "../../protocol/log-runs.ts";
+import type { LoggedContainer } from "./logged-container.ts";
+
+export interface KeptFile extends BoardRun {
+  readonly path: string;
+  readonly namespace: string;
+  readonly owner: PodOwner;
+}
+
+export interface SizedFile extends KeptFile {
+  readonly bytes: number;
+  /** When its container was removed. */
+  readonly keptMs: number;
+}
+
+/** Even a short log takes a block, and its pod's directory another one. */
+const overheadBytes = 8 * 1024;
+
+/** Part 0 has the lines before those of part 1. */
+export function keptPath(root: string, logged: LoggedContainer, part: 0 | 1, nowMs: number): string {
+  const { namespace, owner, pod, container, run, startMs, endMs = nowMs, exitCode = "" } = logged;
+  const name = [container, run, Math.round(startMs), Math.round(endMs), exitCode, part].join("_");
+  return join(root, namespace, owner.resource, owner.name, pod, `${name}.log`);
+}
+
+/** Resolves with the bytes that are kept now. An empty or missing file is not kept. */
+export async function keepFile(source: string, target: string): Promise<number> {
+  const { size = 0 } = (await stat(source).catch(() => undefined)) ?? {};
+  if (size === 0) return 0;
+  await mkdir(dirname(target), { recursive: true, mode: 0o700 });
+  await link(source, target).catch((thrown: unknown) => {
+    if (!hasErrorCode(thrown, "EEXIST")) throw thrown;
+  });
+  return size + overheadBytes;
+}
+
+/** Of one namespace, or of all. The parts of a run are in their order. */
+export async function keptFiles(root: string, namespace = ""): Promise<KeptFile[]> {
+  if (!/^[a-z0-9-]*$/.test(namespace)) return [];
+  const entries = await readdir(join(root, namespace), { recursive: true, withFileTypes: true }).catch(
+    (thrown: unknown) => {
+      if (hasErrorCode(thrown, "ENOENT")) return [];
+      throw thrown;
+    },
+  );
+  const paths = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
+  return paths.sort().flatMap((path) => parsePath(root, path) ?? []);
+}
+
+export async function withSizes(files: readonly KeptFile[]): Promise<SizedFile[]> {
+  const sized: SizedFile[] = [];
+  for (const file of files) {
+    const found = await stat(file.path).catch(() => undefined);
+    if (found !== undefined) sized.push({ ...file, bytes: found.size + overheadBytes, keptMs: found.ctimeMs });
+  }
+  return sized;
+}
+
+function parsePath(root: string, path: string): KeptFile | undefined {
+  const [namespace = "", resource = "", name = "", pod = "", file = ""] = relative(root, path).split("/");
+  const [, container, run = "", start, end, code] = /^([^_]+)_(\w{12})_(\d+)_(\d+)_(-?\d*)_[01]\.log$/.exec(file) ?? [];
+  if (container === undefined) return undefined;
+  return {
+    ...{ path, namespace, owner: { resource, name }, pod, container, run, startMs: Number(start), endMs: Number(end) },
+    ...(code !== "" && { exitCode: Number(code) }),
+  };
+}

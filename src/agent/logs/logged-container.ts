@@ -1,0 +1,34 @@
+/** A container of a pod, as far as the names of its log's files and links need it. */
+import type { PodOwner } from "../../api/rules/pod-owner.ts";
+import type { BoardRun } from "../../protocol/log-runs.ts";
+import { label } from "../pod/observed-pod.ts";
+import type { RuntimeContainer } from "../ports.ts";
+
+export interface LoggedContainer extends BoardRun {
+  readonly id: string;
+  readonly namespace: string;
+  readonly podUid: string;
+  /** The pod itself if it has no workload. */
+  readonly owner: PodOwner;
+  readonly attempt: string;
+  readonly logFile: string | undefined;
+}
+
+/** No name that the API accepts has a slash or an underscore, or begins with a dot. */
+const fileName = /^[a-z0-9][a-z0-9.-]*$/i;
+
+/** Undefined for a sandbox, for a container that has never run, and for one whose labels are no names. */
+export function loggedContainer(container: RuntimeContainer): LoggedContainer | undefined {
+  const { id, labels, state, startedAtMs: startMs, finishedAtMs, exitCode, logFile } = container;
+  const [namespace = "", pod = "", podUid = "", name = "", attempt = ""] = [
+    ...[label.namespace, label.pod, label.uid, label.container, label.attempt],
+  ].map((key) => labels[key]);
+  const [resource = "pods", owner = pod] = labels[label.workload]?.split("/") ?? [];
+  const areNames = [namespace, pod, podUid, name, attempt, resource, owner].every((text) => fileName.test(text));
+  if (!areNames || startMs === undefined) return undefined;
+  return {
+    ...{ id, run: id.slice(0, 12), namespace, pod, podUid, container: name, attempt, logFile, startMs },
+    owner: { resource, name: owner },
+    ...(state === "exited" && { endMs: finishedAtMs ?? startMs, exitCode }),
+  };
+}

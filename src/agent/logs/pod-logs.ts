@@ -1,0 +1,174 @@
+/** The part of a board that links containers' logs for collectors, and keeps them within a budget when containers go. */
+import { createWriteStream } from "node:fs";
+import { mkdir, rm } from "node:fs/promises";
+import { dirname } from "node:path";
+import { pipeline } from "node:stream/promises";
+import type { UpkeepSettings } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
+import { Semaphore } from "../../lib/semaphore.ts";
+import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
+import { label } from "../pod/observed-pod.ts";
+import type { Runtime } from "../ports.ts";
+import { keepFile, keptFiles, keptPath, withSizes } from "./kept-files.ts";
+import { linkLog, removeDeadLinks, removeIfEmpty, unlinkLog } from "./log-links.ts";
+import { type LoggedContainer, loggedContainer } from "./logged-container.ts";
+import { beyondBudget } from "./plan.ts";
+
+export interface PodLogsOptions extends PartContext {
+  readonly runtime: Runtime;
+  readonly budget: UpkeepSettings["keptLogs"];
+  /** `/var/log` */
+  readonly linkDirectory: string;
+  /** On the engine's file system. Throws `RuntimeUnavailableError`. */
+  readonly findKeptDirectory: () => Promise<string>;
+}
+
+/** Looking at all kept files takes a while on a card, so old ones go in batches. */
+const sweepMsMin = 60 * 60_000;
+const sweepMsMax = 24 * 60 * 60_000;
+/** Of the budget: room that a sweep leaves, so that not every further log needs one. */
+const spareShare = 0.1;
+const copyMsMax = 30_000;
+
+export class PodLogs {
+  /** The engine as the agent uses it: starting and removing a container also sees to its log. */
+  readonly runtime: Runtime;
+  readonly #options: PodLogsOptions;
+  readonly #loop: PartLoop;
+  /** One change of files at a time: directories are removed when they are empty. */
+  readonly #turns = new Semaphore(1);
+  #keptDirectory: string | undefined;
+  #areLinked = false;
+  #keptBytes = 0;
+
+  constructor(options: PodLogsOptions) {
+    const { runtime } = options;
+    this.#options = options;
+    this.runtime = {
+      ...runtime,
+      start: (id) => runtime.start(id).then(() => this.#started(id)),
+      remove: (id) => this.#removing(id).then(() => runtime.remove(id)),
+    };
+    this.#loop = new PartLoop(
+      {
+        name: "logs",
+        failure: {
+          reason: "LogsNotKept",
+          message: "pods' logs cannot be linked in /var/log or kept within their budget",
+          remedy: "check that /var/log and the engine's disk are writable and not full",
+          condition: "Degraded",
+        },
+        isReportedElsewhere: isEngineAway,
+        reconcileMsMax: slowDiskMs,
+        reconcile: () => this.#reconcile(),
+      },
+      options,
+    );
+    this.#loop.wake();
+  }
+
+  async keptDirectory(): Promise<string> {
+    this.#keptDirectory ??= await this.#options.findKeptDirectory();
+    return this.#keptDirectory;
+  }
+
+  /** For a disk so full that pods would be evicted. */
+  async dropKept(): Promise<void> {
+    if (this.#keptBytes === 0) return;
+    const directory = await this.keptDirectory();
+    await this.#turns.run(() => rm(directory, { recursive: true, force: true }));
+    this.#keptBytes = 0;
+    this.#options.log.info("removed the logs of deleted pods because the disk is full");
+  }
+
+  stop(): Promise<void> {
+    return this.#loop.stop();
+  }
+
+  async #reconcile(): Promise<Outcome> {
+    const { runtime, linkDirectory } = this.#options;
+    const outcome = await this.#sweep();
+    if (this.#areLinked) return outcome;
+    await this.#turns.run(async () => {
+      const all = (await runtime.list(label.uid)).flatMap((container) => loggedContainer(container) ?? []);
+      await removeDeadLinks(linkDirectory);
+      for (const container of all) await linkLog(linkDirectory, container);
+      this.#areLinked = true;
+    });
+    return outcome;
+  }
+
+  async #sweep(): Promise<Outcome> {
+    const { budget, clock } = this.#options;
+    const root = await this.keptDirectory();
+    return this.#turns.run(async () => {
+      const files = await withSizes(await keptFiles(root));
+      const surplus = new Set(
+        beyondBudget(files, { ...budget, bytesMax: budget.bytesMax * (1 - spareShare) }, clock.nowMs()),
+      );
+      for (const { path } of surplus) {
+        await rm(path, { force: true });
+        await removeIfEmpty(dirname(path), 4);
+      }
+      const left = files.filter((file) => !surplus.has(file));
+      this.#keptBytes = left.reduce((sum, { bytes }) => sum + bytes, 0);
+      const dueMs = left.reduce(
+        (first, { keptMs }) => Math.min(first, keptMs + budget.ageMsMax - clock.nowMs()),
+        sweepMsMax,
+      );
+      return left.length === 0 ? {} : { againMs: Math.max(dueMs, Math.min(sweepMsMin, budget.ageMsMax)) };
+    });
+  }
+
+  /** Never rejects: the container runs. */
+  async #started(id: string): Promise<void> {
+    try {
+      const container = await this.#find(id);
+      if (container !== undefined) await this.#turns.run(() => linkLog(this.#options.linkDirectory, container));
+    } catch {
+      // The loop tries again, and reports the cause.
+      this.#areLinked = false;
+      this.#loop.wake();
+    }
+  }
+
+  /** Rejects only while the engine is away: a log that cannot be kept must not keep its container. */
+  async #removing(id: string): Promise<void> {
+    const { budget, linkDirectory, log } = this.#options;
+    const container = await this.#find(id);
+    if (container === undefined) return;
+    const root = await this.keptDirectory();
+    const before = this.#keptBytes;
+    await this.#turns.run(async () => {
+      await unlinkLog(linkDirectory, container).catch(() => {});
+      if (budget.bytesMax === 0) return;
+      await this.#keep(root, container).catch((thrown: unknown) =>
+        log.warn("cannot keep the log of a removed container", { pod: container.pod, error: messageOf(thrown) }),
+      );
+    });
+    // The first kept log also starts the timer of its age.
+    if (this.#keptBytes > budget.bytesMax || (before === 0 && this.#keptBytes > 0)) this.#loop.wake();
+  }
+
+  async #keep(root: string, container: LoggedContainer): Promise<void> {
+    const { logFile, id } = container;
+    const pathOf = (part: 0 | 1) => keptPath(root, container, part, this.#options.clock.nowMs());
+    if (logFile !== undefined) {
+      this.#keptBytes += (await keepFile(`${logFile}.1`, pathOf(0))) + (await keepFile(logFile, pathOf(1)));
+      return;
+    }
+    // Containers of an earlier release have a format that only the engine reads.
+    const { asJsonLog } = await import("./json-log.ts");
+    const [path, all] = [pathOf(1), { follow: false, timestamps: true, tailLines: undefined, sinceMs: undefined }];
+    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    const file = createWriteStream(path, { mode: 0o600 });
+    await pipeline(asJsonLog(this.#options.runtime.logs(id, all, AbortSignal.timeout(copyMsMax))), file);
+    this.#keptBytes += file.bytesWritten;
+  }
+
+  async #find(id: string): Promise<LoggedContainer | undefined> {
+    const container = await this.#options.runtime.inspect(id);
+    return container && loggedContainer(container);
+  }
+}

@@ -1,0 +1,89 @@
+/** How much the board's persistent volumes hold. Files are counted only after the disk has changed enough to matter. */
+import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
+import { quantityValue } from "../../api/meta/quantity.ts";
+import { type Clock, endsWithin } from "../../lib/clock.ts";
+import type { VolumeUse } from "../../protocol/telemetry/carriers.ts";
+import type { DiskSpace, DiskUse } from "../ports.ts";
+import { ownDirectory } from "../volumes/persistent-volume.ts";
+
+export interface VolumeGaugeOptions {
+  readonly clock: Clock;
+  readonly volumes: () => readonly PersistentVolume[];
+  /** `<data directory>/volumes` */
+  readonly volumesDirectory: string;
+  /** Rejects for what is no directory on a disk of this board. */
+  readonly diskSpace: (directory: string) => Promise<DiskSpace>;
+  readonly directoryUse: (directory: string) => Promise<DiskUse>;
+}
+
+interface Count {
+  readonly usedBytes: number;
+  /** Of its file system, when it was counted. */
+  readonly freeBytes: number;
+  readonly atMs: number;
+  readonly durationMs: number;
+}
+
+/** A change of the disk by less than this share of a volume's size cannot have changed the volume by more. */
+const changeShare = 0.02;
+/** Counting takes at most a hundredth of the time, however many files there are. */
+const pauseFactor = 100;
+/** One volume may have grown by as much as something else has shrunk. */
+const countMsMax = 60 * 60_000;
+/** The other measurements wait no longer. */
+const waitMsMax = 2_000;
+
+export class VolumeGauge {
+  readonly #options: VolumeGaugeOptions;
+  #counts = new Map<string, Count>();
+  #uses: readonly VolumeUse[] = [];
+  #measuring: Promise<void> | undefined;
+
+  constructor(options: VolumeGaugeOptions) {
+    this.#options = options;
+  }
+
+  /** A count that takes long shows in a later reading. */
+  async read(): Promise<readonly VolumeUse[]> {
+    if (this.#options.volumes().length === 0) return [];
+    this.#measuring ??= this.#measureAll().finally(() => {
+      this.#measuring = undefined;
+    });
+    await endsWithin(this.#options.clock, waitMsMax, this.#measuring);
+    return this.#uses;
+  }
+
+  async #measureAll(): Promise<void> {
+    const counts = new Map<string, Count>();
+    const uses: VolumeUse[] = [];
+    for (const volume of this.#options.volumes()) {
+      const { metadata, spec } = volume;
+      const path = ownDirectory(volume, this.#options.volumesDirectory) ?? spec.local?.path ?? spec.hostPath?.path;
+      // A directory is made when its first pod starts.
+      const space = path === undefined ? undefined : await this.#options.diskSpace(path).catch(() => undefined);
+      if (path === undefined || space === undefined) continue;
+      const known = this.#counts.get(metadata.name);
+      const sizeBytes = quantityValue(spec.capacity?.["storage"] ?? "0");
+      const count =
+        known !== undefined && this.#holds(known, space, sizeBytes) ? known : await this.#count(path, space);
+      counts.set(metadata.name, count);
+      uses.push({ volume: metadata.name, usedBytes: count.usedBytes, freeBytes: space.freeBytes });
+    }
+    this.#counts = counts;
+    this.#uses = uses;
+  }
+
+  #holds(count: Count, { freeBytes }: DiskSpace, sizeBytes: number): boolean {
+    const ageMs = this.#options.clock.monotonicMs() - count.atMs;
+    const changeBytes = Math.abs(freeBytes - count.freeBytes);
+    if (changeBytes === 0 || ageMs < count.durationMs * pauseFactor) return true;
+    return changeBytes < sizeBytes * changeShare && ageMs < countMsMax;
+  }
+
+  async #count(path: string, { freeBytes }: DiskSpace): Promise<Count> {
+    const { clock, directoryUse } = this.#options;
+    const atMs = clock.monotonicMs();
+    const { bytes } = await directoryUse(path);
+    return { usedBytes: bytes, freeBytes, atMs, durationMs: clock.monotonicMs() - atMs };
+  }
+}

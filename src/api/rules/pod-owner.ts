@@ -1,0 +1,29 @@
+/** The workload that a pod belongs to. */
+import type { ApiObject } from "../meta/object-meta.ts";
+import { controllerOf } from "../meta/owner.ts";
+import { templateHashLabel } from "./deployment/names.ts";
+
+export interface PodOwner {
+  /** `deployments` */
+  readonly resource: string;
+  readonly name: string;
+}
+
+const plurals: ReadonlyMap<string, string> = new Map([
+  ["DaemonSet", "daemonsets"],
+  ["StatefulSet", "statefulsets"],
+  ["Job", "jobs"],
+  ["ReplicaSet", "replicasets"],
+]);
+
+/** The workload that a person made: a ReplicaSet that is a Deployment's stands for that one. */
+export function podOwner(pod: ApiObject): PodOwner | undefined {
+  const owner = controllerOf(pod);
+  const resource = plurals.get(owner?.kind ?? "");
+  if (owner === undefined || resource === undefined) return undefined;
+  const suffix = `-${pod.metadata.labels?.[templateHashLabel] ?? ""}`;
+  if (resource === "replicasets" && suffix !== "-" && owner.name.endsWith(suffix)) {
+    return { resource: "deployments", name: owner.name.slice(0, -suffix.length) };
+  }
+  return { resource, name: owner.name };
+}

@@ -1,0 +1,107 @@
+/** The addresses at which Services and Ingresses are reached from outside the fleet, as URLs. */
+
+interface BalancerStatus {
+  readonly loadBalancer: {
+    readonly ingress?:
+      | readonly { readonly ip?: string | undefined; readonly hostname?: string | undefined }[]
+      | undefined;
+  };
+}
+
+/** The dashboard does not load the kinds' schemas, so these name only the fields that are read. */
+interface ReachedService {
+  readonly spec: {
+    readonly externalIPs?: readonly string[] | undefined;
+    readonly ports?: readonly (NamedPort & { readonly nodePort?: number | undefined })[] | undefined;
+  };
+  readonly status: BalancerStatus;
+}
+
+interface Backend {
+  readonly service?: { readonly name: string } | undefined;
+}
+
+interface ReachedIngress {
+  readonly spec: {
+    readonly defaultBackend?: Backend | undefined;
+    readonly tls?: readonly { readonly hosts?: readonly string[] | undefined }[] | undefined;
+    readonly rules?: readonly IngressRule[] | undefined;
+  };
+  readonly status: BalancerStatus;
+}
+
+interface IngressRule {
+  readonly host?: string | undefined;
+  readonly http?:
+    | { readonly paths: readonly { readonly path?: string | undefined; readonly backend: Backend }[] }
+    | undefined;
+}
+
+interface NamedPort {
+  readonly port: number;
+  readonly name?: string | undefined;
+  readonly protocol?: string | undefined;
+  readonly appProtocol?: string | undefined;
+}
+
+/** Usual ports of SSH, mail, DNS, file servers, MQTT and databases, which no browser opens. */
+const otherPorts: ReadonlySet<number> = new Set([
+  21, 22, 25, 53, 139, 143, 445, 465, 554, 587, 853, 993, 1883, 2049, 3306, 5432, 5672, 6379, 8883, 11211, 27017,
+]);
+
+/** `board` is the address of a board, for node ports. */
+export function serviceUrls({ spec, status }: ReachedService, board: string | undefined): string[] {
+  const { ip, hostname } = status.loadBalancer.ingress?.[0] ?? {};
+  const own = ip ?? hostname ?? spec.externalIPs?.[0];
+  return (spec.ports ?? []).flatMap((port) => {
+    if (own !== undefined) return [portUrl(own, port.port, port)];
+    return board !== undefined && port.nodePort ? [portUrl(board, port.nodePort, port)] : [];
+  });
+}
+
+/** Of the routes to the Services that `isWanted`. None while no board serves the Ingress. */
+export function ingressUrls(
+  { spec, status }: ReachedIngress,
+  isWanted: (service: string) => boolean,
+  ports: { readonly http: number; readonly https: number } = { http: 80, https: 443 },
+): string[] {
+  const { ip, hostname } = status.loadBalancer.ingress?.[0] ?? {};
+  const address = ip ?? hostname;
+  if (address === undefined) return [];
+  const routes = [
+    ...(spec.rules ?? []).flatMap(({ host, http }) => (http?.paths ?? []).map((route) => ({ host, ...route }))),
+    ...(spec.defaultBackend === undefined ? [] : [{ host: undefined, path: "/", backend: spec.defaultBackend }]),
+  ];
+  return routes
+    .filter(({ host, backend }) => isWanted(backend.service?.name ?? "") && host?.startsWith("*") !== true)
+    .map(({ host, path = "" }) => {
+      const isSecure = spec.tls?.some(({ hosts = [] }) => hosts.some((name) => covers(name, host))) === true;
+      const scheme = isSecure ? "https" : "http";
+      // Of a pattern, the literal beginning.
+      const [literal = ""] = /^\/[\w\-./~%]*?(?=$|\.?[^\w\-./~%])/.exec(path) ?? [];
+      return urlOf(scheme, host ?? address, ports[scheme]) + (literal === "/" ? "" : literal);
+    });
+}
+
+/** `port` is the one to connect to; `named` tells the protocol. */
+export function portUrl(host: string, port: number, named: NamedPort): string {
+  return urlOf(schemeOf(named), host, port);
+}
+
+function covers(name: string, host: string | undefined): boolean {
+  return name === host || name === host?.replace(/^[^.]+/, "*");
+}
+
+function schemeOf({ port, name = "", protocol = "TCP", appProtocol = "" }: NamedPort): string {
+  if (protocol !== "TCP") return protocol.toLowerCase();
+  const words = `${appProtocol} ${name}`.toLowerCase();
+  if (/https|websecure/.test(words)) return "https";
+  if (/http|web|\bui\b/.test(words)) return "http";
+  if (port === 443 || port === 8443) return "https";
+  return appProtocol !== "" || otherPorts.has(port) ? "tcp" : "http";
+}
+
+function urlOf(scheme: string, host: string, port: number): string {
+  const isUsual = (scheme === "http" && port === 80) || (scheme === "https" && port === 443);
+  return `${scheme}://${host.includes(":") ? `[${host}]` : host}${isUsual ? "" : `:${port}`}`;
+}

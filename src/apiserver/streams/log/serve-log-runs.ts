@@ -1,0 +1,78 @@
+/** `/bramble/v1/namespaces/<namespace>/logs`: asks the boards which logs they have, also of deleted pods, and reads one. */
+import type { ServerResponse } from "node:http";
+import { z } from "zod";
+import { ApiError } from "../../../api/api-error.ts";
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { inParallel } from "../../../lib/in-parallel.ts";
+import {
+  boardRunsSchema,
+  type LogRun,
+  type LogRuns,
+  type RunFilter,
+  runFilterSchema,
+  runsMax,
+} from "../../../protocol/log-runs.ts";
+import { apiReply, type HttpReply } from "../../http/send-reply.ts";
+import { readAnswer } from "../read-answer.ts";
+import { httpLogClient } from "./log-clients.ts";
+import { type LogSources, openBoardLog } from "./serve-log.ts";
+
+/** A voter has 128 streams for all of its clients. */
+const boardsAtOnce = 16;
+/** A card may have ten thousand files to list. */
+const listMsMax = 10_000;
+
+const nodesSchema = z.object({ items: z.array(z.object({ metadata: z.object({ name: z.string() }) })) });
+const readSchema = z.object({
+  ...{ node: z.string().max(253), run: z.string().max(64), pod: z.string().max(253) },
+  timestamps: z.stringbool().default(false),
+  tailLines: z.coerce.number().int().nonnegative().optional(),
+  sinceMs: z.coerce.number().optional(),
+});
+
+/** Throws `ApiError`. */
+export async function serveLogRuns(
+  sources: LogSources,
+  namespace: string,
+  query: Readonly<Record<string, string | undefined>>,
+  { response, signal }: { readonly response: ServerResponse; readonly signal: AbortSignal },
+): Promise<HttpReply | (() => Promise<void>)> {
+  if (query["run"] === undefined)
+    return apiReply(200, await listRuns(sources, namespace, parsed(runFilterSchema, query), signal));
+  const { node, ...asked } = parsed(readSchema, query);
+  const write = await openBoardLog(sources.boards, node, { type: "logRun", namespace, ...asked }, signal);
+  return () => write(httpLogClient(response));
+}
+
+async function listRuns(
+  { objects, boards }: LogSources,
+  namespace: string,
+  filter: RunFilter,
+  signal: AbortSignal,
+): Promise<LogRuns> {
+  const { items } = nodesSchema.parse(await objects.list(nodeResource, "", {}, signal));
+  let runs: LogRun[] = [];
+  const missing: string[] = [];
+  await inParallel(items, boardsAtOnce, async ({ metadata: { name: node } }) => {
+    signal.throwIfAborted();
+    try {
+      const answer = await readAnswer(
+        boards,
+        node,
+        { type: "logRuns", namespace, filter },
+        { signal, answerMsMax: listMsMax },
+      );
+      const found = boardRunsSchema.parse(JSON.parse(answer.toString())).map((run) => ({ ...run, node }));
+      runs = [...runs, ...found].sort((one, other) => one.startMs - other.startMs).slice(-runsMax - 1);
+    } catch {
+      missing.push(node);
+    }
+  });
+  return { runs: runs.slice(-runsMax), missing: missing.sort(), isCut: runs.length > runsMax };
+}
+
+function parsed<T>(schema: z.ZodType<T>, query: unknown): T {
+  const { data, error } = schema.safeParse(query);
+  if (data !== undefined) return data;
+  throw ApiError.badRequest(`the parameter ${error?.issues[0]?.path.join(".")} is missing or invalid`);
+}

@@ -1,0 +1,39 @@
+/** Asks a board for something that it answers with one text. */
+import type { BoardStreams, StreamRequest } from "../../protocol/board-stream.ts";
+import { asRefusal, boardRefusal, refusal } from "./board-refusal.ts";
+
+const answerBytesMax = 1024 * 1024;
+
+/** Throws `ApiError`: 503 for a board that is away, 504 for one that does not answer in time. */
+export async function readAnswer(
+  boards: BoardStreams,
+  node: string,
+  request: StreamRequest,
+  { signal, answerMsMax = 5_000 }: { readonly signal: AbortSignal | undefined; readonly answerMsMax?: number },
+): Promise<Buffer> {
+  const deadline = AbortSignal.timeout(answerMsMax);
+  try {
+    const stream = await boards.open(
+      node,
+      request,
+      signal === undefined ? deadline : AbortSignal.any([signal, deadline]),
+    );
+    try {
+      const parts: Uint8Array[] = [];
+      let bytes = 0;
+      for await (const part of stream.read(1)) {
+        bytes += part.byteLength;
+        if (bytes > answerBytesMax) throw refusal(502, "BadGateway", `the answer of ${node} is too large`);
+        parts.push(part);
+      }
+      const end = await stream.ended;
+      if (end.type === "failed") throw boardRefusal(end);
+      return Buffer.concat(parts);
+    } finally {
+      stream.close();
+    }
+  } catch (thrown) {
+    if (deadline.aborted) throw refusal(504, "Timeout", `${node} did not answer within ${answerMsMax / 1000} s`);
+    throw asRefusal(thrown);
+  }
+}

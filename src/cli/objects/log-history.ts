@@ -1,0 +1,157 @@
+/** `bramble logs` for pods that are gone, and with `--history`: the logs of many runs on many boards, in the order of time. */
+import { isNotFound } from "../../client/refusal.ts";
+import { messageOf, UsageError } from "../../lib/errors.ts";
+import { type LogRun, logRunsPath, logRunsSchema, type RunFilter, runsMax } from "../../protocol/log-runs.ts";
+import type { LogsFlags } from "./logs-command.ts";
+import type { ObjectSession } from "./object-session.ts";
+import { parseTarget } from "./targets.ts";
+
+export interface HistoryFlags extends LogsFlags {
+  readonly history: boolean;
+  /** Milliseconds before now. */
+  readonly until?: number;
+}
+
+interface Line {
+  /** RFC 3339 in UTC with nine digits, which sorts as text. */
+  readonly time: string;
+  readonly text: string;
+  readonly run: LogRun;
+}
+
+/** A voter has 128 streams for all of its clients. More runs at one time are printed one after the other. */
+const openMax = 32;
+const chunkLength = 32 * 1024;
+
+/** The runs that the boards have of a pod or workload, the oldest first. Says on standard error which ones may be missing. */
+export async function findRuns(session: ObjectSession, word: string, flags: HistoryFlags): Promise<readonly LogRun[]> {
+  const { io, namespace = "" } = session;
+  const { kind, name } = parseTarget(session.kinds, word.includes("/") ? [word] : ["pods", word]);
+  const filter: RunFilter = {
+    ...(kind.plural === "pods" ? { pod: name } : { resource: kind.plural, name }),
+    ...period(session, flags),
+  };
+  const answer = await session.ask({ method: "GET", path: logRunsPath(namespace), query: queryOf(filter) });
+  const { runs, missing, isCut } = logRunsSchema.parse(answer);
+  if (missing.length > 0)
+    io.err(`warning: logs on ${missing.join(", ")} are missing: offline, or of an earlier release\n`);
+  if (isCut) io.err(`warning: these are the last ${runsMax} runs: choose earlier ones with --until\n`);
+  const wanted = runs.filter(({ container }) => flags.container === undefined || container === flags.container);
+  if (flags.history) return wanted;
+  // As for a pod that exists: its last container, or the one before.
+  const last = wanted.at(-1);
+  const ofLastPod = Map.groupBy(
+    wanted.filter(({ pod }) => pod === last?.pod),
+    ({ container }) => container,
+  );
+  return Array.from(ofLastPod.values()).flatMap((all) => all.at(flags.previous ? -2 : -1) ?? []);
+}
+
+export function requireHistoryFlags(word: string | undefined, { follow, previous, selector }: HistoryFlags): string {
+  if (follow || previous || selector !== undefined)
+    throw new UsageError("--history and --until do not go with --follow, --previous or --selector");
+  if (word === undefined)
+    throw new UsageError("name a pod or a workload, as in `bramble logs --history deployment/web`");
+  return word;
+}
+
+/** `--tail` counts for each run. */
+export async function printRuns(session: ObjectSession, runs: readonly LogRun[], flags: HistoryFlags): Promise<void> {
+  const { untilMs } = period(session, flags);
+  const until = untilMs === undefined ? "~" : new Date(untilMs).toISOString();
+  const hasPrefix = flags.prefix || new Set(runs.map(({ pod, container }) => `${pod}/${container}`)).size > 1;
+  let [out, left] = ["", flags.limitBytes ?? Number.POSITIVE_INFINITY];
+  const flush = () => {
+    const bytes = Buffer.from(out).subarray(0, left);
+    session.io.out(bytes.toString());
+    [out, left] = ["", left - bytes.length];
+  };
+  try {
+    for await (const { time, text, run } of inTimeOrder(runs, (each) => linesOf(session, each, flags))) {
+      if (time <= until)
+        out += `${hasPrefix ? `[pod/${run.pod}/${run.container}] ` : ""}${flags.timestamps ? `${time} ` : ""}${text}\n`;
+      if (out.length >= chunkLength) flush();
+      if (left <= 0) return;
+    }
+  } finally {
+    flush();
+  }
+}
+
+/** Opens a run only when its start is reached, so that a week of Jobs needs one stream at a time. */
+async function* inTimeOrder(
+  runs: readonly LogRun[],
+  read: (run: LogRun) => AsyncGenerator<Line>,
+): AsyncGenerator<Line> {
+  const waiting = [...runs];
+  const open = new Map<AsyncGenerator<Line>, Line>();
+  const advance = async (source: AsyncGenerator<Line>) => {
+    const { done, value } = await source.next();
+    if (done === true) open.delete(source);
+    else open.set(source, value);
+  };
+  try {
+    while (waiting.length > 0 || open.size > 0) {
+      const first =
+        open.size === 0
+          ? undefined
+          : open.entries().reduce((one, other) => (other[1].time < one[1].time ? other : one));
+      const [next] = waiting;
+      if (
+        next !== undefined &&
+        open.size < openMax &&
+        (first === undefined || next.startMs <= Date.parse(first[1].time))
+      ) {
+        waiting.shift();
+        await advance(read(next));
+      } else if (first !== undefined) {
+        yield first[1];
+        await advance(first[0]);
+      }
+    }
+  } finally {
+    for (const source of open.keys()) await source.return(undefined);
+  }
+}
+
+async function* linesOf(session: ObjectSession, run: LogRun, flags: HistoryFlags): AsyncGenerator<Line> {
+  const { fleet, io, namespace = "" } = session;
+  const query = {
+    node: run.node,
+    pod: run.pod,
+    run: run.run,
+    timestamps: true,
+    tailLines: flags.tail,
+    sinceMs: period(session, flags).sinceMs,
+  };
+  const decoder = new TextDecoder();
+  const lineOf = (line: string): Line => ({
+    run,
+    time: line.slice(0, line.indexOf(" ")),
+    text: line.slice(line.indexOf(" ") + 1),
+  });
+  let rest = "";
+  try {
+    for await (const chunk of fleet.text(logRunsPath(namespace), queryOf(query), io.signal)) {
+      const lines = decoder.decode(chunk, { stream: true }).split("\n");
+      lines[0] = rest + lines[0];
+      rest = lines.pop() ?? "";
+      for (const line of lines) yield lineOf(line);
+    }
+  } catch (thrown) {
+    // It has exceeded the budget since it was listed.
+    if (!isNotFound(thrown)) throw thrown;
+    io.err(`warning: ${messageOf(thrown)}\n`);
+  }
+  if (rest !== "") yield lineOf(rest);
+}
+
+function period({ io }: ObjectSession, { sinceMs, until }: HistoryFlags): Pick<RunFilter, "sinceMs" | "untilMs"> {
+  return { sinceMs: sinceMs && io.nowMs() - sinceMs, untilMs: until && io.nowMs() - until };
+}
+
+function queryOf(values: Readonly<Record<string, string | number | boolean | undefined>>): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(values).flatMap(([key, value]) => (value === undefined ? [] : [[key, String(value)]])),
+  );
+}

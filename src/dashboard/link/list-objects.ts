@@ -1,0 +1,179 @@
+/** Kinds that have no topics, read from the API while a view shows them. Each function throws `RefusedError`. */
+import { z } from "zod";
+import { ingressUrls, serviceUrls } from "../../api/services/outside-urls.ts";
+import type { ConfigKind, ObjectPlace } from "../routes.ts";
+import { type KubeApi, objectPath, rootOf } from "./kube-api.ts";
+
+/** Undefined for all. */
+type Namespaces = readonly string[] | undefined;
+
+const metadata = z.object({ namespace: z.string(), name: z.string(), creationTimestamp: z.string().default("") });
+const texts = z.record(z.string(), z.string());
+const text = z.string().optional();
+const status = z.object({
+  loadBalancer: z.object({ ingress: z.array(z.object({ ip: text, hostname: text })).optional() }).default({}),
+});
+const port = z.object({
+  port: z.number(),
+  nodePort: z.number().optional(),
+  name: text,
+  protocol: text,
+  appProtocol: text,
+});
+const serviceSchema = z.object({
+  metadata,
+  spec: z.object({
+    ...{ type: z.string(), clusterIP: text, externalName: text, externalIPs: z.array(z.string()).optional() },
+    ...{ selector: texts.default({}), ports: z.array(port).default([]) },
+  }),
+  status,
+});
+const sliceSchema = z.object({
+  metadata: metadata.extend({ labels: texts.default({}) }),
+  endpoints: z.array(z.object({ conditions: z.object({ ready: z.boolean().default(true) }).prefault({}) })).nullish(),
+});
+const backend = z.object({ service: z.object({ name: z.string() }).optional() });
+const rule = z.object({ host: text, http: z.object({ paths: z.array(z.object({ path: text, backend })) }).optional() });
+const ingressSchema = z.object({
+  metadata,
+  spec: z.object({
+    defaultBackend: backend.optional(),
+    tls: z.array(z.object({ hosts: z.array(z.string()).optional() })).optional(),
+    rules: z.array(rule).default([]),
+  }),
+  status,
+});
+const tableSchema = z.object({
+  rows: z.array(z.object({ cells: z.array(z.unknown()), object: z.object({ metadata }) })).nullish(),
+});
+const configSchema = z.object({ data: texts.default({}), binaryData: texts.default({}) });
+
+export interface ListedObject {
+  readonly namespace: string;
+  readonly name: string;
+  readonly createdMs: number;
+}
+
+export interface ListedService extends ListedObject {
+  readonly type: string;
+  /** Within the fleet. */
+  readonly address: string;
+  readonly urls: readonly string[];
+  readonly selector: string;
+  /** Undefined if it needs none, or if the user may not see them. */
+  readonly pods: { readonly ready: number; readonly all: number } | undefined;
+}
+
+export interface ListedIngress extends ListedObject {
+  readonly hosts: readonly string[];
+  readonly services: readonly string[];
+  readonly urls: readonly string[];
+  readonly isServed: boolean;
+}
+
+export interface ListedConfig extends ListedObject {
+  readonly type: string | undefined;
+  readonly keys: number;
+}
+
+export async function listAll<T>(
+  api: KubeApi,
+  resource: string,
+  namespaces: Namespaces,
+  schema: z.ZodType<T>,
+  query: Readonly<Record<string, string>> = {},
+): Promise<T[]> {
+  const replies = await Promise.all(
+    pathsOf(resource, namespaces).map((path) => api.ask({ method: "GET", path, query })),
+  );
+  return replies.flatMap(({ body }) => z.object({ items: z.array(schema) }).parse(body).items);
+}
+
+/** `board` is the address of a board, for node ports. */
+export async function listServices(
+  api: KubeApi,
+  namespaces: Namespaces,
+  board: string | undefined,
+): Promise<ListedService[]> {
+  const [services, slices] = await Promise.all([
+    listAll(api, "services", namespaces, serviceSchema),
+    listAll(api, "endpointslices", namespaces, sliceSchema).catch(() => undefined),
+  ]);
+  const byService = Map.groupBy(
+    slices ?? [],
+    ({ metadata }) => `${metadata.namespace}/${metadata.labels["kubernetes.io/service-name"]}`,
+  );
+  return services.map((service) => {
+    const { type, clusterIP, externalName, ports, selector } = service.spec;
+    const own = listed(service.metadata);
+    const endpoints = (byService.get(`${own.namespace}/${own.name}`) ?? []).flatMap(({ endpoints }) => endpoints ?? []);
+    const labels = Object.entries(selector).map(([key, value]) => `${key}=${value}`);
+    const isCounted = slices !== undefined && labels.length > 0 && type !== "ExternalName";
+    return {
+      ...{ ...own, type, urls: serviceUrls(service, board), selector: labels.join(",") },
+      address:
+        externalName ??
+        `${clusterIP === "None" ? "headless" : clusterIP}:${[...new Set(ports.map(({ port }) => port))].join(", ")}`,
+      pods: isCounted
+        ? { ready: endpoints.filter(({ conditions }) => conditions.ready).length, all: endpoints.length }
+        : undefined,
+    };
+  });
+}
+
+export async function listIngresses(api: KubeApi, namespaces: Namespaces): Promise<ListedIngress[]> {
+  return (await listAll(api, "ingresses", namespaces, ingressSchema)).map((ingress) => {
+    const { rules, defaultBackend } = ingress.spec;
+    const backends = [...rules.flatMap(({ http }) => http?.paths ?? []).map(({ backend }) => backend), defaultBackend];
+    return {
+      ...listed(ingress.metadata),
+      hosts: rules.flatMap(({ host }) => host ?? []),
+      services: [...new Set(backends.flatMap((each) => each?.service?.name ?? []))],
+      urls: [...new Set(ingressUrls(ingress, () => true))],
+      isServed: (ingress.status.loadBalancer.ingress ?? []).length > 0,
+    };
+  });
+}
+
+/** As a Table, so that no value reaches the browser before somebody asks for it. */
+export async function listConfigs(api: KubeApi, resource: ConfigKind, namespaces: Namespaces): Promise<ListedConfig[]> {
+  const accept = "application/json;as=Table;v=v1;g=meta.k8s.io";
+  const replies = await Promise.all(
+    pathsOf(resource, namespaces).map((path) => api.ask({ method: "GET", path, accept })),
+  );
+  return replies
+    .flatMap(({ body }) => tableSchema.parse(body).rows ?? [])
+    .map(({ cells: [, second, third], object }) => ({
+      ...listed(object.metadata),
+      ...(resource === "secrets"
+        ? { type: String(second), keys: Number(third) }
+        : { type: undefined, keys: Number(second) }),
+    }));
+}
+
+/** By key. A value that is no text is undefined. */
+export async function readConfig(api: KubeApi, place: ObjectPlace): Promise<ReadonlyMap<string, string | undefined>> {
+  const { data, binaryData } = configSchema.parse((await api.ask({ method: "GET", path: objectPath(place) })).body);
+  const decoded = (values: Record<string, string>) =>
+    Object.entries(values).map(([key, value]) => [key, textOf(value)] as const);
+  return new Map(place.resource === "secrets" ? decoded(data) : [...Object.entries(data), ...decoded(binaryData)]);
+}
+
+function textOf(base64: string): string | undefined {
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(
+      Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0)),
+    );
+  } catch {
+    return undefined;
+  }
+}
+
+function pathsOf(resource: string, namespaces: Namespaces): string[] {
+  const places = namespaces?.map((name) => `namespaces/${encodeURIComponent(name)}/`) ?? [""];
+  return places.map((place) => `${rootOf(resource)}/${place}${resource}`);
+}
+
+function listed({ namespace, name, creationTimestamp }: z.infer<typeof metadata>): ListedObject {
+  return { namespace, name, createdMs: Date.parse(creationTimestamp) };
+}

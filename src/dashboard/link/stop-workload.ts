@@ -1,0 +1,44 @@
+/** Stops, starts and deletes workloads, and brings a deleted one back. Each function throws `RefusedError`. */
+import { z } from "zod";
+import { stoppedLabel, stoppedReplicasAnnotation } from "../../api/rules/stopped-workload.ts";
+import type { ObjectPlace } from "../routes.ts";
+import { type KubeApi, objectPath } from "./kube-api.ts";
+
+const texts = z.record(z.string(), z.string()).optional();
+const workloadSchema = z.looseObject({
+  metadata: z.object({ name: z.string(), namespace: z.string(), uid: z.string(), labels: texts, annotations: texts }),
+  spec: z.looseObject({ replicas: z.number().optional() }),
+});
+
+export async function setStopped(api: KubeApi, place: ObjectPlace, isStopped: boolean): Promise<void> {
+  const path = objectPath(place);
+  if (place.resource === "daemonsets")
+    return api.merge(path, {
+      spec: { template: { spec: { nodeSelector: { [stoppedLabel]: isStopped ? "true" : null } } } },
+    });
+  const { metadata, spec } = await read(api, place);
+  const before = Number(metadata.annotations?.[stoppedReplicasAnnotation]);
+  // Another page may have done it already.
+  if (isStopped === (spec.replicas === 0)) return;
+  await api.merge(path, {
+    metadata: { annotations: { [stoppedReplicasAnnotation]: isStopped ? String(spec.replicas) : null } },
+    spec: { replicas: isStopped ? 0 : Number.isInteger(before) && before > 0 ? before : 1 },
+  });
+}
+
+/** Resolves with a function that creates the workload again as it was. */
+export async function deleteWorkload(api: KubeApi, place: ObjectPlace): Promise<() => Promise<void>> {
+  const {
+    metadata: { uid, ...metadata },
+    status: _,
+    ...object
+  } = await read(api, place);
+  const path = objectPath(place);
+  await api.ask({ method: "DELETE", path, body: { propagationPolicy: "Background", preconditions: { uid } } });
+  return async () =>
+    void (await api.ask({ method: "POST", path: path.slice(0, path.lastIndexOf("/")), body: { ...object, metadata } }));
+}
+
+async function read(api: KubeApi, place: ObjectPlace) {
+  return workloadSchema.parse((await api.ask({ method: "GET", path: objectPath(place) })).body);
+}

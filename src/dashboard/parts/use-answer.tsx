@@ -1,0 +1,50 @@
+/** An answer of the API for a view, asked for again while the view is open. */
+import type { ComponentChildren } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import type { KubeApi } from "../link/kube-api.ts";
+import { session } from "../store.ts";
+import { wordsOf } from "./actions.tsx";
+
+export interface Answer<T> {
+  /** The last one that arrived. */
+  readonly value?: T;
+  /** Why the last request has failed. */
+  readonly trouble?: string;
+}
+
+/** Asks again whenever `key` changes, and every `everyMs` while the page is visible. */
+export function useAnswer<T>(ask: (api: KubeApi) => Promise<T>, key: string, everyMs?: number): Answer<T> {
+  const [answer, setAnswer] = useState<Answer<T>>({});
+  useEffect(() => {
+    let isCurrent = true;
+    const look = () => {
+      const api = session.value?.api;
+      if (api === undefined) return;
+      ask(api).then(
+        (value) => isCurrent && setAnswer({ value }),
+        (error: unknown) => isCurrent && setAnswer((before) => ({ ...before, trouble: wordsOf(error) })),
+      );
+    };
+    look();
+    const timer = everyMs === undefined ? undefined : window.setInterval(() => document.hidden || look(), everyMs);
+    return () => {
+      isCurrent = false;
+      window.clearInterval(timer);
+    };
+  }, [key]);
+  return answer;
+}
+
+export interface AnsweredProps<T> {
+  readonly answer: Answer<T>;
+  readonly children: (value: T) => ComponentChildren;
+}
+
+export function Answered<T>({ answer: { value, trouble }, children }: AnsweredProps<T>) {
+  return (
+    <>
+      {trouble !== undefined && <p class="notice tone-bad">{trouble}</p>}
+      {value !== undefined ? children(value) : trouble === undefined && <p class="quiet">Loading…</p>}
+    </>
+  );
+}

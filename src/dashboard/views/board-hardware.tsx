@@ -1,0 +1,61 @@
+/** A node's hardware, which the node reads when this view asks for it. */
+import { type BoardHardware, boardHardwareSchema, wifiText } from "../../protocol/board-hardware.ts";
+import type { KubeApi } from "../link/kube-api.ts";
+import { useMay } from "../parts/actions.tsx";
+import { Facts } from "../parts/page.tsx";
+import { Answered, useAnswer } from "../parts/use-answer.tsx";
+import { formatBytes } from "../state/format-values.ts";
+
+const answerMsMax = 35_000;
+
+/** Nothing for users who may not ask nodes. */
+export function Hardware({ node }: { readonly node: string }) {
+  const isAllowed = useMay({ verb: "get", group: "", resource: "nodes", subresource: "proxy", name: node });
+  if (isAllowed !== true) return null;
+  return (
+    <section class="card" aria-labelledby="hardware">
+      <h2 id="hardware">Hardware</h2>
+      <Asked node={node} />
+    </section>
+  );
+}
+
+function Asked({ node }: { readonly node: string }) {
+  const answer = useAnswer((api) => readHardware(api, node), node);
+  return <Answered answer={answer}>{(hardware) => <HardwareFacts hardware={hardware} />}</Answered>;
+}
+
+async function readHardware(api: KubeApi, node: string): Promise<BoardHardware> {
+  const path = `/api/v1/nodes/${encodeURIComponent(node)}/proxy/hardware`;
+  return boardHardwareSchema.parse((await api.ask({ method: "GET", path, timeoutMs: answerMsMax })).body);
+}
+
+function HardwareFacts({ hardware }: { readonly hardware: BoardHardware }) {
+  const { model, revision, processor, system, kernel, disks, usb, wifi, notes } = hardware;
+  const diskText = ({ name, model, sizeBytes, mounts }: BoardHardware["disks"][number]) =>
+    [name, formatBytes(sizeBytes), model, ...mounts].filter(Boolean).join(", ");
+  return (
+    <>
+      <Facts
+        facts={[
+          ["Model", model || undefined],
+          ["Revision", revision || undefined],
+          ["Processor", processor],
+          ["System", `${system}, ${kernel}`],
+          ["Disks", <Lines key="disks" lines={disks.map(diskText)} />],
+          ["USB devices", <Lines key="usb" lines={usb.map(({ id, name }) => `${name} (${id})`)} />],
+          ["Wi-Fi", <Lines key="wifi" lines={wifi.map(wifiText)} />],
+        ]}
+      />
+      {notes.map((note) => (
+        <p key={note} class="quiet">
+          {note}
+        </p>
+      ))}
+    </>
+  );
+}
+
+function Lines({ lines }: { readonly lines: readonly string[] }) {
+  return lines.length === 0 ? <span class="nothing">none</span> : <span class="lines">{lines.join("\n")}</span>;
+}

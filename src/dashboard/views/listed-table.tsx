@@ -1,0 +1,101 @@
+/** A filtered, sortable table of objects that the page reads from the API. */
+import { useSignal } from "@preact/signals";
+import type { ComponentChild } from "preact";
+import type { KubeApi } from "../link/kube-api.ts";
+import type { ListedObject } from "../link/list-objects.ts";
+import { Age } from "../parts/figures.tsx";
+import { LongName } from "../parts/long-name.tsx";
+import { type Column, inOrder, OrderedHeads } from "../parts/ordered-table.tsx";
+import { Filter, Nothing } from "../parts/page.tsx";
+import { Answered, useAnswer } from "../parts/use-answer.tsx";
+import { sorted } from "../state/by-name.ts";
+import { seenNamespaces } from "../store.ts";
+
+export interface ListedColumn<T> extends Column<T> {
+  readonly cell: (item: T) => ComponentChild;
+}
+
+export interface ListedTableProps<T> {
+  /** In the plural: `Services`. */
+  readonly kinds: string;
+  readonly list: (api: KubeApi, namespaces: readonly string[] | undefined) => Promise<readonly T[]>;
+  /** Between the namespace and the age. */
+  readonly columns: readonly ListedColumn<T>[];
+  readonly hrefOf?: (item: T) => string;
+}
+
+const everyMs = 5_000;
+/** Rows differ in height, so all that are shown are rendered. */
+const shownMax = 200;
+
+export function ListedTable<T extends ListedObject>({ kinds, list, columns, hrefOf }: ListedTableProps<T>) {
+  const text = useSignal("");
+  const namespaces = seenNamespaces.value;
+  const answer = useAnswer((api) => list(api, namespaces), `${kinds} ${namespaces}`, everyMs);
+  const wanted = text.value.trim().toLowerCase();
+  const all: readonly ListedColumn<T>[] = [
+    {
+      key: "name",
+      words: "Name",
+      sortBy: ({ name }) => name,
+      cell: (item) => <Name name={item.name} href={hrefOf?.(item)} />,
+    },
+    { key: "namespace", words: "Namespace", sortBy: ({ namespace }) => namespace, cell: ({ namespace }) => namespace },
+    ...columns,
+    {
+      key: "age",
+      words: "Age",
+      sortBy: ({ createdMs }) => -createdMs,
+      cell: ({ createdMs }) => <Age atMs={createdMs} />,
+    },
+  ];
+  const keyOf = ({ namespace, name }: T) => `${namespace}/${name}`;
+  const table = (items: readonly T[]) => {
+    const matching = sorted(items, keyOf).filter((item) => keyOf(item).includes(wanted));
+    if (matching.length === 0)
+      return <Nothing>{items.length === 0 ? `There are no ${kinds}.` : `No ${kinds} match.`}</Nothing>;
+    return (
+      <>
+        <table class="rows listed" aria-label={kinds}>
+          <OrderedHeads table={kinds} columns={all} />
+          <tbody>
+            {inOrder(kinds, all, matching)
+              .slice(0, shownMax)
+              .map((item) => (
+                <tr key={keyOf(item)}>
+                  {all.map(({ key, words, cell }) => (
+                    <td key={key} class={`cell-${key}`} data-label={key === "name" ? undefined : words}>
+                      {cell(item)}
+                    </td>
+                  ))}
+                </tr>
+              ))}
+          </tbody>
+        </table>
+        {matching.length > shownMax && <p class="quiet">and {matching.length - shownMax} more: use the filter</p>}
+      </>
+    );
+  };
+  return (
+    <>
+      <div class="tools">
+        <Filter label={`Filter ${kinds}`} value={text.value} onChange={(value) => (text.value = value)} />
+      </div>
+      <Answered answer={answer}>{table}</Answered>
+    </>
+  );
+}
+
+function Name({ name, href }: { readonly name: string; readonly href: string | undefined }) {
+  if (href === undefined)
+    return (
+      <strong>
+        <LongName name={name} />
+      </strong>
+    );
+  return (
+    <a class="stretched" aria-label={name} href={href}>
+      <LongName name={name} />
+    </a>
+  );
+}

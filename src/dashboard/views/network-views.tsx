@@ -1,0 +1,89 @@
+/** Services and Ingresses: where they answer, and whether anything is behind them. */
+import type { ComponentChildren } from "preact";
+import { type ListedIngress, type ListedService, listIngresses, listServices } from "../link/list-objects.ts";
+import { Badge } from "../parts/figures.tsx";
+import { Page, Tabs } from "../parts/page.tsx";
+import { Addresses } from "../parts/verdict.tsx";
+import { boardsByName, hidden } from "../store.ts";
+import { type ListedColumn, ListedTable } from "./listed-table.tsx";
+
+const tabs = [
+  { to: { view: "services" }, words: "Services" },
+  { to: { view: "ingresses" }, words: "Ingresses" },
+  { to: { view: "mesh" }, words: "Links" },
+] as const;
+
+export function NetworkPage({
+  tab,
+  children,
+}: {
+  readonly tab: (typeof tabs)[number]["words"];
+  readonly children: ComponentChildren;
+}) {
+  return (
+    <Page title="Network">
+      <Tabs label="Network" tabs={hidden.value.has("nodes") ? tabs.slice(0, -1) : tabs} current={tab} />
+      {children}
+    </Page>
+  );
+}
+
+const serviceColumns: readonly ListedColumn<ListedService>[] = [
+  { key: "type", words: "Type", sortBy: ({ type }) => type, cell: ({ type }) => type },
+  { key: "pods", words: "Pods", sortBy: ({ pods }) => pods?.ready, cell: (service) => <Behind service={service} /> },
+  { key: "inside", words: "In the fleet", cell: ({ address }) => address },
+  { key: "urls", words: "From outside", cell: ({ urls }) => <Addresses urls={urls} /> },
+];
+
+export function ServicesView() {
+  // The page's own voter is a board too, and known to users who may not see nodes.
+  const board = () => boardsByName.peek().find(({ status }) => status?.ready)?.status?.address ?? location.hostname;
+  return (
+    <NetworkPage tab="Services">
+      <ListedTable
+        kinds="Services"
+        columns={serviceColumns}
+        list={(api, namespaces) => listServices(api, namespaces, board())}
+      />
+    </NetworkPage>
+  );
+}
+
+function Behind({ service: { pods, selector } }: { readonly service: ListedService }) {
+  if (pods === undefined) return <span class="nothing">–</span>;
+  if (pods.all > 0)
+    return (
+      <Badge
+        tone={pods.ready === 0 ? "bad" : pods.ready < pods.all ? "warning" : "good"}
+      >{`${pods.ready} of ${pods.all} ready`}</Badge>
+    );
+  return (
+    <>
+      <Badge tone="bad">no pods</Badge>
+      <span class="reason">none has {selector}</span>
+    </>
+  );
+}
+
+const ingressColumns: readonly ListedColumn<ListedIngress>[] = [
+  { key: "services", words: "Services", cell: ({ services }) => services.join(", ") },
+  { key: "urls", words: "Addresses", cell: (ingress) => <Served ingress={ingress} /> },
+];
+
+export function IngressesView() {
+  return (
+    <NetworkPage tab="Ingresses">
+      <ListedTable kinds="Ingresses" columns={ingressColumns} list={listIngresses} />
+    </NetworkPage>
+  );
+}
+
+function Served({ ingress: { namespace, name, isServed, urls, hosts } }: { readonly ingress: ListedIngress }) {
+  if (isServed) return <Addresses urls={[...urls, ...hosts.filter((host) => host.startsWith("*"))]} />;
+  return (
+    <>
+      <Badge tone="bad">not served</Badge>
+      <span class="reason">{`see: bramble describe -n ${namespace} ingress ${name}`}</span>
+    </>
+  );
+}

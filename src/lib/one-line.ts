@@ -1,0 +1,8 @@
+/** Text from elsewhere as one line, without the control characters that could end a header or steer a terminal. */
+export function oneLine(text: string, lengthMax = Number.POSITIVE_INFINITY): string {
+  const line = text
+    .slice(0, lengthMax)
+    .toWellFormed()
+    .replace(/[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]+/gu, " ");
+  return text.length > lengthMax ? `${line}…` : line;
+}

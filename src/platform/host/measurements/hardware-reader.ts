@@ -1,0 +1,21 @@
+/** Has the board's hardware read by a process of its own, so that the library for it takes no memory afterwards. */
+import type { Clock } from "../../../lib/clock.ts";
+import { isSingleExecutable } from "../embedded-files.ts";
+import { runCommand } from "../run-command.ts";
+
+/** Several pages may ask at once, and a small board has memory for only one such process. */
+const validMs = 10_000;
+
+/** Returns a function that resolves with the output of `bramble hardware -o json`. */
+export function hardwareReader(clock: Clock): () => Promise<string> {
+  let reading: Promise<string> | undefined;
+  return () => {
+    const program = isSingleExecutable ? [] : process.argv.slice(1, 2);
+    reading ??= runCommand([process.execPath, ...program, "hardware", "-o", "json"]).finally(() =>
+      clock.after(validMs, () => {
+        reading = undefined;
+      }),
+    );
+    return reading;
+  };
+}

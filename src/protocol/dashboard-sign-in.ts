@@ -1,0 +1,57 @@
+/** Links that sign in to the dashboard once, and browsers that stay signed in. Both are Secrets. */
+import { z } from "zod";
+import { oneLine } from "../lib/one-line.ts";
+
+/** POST, without credentials: exchanges a link's code for its token. */
+export const redeemPath = "/dashboard/sign-in";
+export const redeemRequestSchema = z.object({ code: z.string().regex(/^[a-z2-7]{20}$/) });
+export const redeemAnswerSchema = z.object({ token: z.string() });
+
+export const dashboardNamespace = "kube-system";
+
+/** A link's Secret has the token in `token`. Its name is made from the code's SHA-256, so that it does not tell the code. */
+export const linkSecretType = "bramble.io/dashboard-link";
+export function linkSecretName(codeSha256: string): string {
+  return `dashboard-link-${codeSha256.slice(0, 40)}`;
+}
+
+/** A device's token is bound to its Secret, which is empty: deleting that ends the token. */
+export const deviceSecretType = "bramble.io/dashboard-device";
+export const deviceSecretPrefix = "dashboard-device-";
+export const deviceNameAnnotation = "bramble.io/device-name";
+
+/** On both kinds of Secrets: the time from which they are useless. */
+export const expiresAnnotation = "bramble.io/expires";
+
+const secretsSchema = z.object({
+  items: z.array(
+    z.object({
+      metadata: z.object({
+        name: z.string(),
+        namespace: z.string(),
+        creationTimestamp: z.string().default(""),
+        annotations: z.record(z.string(), z.string()).default({}),
+      }),
+    }),
+  ),
+});
+
+export interface SignInRecord {
+  readonly namespace: string;
+  /** Of its Secret. */
+  readonly name: string;
+  /** The end of that name, by which people name a device. */
+  readonly id: string;
+  readonly device: string;
+  readonly since: string;
+  readonly expires: string;
+}
+
+/** `list` is the API's answer with Secrets of one of the two types. */
+export function signInRecords(list: unknown): SignInRecord[] {
+  return secretsSchema.parse(list).items.map(({ metadata: { name, namespace, creationTimestamp, annotations } }) => ({
+    ...{ namespace, name, id: name.replace(deviceSecretPrefix, ""), since: creationTimestamp },
+    device: oneLine(annotations[deviceNameAnnotation] ?? "", 80),
+    expires: annotations[expiresAnnotation] ?? "",
+  }));
+}

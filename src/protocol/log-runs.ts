@@ -1,0 +1,71 @@
+/** The logs of containers that run or have run, also of deleted pods. A run is one container from its start to its end. */
+import { z } from "zod";
+
+/**
+ * GET, with the right to read `pods/log`. Lists the runs that `RunFilter`'s fields in the query select. With `node`, `run` and
+ * `pod`, answers with the log of that run.
+ */
+export function logRunsPath(namespace: string): string {
+  return `/bramble/v1/namespaces/${encodeURIComponent(namespace)}/logs`;
+}
+
+/** Undefined for another path. */
+export function namespaceOfLogRuns(path: string): string | undefined {
+  return /^\/bramble\/v1\/namespaces\/([a-z0-9-]{1,63})\/logs$/.exec(path)?.[1];
+}
+
+/** The newest runs, of one board and of the fleet. */
+export const runsMax = 2_000;
+
+const name = z.string().max(253);
+
+export const runFilterSchema = z.object({
+  pod: name.optional(),
+  /** With `name`, a workload: `deployments`. */
+  resource: name.optional(),
+  name: name.optional(),
+  /** Milliseconds since 1970, like all times here, which are by the clock of the run's board. */
+  sinceMs: z.coerce.number().optional(),
+  untilMs: z.coerce.number().optional(),
+});
+export type RunFilter = z.infer<typeof runFilterSchema>;
+
+const boardRunSchema = z.object({
+  /** The beginning of its container's id. */
+  run: z.string(),
+  pod: z.string(),
+  container: z.string(),
+  startMs: z.number(),
+  /** Absent while it runs. */
+  endMs: z.number().optional(),
+  exitCode: z.int().optional(),
+});
+export type BoardRun = z.infer<typeof boardRunSchema>;
+
+/** A board's answer, the oldest first. */
+export const boardRunsSchema = z.array(boardRunSchema);
+
+export const logRunsSchema = z.object({
+  /** The oldest first. */
+  runs: z.array(boardRunSchema.extend({ node: z.string() })),
+  /** Boards that have not answered. */
+  missing: z.array(z.string()),
+  /** Whether there are older runs, beyond the limit. */
+  isCut: z.boolean(),
+});
+export type LogRuns = z.infer<typeof logRunsSchema>;
+export type LogRun = LogRuns["runs"][number];
+
+/** Whether pods of `owner` belong to the filter's workload. Boards know a CronJob only by the names of its Jobs. */
+export function isOfWorkload(
+  { resource, name = "" }: RunFilter,
+  owner: { readonly resource: string; readonly name: string },
+): boolean {
+  if (resource === undefined) return true;
+  if (resource !== "cronjobs") return owner.resource === resource && owner.name === name;
+  return (
+    owner.resource === "jobs" &&
+    owner.name.startsWith(name) &&
+    /^-(\d{5,}|manual-\w+)$/.test(owner.name.slice(name.length))
+  );
+}

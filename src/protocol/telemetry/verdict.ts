@@ -1,0 +1,25 @@
+/** The one judgement of an application that the dashboard, the topics, alerts and `bramble status` show. */
+import { z } from "zod";
+
+/** The worst first. */
+export const verdictStates = ["Down", "Degraded", "Updating", "Running", "Stopped"] as const;
+
+export const verdictSchema = z.object({
+  state: z.enum(verdictStates).meta({ description: "See [verdicts](guides/monitoring.md#verdicts)." }),
+  reason: z.string().optional().meta({ description: "Why, in a few words, such as `shed is offline`." }),
+});
+export type Verdict = z.infer<typeof verdictSchema>;
+
+/** `Down: shed is offline` */
+export function verdictText({ state, reason }: Verdict): string {
+  return reason === undefined ? state : `${state}: ${reason}`;
+}
+
+export function isFailingVerdict({ state }: Verdict): boolean {
+  return state === "Down" || state === "Degraded";
+}
+
+/** Sorts the worst first. */
+export function byVerdict(one: Verdict, other: Verdict): number {
+  return verdictStates.indexOf(one.state) - verdictStates.indexOf(other.state);
+}

@@ -1,0 +1,180 @@
+/** The fleet's workloads with their verdicts and addresses, from informers. */
+import { daemonSetResource } from "../api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "../api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "../api/kinds/apps/stateful-set.ts";
+import {
+  autoscalerResource,
+  type HorizontalPodAutoscaler,
+} from "../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
+import { cronJobResource } from "../api/kinds/batch/cron-job.ts";
+import { jobResource } from "../api/kinds/batch/job.ts";
+import { ingressResource } from "../api/kinds/networking/ingress.ts";
+import type { Node } from "../api/kinds/node.ts";
+import { type Pod, podResource } from "../api/kinds/pod.ts";
+import { serviceResource } from "../api/kinds/service.ts";
+import type { ApiObject } from "../api/meta/object-meta.ts";
+import { controllerOf } from "../api/meta/owner.ts";
+import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
+import { podOwner } from "../api/rules/pod-owner.ts";
+import { stoppedLabel } from "../api/rules/stopped-workload.ts";
+import { hasEarlierRevision } from "../api/rules/workload-revisions.ts";
+import type { Informer } from "../client/informer.ts";
+import { objectKey } from "../client/object-cache.ts";
+import type { SharedInformers } from "../client/shared-informers.ts";
+import type { WorkloadTelemetry } from "../protocol/telemetry/workload-telemetry.ts";
+import { applicationAddresses } from "./topics/addresses.ts";
+import { autoscalerTelemetry } from "./topics/autoscaler.ts";
+import { daemonSetTelemetry } from "./topics/daemon-set.ts";
+import { type FleetView, isOfflineIn } from "./topics/fleet-view.ts";
+import { cronJobTelemetry, deploymentTelemetry, jobTelemetry, statefulSetTelemetry } from "./topics/workload.ts";
+import { type Application, selects } from "./verdicts/application.ts";
+import { failedRun } from "./verdicts/failed-run.ts";
+import { isKnownToRun, type JudgedWorkload, judge } from "./verdicts/judge.ts";
+
+export const workloadResources = ["daemonsets", "deployments", "statefulsets", "jobs", "cronjobs"] as const;
+
+/** What differs between the kinds of workloads. */
+type Described = Omit<JudgedWorkload, "resource"> &
+  Pick<Application, "failedRun"> & {
+    readonly object: ApiObject & {
+      readonly status: { readonly conditions?: Application["conditions"] | undefined } | object;
+    };
+    readonly template: { readonly metadata?: { readonly labels?: Application["podLabels"] | undefined } | undefined };
+  };
+
+const byOwner = (pod: Pod): readonly string[] => {
+  const owner = podOwner(pod);
+  return owner === undefined ? [] : [`${owner.resource} ${pod.metadata.namespace ?? ""}/${owner.name}`];
+};
+const byController = (object: ApiObject): readonly string[] => [controllerOf(object)?.uid ?? []].flat();
+const byNamespace = ({ metadata }: ApiObject): readonly string[] => [metadata.namespace ?? ""];
+const byTarget = ({ metadata, spec: { scaleTargetRef: target } }: HorizontalPodAutoscaler): readonly string[] => {
+  const resource = scaledResource(target.kind);
+  return resource === undefined ? [] : [`${resource} ${metadata.namespace ?? ""}/${target.name}`];
+};
+
+export class Applications {
+  readonly informers;
+  readonly #timeZones: TimeZones;
+  readonly #podsOf;
+  readonly #jobsOf;
+  readonly #autoscalersOf;
+  readonly #servicesIn;
+  readonly #ingressesIn;
+
+  constructor(informers: SharedInformers, timeZones: TimeZones) {
+    this.#timeZones = timeZones;
+    this.informers = {
+      daemonsets: informers.for(daemonSetResource),
+      deployments: informers.for(deploymentResource),
+      statefulsets: informers.for(statefulSetResource),
+      jobs: informers.for(jobResource),
+      cronjobs: informers.for(cronJobResource),
+      autoscalers: informers.for(autoscalerResource),
+      services: informers.for(serviceResource),
+      ingresses: informers.for(ingressResource),
+    };
+    this.#podsOf = informers.for(podResource).cache.indexBy(byOwner);
+    this.#jobsOf = this.informers.jobs.cache.indexBy(byController);
+    this.#autoscalersOf = this.informers.autoscalers.cache.indexBy(byTarget);
+    this.#servicesIn = this.informers.services.cache.indexBy(byNamespace);
+    this.#ingressesIn = this.informers.ingresses.cache.indexBy(byNamespace);
+  }
+
+  *places(): Iterable<Pick<Application, "resource" | "namespace" | "name">> {
+    for (const resource of workloadResources) {
+      const { cache }: Informer<ApiObject> = this.informers[resource];
+      for (const { metadata } of cache.values())
+        yield { resource, namespace: metadata.namespace ?? "", name: metadata.name };
+    }
+  }
+
+  all(view: FleetView): Application[] {
+    return Array.from(this.places()).flatMap((place) => this.find(place, view) ?? []);
+  }
+
+  find(place: Pick<Application, "resource" | "namespace" | "name">, view: FleetView): Application | undefined {
+    const { resource, namespace, name } = place;
+    const described = this.#describe(resource, `${namespace}/${name}`, view);
+    if (described === undefined) return undefined;
+    const { object, template, rollout, pods } = described;
+    return {
+      ...{ resource, namespace, name, kind: object.kind, rollout, pods, failedRun: described.failedRun },
+      ...judge({ ...described, resource }, isOfflineIn(view), view.nowMs),
+      podLabels: template.metadata?.labels ?? {},
+      conditions: ("conditions" in object.status && object.status.conditions) || [],
+      canUndo: hasEarlierRevision(resource, object.metadata),
+    };
+  }
+
+  telemetry(application: Application, view: FleetView): WorkloadTelemetry {
+    const { resource, namespace, name, rollout, verdict, running } = application;
+    const [autoscaler] = this.#autoscalersOf.get(`${resource} ${namespace}/${name}`);
+    const addresses = this.addresses(application, view);
+    const isBatch = resource === "jobs" || resource === "cronjobs";
+    return {
+      ...rollout,
+      verdict,
+      ...(!isBatch && { ready: running, available: Math.min(rollout.available, running) }),
+      ...(addresses.length > 0 && { addresses }),
+      ...(autoscaler !== undefined && { autoscaler: autoscalerTelemetry(autoscaler) }),
+    };
+  }
+
+  addresses({ namespace, podLabels, pods }: Application, view: FleetView): string[] {
+    const isOffline = isOfflineIn(view);
+    const services = this.#servicesIn.get(namespace).filter((service) => selects(service, podLabels));
+    return applicationAddresses({
+      services,
+      ingresses: services.length === 0 ? [] : this.#ingressesIn.get(namespace),
+      pods: pods.filter((pod) => isKnownToRun(pod, isOffline)),
+      boards: services.length === 0 ? [] : view.nodes.filter(({ metadata }) => !isOffline(metadata.name)),
+    });
+  }
+
+  #describe(resource: string, key: string, view: FleetView): Described | undefined {
+    const { daemonsets, deployments, statefulsets, jobs, cronjobs } = this.informers;
+    const pods = this.#podsOf.get(`${resource} ${key}`);
+    switch (resource) {
+      case "daemonsets": {
+        const object = daemonsets.cache.get(key);
+        if (object === undefined) return undefined;
+        const { template } = object.spec;
+        const isAway = ({ metadata }: Node) => isOfflineIn(view)(metadata.name);
+        const isStopped = template.spec.nodeSelector?.[stoppedLabel] !== undefined;
+        return { object, template, pods, isStopped, rollout: daemonSetTelemetry(object, view.nodes, pods, isAway) };
+      }
+      case "deployments": {
+        const object = deployments.cache.get(key);
+        return object && { object, template: object.spec.template, pods, rollout: deploymentTelemetry(object) };
+      }
+      case "statefulsets": {
+        const object = statefulsets.cache.get(key);
+        return object && { object, template: object.spec.template, pods, rollout: statefulSetTelemetry(object) };
+      }
+      case "jobs": {
+        const object = jobs.cache.get(key);
+        return object && { object, template: object.spec.template, pods, rollout: jobTelemetry(object) };
+      }
+      case "cronjobs": {
+        const object = cronjobs.cache.get(key);
+        if (object === undefined) return undefined;
+        const runs = this.#jobsOf.get(object.metadata.uid ?? "");
+        const failed = failedRun(object, runs);
+        return {
+          ...{ object, template: object.spec.jobTemplate.spec.template, failedRun: failed, lastRun: failed?.state },
+          pods: runs.flatMap((job) => this.#podsOf.get(`jobs ${objectKey(job)}`)),
+          rollout: cronJobTelemetry(object, view.nowMs, this.#timeZones),
+        };
+      }
+      default:
+        return undefined;
+    }
+  }
+}
+
+/** The published workloads that an autoscaler may have as its target. */
+export function scaledResource(kind: string): "deployments" | "statefulsets" | undefined {
+  if (kind === "Deployment") return "deployments";
+  return kind === "StatefulSet" ? "statefulsets" : undefined;
+}

@@ -1,0 +1,33 @@
+/** Claims that have used up their size or their disk. Pure. */
+import type { ClaimTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import type { Trouble } from "./trouble.ts";
+
+export interface MeasuredClaim extends Pick<ClaimTelemetry, "capacityBytes" | "node"> {
+  readonly namespace: string;
+  readonly name: string;
+  readonly usedBytes: number;
+  /** Of the file system that holds its volume. */
+  readonly freeBytes: number;
+}
+
+const fullShare = 0.9;
+/** Lower, so that a claim at the threshold does not alarm again and again. */
+const relievedShare = 0.85;
+const freeBytesMin = 16 * 1024 * 1024;
+
+/** `lasts`: it has been told of already. */
+export function fullClaim(claim: MeasuredClaim, lasts: boolean): Trouble | undefined {
+  const { namespace, name, node, usedBytes, freeBytes, capacityBytes = Number.POSITIVE_INFINITY } = claim;
+  const about = { namespace, kind: "PersistentVolumeClaim", name, ...(node !== undefined && { node }) };
+  if (freeBytes < freeBytesMin) {
+    const title = `The claim ${namespace}/${name} is full: its disk has no space left`;
+    return { ...about, severity: "critical", title, advice: "Delete files, or move it with `bramble volume move`." };
+  }
+  if (usedBytes < capacityBytes * (lasts ? relievedShare : fullShare)) return undefined;
+  return {
+    ...about,
+    severity: "warning",
+    title: `The claim ${namespace}/${name} is ${usedBytes < capacityBytes ? "nearly full" : "full"}`,
+    advice: "Delete files, or let it request more. Its size is not enforced, so it may fill the disk of its board.",
+  };
+}

@@ -1,0 +1,233 @@
+/** Publishes the fleet's state from every voter: retained topics while there are readers, and events as they happen. */
+import { findCondition } from "../api/meta/condition.ts";
+import type { ApiClient } from "../client/api-client.ts";
+import type { Environment } from "../client/controller.ts";
+import type { BoardTelemetryCarrier, VoterTelemetryCarrier } from "../protocol/telemetry/carriers.ts";
+import type { Overview } from "../protocol/telemetry/overview.ts";
+import type { TelemetryTopic } from "../protocol/telemetry/topics.ts";
+import { verdictText } from "../protocol/telemetry/verdict.ts";
+import { type Attentions, AttentionWatch } from "./attention/attention-watch.ts";
+import type { TroubleView } from "./attention/plan.ts";
+import { BoardStates } from "./availability/board-states.ts";
+import { FleetTopics, type FleetTopicsOptions, nodeTopics, place } from "./fleet-topics.ts";
+import { followEvents } from "./follow-events.ts";
+import { Outlets } from "./outlets.ts";
+import { overviewOf } from "./overview.ts";
+import { applicationDiscovery, boardDiscovery, discoveryTopic, fleetDiscovery } from "./topics/discovery.ts";
+import { eventNews } from "./topics/event-news.ts";
+import { followObjects } from "./touched-topics.ts";
+
+export interface TelemetryOptions extends Environment, FleetTopicsOptions {
+  /** This voter's id. */
+  readonly self: string;
+  readonly client: ApiClient;
+  readonly boards: BoardTelemetryCarrier;
+  readonly voters: VoterTelemetryCarrier;
+  /** Calls back whenever `facts` may answer differently. Returns a function that unsubscribes. */
+  readonly onFactsChange: (listener: () => void) => () => void;
+}
+
+/** Gets all current problems, and the fleet in which they were found. */
+export type AttentionListener = (attentions: Attentions, view: TroubleView) => void;
+
+/** Changes are gathered for so long: a rollout touches a workload many times at once. */
+const gatherMs = 50;
+
+const historySeconds = 5 * 60;
+
+/** Must be made before the informers run. Publishes at its `outlets` until the signal aborts. */
+export class Telemetry {
+  readonly outlets = new Outlets((begins) => this.#readersChanged(begins));
+  readonly #options: TelemetryOptions;
+  readonly #signal: AbortSignal;
+  readonly #topics: FleetTopics;
+  readonly #boards: BoardStates;
+  readonly #attention: AttentionWatch;
+  readonly #listeners = new Set<AttentionListener>();
+  /** By name, so that a topic that was touched several times is published once. */
+  readonly #due = new Map<string, TelemetryTopic>();
+  /** The second up to which the history of each board is published. */
+  readonly #historyPublished = new Map<string, number>();
+  /** By the name of a workload's topic: its verdict and count at the last look. */
+  #judged: ReadonlyMap<string, string> = new Map();
+  #cancelFlush: (() => void) | undefined;
+  #endEvents = () => {};
+
+  constructor(options: TelemetryOptions, signal: AbortSignal) {
+    this.#options = options;
+    this.#signal = signal;
+    this.#boards = new BoardStates(
+      { ...options, onPresence: (node) => this.#presenceChanged(node), onTelemetry: (node) => this.#measured(node) },
+      signal,
+    );
+    this.#topics = new FleetTopics(options, this.#boards);
+    this.#attention = new AttentionWatch({
+      clock: options.clock,
+      view: () => this.#topics.troubleView(),
+      onCheck: (view, before) => this.#checked(view, before),
+    });
+    followObjects(this.#topics, (touched) => this.#touch(touched));
+    this.#followNodes();
+    signal.addEventListener("abort", () => this.#readersChanged(false), { once: true });
+  }
+
+  /** Calls `listener` at once and after every change, also without readers. Returns a function that ends that. */
+  watchAttention(listener: AttentionListener): () => void {
+    this.#listeners.add(listener);
+    this.#attention.look();
+    return () => {
+      this.#listeners.delete(listener);
+      this.#readersChanged(false);
+    };
+  }
+
+  /** With a `board`, only what concerns that one. */
+  overview(board: string | undefined): Overview {
+    return overviewOf(this.#topics, this.#attention.attentions, board);
+  }
+
+  get #hasReaders(): boolean {
+    return this.outlets.hasReaders && !this.#signal.aborted;
+  }
+
+  #followNodes(): void {
+    const { nodes, daemonsets } = this.#topics.informers;
+    nodes.onChange(({ type, object: { metadata, status } }) => {
+      if (type === "deleted") {
+        this.#boards.forget(metadata.name);
+        this.#historyPublished.delete(metadata.name);
+      } else this.#boards.setReady(metadata.name, findCondition(status.conditions, "Ready")?.status);
+      this.#touch([...nodeTopics(metadata.name), { about: "fleet" }]);
+      this.#touch(
+        Iterator.from(daemonsets.cache.values()).map((set) => ({
+          about: "workload",
+          resource: "daemonsets",
+          ...place(set.metadata),
+        })),
+      );
+    });
+    const endFacts = this.#options.onFactsChange(() => {
+      this.#touch([{ about: "fleet" }]);
+      for (const { metadata } of nodes.cache.values())
+        this.#touch([{ about: "node", node: metadata.name, what: "status" }]);
+    });
+    this.#signal.addEventListener("abort", endFacts, { once: true });
+  }
+
+  #presenceChanged(node: string): void {
+    this.#touch([...nodeTopics(node), { about: "fleet" }]);
+    // Counts and addresses depend on which boards are online.
+    this.#touch(Iterator.from(this.#topics.applications.places()).map((each) => ({ about: "workload", ...each })));
+  }
+
+  #measured(node: string): void {
+    const { history, volumes = [] } = this.#boards.telemetry(node) ?? {};
+    this.#touch([
+      { about: "node", node, what: "metrics" },
+      { about: "node", node, what: "mesh" },
+    ]);
+    for (const { volume } of volumes) {
+      const { name, namespace } = this.#topics.informers.volumes.cache.get(volume)?.spec.claimRef ?? {};
+      if (name !== undefined) this.#touch([{ about: "claim", ...place({ name, namespace }) }]);
+    }
+    // Seldom: readers have heard each measurement as it came.
+    const last = history?.samples.at(-1)?.[0] ?? 0;
+    if (Math.abs(last - (this.#historyPublished.get(node) ?? 0)) < historySeconds) return;
+    this.#historyPublished.set(node, last);
+    this.#touch([{ about: "node", node, what: "history" }]);
+  }
+
+  #readersChanged(begins: boolean): void {
+    if (this.#hasReaders) {
+      if (begins) this.#begin();
+      return;
+    }
+    this.#cancelFlush?.();
+    this.#cancelFlush = undefined;
+    this.#due.clear();
+    this.#judged = new Map();
+    this.#endEvents();
+    if (this.#listeners.size === 0 || this.#signal.aborted) this.#attention.stop();
+  }
+
+  /** There are new readers: publishes every topic before it returns. */
+  #begin(): void {
+    const { client, clock, random, log } = this.#options;
+    this.#mark(this.#topics.all());
+    this.#attention.look();
+    this.#flush();
+    this.#endEvents();
+    const ending = new AbortController();
+    this.#endEvents = () => ending.abort(new Error("the last reader has left"));
+    void followEvents(
+      client,
+      { clock, random, log },
+      (event) => {
+        const topic = this.#topics.name({ about: "event", namespace: event.metadata.namespace ?? "" });
+        this.outlets.publish(topic, JSON.stringify(eventNews(event)));
+      },
+      ending.signal,
+    );
+  }
+
+  #checked(view: TroubleView, before: Attentions): void {
+    const { attentions } = this.#attention;
+    for (const listener of this.#listeners) listener(attentions, view);
+    if (!this.#hasReaders) return;
+    this.#mark([...before.keys(), ...attentions.keys()].map((id) => ({ about: "attention", id })));
+    this.#mark([{ about: "fleet" }]);
+    // Verdicts also change with time, and with the runs of a CronJob.
+    const judged = new Map<string, string>();
+    for (const { resource, namespace, name, verdict, running } of view.applications) {
+      const topic = { about: "workload", resource, namespace, name } as const;
+      const [key, text] = [this.#topics.name(topic), `${running} ${verdictText(verdict)}`];
+      if (this.#judged.get(key) !== text) this.#mark([topic]);
+      judged.set(key, text);
+    }
+    this.#judged = judged;
+    this.#flush();
+  }
+
+  #touch(touched: Iterable<TelemetryTopic>): void {
+    if (this.#signal.aborted) return;
+    if (this.#listeners.size > 0 || this.#hasReaders) this.#attention.touch();
+    if (!this.#hasReaders) return;
+    this.#mark(touched);
+    this.#cancelFlush ??= this.#options.clock.after(gatherMs, () => this.#flush());
+  }
+
+  #mark(topics: Iterable<TelemetryTopic>): void {
+    for (const topic of topics) this.#due.set(this.#topics.name(topic), topic);
+  }
+
+  #flush(): void {
+    this.#cancelFlush?.();
+    this.#cancelFlush = undefined;
+    const payloadOf = this.#topics.payloads(this.#attention.attentions);
+    for (const [name, topic] of this.#due) {
+      const payload = payloadOf(topic);
+      this.outlets.retain(name, payload);
+      this.#announce(topic, payload !== undefined);
+    }
+    this.#due.clear();
+  }
+
+  /** Tells Home Assistant of the device that a topic belongs to. */
+  #announce(topic: TelemetryTopic, exists: boolean): void {
+    const { fleet, version } = this.#options;
+    const { nodes } = this.#topics.informers;
+    if (topic.about === "fleetAvailability") {
+      this.outlets.announce(discoveryTopic(fleet), () => fleetDiscovery(fleet, version));
+    } else if (topic.about === "node" && topic.what === "metrics") {
+      const [name, node] = [discoveryTopic(fleet, topic.node), nodes.cache.get(topic.node)];
+      const metrics = this.#boards.telemetry(topic.node)?.metrics;
+      if (node === undefined) this.outlets.retain(name, "");
+      else this.outlets.announce(name, ({ hasWill }) => boardDiscovery(fleet, version, node, { metrics, hasWill }));
+    } else if (topic.about === "workload" && topic.resource !== "jobs") {
+      // Jobs come and go, and Home Assistant would keep a history of each.
+      if (exists)
+        this.outlets.announce(discoveryTopic(fleet, topic), () => applicationDiscovery(fleet, version, topic));
+      else this.outlets.retain(discoveryTopic(fleet, topic), undefined);
+    }
+  }
+}

@@ -1,0 +1,57 @@
+/** Where an application answers outside the fleet: through Ingresses, Services and ports of its boards. Pure. */
+import type { Ingress } from "../../api/kinds/networking/ingress.ts";
+import type { Node } from "../../api/kinds/node.ts";
+import type { Pod } from "../../api/kinds/pod.ts";
+import type { Service } from "../../api/kinds/service.ts";
+import { ingressPortsAnnotation } from "../../api/rules/ingress/ingress-class.ts";
+import { ingressUrls, portUrl, serviceUrls } from "../../api/services/outside-urls.ts";
+
+export interface AddressContext {
+  /** The Services that select the application's pods. */
+  readonly services: readonly Service[];
+  /** Those of its namespace. */
+  readonly ingresses: readonly Ingress[];
+  /** Its pods that are known to run. */
+  readonly pods: readonly Pod[];
+  /** The boards that are online. */
+  readonly boards: readonly Node[];
+}
+
+const addressesMax = 8;
+
+/** The best address for a browser first. */
+export function applicationAddresses({ services, ingresses, pods, boards }: AddressContext): string[] {
+  const names = new Set(services.map(({ metadata }) => metadata.name));
+  const [hostOfPod] = pods.flatMap(({ status }) => status.hostIP ?? []).sort();
+  // A board with a pod answers also for a Service that keeps traffic local.
+  const board = hostOfPod ?? boards.flatMap((node) => addressOf(node) ?? [])[0];
+  const all = new Set([
+    ...ingresses.flatMap((ingress) => ingressUrls(ingress, (name) => names.has(name), proxyPorts(ingress, boards))),
+    ...services.flatMap((service) => serviceUrls(service, board)),
+    ...pods.slice(0, addressesMax).flatMap(hostUrls).sort(),
+  ]);
+  const isWeb = (url: string) => Number(url.startsWith("http"));
+  return [...all].sort((one, other) => isWeb(other) - isWeb(one)).slice(0, addressesMax);
+}
+
+function addressOf({ status }: Node): string | undefined {
+  return status.addresses?.find(({ type }) => type === "InternalIP")?.address;
+}
+
+/** A board may serve Ingresses at other ports than the usual ones. */
+function proxyPorts({ status }: Ingress, boards: readonly Node[]): { http: number; https: number } | undefined {
+  const address = status.loadBalancer.ingress?.[0]?.ip;
+  const board = boards.find((node) => addressOf(node) === address);
+  const [http, https] = board?.metadata.annotations?.[ingressPortsAnnotation]?.split(",").map(Number) ?? [];
+  if (!http || http === 443) return undefined;
+  return { http, https: https ?? 443 };
+}
+
+function hostUrls({ spec, status: { hostIP } }: Pod): string[] {
+  if (hostIP === undefined) return [];
+  return spec.containers
+    .flatMap(({ ports = [] }) => ports)
+    .flatMap(({ containerPort, hostPort = spec.hostNetwork === true ? containerPort : 0, ...port }) =>
+      hostPort === 0 ? [] : [portUrl(hostIP, hostPort, { ...port, port: containerPort })],
+    );
+}

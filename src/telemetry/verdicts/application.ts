@@ -1,0 +1,37 @@
+/** A workload with its verdict, and with what explains that. */
+import type { Pod } from "../../api/kinds/pod.ts";
+import type { Service } from "../../api/kinds/service.ts";
+import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import type { FailedRun } from "./failed-run.ts";
+import type { Judgement } from "./judge.ts";
+
+export interface Application extends Judgement {
+  readonly resource: string;
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
+  readonly rollout: RolloutTelemetry;
+  readonly pods: readonly Pod[];
+  /** The labels of its template. */
+  readonly podLabels: Readonly<Record<string, string>>;
+  /** Whether there is an earlier revision to return to. */
+  readonly canUndo: boolean;
+  /** That of Deployments says when a rollout makes no progress. */
+  readonly conditions: readonly {
+    readonly type: string;
+    readonly status: string;
+    readonly reason?: string | undefined;
+  }[];
+  readonly failedRun?: FailedRun | undefined;
+}
+
+/** The Job of a CronJob is one run of an application, and none itself. */
+export function isOwnApplication({ rollout }: Pick<Application, "rollout">): boolean {
+  return rollout.owner === undefined;
+}
+
+/** A Service without a selector selects nothing. */
+export function selects({ spec }: Service, labels: Readonly<Record<string, string>>): boolean {
+  const wanted = Object.entries(spec.selector ?? {});
+  return wanted.length > 0 && wanted.every(([key, value]) => labels[key] === value);
+}

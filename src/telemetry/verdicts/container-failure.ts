@@ -1,0 +1,66 @@
+/** Containers that fail, judged so that the answer does not flicker while they restart. Pure. */
+import type { Pod } from "../../api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
+import { controllerOf } from "../../api/meta/owner.ts";
+import { parseTime } from "../../api/meta/time.ts";
+import { failureOf } from "../topics/pod-trouble.ts";
+
+export interface ContainerFailure {
+  /** `OOMKilled`, or why the container waits, such as `CrashLoopBackOff`. */
+  readonly reason: string;
+  /** When it is over if nothing else happens, in milliseconds since 1970. */
+  readonly untilMs?: number;
+}
+
+/** A container may well fail once while what it needs comes up. */
+export const restartsMin = 2;
+/** A container that was restarted has recovered when it has run for so long. */
+const steadyMs = 45_000;
+
+type ContainerStatus = NonNullable<Pod["status"]["containerStatuses"]>[number];
+
+export function containerFailure(pod: Pod, nowMs: number): ContainerFailure | undefined {
+  if (isTerminating(pod) || pod.status.phase === "Succeeded") return undefined;
+  const containers = [...(pod.status.initContainerStatuses ?? []), ...(pod.status.containerStatuses ?? [])];
+  // A controller replaces a pod that has failed, or fails itself.
+  if (isPodFinished(pod))
+    return controllerOf(pod) === undefined && containers.some(wasKilled) ? { reason: "OOMKilled" } : undefined;
+  const waiting = failureOf(pod);
+  if (waiting !== undefined && waiting !== "CrashLoopBackOff") return { reason: waiting };
+  for (const container of containers) {
+    const failure = restartFailure(container, nowMs);
+    if (failure !== undefined) return failure;
+  }
+  return undefined;
+}
+
+function restartFailure(container: ContainerStatus, nowMs: number): ContainerFailure | undefined {
+  const { waiting, running } = container.state;
+  const reason = wasKilled(container) ? "OOMKilled" : "CrashLoopBackOff";
+  if (waiting?.reason === "CrashLoopBackOff") return { reason };
+  if (reason !== "OOMKilled" && !endedEarly(container)) return undefined;
+  if (running === undefined) return { reason };
+  const startedMs = momentOf(running.startedAt);
+  // The board's clock may be wrong in either direction.
+  return Math.abs(nowMs - startedMs) < steadyMs ? { reason, untilMs: startedMs + steadyMs } : undefined;
+}
+
+function lastEnd({ state, lastState }: ContainerStatus) {
+  return state.terminated ?? lastState.terminated;
+}
+
+function wasKilled(container: ContainerStatus): boolean {
+  return lastEnd(container)?.reason === "OOMKilled";
+}
+
+function endedEarly(container: ContainerStatus): boolean {
+  const end = lastEnd(container);
+  // An init container that has done its work at last has not failed.
+  if (end === undefined || container.restartCount < restartsMin || container.state.terminated?.exitCode === 0)
+    return false;
+  return momentOf(end.finishedAt) - momentOf(end.startedAt) < steadyMs;
+}
+
+function momentOf(time: string | undefined): number {
+  return parseTime(time ?? "") ?? 0;
+}

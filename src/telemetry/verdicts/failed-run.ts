@@ -1,0 +1,28 @@
+/** The run of a CronJob that has failed since its last success. Pure. */
+import type { CronJob } from "../../api/kinds/batch/cron-job.ts";
+import type { Job } from "../../api/kinds/batch/job.ts";
+import { isConditionTrue } from "../../api/meta/condition.ts";
+import { parseTime } from "../../api/meta/time.ts";
+
+export interface FailedRun {
+  readonly job: Job;
+  /** `failing`: pods of it have failed, and it still tries. */
+  readonly state: "failed" | "failing";
+}
+
+/**
+ * `jobs` are those of the CronJob. Only few failed ones are kept, so the CronJob's status says whether a later run has
+ * succeeded.
+ */
+export function failedRun({ spec, status }: CronJob, jobs: readonly Job[]): FailedRun | undefined {
+  if (spec.suspend) return undefined;
+  const createdMs = (job: Job) => parseTime(job.metadata.creationTimestamp ?? "") ?? 0;
+  const succeededMs = parseTime(status.lastSuccessfulTime ?? "") ?? 0;
+  const later = jobs
+    .filter((job) => createdMs(job) > succeededMs && !isConditionTrue(job.status.conditions, "Complete"))
+    .sort((one, other) => createdMs(other) - createdMs(one));
+  const failed = later.find((job) => isConditionTrue(job.status.conditions, "Failed"));
+  if (failed !== undefined) return { job: failed, state: "failed" };
+  const failing = later.find((job) => (job.status.failed ?? 0) > 0);
+  return failing && { job: failing, state: "failing" };
+}

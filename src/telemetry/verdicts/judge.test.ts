@@ -1,0 +1,121 @@
+import { describe, expect, it } from "vitest";
+import { formatTime } from "../../api/meta/time.ts";
+import { makePod } from "../../client/testing/objects.ts";
+import { verdictText } from "../../protocol/telemetry/verdict.ts";
+import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import { type JudgedWorkload, judge } from "./judge.ts";
+
+const nowMs = Date.UTC(2026, 0, 2);
+const ago = (seconds: number) => formatTime(nowMs - seconds * 1000);
+const running = (seconds: number) => ({ running: { startedAt: ago(seconds) } });
+const waiting = (reason: string) => ({ waiting: { reason } });
+const ended = (reason: string, ranSeconds = 1) => ({
+  terminated: { exitCode: 1, reason, startedAt: ago(100 + ranSeconds), finishedAt: ago(100) },
+});
+
+interface PodFacts {
+  readonly node?: string;
+  /** Ready for so many seconds, or with a minus sign not ready. */
+  readonly ready?: number;
+  readonly state?: object;
+  readonly lastState?: object;
+  readonly restartCount?: number;
+}
+
+function pod({ node = "hall", ready = 600, state = running(600), ...rest }: PodFacts = {}) {
+  const container = { name: "a", image: "a", imageID: "", ready: ready > 0, restartCount: 0, state, ...rest };
+  const conditions = [
+    { type: "Ready", status: ready > 0 ? "True" : "False", lastTransitionTime: ago(Math.abs(ready)) },
+  ];
+  return makePod("web", {
+    spec: { nodeName: node },
+    status: { phase: "Running", conditions, containerStatuses: [container] },
+  });
+}
+const unscheduled = (seconds: number) =>
+  makePod("web", { metadata: { creationTimestamp: ago(seconds) }, status: { phase: "Pending" } });
+
+function judged(
+  pods: JudgedWorkload["pods"],
+  rollout: Partial<RolloutTelemetry> = {},
+  rest: Partial<JudgedWorkload> = {},
+) {
+  const figures = {
+    uid: "u",
+    desired: 1,
+    updated: 1,
+    ready: 1,
+    available: 1,
+    complete: true,
+    images: [],
+    created: ago(900),
+  };
+  return judge(
+    { resource: "deployments", pods, rollout: { ...figures, ...rollout }, ...rest },
+    (node) => node.startsWith("shed"),
+    nowMs,
+  );
+}
+const onBoards = (...nodes: string[]) => ({ boards: nodes.map((node) => ({ node, state: "updated" as const })) });
+const crashing = pod({ ready: -20, state: waiting("CrashLoopBackOff"), lastState: ended("Error") });
+
+describe("the verdict", () => {
+  it.each<[string, ...Parameters<typeof judged>]>([
+    ["Running", [pod()]],
+    ["Down: shed is offline", [pod({ node: "shed" })]],
+    ["Degraded: shed is offline", [pod(), pod({ node: "shed" })], { desired: 2 }],
+    ["Down: shed is offline", [pod({ node: "shed" }), unscheduled(60)]],
+    ["Degraded: shed-1 and shed-2 are offline", [pod()], onBoards("hall", "shed-1", "shed-2")],
+    ["Down: it keeps crashing", [crashing]],
+    ["Degraded: it keeps crashing", [pod(), crashing], { complete: false }],
+    [
+      "Down: it ran out of memory",
+      [pod({ ready: -5, state: waiting("CrashLoopBackOff"), lastState: ended("OOMKilled") })],
+    ],
+    ["Down: its image cannot be downloaded", [pod({ ready: -5, state: waiting("ErrImagePull") })]],
+    ["Down: no board can take it", [unscheduled(11)]],
+    ["Down: it is not ready", [pod({ ready: -1 })]],
+    ["Down: it is not ready", [pod({ ready: -121, state: running(121) })]],
+    ["Down: exceeded quota", [], { complete: false, reason: "exceeded quota" }],
+    ["Updating: starting", [unscheduled(2)]],
+    ["Updating: starting", [pod({ ready: -100, state: running(100) })]],
+    ["Updating: 1 of 2 ready", [pod()], { desired: 2, complete: false }],
+    ["Updating: 1 of 2 updated", [pod(), pod()], { desired: 2, complete: false }],
+    ["Stopped: scaled to 0", [pod()], { desired: 0 }],
+    ["Stopped: no board matches", [], onBoards()],
+    ["Stopped", [], onBoards(), { isStopped: true }],
+    ["Stopped: completed", [], {}, { resource: "jobs" }],
+    ["Down: it has failed", [], { complete: false, reason: "too many attempts" }, { resource: "jobs" }],
+    ["Running: waits for its next run", [], { desired: 0 }, { resource: "cronjobs" }],
+    ["Down: its last run failed", [], { desired: 0 }, { resource: "cronjobs", lastRun: "failed" }],
+    ["Degraded: its current run is failing", [], {}, { resource: "cronjobs", lastRun: "failing" }],
+    ["Stopped: suspended", [], { suspended: true }, { resource: "cronjobs" }],
+  ])("is %s (%#)", (text, ...facts) => {
+    expect(verdictText(judged(...facts).verdict)).toBe(text);
+  });
+
+  it("is Running once a lost board's pod is replaced, and counts only the new one", () => {
+    expect(judged([pod({ node: "shed" }), pod()])).toMatchObject({
+      verdict: { state: "Running" },
+      running: 1,
+      offline: [],
+    });
+  });
+
+  it.each([
+    ["it keeps crashing", { restartCount: 2, lastState: ended("Error") }],
+    ["it ran out of memory", { restartCount: 1, lastState: ended("OOMKilled", 9_000) }],
+  ])("stays at '%s' until the container has run for 45 s", (reason, facts) => {
+    expect(judged([pod({ ...facts, state: running(5) })])).toMatchObject({
+      verdict: { state: "Degraded", reason },
+      untilMs: nowMs + 40_000,
+    });
+    expect(judged([pod({ ...facts, state: running(45) })]).verdict).toEqual({ state: "Running" });
+  });
+
+  it("takes a restart after a long run, such as a power cut, for no crash", () => {
+    expect(judged([pod({ restartCount: 7, lastState: ended("Error", 9_000), state: running(5) })]).verdict.state).toBe(
+      "Running",
+    );
+  });
+});

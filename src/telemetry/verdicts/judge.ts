@@ -1,0 +1,102 @@
+/** Judges whether an application works. Everything that shows a verdict gets it from here. Pure. */
+import type { Pod } from "../../api/kinds/pod.ts";
+import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
+import type { Verdict } from "../../protocol/telemetry/verdict.ts";
+import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import { type Obstacle, obstacleKinds, podObstacle } from "./pod-obstacle.ts";
+
+export interface JudgedWorkload {
+  readonly resource: string;
+  readonly rollout: RolloutTelemetry;
+  /** For a CronJob, those of its Jobs. */
+  readonly pods: readonly Pod[];
+  /** A person has stopped this DaemonSet. */
+  readonly isStopped?: boolean;
+  /** Of a CronJob: its last run has `failed`, or one that is in progress is `failing`. */
+  readonly lastRun?: "failed" | "failing" | undefined;
+}
+
+export interface Judgement {
+  readonly verdict: Verdict;
+  /** Its pods that are ready on boards that are online. */
+  readonly running: number;
+  /** The offline boards that the verdict is due to. */
+  readonly offline: readonly string[];
+  /** When the verdict may change although nothing happens, in milliseconds since 1970. */
+  readonly untilMs: number | undefined;
+}
+
+export function judge(workload: JudgedWorkload, isOffline: (node: string) => boolean, nowMs: number): Judgement {
+  const { resource, rollout, pods } = workload;
+  const running = pods.filter((pod) => isKnownToRun(pod, isOffline)).length;
+  const boards = rollout.boards?.map(({ node }) => node) ?? [];
+  // Pods of an offline board that others have replaced are no loss, except for a DaemonSet, which wants that board.
+  const isReplaced = rollout.boards === undefined && running >= rollout.desired && resource !== "cronjobs";
+  const offline = isReplaced
+    ? []
+    : [...new Set([...boards, ...pods.flatMap((pod) => offlineBoardOf(pod, isOffline, nowMs))])]
+        .filter(isOffline)
+        .sort();
+  const obstacles = [
+    ...pods.flatMap((pod) => podObstacle(pod, isOffline, nowMs) ?? []).filter(({ kind }) => kind !== "offline"),
+    ...(offline.length === 0 ? [] : [{ kind: "offline", words: offlineWords(offline) } as const]),
+  ].sort((one, other) => obstacleKinds.indexOf(one.kind) - obstacleKinds.indexOf(other.kind));
+  const trouble = obstacles.find(({ kind }) => kind !== "starting");
+  const moments = obstacles.flatMap(({ untilMs }: Obstacle) => untilMs ?? []);
+  const verdict =
+    resource === "cronjobs"
+      ? cronJobVerdict(workload, trouble?.words)
+      : resource === "jobs"
+        ? jobVerdict(rollout, running, trouble?.words)
+        : serviceVerdict(workload, running, trouble?.words);
+  return {
+    verdict,
+    running,
+    offline: trouble?.kind === "offline" && verdict.reason === trouble.words ? offline : [],
+    untilMs: moments.length === 0 ? undefined : moments.reduce((one, other) => Math.min(one, other)),
+  };
+}
+
+export function isKnownToRun(pod: Pod, isOffline: (node: string) => boolean): boolean {
+  return isPodReady(pod) && !isTerminating(pod) && !isOffline(pod.spec.nodeName ?? "");
+}
+
+function offlineBoardOf(pod: Pod, isOffline: (node: string) => boolean, nowMs: number): readonly string[] {
+  return podObstacle(pod, isOffline, nowMs)?.kind === "offline" ? [pod.spec.nodeName ?? ""] : [];
+}
+
+function offlineWords([first, second, ...more]: readonly string[]): string {
+  if (second === undefined) return `${first} is offline`;
+  return more.length === 0 ? `${first} and ${second} are offline` : `${more.length + 2} boards are offline`;
+}
+
+/** Of a workload whose pods are to keep running. */
+function serviceVerdict({ rollout, isStopped }: JudgedWorkload, running: number, trouble: string | undefined): Verdict {
+  const desired = rollout.boards?.length ?? rollout.desired;
+  if (isStopped === true) return { state: "Stopped" };
+  if (desired === 0)
+    return { state: "Stopped", reason: rollout.boards === undefined ? "scaled to 0" : "no board matches" };
+  const reason = trouble ?? (rollout.complete ? undefined : rollout.reason);
+  if (reason !== undefined) return { state: running === 0 ? "Down" : "Degraded", reason };
+  if (running === 0) return { state: "Updating", reason: "starting" };
+  if (running < desired) return { state: "Updating", reason: `${running} of ${desired} ready` };
+  if (rollout.complete) return { state: "Running" };
+  if (rollout.suspended === true) return { state: "Running", reason: "its rollout is paused" };
+  return { state: "Updating", reason: `${Math.min(rollout.updated, desired)} of ${desired} updated` };
+}
+
+function jobVerdict(rollout: RolloutTelemetry, running: number, trouble: string | undefined): Verdict {
+  if (rollout.complete) return { state: "Stopped", reason: "completed" };
+  if (rollout.reason !== undefined) return { state: "Down", reason: "it has failed" };
+  if (rollout.suspended === true) return { state: "Stopped", reason: "suspended" };
+  if (trouble !== undefined) return { state: running === 0 ? "Down" : "Degraded", reason: trouble };
+  return running === 0 ? { state: "Updating", reason: "starting" } : { state: "Running" };
+}
+
+function cronJobVerdict({ rollout, lastRun }: JudgedWorkload, trouble: string | undefined): Verdict {
+  if (rollout.suspended === true) return { state: "Stopped", reason: "suspended" };
+  if (lastRun === "failed") return { state: "Down", reason: "its last run failed" };
+  if (trouble !== undefined) return { state: "Degraded", reason: trouble };
+  if (lastRun === "failing") return { state: "Degraded", reason: "its current run is failing" };
+  return rollout.desired > 0 ? { state: "Running" } : { state: "Running", reason: "waits for its next run" };
+}

@@ -1,0 +1,76 @@
+/** Why a pod does not serve, as the reason of its application's verdict. Pure. */
+import type { Pod } from "../../api/kinds/pod.ts";
+import { isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
+import { findCondition } from "../../api/meta/condition.ts";
+import { parseTime } from "../../api/meta/time.ts";
+import { ownValue } from "../../lib/own-value.ts";
+import { containerFailure } from "./container-failure.ts";
+
+export interface Obstacle {
+  /** The worst first. A pod that is `starting` needs only time. */
+  readonly kind: (typeof obstacleKinds)[number];
+  readonly words: string;
+  /** When the obstacle changes if nothing else happens, in milliseconds since 1970. */
+  readonly untilMs?: number | undefined;
+}
+
+export const obstacleKinds = ["failure", "offline", "unscheduled", "unready", "starting"] as const;
+
+const failureWords: Readonly<Record<string, string>> = {
+  CrashLoopBackOff: "it keeps crashing",
+  OOMKilled: "it ran out of memory",
+  ImagePullBackOff: "its image cannot be downloaded",
+  ErrImagePull: "its image cannot be downloaded",
+  ErrImageNeverPull: "its image is not on the board",
+  InvalidImageName: "its image has an invalid name",
+  CreateContainerConfigError: "its configuration is incomplete",
+};
+
+/** A claim may still be waiting for its volume. */
+const unscheduledMs = 10_000;
+/** For a program that has started to become ready; a startup probe allows more. */
+const warmUpMs = 2 * 60_000;
+/** A large image over a slow link takes a while. */
+const startingMs = 10 * 60_000;
+
+/** Undefined for a pod that serves, and for one that has ended or is ending as it should. */
+export function podObstacle(pod: Pod, isOffline: (node: string) => boolean, nowMs: number): Obstacle | undefined {
+  const { nodeName } = pod.spec;
+  if (isPodFinished(pod)) return undefined;
+  if (nodeName !== undefined && isOffline(nodeName)) return { kind: "offline", words: `${nodeName} is offline` };
+  if (isTerminating(pod)) return undefined;
+  const failure = containerFailure(pod, nowMs);
+  if (failure !== undefined) {
+    const words = ownValue(failureWords, failure.reason) ?? "its container cannot be created";
+    return { kind: "failure", words, untilMs: failure.untilMs };
+  }
+  if (isPodReady(pod)) return undefined;
+  const { obstacle, fromMs } = delayOf(pod);
+  return nowMs >= fromMs ? obstacle : { kind: "starting", words: "starting", untilMs: fromMs };
+}
+
+/** What a pod that is not ready is taken for, and from when. */
+function delayOf({ metadata, spec, status }: Pod): { readonly obstacle: Obstacle; readonly fromMs: number } {
+  const createdMs = momentOf(metadata.creationTimestamp);
+  if (spec.nodeName === undefined)
+    return { obstacle: { kind: "unscheduled", words: "no board can take it" }, fromMs: createdMs + unscheduledMs };
+  const containers = status.containerStatuses ?? [];
+  const unreadyMs = momentOf(
+    findCondition(status.conditions, "Ready")?.lastTransitionTime ?? metadata.creationTimestamp,
+  );
+  if (containers.length === 0 || containers.some(({ state, started }) => !state.running || started === false))
+    return { obstacle: { kind: "unready", words: "it does not start" }, fromMs: unreadyMs + startingMs };
+  const startedMs = Math.max(...containers.map(({ state }) => momentOf(state.running?.startedAt)));
+  const probeMs =
+    Math.max(...spec.containers.map(({ readinessProbe }) => readinessProbe?.initialDelaySeconds ?? 0)) * 1000;
+  // Times are in whole seconds.
+  const wasReady = unreadyMs > startedMs + 1_000;
+  return {
+    obstacle: { kind: "unready", words: "it is not ready" },
+    fromMs: wasReady ? 0 : startedMs + probeMs + warmUpMs,
+  };
+}
+
+function momentOf(time: string | undefined): number {
+  return parseTime(time ?? "") ?? 0;
+}
