@@ -1,7 +1,7 @@
 /** Refusals of the API: a closed set of reasons, each with its status code, rendered as a `Status` in one place. */
 import type { ApiStatus } from "./meta/status.ts";
 import { apiStatusSchema } from "./meta/status.ts";
-import { type Cause, causesText } from "./validation/cause.ts";
+import { type Cause, causesText, statusCause } from "./validation/cause.ts";
 
 /** Every reason of a refusal and its HTTP status code. */
 const statusCodes = {
@@ -286,5 +286,5 @@ function objectDetails(group: string, kind: string, name: string): Details {
 }
 
 function withCauses(details: Details, causes: readonly Cause[]): Details {
-  return causes.length === 0 ? details : { ...details, causes: [...causes] };
+  return causes.length === 0 ? details : { ...details, causes: causes.map(statusCause) };
 }

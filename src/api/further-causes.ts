@@ -77,7 +77,7 @@ function withValidation(
   // What a wrong `type` or `operator` allows beside it cannot be said.
   const undecided = faults.flatMap(({ cause: { field } }) => /^(.*\.)(type|operator)$/.exec(field)?.[1] ?? []);
   const follows = ({ field, reason }: Cause) =>
-    (reason === "FieldValueForbidden" || field.endsWith(".undefined")) &&
+    (reason === "FieldValueForbidden" || /\.(?:undefined|appArmorProfile\.localhostProfile)$/.test(field)) &&
     undecided.some((parent) => field.startsWith(parent) && !field.includes(".", parent.length));
   return [...own, ...found.filter((cause) => !fields.has(cause.field) && !follows(cause))];
 }
@@ -93,7 +93,7 @@ function validationOf(resource: AnyResource, parsed: ApiObject): readonly Cause[
     // The request's path gives these.
     const isOfPlace = (field: string) =>
       field === "metadata.namespace" || (field === "metadata.name" && object.metadata.name === "");
-    return causes.filter(({ field, isTolerated }) => isTolerated !== true && !isOfPlace(field));
+    return causes.filter(({ field }) => !isOfPlace(field));
   } catch {
     // Validation may rely on what its schema promises.
     return undefined;

@@ -31,7 +31,11 @@ export function parseObject<T extends ApiObject>(resource: Resource<T>, body: un
     return malformed(invalid("apiVersion", named.apiVersion, `must be "${apiVersion}" at this path`));
   if (named.kind !== resource.kind)
     return malformed(invalid("kind", named.kind, `must be "${resource.kind}" at this path`));
-  return parseBody(resource.schema, named);
+  const parsed = parseBody(resource.schema, named);
+  if (parsed.ok || resource.isCustom !== true) return parsed;
+  // Kubernetes decodes only the metadata of a custom object. A wrong type elsewhere is found by validation.
+  const isDecoded = ({ field }: Cause) => field === "" || /^metadata\b/.test(field);
+  return { ...parsed, malformed: parsed.malformed && parsed.causes.some(isDecoded) };
 }
 
 /** Parses any body by its schema: options, bindings, statuses. */
@@ -65,16 +69,16 @@ function removeField(root: unknown, path: readonly PropertyKey[]): void {
   if (isPlainObject(parent)) delete parent[String(path.at(-1))];
 }
 
-/** As `parseObject`; throws `ApiError` with reason `BadRequest` or `Invalid`. `findAll` may find further causes. */
+/** As `parseObject`; throws `ApiError` with reason `BadRequest` or `Invalid`. `complete` may find further causes. */
 export function parseOrRefuse<T extends ApiObject>(
   resource: Resource<T>,
   body: unknown,
-  findAll?: (resource: Resource<T>, body: Readonly<Record<string, unknown>>) => readonly Cause[] | undefined,
+  complete?: (body: Readonly<Record<string, unknown>>, causes: readonly Cause[]) => readonly Cause[],
 ): T {
   const parsed = parseObject(resource, body);
   if (parsed.ok) return parsed.value;
   if (!parsed.malformed) {
-    const causes = isPlainObject(body) ? findAll?.(resource, body) : undefined;
+    const causes = isPlainObject(body) ? complete?.(body, parsed.causes) : undefined;
     throw ApiError.invalid(resource, nameOf(body), causes ?? parsed.causes);
   }
   const { kind, version } = resource;

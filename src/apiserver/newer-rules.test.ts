@@ -58,7 +58,7 @@ describe("what Kubernetes refuses", () => {
     ["configMapRef.name", pod({}, { envFrom: [{ configMapRef: { name: "Bad Value!" } }] })],
     ["tolerations[0].value", pod({ tolerations: [{ key: "a", value: "Bad Value!" }] })],
     ["fieldRef.fieldPath", volume({ downwardAPI: { items: [{ path: "a", fieldRef: { fieldPath: "a" } }] } })],
-    ["serviceAccountToken.path", volume({ projected: { sources: [{ serviceAccountToken: { path: "/a/../b" } }] } })],
+    ["projected.path", volume({ projected: { sources: [{ serviceAccountToken: { path: "/a/../b" } }] } })],
     ["succeededIndexes", job({ successPolicy: { rules: [{ succeededIndexes: "2-1" }] } })],
     ["managedBy", job({ managedBy: "nobody" })],
     ["serviceName", statefulSet({ serviceName: "a.b" })],

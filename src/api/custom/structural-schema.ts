@@ -78,6 +78,11 @@ export function parseStructuralSchema(value: unknown): StructuralSchema | undefi
   return structuralSchemaSchema.safeParse(value).data;
 }
 
+/** Why `value` is no schema. */
+export function structuralIssues(value: unknown): readonly z.core.$ZodIssue[] {
+  return structuralSchemaSchema.safeParse(value, { reportInput: true }).error?.issues ?? [];
+}
+
 /** Whether a JSON Schema has rules in CEL anywhere. */
 export function hasRules(schema: unknown): boolean {
   if (typeof schema !== "object" || schema === null) return false;

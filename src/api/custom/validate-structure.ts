@@ -1,14 +1,27 @@
 /** Validates the JSON Schema of a custom kind, with Kubernetes' messages. */
+import { causeOf } from "../parse-object.ts";
 import { type Cause, invalid, required } from "../validation/cause.ts";
-import { parseStructuralSchema, type StructuralSchema } from "./structural-schema.ts";
+import { parseStructuralSchema, type StructuralSchema, structuralIssues } from "./structural-schema.ts";
 import { isPattern } from "./validate-value.ts";
 
 /** `path` is where the schema stands in its definition. */
 export function validateStructure(value: unknown, path: string): Cause[] {
   const schema = parseStructuralSchema(value);
-  if (schema === undefined)
-    return [invalid(path, value, "must be a structural JSON Schema: check the types of its keywords")];
-  return membersCauses(schema, path, false);
+  if (schema !== undefined) return membersCauses(schema, path, false);
+  return structuralIssues(value).map((issue) => {
+    const field = keywordPath(path, issue.path);
+    return issue.code === "invalid_union"
+      ? invalid(field, issue.input, "must be true, false or a structural JSON Schema")
+      : { ...causeOf(issue), field };
+  });
+}
+
+/** Names of properties and indexes stand in brackets: `properties[spec].allOf[0].type`. */
+function keywordPath(root: string, steps: readonly PropertyKey[]): string {
+  let path = root;
+  for (const step of steps)
+    path += typeof step === "number" || path.endsWith(".properties") ? `[${String(step)}]` : `.${String(step)}`;
+  return path;
 }
 
 /**

@@ -63,7 +63,7 @@ function validateNode(schema: StructuralSchema, path: string): Cause[] {
   const quadratic = "uniqueItems cannot be set to true since the runtime complexity becomes quadratic";
   return [
     ...validateDefault(schema, `${path}.default`),
-    ...validateMapKeys(schema, `${path}.x-kubernetes-list-map-keys`),
+    ...validateMapKeys(schema, path),
     ...(schema.uniqueItems === true ? tolerated([forbidden(`${path}.uniqueItems`, quadratic)]) : []),
     ...validateEach(schema["x-kubernetes-validations"], `${path}.x-kubernetes-validations`, ({ reason }, at) =>
       validateChoice(reason, ruleReasons, `${at}.reason`),
@@ -83,14 +83,16 @@ function validateDefault(schema: StructuralSchema, path: string): Cause[] {
     : validateValue({ ...schema, enum: schema.enum?.length ? schema.enum : undefined }, schema.default, path);
 }
 
-function validateMapKeys(schema: StructuralSchema, path: string): Cause[] {
+function validateMapKeys(schema: StructuralSchema, node: string): Cause[] {
   if (schema["x-kubernetes-list-type"] !== "map") return [];
+  const path = `${node}.x-kubernetes-list-map-keys`;
+  const detail = "this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property";
   const keys = schema["x-kubernetes-list-map-keys"] ?? [];
   if (keys.length === 0) return [required(path, "must not be empty if x-kubernetes-list-type is map")];
   return keys.flatMap((key) => {
     const property = ownValue(schema.items?.properties, key);
     if (property === undefined) return [invalid(path, key, "entries must all be names of item properties")];
     const isAlwaysThere = property.default !== undefined || schema.items?.required?.includes(key) === true;
-    return isAlwaysThere ? [] : [invalid(path, key, "must have a default or be a required property")];
+    return isAlwaysThere ? [] : [required(`${node}.items.properties[${key}].default`, detail)];
   });
 }

@@ -128,7 +128,12 @@ describe("schemas of custom kinds", () => {
       { type: "object", anyOf: [{ properties: { a: { items: { pattern: "(?=x)" } } } }] },
       ["s.properties[a].items.pattern"],
     ],
-    [{ type: "object", properties: { a: { type: "text" } } }, ["s"]],
-    [{ type: "object", properties: [] }, ["s"]],
+    [{ type: "object", properties: { a: { type: "text" } } }, ["s.properties[a].type"]],
+    [{ type: "object", properties: [] }, ["s.properties"]],
+    [
+      { type: "object", properties: { properties: { allOf: [{ maxLength: -1 }] } } },
+      ["s.properties[properties].allOf[0].maxLength"],
+    ],
+    [{ type: "object", additionalProperties: 1 }, ["s.additionalProperties"]],
   ])("%j", (schema, fields) => expect(validateStructure(schema, "s").map(({ field }) => field)).toEqual(fields));
 });

@@ -82,7 +82,7 @@ function textCauses(schema: StructuralSchema, value: string, path: string): Caus
   if (pattern !== undefined && !matches(pattern, value))
     causes.push(invalid(path, value, said(path, `should match '${pattern}'`)));
   if (format !== undefined && !hasFormat(format, value))
-    causes.push(invalid(path, value, said(path, `must be of type ${format}: ${JSON.stringify(value)}`)));
+    causes.push(typeInvalid(path, value, said(path, `must be of type ${format}: ${JSON.stringify(value)}`)));
   return causes;
 }
 

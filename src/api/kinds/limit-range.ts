@@ -131,7 +131,7 @@ function validateBounds(item: LimitRangeItem, name: string, path: string): Cause
   ordered("min", "defaultRequest", "defaultRequest");
   ordered("defaultRequest", "max");
   ordered("defaultRequest", "default");
-  ordered("min", "default");
+  ordered("min", "default", "default");
   ordered("default", "max");
   const ratio = ownValue(item.maxLimitRequestRatio, name);
   if (ratio !== undefined && compareQuantities(ratio, "1") < 0)

@@ -8,7 +8,6 @@ import { labelsText } from "../printing.ts";
 import type { Resource } from "../resource.ts";
 import { matchesLabelSelector } from "../selectors/label-selector.ts";
 import { type Cause, invalid, required } from "../validation/cause.ts";
-import { validateLabels } from "../validation/object-meta.ts";
 import { validateNonnegative } from "../validation/share.ts";
 import { workloadConditions } from "./apps/workload-condition.ts";
 import { podTemplateSpecSchema } from "./pod-template.ts";
@@ -108,7 +107,6 @@ function validateReplicationController({ spec }: ReplicationController): Cause[]
   const causes = [
     ...validateNonnegative(replicas, "spec.replicas"),
     ...validateNonnegative(minReadySeconds, "spec.minReadySeconds"),
-    ...validateLabels(selector, "spec.selector"),
   ];
   if (Object.keys(selector).length === 0) causes.push(required("spec.selector"));
   if (template === undefined) return [...causes, required("spec.template")];

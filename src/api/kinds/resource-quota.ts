@@ -161,9 +161,10 @@ type Expression = NonNullable<NonNullable<ResourceQuota["spec"]["scopeSelector"]
 
 function validateExpression({ scopeName, operator, values = [] }: Expression, path: string): Cause[] {
   const causes: Cause[] = [];
-  if (!scopeNames.includes(scopeName)) causes.push(notSupported(`${path}.scopeName`, scopeName, scopeNames));
+  const isKnown = scopeNames.includes(scopeName);
+  if (!isKnown) causes.push(notSupported(`${path}.scopeName`, scopeName, scopeNames));
   const isPriority = scopeName === "PriorityClass" || scopeName === "VolumeAttributesClass";
-  if (!isPriority && operator !== "Exists")
+  if (isKnown && !isPriority && operator !== "Exists")
     causes.push(
       invalid(
         `${path}.operator`,

@@ -57,7 +57,7 @@ function validateSpec(spec: PodSpec, path: string): Cause[] {
     ...validatePodAmounts(spec, path),
     ...validatePlacement(spec, path),
     ...validateEach(spec.volumes, `${path}.volumes`, validateVolumeContent),
-    ...validateChoice(spec.os?.name, ["linux", "windows"], `${path}.os`),
+    ...validateChoice(spec.os?.name || undefined, ["linux", "windows"], `${path}.os`),
     ...validateEach(spec.readinessGates, `${path}.readinessGates`, ({ conditionType }, at) =>
       validateText(conditionType, labelKey, `${at}.conditionType`),
     ),
@@ -73,7 +73,7 @@ function validateActions(
   const causes: Cause[] = [];
   const checkHeaders = (action: Probe | LifecycleHandler | undefined, at: string) => {
     for (const { name } of action?.httpGet?.httpHeaders ?? [])
-      if (!/^[-A-Za-z0-9]+$/.test(name)) {
+      if (!/^[-A-Za-z0-9]*$/.test(name)) {
         const cause = invalid(`${at}.httpGet.httpHeaders`, name, "must consist of alphanumeric characters or '-'");
         causes.push(...(/^[\w.-]+$/.test(name) ? tolerated([cause]) : [cause]));
       }

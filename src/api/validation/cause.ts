@@ -21,6 +21,8 @@ export interface Cause extends StatusCause {
   readonly message: string;
   /** `spec.containers[0].image` */
   readonly field: string;
+  /** The path that Kubernetes gives to this mistake, where that is not its place in the manifest. */
+  readonly reportedField?: string;
   /** See `tolerated`. */
   readonly isTolerated?: true;
 }
@@ -28,6 +30,17 @@ export interface Cause extends StatusCause {
 /** For input that Kubernetes refuses, and with which an earlier release did something sensible: it gets a warning. */
 export function tolerated(causes: readonly Cause[]): Cause[] {
   return causes.map((cause) => ({ ...cause, isTolerated: true }));
+}
+
+/** As a `Status` lists it: programs get Kubernetes' path. kubectl shows the causes alone, so the message has the exact place. */
+export function statusCause({ reason, message, field, reportedField = field }: Cause): StatusCause {
+  return { reason, message: reportedField === field ? message : `${message} (at ${field})`, field: reportedField };
+}
+
+/** The reverse of `statusCause`: the place in the manifest, and the message without it. */
+export function exactCause({ field, message }: Pick<Cause, "field" | "message">): Pick<Cause, "field" | "message"> {
+  const [, text = message, place = field] = /^(.*) \(at ([a-z]+[.[][^"]*)\)$/is.exec(message) ?? [];
+  return { field: place, message: text };
 }
 
 const shownCharactersMax = 256;

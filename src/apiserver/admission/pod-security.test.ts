@@ -118,7 +118,7 @@ describe("pods that mean harm", () => {
       pod({ containers, volumes: [{ name: "v" }] }),
     );
     expect(status).toBe(422);
-    expect(body.details.causes).toMatchObject([{ field: "spec.containers[0].volumeMounts[0].subPath" }]);
+    expect(body.details.causes).toMatchObject([{ field: "spec.containers[0].volumeMounts.subPath" }]);
   });
 
   it.each(["../x", "..", "a/b", ""])("hostile input 31: the ConfigMap key %j is refused", async (key) => {

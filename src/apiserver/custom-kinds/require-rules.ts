@@ -13,6 +13,7 @@ import {
   isValidatingPolicy,
 } from "../../api/kinds/kind-guards.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
+import { withReportedFields } from "../../api/reported-fields.ts";
 import { type Cause, invalid } from "../../api/validation/cause.ts";
 import type { ResultType } from "../../api-machinery/cel/expression.ts";
 import { sameJson } from "../../lib/same-json.ts";
@@ -26,7 +27,8 @@ export async function requireRules(
 ): Promise<void> {
   if (isDefinition(object)) {
     const causes = await definitionCauses(object, before !== undefined && isDefinition(before) ? before : undefined);
-    if (causes.length > 0) throw ApiError.invalid(resource, object.metadata.name, causes);
+    if (causes.length > 0)
+      throw ApiError.invalid(resource, object.metadata.name, withReportedFields(resource, object, causes));
   }
   if (isMutatingConfiguration(object) || isValidatingConfiguration(object)) {
     const causes = await conditionCauses(object.webhooks ?? []);

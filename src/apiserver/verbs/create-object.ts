@@ -107,7 +107,7 @@ async function newObject(
   return admitUncharged(context, admissionOf(request, { operation: "CREATE", object, settle }), async (object) => {
     // Boards copy static pods that already run.
     const newer = isMirrorPod(object) ? [] : newerCauses(request, object);
-    refuseCauses(request, object.metadata.name, [...resource.validate(object), ...causesAtBirth(object), ...newer]);
+    refuseCauses(request, object, [...resource.validate(object), ...causesAtBirth(object), ...newer]);
     await requireRules(request, object);
   });
 }

@@ -5,6 +5,7 @@ import { allCauses } from "../../api/further-causes.ts";
 import { validateSubmittedPod } from "../../api/kinds/validate-submitted-pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { parseOrRefuse } from "../../api/parse-object.ts";
+import { refusalCauses } from "../../api/refusal-causes.ts";
 import type { AnyResource } from "../../api/resource.ts";
 import { unknownFields } from "../../api/unknown-fields.ts";
 import type { Cause } from "../../api/validation/cause.ts";
@@ -17,7 +18,10 @@ type FieldValidation = "Ignore" | "Warn" | "Strict";
 
 /** `body` is the request's own, or what its patch made. Throws `ApiError`. */
 export function parseSubmitted(request: VerbRequest, body: unknown): ApiObject {
-  const object = parseOrRefuse(request.resource, body, allCauses);
+  const { resource } = request;
+  const object = parseOrRefuse(resource, body, (sent, causes) =>
+    refusalCauses(resource, sent, allCauses(resource, sent) ?? causes),
+  );
   const validation = fieldValidation(request);
   const faults = validation === "Ignore" ? [] : faultsOf(request, body);
   if (validation === "Strict" && faults.length > 0) {
@@ -96,9 +100,9 @@ export function newerCauses({ resource, fence, subresource }: VerbRequest, objec
   return [...ofPod, ...(resource.validateSubmitted?.(object) ?? [])];
 }
 
-/** Warns of the causes that are tolerated. Throws `ApiError` (422) for the others. */
-export function refuseCauses({ resource, warn }: VerbRequest, name: string, causes: readonly Cause[]): void {
-  const refused = causes.filter(({ isTolerated }) => isTolerated !== true);
-  if (refused.length > 0) throw ApiError.invalid(resource, name, refused);
+/** Warns if all causes are tolerated. Throws `ApiError` (422) otherwise. */
+export function refuseCauses({ resource, warn }: VerbRequest, object: ApiObject, causes: readonly Cause[]): void {
+  if (causes.some(({ isTolerated }) => isTolerated !== true))
+    throw ApiError.invalid(resource, object.metadata.name, refusalCauses(resource, object, causes));
   for (const cause of causes) warn(`${causesText([cause])} (accepted here, refused by Kubernetes)`);
 }

@@ -98,11 +98,11 @@ async function admitUpdate(
   current: StoredObject,
   settle: (next: ApiObject) => ApiObject,
 ): Promise<Admitted> {
-  const { resource, name } = request;
+  const { resource } = request;
   const update = admissionOf(request, { operation: "UPDATE", object, oldObject: current.object, settle });
   return admit(context, update, async (object) => {
     const causes = [...newCauses(request, object, current.object), ...resource.validateUpdate(object, current.object)];
-    refuseCauses(request, name, causes);
+    refuseCauses(request, object, causes);
     await requireRules(request, object, current.object);
   });
 }

@@ -114,7 +114,7 @@ export function validateBindingScope({ paramRef, matchResources }: BindingScope)
   const causes: Cause[] = [];
   if (paramRef !== undefined) {
     if ((paramRef.name === undefined) === (paramRef.selector === undefined))
-      causes.push(required("spec.paramRef.name", "one of name or selector must be specified"));
+      causes.push(required("spec.paramRef", "one of name or selector must be specified"));
     if (paramRef.parameterNotFoundAction === undefined) causes.push(required("spec.paramRef.parameterNotFoundAction"));
   }
   const matched = matchResources === undefined ? [] : validateMatchResources(matchResources, "spec.matchResources");

@@ -117,7 +117,7 @@ function validateShape({ schema, deprecated, deprecationWarning }: CustomVersion
     const type = ownValue(shape, "type");
     if (type === undefined) causes.push(required(`${at}.type`, "must not be empty at the root"));
     else if (type !== "object") causes.push(invalid(`${at}.type`, type, 'must be "object" at the root'));
-    causes.push(...validateStructure(shape, at));
+    causes.push(...validateStructure(shape, at).filter(({ field }) => field !== `${at}.type`));
   }
   if (deprecationWarning !== undefined && deprecated !== true)
     causes.push(invalid(`${path}.deprecationWarning`, deprecationWarning, "can only be set for deprecated versions"));

@@ -59,7 +59,14 @@ function validateMetric(metric: MetricSpec, path: string): Cause[] {
   const source = metric[named];
   if (source === undefined)
     return [...causes, required(`${path}.${named}`, "must populate information for the given metric source")];
-  return [...causes, ...validateTarget(source.target, `${path}.${named}.target`)];
+  const { target } = source;
+  const at = `${path}.${named}.target`;
+  if ((target.value ?? target.averageValue ?? target.averageUtilization) !== undefined)
+    return [...causes, ...validateTarget(target, at)];
+  // For a target without any amount, Kubernetes names the one that is usual for the source.
+  const usual = `${at}.${named === "resource" || named === "containerResource" ? "averageUtilization" : "averageValue"}`;
+  const [missing = required(usual, "must set a target amount")] = validateTarget(target, at);
+  return [...causes, { ...missing, reportedField: usual }];
 }
 
 function validateTarget({ type, value, averageValue, averageUtilization }: MetricTarget, path: string): Cause[] {

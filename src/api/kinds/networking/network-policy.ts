@@ -136,7 +136,8 @@ function validatePort({ port, endPort }: NetworkPolicyPort, path: string): Cause
     if (wrong !== undefined) causes.push(invalid(`${path}.port`, port, wrong));
   }
   if (endPort === undefined) return causes;
-  if (port === undefined) return [...causes, required(`${path}.port`, "must be specified when `endPort` is specified")];
+  if (port === undefined)
+    return [...causes, invalid(`${path}.endPort`, endPort, "may not be specified when `port` is not specified")];
   if (typeof port === "string")
     return [...causes, invalid(`${path}.endPort`, endPort, "may not be specified when `port` is non-numeric")];
   if (endPort < port) causes.push(invalid(`${path}.endPort`, endPort, "must be greater than or equal to `port`"));

@@ -137,7 +137,7 @@ describe("a NetworkPolicy", () => {
     [
       "an end of ports without a beginning",
       { egress: [{ ports: [{ endPort: 79 }] }] },
-      ["spec.egress[0].ports[0].port: Required value: must be specified when `endPort` is specified"],
+      ["spec.egress[0].ports[0].endPort: Invalid value: 79: may not be specified when `port` is not specified"],
     ],
     [
       "ports that end before they begin",

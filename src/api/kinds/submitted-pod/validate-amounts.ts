@@ -30,7 +30,7 @@ export function validateContainerAmounts(
       (index) => `${at}.resizePolicy[${index}]`,
     ),
     ...validateEach(resources.claims, `${path}.claims`, ({ name }, place) =>
-      isClaimed(name) ? [] : [notFound(place, name)],
+      name === "" || isClaimed(name) ? [] : [notFound(place, name)],
     ),
   ];
 }

@@ -1,0 +1,53 @@
+/** The causes that a refusal of an object lists: the mistakes, what follows from them, and Kubernetes' paths for all. */
+import { withReportedFields } from "./reported-fields.ts";
+import type { AnyResource } from "./resource.ts";
+import type { Cause, CauseReason } from "./validation/cause.ts";
+
+/** `object` is what was submitted, parsed or not. At least one of `causes` is not tolerated. */
+export function refusalCauses(resource: AnyResource, object: unknown, causes: readonly Cause[]): readonly Cause[] {
+  const refused = causes.filter(({ isTolerated }) => isTolerated !== true);
+  const tolerated = causes
+    .filter(({ isTolerated }) => isTolerated === true)
+    .map((cause) => ({ ...cause, message: `${cause.message} (only a warning here)` }));
+  const following = resource.isCustom === true ? uncheckedRules(resource, refused) : selectorCauses(resource, refused);
+  return withReportedFields(resource, object, [...refused, ...following, ...tolerated]);
+}
+
+/** The selectors of which Kubernetes says as a whole that they cannot be used. */
+const selectors: Readonly<Record<string, RegExp>> = {
+  ClusterRole: /^aggregationRule\.clusterRoleSelectors\[\d+\](?=\.)/,
+  Deployment: /^spec\.selector(?=\.)/,
+  ReplicaSet: /^spec\.selector(?=\.)/,
+  StatefulSet: /^spec\.selector(?=\.)/,
+};
+const workloads = new Set(["DaemonSet", "Deployment", "Job", "ReplicaSet", "StatefulSet"]);
+
+function selectorCauses({ kind }: AnyResource, causes: readonly Cause[]): readonly Cause[] {
+  const broken = new Set(causes.flatMap(({ field }) => selectors[kind]?.exec(field)?.[0] ?? []));
+  const following = Array.from(broken, (field) => consequence(field, "invalid label selector"));
+  const labels = "spec.template.metadata.labels";
+  const isMissing = causes.some(({ field, reason }) => field === "spec.selector" && reason === "FieldValueRequired");
+  if (!workloads.has(kind) || !isMissing) return following;
+  return [...following, consequence(labels, "`selector` does not match template `labels`")];
+}
+
+/** Rules in CEL rely on the types, sizes and required fields of their schema. */
+const blockingReasons: ReadonlySet<CauseReason> = new Set([
+  "FieldValueNotSupported",
+  "FieldValueRequired",
+  "FieldValueTooLong",
+  "FieldValueTooMany",
+  "FieldValueTypeInvalid",
+]);
+
+/** Announces that the corrected object may be refused again. `<nil>` is Kubernetes' path for no field. */
+function uncheckedRules({ rules }: AnyResource, causes: readonly Cause[]): readonly Cause[] {
+  if (rules === undefined || !causes.some(({ reason }) => blockingReasons.has(reason))) return [];
+  const detail =
+    "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation";
+  return [consequence("<nil>", detail)];
+}
+
+function consequence(field: string, detail: string): Cause {
+  return { reason: "FieldValueInvalid", message: `Invalid value: ${detail}`, field };
+}

@@ -1,0 +1,79 @@
+/**
+ * The paths by which Kubernetes names mistakes, where they are not the places in the manifest. Its validation runs on
+ * internal types, and often leaves out the index of a list. Programs that read a cause's `field` expect these paths.
+ */
+import { sameJson } from "../lib/same-json.ts";
+import { isPlainObject } from "./meta/schema.ts";
+import type { AnyResource } from "./resource.ts";
+import type { Cause } from "./validation/cause.ts";
+
+/** A cause whose message matches `except` keeps its path. */
+type Rule = readonly [place: RegExp, reported: string, except?: RegExp];
+
+/** For parts that several kinds have. */
+const sharedRules: readonly Rule[] = [
+  [/^(metadata\.ownerReferences)\[\d+\]/, "$1"],
+  [/\b(template)\.metadata\.(labels|annotations)$/, "$1.$2", /`selector` does not match|must be '/],
+  [/\.(accessModes|envFrom)\[\d+\]$/, ".$1"],
+  [/\.(resizePolicy|httpHeaders)\[\d+\]\.\w+$/, ".$1"],
+  [/\.((?:schedulingGates|resources\.claims)\[\d+\])\.name$/, ".$1", /only deletion is allowed/],
+  [/\.volumeMounts\[\d+\]\.(subPath|subPathExpr|mountPropagation|recursiveReadOnly)$/, ".volumeMounts.$1", /exclusive/],
+  [/\.downwardAPI\.items\[\d+\]/, ".downwardAPI"],
+  [/\.projected\.sources\[\d+\]\.serviceAccountToken\.path$/, ".projected.path"],
+  [/\.csi\.nodePublishSecretRef\.name$/, ".csi.name", /^Required/],
+  [/\bspec\.shareProcessNamespace$/, "spec.securityContext.shareProcessNamespace"],
+  [/(Execution\[\d+\](?:\.podAffinityTerm)?)\.namespaces\[\d+\]$/, "$1.namespace"],
+  [/^spec\.updateStrategy\.type$/, "spec.updateStrategy"],
+];
+
+const rulesByKind: Readonly<Record<string, readonly Rule[]>> = {
+  CustomResourceDefinition: [[/(\.additionalPrinterColumns\[\d+\])\.jsonPath$/, "$1.JSONPath"]],
+  Node: [[/^spec\.taints\b/, "metadata.taints"]],
+  PersistentVolume: [
+    [/^spec\.(nodeAffinity|volumeMode)$/, "$1", /^(?:Required|Unsupported)/],
+    [/^spec\.\w+$/, "spec.persistentvolumesource", /^(?!.*persistentvolumesource)/],
+  ],
+  ResourceQuota: [[/^(spec\.scopeSelector\.matchExpressions)\[\d+\]/, "$1"]],
+  RuntimeClass: [[/^scheduling\.tolerations\[/, "scheduling.tolerations.tolerations["]],
+  Service: [[/^spec\.loadBalancerSourceRanges\b/, "spec.LoadBalancerSourceRanges"]],
+};
+
+/** `object` is what was submitted, parsed or not. Kubernetes names the fields of custom kinds as they stand. */
+export function withReportedFields(resource: AnyResource, object: unknown, causes: readonly Cause[]): readonly Cause[] {
+  if (resource.isCustom === true) return causes;
+  const rules = [
+    ...sharedRules,
+    ...(resource.kind === "CustomResourceDefinition" ? commonPartRules(object) : []),
+    ...(rulesByKind[resource.kind] ?? []),
+  ];
+  return causes.map((cause) => {
+    const reportedField = rules.reduce(
+      (field, [place, reported, except]) => (except?.test(cause.message) ? field : field.replace(place, reported)),
+      cause.field,
+    );
+    return reportedField === cause.field ? cause : { ...cause, reportedField };
+  });
+}
+
+const versionParts = {
+  schema: "validation",
+  subresources: "subresources",
+  additionalPrinterColumns: "additionalPrinterColumns",
+  selectableFields: "selectableFields",
+};
+
+/** A part that is the same in all versions of a definition is one field of the spec to Kubernetes. */
+function commonPartRules(definition: unknown): readonly Rule[] {
+  const member = (value: unknown, name: string) => (isPlainObject(value) ? value[name] : undefined);
+  const versions = member(member(definition, "spec"), "versions");
+  if (!Array.isArray(versions)) return [];
+  return Object.entries(versionParts)
+    .filter(([part]) => versions.every((version) => sameJson(member(version, part), member(versions[0], part))))
+    .map(
+      ([part, name]): Rule => [
+        new RegExp(`^spec\\.versions\\[\\d+\\]\\.${part}\\b`),
+        `spec.${name}`,
+        /schemas are required/,
+      ],
+    );
+}
