@@ -33,7 +33,7 @@ describe("applyJsonPatch", () => {
     ['[{"op":"remove","path":"/list/-"}]', "Invalid"],
     ['[{"op":"move","from":"/o","path":"/o/inner"}]', "Invalid"],
     ['[{"op":"add","path":"a","value":1}]', "BadRequest"],
-    ['[{"op":"grow","path":"/a"}]', "BadRequest"],
+    ['[{"op":"grow","path":"/a"}]', "Invalid"],
     ['{"op":"remove","path":"/a"}', "BadRequest"],
   ])("refuses %s as %s", (patch, reason) => {
     const target = json('{"a":1,"list":[],"o":{}}');
@@ -80,4 +80,14 @@ describe("applyJsonPatch", () => {
     applyJsonPatch({ data }, patch);
     expect(performance.now() - startedMs).toBeLessThan(5_000);
   });
+});
+
+it("counts negative indexes from the end", () => {
+  const patched = (op: string, index: number) => applyJsonPatch({ a: [1, 2] }, [{ op, path: `/a/${index}`, value: 3 }]);
+  expect([patched("remove", -1), patched("replace", -2), patched("add", -1)]).toEqual([
+    { a: [1] },
+    { a: [3, 2] },
+    { a: [1, 2, 3] },
+  ]);
+  expect(() => patched("remove", -3)).toThrow("there is no such element");
 });

@@ -26,7 +26,7 @@ type Operation = z.infer<typeof operationSchema>;
 
 /**
  * Applies the operations in order and returns the patched document; the arguments stay as they are. Throws `ApiError`:
- * `BadRequest` for what is no patch, `Invalid` for a path that does not exist or a test that fails, and
+ * `BadRequest` for what is no patch, `Invalid` for an unknown operation, a path that does not exist or a test that fails, and
  * `RequestEntityTooLarge` for more than a patch may do: copies can double a document with every operation.
  */
 export function applyJsonPatch(document: JsonObject, patch: unknown): unknown {
@@ -45,6 +45,8 @@ function parseOperation(operation: unknown, index: number): Operation {
   const parsed = operationSchema.safeParse(operation);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
+  if (isPlainObject(operation) && issue?.path[0] === "op")
+    throw refusal(`operation ${index}`, "op must be add, remove, replace, move, copy or test");
   const place = [index, ...(issue?.path ?? [])].join(".");
   throw ApiError.badRequest(`not a JSON patch: operation ${place}: ${issue?.message ?? ""}`);
 }
@@ -118,7 +120,7 @@ function valueAt(document: unknown, pointer: string): unknown {
 function valueAtParts(document: unknown, parts: readonly string[], pointer: string): unknown {
   let value = document;
   for (const part of parts) {
-    if (Array.isArray(value)) value = value[indexIn(value, part, pointer)];
+    if (Array.isArray(value)) value = value[indexAmong(value.length, part, pointer)];
     else if (isPlainObject(value) && Object.hasOwn(value, part)) value = value[part];
     else throw refusal(pointer, "there is nothing");
   }
@@ -144,7 +146,12 @@ function changeAt(root: Root, pointer: string, change: Change): void {
 
 function changeElement(elements: unknown[], part: string, change: Change, pointer: string): void {
   if (change.type === "add") elements.splice(insertionIndex(elements, part, pointer), 0, change.value);
-  else elements.splice(indexIn(elements, part, pointer), 1, ...(change.type === "replace" ? [change.value] : []));
+  else
+    elements.splice(
+      indexAmong(elements.length, part, pointer),
+      1,
+      ...(change.type === "replace" ? [change.value] : []),
+    );
 }
 
 function changeField(fields: Record<string, unknown>, name: string, change: Change, pointer: string): void {
@@ -157,12 +164,14 @@ function changeField(fields: Record<string, unknown>, name: string, change: Chan
 
 function insertionIndex(elements: readonly unknown[], part: string, pointer: string): number {
   if (part === "-") return elements.length;
-  return Number(part) === elements.length ? elements.length : indexIn(elements, part, pointer);
+  return indexAmong(elements.length + 1, part, pointer);
 }
 
-function indexIn(elements: readonly unknown[], part: string, pointer: string): number {
-  const index = /^(?:0|[1-9]\d{0,8})$/.test(part) ? Number(part) : -1;
-  if (index < 0 || index >= elements.length) throw refusal(pointer, "there is no such element");
+/** Negative indexes count from the end, as in Kubernetes; RFC 6901 has none. */
+function indexAmong(count: number, part: string, pointer: string): number {
+  const given = /^(?:0|-?[1-9]\d{0,8})$/.test(part) ? Number(part) : count;
+  const index = given < 0 ? count + given : given;
+  if (index < 0 || index >= count) throw refusal(pointer, "there is no such element");
   return index;
 }
 

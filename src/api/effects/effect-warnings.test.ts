@@ -51,7 +51,13 @@ describe("an object is warned of", () => {
     ],
     [
       "rules about other pods",
-      { affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: "a" }] } } },
+      {
+        affinity: {
+          podAntiAffinity: {
+            requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: "a", labelSelector: {} }],
+          },
+        },
+      },
       {},
     ],
   ])("nothing for %s", (_, spec, ofContainer) => {

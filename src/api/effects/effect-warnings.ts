@@ -10,6 +10,7 @@ import { type Around, fieldsWithoutEffect, type WithoutEffect } from "./fields-w
 import { kindEffect } from "./kind-effects.ts";
 import { otherClusterWarnings } from "./other-clusters.ts";
 import { podWarnings } from "./pod-warnings.ts";
+import { nodeSelectorWarnings } from "./selector-warnings.ts";
 import { byteWarnings } from "./typing-warnings.ts";
 
 const podSpecDefinition = `${definitionPrefix.core}.PodSpec`;
@@ -22,7 +23,14 @@ export function effectWarnings(resource: AnyResource, object: ApiObject): readon
   if (kindEffect(resource) === undefined) return [];
   const found: Found = new Map();
   collect(unwrap(resource.schema), { ...object, status: undefined }, "", [], found);
-  return [...found.values(), ...deprecations(object), ...sizeWarnings(object), ...otherClusterWarnings(object)];
+  const affinity = isVolume(object) ? object.spec.nodeAffinity?.required : undefined;
+  return [
+    ...found.values(),
+    ...nodeSelectorWarnings(affinity, "spec.nodeAffinity.required"),
+    ...deprecations(object),
+    ...sizeWarnings(object),
+    ...otherClusterWarnings(object),
+  ];
 }
 
 function sizeWarnings(object: ApiObject): readonly string[] {

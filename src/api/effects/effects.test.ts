@@ -64,6 +64,7 @@ const readForOtherReasons = new Set([
     "mountOptions",
     "name",
     "persistentVolumeReclaimPolicy",
+    "restartPolicy",
     "priorityClassName",
     "parameters",
     "spec",

@@ -31,8 +31,14 @@ const podFields: FieldsWithoutEffect = {
     hostUsers: { instead: "the engine gives all containers the board's user ids", except: [true] },
     resourceClaims: { instead: "the engine has no drivers that give out devices" },
   },
-  [`${core}.Container`]: { restartPolicyRules: { instead: "the pod's restartPolicy decides" } },
-  [`${core}.EphemeralContainer`]: { restartPolicyRules: { instead: "such a container is never restarted" } },
+  [`${core}.Container`]: {
+    restartPolicy: { instead: "the pod's restartPolicy decides", except: ["Always"] },
+    restartPolicyRules: { instead: "the pod's restartPolicy decides" },
+  },
+  [`${core}.EphemeralContainer`]: {
+    restartPolicy: { instead: "such a container is never restarted", except: ["Never"] },
+    restartPolicyRules: { instead: "such a container is never restarted" },
+  },
   [`${core}.PodOS`]: { name: { instead: "boards run Linux", except: ["linux"] } },
   [`${core}.PodSecurityContext`]: {
     seLinuxOptions: { instead: noLabels },

@@ -7,6 +7,7 @@ import { appArmorAnnotation } from "../kinds/security-context.ts";
 import type { Volume } from "../kinds/volume.ts";
 import { causesText } from "../validation/cause.ts";
 import { validateUnique } from "../validation/checks.ts";
+import { placementWarnings } from "./selector-warnings.ts";
 import { byteWarnings, typingWarnings } from "./typing-warnings.ts";
 
 const useField = (field: string) => `use the "${field}" field instead`;
@@ -51,7 +52,9 @@ export function podWarnings(
       found.push(...containerWarnings(container, `${path}.${field}[${index}]`));
   for (const [index, volume] of (spec.volumes ?? []).entries())
     found.push(...volumeWarnings(volume, `${path}.volumes[${index}]`));
-  return [...found, ...repetitionWarnings(spec, path)];
+  if (spec.terminationGracePeriodSeconds < 0)
+    found.push(`${path}.terminationGracePeriodSeconds: must be >= 0; negative values are treated as 1`);
+  return [...found, ...repetitionWarnings(spec, path), ...placementWarnings(spec, path)];
 }
 
 /** Manifests that serve old versions of Kubernetes, too, have an annotation as well as the field that replaced it. */

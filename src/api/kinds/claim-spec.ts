@@ -6,7 +6,7 @@ import type { Column } from "../define-resource.ts";
 import { labelSelectorSchema } from "../meta/label-selector.ts";
 import { templateMetaSchema } from "../meta/object-meta.ts";
 import { compareQuantities } from "../meta/quantity.ts";
-import { define, definitionPrefix, pointerText, text } from "../meta/schema.ts";
+import { define, definitionPrefix, isPlainObject, pointerText, text } from "../meta/schema.ts";
 import { type Cause, forbidden, invalid, required } from "../validation/cause.ts";
 import { validateText } from "../validation/checks.ts";
 import { validateLabelSelector } from "../validation/label-selector.ts";
@@ -20,6 +20,11 @@ export const accessModeSchema = z.enum(["ReadWriteOnce", "ReadOnlyMany", "ReadWr
 export type AccessMode = z.infer<typeof accessModeSchema>;
 export const volumeModeSchema = z.enum(["Filesystem", "Block"]);
 
+/** Charts write `dataSource: {}` for none. */
+function withoutEmpty(source: unknown): unknown {
+  return isPlainObject(source) && Object.values(source).every((value) => value === "") ? undefined : source;
+}
+
 export const claimSpecSchema = define(
   `${prefix}.PersistentVolumeClaimSpec`,
   "What kind of volume is asked for.",
@@ -30,7 +35,7 @@ export const claimSpecSchema = define(
     volumeName: text,
     storageClassName: pointerText,
     volumeMode: volumeModeSchema.default("Filesystem"),
-    dataSource: typedLocalObjectReferenceSchema.optional(),
+    dataSource: z.preprocess(withoutEmpty, typedLocalObjectReferenceSchema.optional()).optional(),
     dataSourceRef: typedObjectReferenceSchema.optional(),
     volumeAttributesClassName: pointerText,
   },

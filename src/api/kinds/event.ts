@@ -120,12 +120,15 @@ export const eventResource: Resource<Event> = defineResource<Event>({
   validate: validateEvent,
 });
 
-/** Events of objects without a namespace, such as boards, are kept in `default`. */
-function validateEvent({ involvedObject, metadata }: Event): Cause[] {
+/**
+ * Events of objects without a namespace, such as boards, are kept in `default`. An event in the newer form, with an
+ * `eventTime`, may be about an object of another namespace.
+ */
+function validateEvent({ involvedObject, metadata, eventTime }: Event): Cause[] {
   const { namespace } = involvedObject;
   const isAtHome =
     namespace === undefined
       ? ["default", "kube-system"].includes(metadata.namespace ?? "")
-      : namespace === metadata.namespace;
+      : namespace === metadata.namespace || eventTime !== undefined;
   return isAtHome ? [] : [invalid("involvedObject.namespace", namespace ?? "", "does not match event.namespace")];
 }

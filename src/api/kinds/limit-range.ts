@@ -2,12 +2,13 @@ import { z } from "zod";
 import { ownValue } from "../../lib/own-value.ts";
 import { defineResource } from "../define-resource.ts";
 import { objectMetaSchema } from "../meta/object-meta.ts";
-import { compareQuantities } from "../meta/quantity.ts";
+import { compareQuantities, quantityMilliValue } from "../meta/quantity.ts";
 import { define, definitionPrefix, requiredText } from "../meta/schema.ts";
 import { typeMeta } from "../meta/type-meta.ts";
 import { createdAtColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
-import { type Cause, duplicate, forbidden, invalid, required } from "../validation/cause.ts";
+import { type Cause, duplicate, forbidden, invalid, required, tolerated } from "../validation/cause.ts";
+import { validateEach, validateText } from "../validation/checks.ts";
 import { labelKey } from "../validation/names.ts";
 import { type ResourceList, resourceList } from "./resource-requirements.ts";
 
@@ -82,6 +83,7 @@ export const limitRangeResource: Resource<LimitRange> = defineResource<LimitRang
   schema: limitRangeSchema,
   columns: [nameColumn, createdAtColumn],
   validate: validateLimitRange,
+  validateSubmitted: ({ spec }) => validateEach(spec.limits, "spec.limits", validateSubmittedItem),
 });
 
 const amounts = ["max", "min", "default", "defaultRequest", "maxLimitRequestRatio"] as const;
@@ -100,6 +102,21 @@ function validateLimitRange({ spec: { limits } }: LimitRange): Cause[] {
     for (const name of names) causes.push(...validateBounds(item, name, path));
   }
   return causes;
+}
+
+/** No container can ask for a resource with such a name, or reach such a ratio. */
+function validateSubmittedItem(item: LimitRangeItem, path: string): Cause[] {
+  const names = amounts.flatMap((field) =>
+    Object.keys(item[field] ?? {}).flatMap((name) => validateText(name, labelKey, `${path}.${field}[${name}]`)),
+  );
+  const ratios = Object.entries(item.maxLimitRequestRatio ?? {}).flatMap(([name, ratio]) => {
+    const [min, max] = [ownValue(item.min, name), ownValue(item.max, name)];
+    if (min === undefined || max === undefined) return [];
+    if (quantityMilliValue(ratio) * quantityMilliValue(min) <= quantityMilliValue(max) * 1000) return [];
+    const detail = `ratio ${ratio} is greater than max/min = ${max}/${min}`;
+    return [invalid(`${path}.maxLimitRequestRatio[${name}]`, ratio, detail)];
+  });
+  return [...names, ...tolerated(ratios)];
 }
 
 function validateKind(item: LimitRangeItem, path: string): Cause[] {

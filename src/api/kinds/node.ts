@@ -7,17 +7,18 @@ import { typeMeta } from "../meta/type-meta.ts";
 import { ageColumn, nameColumn, orNone } from "../printing.ts";
 import type { Resource } from "../resource.ts";
 import { type Cause, duplicate, forbidden, invalid } from "../validation/cause.ts";
-import { validateUnique } from "../validation/checks.ts";
+import { validateEach, validateUnique } from "../validation/checks.ts";
 import { labelKey, labelValue } from "../validation/names.ts";
+import { validateCidr } from "../validation/network.ts";
 import { nodeStatusSchema } from "./node-status.ts";
 import { taintSchema } from "./taint.ts";
 
 const prefix = definitionPrefix.core;
 
-/** The two fields are one. */
+/** The two fields are one. Where they differ, `podCIDR` counts: older clients change only that. */
 function withBothRanges<S extends { podCIDR?: string | undefined; podCIDRs?: string[] | undefined }>(spec: S): S {
   const { podCIDRs = [], podCIDR = podCIDRs[0] } = spec;
-  return podCIDR === undefined ? spec : { ...spec, podCIDR, podCIDRs: podCIDRs.length === 0 ? [podCIDR] : podCIDRs };
+  return podCIDR === undefined ? spec : { ...spec, podCIDR, podCIDRs: podCIDRs[0] === podCIDR ? podCIDRs : [podCIDR] };
 }
 
 export const nodeSchema = define(
@@ -31,7 +32,7 @@ export const nodeSchema = define(
       "How the fleet uses the board.",
       {
         podCIDR: text,
-        podCIDRs: mergeSet(requiredText).optional(),
+        podCIDRs: mergeSet(z.string()).optional(),
         providerID: text,
         unschedulable: flag,
         taints: z.array(taintSchema).optional(),
@@ -148,7 +149,10 @@ export const nodeResource: Resource<Node> = defineResource<Node>({
   // A board registers itself together with its status.
   initialStatus: ({ status }) => status,
   validate: validateNode,
-  validateSubmitted: ({ spec }) => validateUnique(spec.podCIDRs ?? [], () => "spec.podCIDRs"),
+  validateSubmitted: ({ spec }) => [
+    ...validateEach(spec.podCIDRs, "spec.podCIDRs", validateCidr),
+    ...validateUnique(spec.podCIDRs ?? [], () => "spec.podCIDRs"),
+  ],
   validateUpdate: validateNodeUpdate,
 });
 
@@ -169,8 +173,6 @@ function validateNode({ spec }: Node): Cause[] {
       });
     seen.add(identity);
   }
-  if (spec.podCIDR !== undefined && spec.podCIDRs !== undefined && spec.podCIDRs[0] !== spec.podCIDR)
-    causes.push(invalid("spec.podCIDRs", spec.podCIDRs, "the first must be podCIDR"));
   return causes;
 }
 

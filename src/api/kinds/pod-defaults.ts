@@ -17,6 +17,7 @@ export function withPodDefaults(spec: PodSpec): PodSpec {
   return {
     ...spec,
     enableServiceLinks: spec.enableServiceLinks ?? true,
+    terminationGracePeriodSeconds: spec.terminationGracePeriodSeconds < 0 ? 1 : spec.terminationGracePeriodSeconds,
     containers: spec.containers.map(complete),
     ...(initContainers === undefined ? {} : { initContainers: initContainers.map(complete) }),
     ...(resources === undefined ? {} : { resources: requestLimits(resources) }),

@@ -7,8 +7,10 @@ import { define, definitionPrefix } from "../meta/schema.ts";
 import { typeMeta } from "../meta/type-meta.ts";
 import { ageColumn, nameColumn, orNone } from "../printing.ts";
 import type { Resource } from "../resource.ts";
+import type { Cause } from "../validation/cause.ts";
 import { validateEach } from "../validation/checks.ts";
 import { validateIpAddress } from "../validation/network.ts";
+import { immutable } from "../validation/object-meta.ts";
 import { ofGeneration } from "./pod-conditions.ts";
 import { withFilledDefaults, withPodDefaults } from "./pod-defaults.ts";
 import { podSpecSchema } from "./pod-spec.ts";
@@ -170,5 +172,10 @@ export const podResource: Resource<Pod> = defineResource<Pod>({
   validateSubmitted: ({ status }) =>
     validateEach(status.podIPs, "status.podIPs", ({ ip }, path) => validateIpAddress(ip, path)),
   warnings: hostnameWarnings,
-  validateUpdate: validatePodUpdate,
+  validateUpdate: (next, current) => [...validatePodUpdate(next, current), ...validateQosClass(next, current)],
 });
+
+/** The class follows from the spec. Clients that do not know the field leave it out. */
+function validateQosClass({ status: { qosClass } }: Pod, { status: { qosClass: before } }: Pod): Cause[] {
+  return qosClass === undefined || before === undefined ? [] : immutable("status.qosClass", qosClass, before);
+}

@@ -7,7 +7,7 @@ import { atomic, define, definitionPrefix, requiredText, textList } from "../met
 import { typeMeta } from "../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
-import { type Cause, forbidden, invalid, notSupported, required } from "../validation/cause.ts";
+import { type Cause, forbidden, invalid, notSupported, required, tolerated } from "../validation/cause.ts";
 import { labelKey } from "../validation/names.ts";
 import { immutable } from "../validation/object-meta.ts";
 import { resourceList } from "./resource-requirements.ts";
@@ -76,6 +76,7 @@ export const resourceQuotaResource: Resource<ResourceQuota> = defineResource<Res
   initialStatus: () => ({}),
   answersWithDeleted: true,
   validate: validateResourceQuota,
+  validateSubmitted: validateSelectedScopes,
   validateUpdate: validateResourceQuotaUpdate,
 });
 
@@ -113,6 +114,21 @@ function validateResourceQuota({ spec: { hard = {}, scopes = [], scopeSelector }
   for (const [index, expression] of (scopeSelector?.matchExpressions ?? []).entries())
     causes.push(...validateExpression(expression, `spec.scopeSelector.matchExpressions[${index}]`));
   return causes;
+}
+
+/** A quota still limits those of its resources that fit the scope. Without any it limits nothing. */
+function validateSelectedScopes({ spec: { hard = {}, scopeSelector } }: ResourceQuota): Cause[] {
+  const names = Object.keys(hard);
+  return (scopeSelector?.matchExpressions ?? []).flatMap(({ scopeName }) => {
+    const unfit = names.filter(
+      (name) => isStandard(name) && !name.includes("hugepages-") && !isScoped(name, scopeName),
+    );
+    if (unfit.length === 0 || !scopeNames.includes(scopeName)) return [];
+    const detail = `unsupported scope applied to resource ${unfit.join(", ")}`;
+    const causes = [invalid("spec.scopeSelector.matchExpressions", scopeName, detail)];
+    const isOfPods = (name: string) => scopeName !== "VolumeAttributesClass" && isScoped(name, "Terminating");
+    return unfit.length < names.length || unfit.some(isOfPods) ? tolerated(causes) : causes;
+  });
 }
 
 function validateBound(name: string, amount: string, path: string): Cause[] {

@@ -1,5 +1,4 @@
 /** Validates a pod's affinity, tolerations and node selector. */
-import { integerOf } from "../selectors/label-selector.ts";
 import { type Cause, invalid, required } from "../validation/cause.ts";
 import { validateLabelSelector } from "../validation/label-selector.ts";
 import { labelKey } from "../validation/names.ts";
@@ -21,7 +20,7 @@ export function validateAffinity(affinity: Affinity | undefined, path: string): 
     node?.preferredDuringSchedulingIgnoredDuringExecution ?? []
   ).entries()) {
     const at = `${nodePath}.preferredDuringSchedulingIgnoredDuringExecution[${index}]`;
-    causes.push(...validateWeight(weight, at), ...validateTerm(preference, `${at}.preference`, false));
+    causes.push(...validateWeight(weight, at), ...validateTerm(preference, `${at}.preference`));
   }
   for (const name of ["podAffinity", "podAntiAffinity"] as const) {
     const pods = affinity?.[name];
@@ -57,12 +56,7 @@ export function validateNodeSelector({ nodeSelectorTerms }: NodeSelector, path: 
   return nodeSelectorTerms.flatMap((term, index) => validateTerm(term, `${path}.nodeSelectorTerms[${index}]`));
 }
 
-/** A bound that is no number matches no node, which does no harm to a mere preference. */
-function validateTerm(
-  { matchExpressions = [], matchFields = [] }: NodeSelectorTerm,
-  path: string,
-  isRequired = true,
-): Cause[] {
+function validateTerm({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, path: string): Cause[] {
   const causes: Cause[] = [];
   for (const [index, { key, operator, values = [] }] of matchExpressions.entries()) {
     const at = `${path}.matchExpressions[${index}]`;
@@ -74,10 +68,7 @@ function validateTerm(
       causes.push(
         invalid(`${at}.values`, values, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"),
       );
-    if (
-      (operator === "Gt" || operator === "Lt") &&
-      (values.length !== 1 || (isRequired && integerOf(values[0]) === undefined))
-    )
+    if ((operator === "Gt" || operator === "Lt") && values.length !== 1)
       causes.push(required(`${at}.values`, "must be specified single value when `operator` is 'Lt' or 'Gt'"));
   }
   for (const [index, { key, operator, values = [] }] of matchFields.entries()) {

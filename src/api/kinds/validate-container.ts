@@ -2,6 +2,7 @@
 
 import { parseQuantity } from "../meta/quantity.ts";
 import { type Cause, duplicate, forbidden, invalid, notFound, notSupported, required } from "../validation/cause.ts";
+import { validateChoice } from "../validation/checks.ts";
 import { dnsLabel, envVarName, labelKey, portName } from "../validation/names.ts";
 import type { Container, EnvVar } from "./container.ts";
 import type { LifecycleHandler, Probe } from "./probe.ts";
@@ -36,9 +37,8 @@ export function validateContainer(
   if (container.image === undefined) causes.push(required(`${path}.image`));
   else if (container.image.trim() !== container.image)
     causes.push(invalid(`${path}.image`, container.image, "must not have leading or trailing whitespace"));
-  if (container.restartPolicy !== undefined && container.restartPolicy !== "Always")
-    causes.push(notSupported(`${path}.restartPolicy`, container.restartPolicy, ["Always"]));
   causes.push(
+    ...validateChoice(container.restartPolicy, ["Always", "Never", "OnFailure"], `${path}.restartPolicy`),
     ...validatePorts(container, path, isOnHostNetwork),
     ...(container.env ?? []).flatMap((variable, index) => validateVariable(variable, `${path}.env[${index}]`)),
     ...validateEnvFrom(container, path),

@@ -74,14 +74,6 @@ function validateContainers(spec: PodSpec, path: string): Cause[] {
 
 function validateNumbers(spec: PodSpec, path: string): Cause[] {
   const causes: Cause[] = [];
-  if (spec.terminationGracePeriodSeconds < 0)
-    causes.push(
-      invalid(
-        `${path}.terminationGracePeriodSeconds`,
-        spec.terminationGracePeriodSeconds,
-        "must be greater than or equal to 0",
-      ),
-    );
   const deadline = spec.activeDeadlineSeconds;
   if (deadline !== undefined && deadline < 1)
     causes.push(invalid(`${path}.activeDeadlineSeconds`, deadline, "must be between 1 and 2147483647, inclusive"));

@@ -17,6 +17,10 @@ interface WithSpec {
   readonly spec: ServiceSpec;
 }
 
+interface WithStatus extends WithSpec {
+  readonly status: { readonly loadBalancer: LoadBalancerStatus };
+}
+
 /** One day. */
 const affinitySecondsMax = 86_400;
 
@@ -40,10 +44,7 @@ export function validateService({ spec }: WithSpec): Cause[] {
   return causes;
 }
 
-export function validateSubmittedService({
-  spec,
-  status,
-}: WithSpec & { readonly status: { readonly loadBalancer: LoadBalancerStatus } }): Cause[] {
+export function validateSubmittedService({ spec, status }: WithStatus): Cause[] {
   const distributions = ["PreferClose", "PreferSameZone", "PreferSameNode"];
   return [
     ...validateText(spec.loadBalancerClass, labelKey, "spec.loadBalancerClass"),
@@ -99,12 +100,21 @@ function validateTraffic(spec: ServiceSpec): Cause[] {
 }
 
 /** A Service keeps its allocated addresses and ports as long as it needs them. */
-export function validateServiceUpdate(next: WithSpec, current: WithSpec): Cause[] {
+export function validateServiceUpdate(next: WithStatus, current: WithStatus): Cause[] {
   return [
     ...keptAddress(next.spec, current.spec),
     ...keptHealthPort(next.spec, current.spec),
     ...keptClass(next.spec, current.spec),
+    ...validateNewAddresses(next, current),
   ];
+}
+
+/** The addresses of a former LoadBalancer stay until its controller removes them. */
+function validateNewAddresses({ spec, status }: WithStatus, current: WithStatus): Cause[] {
+  const { ingress = [] } = status.loadBalancer;
+  if (spec.type === "LoadBalancer" || ingress.length === 0 || sameJson(ingress, current.status.loadBalancer.ingress))
+    return [];
+  return [forbidden("status.loadBalancer.ingress", "may only be used when `spec.type` is 'LoadBalancer'")];
 }
 
 function keptClass(next: ServiceSpec, current: ServiceSpec): Cause[] {

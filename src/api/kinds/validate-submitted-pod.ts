@@ -90,7 +90,7 @@ function validateActions(
     const seconds = hook?.sleep?.seconds ?? 0;
     const detail = `must be non-negative and less than terminationGracePeriodSeconds (${grace})`;
     if (seconds < 0) causes.push(invalid(`${at}.sleep`, seconds, detail));
-    else if (seconds > grace) causes.push(...tolerated([invalid(`${at}.sleep`, seconds, detail)]));
+    else if (seconds > Math.max(grace, 0)) causes.push(...tolerated([invalid(`${at}.sleep`, seconds, detail)]));
   }
   return causes;
 }

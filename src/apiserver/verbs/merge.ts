@@ -8,7 +8,7 @@ import { immutableSpec } from "../../api/kinds/validate-pod.ts";
 import { validateResize } from "../../api/kinds/validate-resize.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../api/resource.ts";
-import { forbidden } from "../../api/validation/cause.ts";
+import { type Cause, forbidden } from "../../api/validation/cause.ts";
 import { sameJson } from "../../lib/same-json.ts";
 
 /** Throws `ApiError` for what may not be changed at all. */
@@ -85,10 +85,22 @@ export const mergeResize: Merge = (resource, submitted, current) => {
   };
   const { resourceVersion } = submitted.metadata;
   const next: Pod = { ...current, metadata: { ...current.metadata, resourceVersion }, spec };
-  const causes = validateResize(next, current);
+  const causes = [
+    ...validateResize(next, current),
+    ...(sameJson(spec, current.spec) ? policyCauses(submitted, current) : []),
+  ];
   if (causes.length > 0) throw ApiError.invalid(resource, current.metadata.name, causes);
   return resource.prepareForUpdate(next, current);
 };
+
+/** A request that changes only a `resizePolicy` would seem to succeed, and do nothing. */
+function policyCauses(submitted: Pod, current: Pod): Cause[] {
+  const isChanged = submitted.spec.containers.some(({ name, resizePolicy }) => {
+    const before = current.spec.containers.find((container) => container.name === name);
+    return resizePolicy !== undefined && !sameJson(resizePolicy, before?.resizePolicy);
+  });
+  return isChanged ? [forbidden("spec", "only cpu and memory resources are mutable")] : [];
+}
 
 /** A certificate request's `approval` changes what has been decided of it, and nothing that was certified. */
 export const mergeApproval: Merge = (resource, submitted, current) => {

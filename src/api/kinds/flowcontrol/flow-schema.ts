@@ -106,7 +106,6 @@ export const flowSchemaResource: Resource<FlowSchema> = defineResource<FlowSchem
     },
     {
       name: "MatchingPrecedence",
-      type: "integer",
       description: "Lower numbers are matched first.",
       cell: ({ spec }) => spec.matchingPrecedence,
     },
