@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { apiVersionOfResource } from "../../api/resource.ts";
 import { resources } from "../../api/resources.ts";
+import { answeredFields } from "./answered-fields.ts";
 import { buildOpenApiDocument } from "./build-document.ts";
 import { buildOpenApiV3 } from "./build-v3.ts";
 
@@ -87,5 +88,30 @@ describe("buildOpenApiV3", () => {
       format: "int-or-string",
       oneOf: [{ type: "integer" }, { type: "string" }],
     });
+  });
+});
+
+describe("required fields and choices", () => {
+  const { definitions } = buildOpenApiDocument(resources);
+  const schemaOf = (name: string): unknown => core?.components.schemas[`io.k8s.api.core.v1.${name}`];
+
+  it("v3 requires what every answer has, and v2 only what a request needs", () => {
+    expect(schemaOf("HTTPHeader")).toMatchObject({ required: ["name", "value"] });
+    expect(definitions["io.k8s.api.core.v1.HTTPHeader"]?.required).toEqual(["name"]);
+    expect(schemaOf("HostPathVolumeSource")).toMatchObject({ required: ["path"] });
+  });
+
+  it("each of those fields exists, and is optional in requests", () => {
+    const stale = Object.entries(answeredFields).flatMap(([name, fields]) => {
+      const { properties = {}, required = [] } = definitions[name] ?? {};
+      return fields.split(" ").filter((field) => !(field in properties) || required.includes(field));
+    });
+    expect(stale).toEqual([]);
+  });
+
+  it("lists the choices that validation checks, but not those of a condition's status", () => {
+    const scopes = { items: { enum: expect.arrayContaining(["BestEffort"]) } };
+    expect(schemaOf("ResourceQuotaSpec")).toMatchObject({ properties: { scopes } });
+    expect(definitions["io.k8s.api.core.v1.PodCondition"]?.properties?.["status"]).toEqual({ type: "string" });
   });
 });

@@ -2,6 +2,9 @@
  * OpenAPI v3 documents, one for each version of a group, made from the v2 document of all. kubectl parses a whole document
  * for each object that it applies, so that what operations have in common stands once, under `components`.
  */
+
+import { ownValue } from "../../lib/own-value.ts";
+import { answeredFields } from "./answered-fields.ts";
 import type { OpenApiDocument } from "./build-document.ts";
 import type { OpenApiSchema } from "./definitions.ts";
 import type { OpenApiOperation } from "./operation.ts";
@@ -104,8 +107,16 @@ function parameterOf({ type, uniqueItems, ...same }: OpenApiParameter): object {
 function definitionOf({ definitions }: OpenApiDocument, name: string): unknown {
   const definition = definitions[name] ?? {};
   const alternative = Object.hasOwn(alternatives, name) ? alternatives[name] : undefined;
-  if (alternative === undefined) return schemaOf(definition);
+  if (alternative === undefined) return schemaOf(withAnsweredFields(definition, name));
   return { description: definition.description, ...alternative };
+}
+
+/** Only in v3, from which clients are generated. kubectl validates by v2, and would refuse manifests that work. */
+function withAnsweredFields(definition: OpenApiSchema, name: string): OpenApiSchema {
+  const answered = ownValue(answeredFields, name)?.split(" ");
+  return answered === undefined
+    ? definition
+    : { ...definition, required: [...(definition.required ?? []), ...answered] };
 }
 
 /** A reference has no siblings in v3: what is said besides goes around it. */

@@ -3,7 +3,7 @@ import { ownValue } from "../../lib/own-value.ts";
 import { defineResource } from "../define-resource.ts";
 import { objectMetaSchema } from "../meta/object-meta.ts";
 import { compareQuantities, quantityMilliValue } from "../meta/quantity.ts";
-import { atomic, define, definitionPrefix, requiredText, textList } from "../meta/schema.ts";
+import { atomic, choice, define, definitionPrefix, textList } from "../meta/schema.ts";
 import { typeMeta } from "../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
@@ -14,6 +14,16 @@ import { resourceList } from "./resource-requirements.ts";
 
 const prefix = definitionPrefix.core;
 
+const scopeNames = [
+  "BestEffort",
+  "CrossNamespacePodAffinity",
+  "NotBestEffort",
+  "NotTerminating",
+  "PriorityClass",
+  "Terminating",
+  "VolumeAttributesClass",
+];
+
 const scopeSelectorSchema = atomic(
   define(`${prefix}.ScopeSelector`, "Which objects count; all conditions must hold.", {
     matchExpressions: z
@@ -22,7 +32,7 @@ const scopeSelectorSchema = atomic(
           `${prefix}.ScopedResourceSelectorRequirement`,
           "One condition on a pod.",
           {
-            scopeName: requiredText,
+            scopeName: choice(scopeNames, z.string().min(1)),
             operator: z.enum(["In", "NotIn", "Exists", "DoesNotExist"]),
             values: textList,
           },
@@ -45,7 +55,11 @@ const resourceQuotaSchema = define(
     spec: define(
       `${prefix}.ResourceQuotaSpec`,
       "The bounds.",
-      { hard: resourceList, scopes: textList, scopeSelector: scopeSelectorSchema.optional() },
+      {
+        hard: resourceList,
+        scopes: z.array(choice(scopeNames)).optional(),
+        scopeSelector: scopeSelectorSchema.optional(),
+      },
       { hard: "The most of each resource.", scopes: "Which objects count; all of them where absent." },
     ).default({}),
     status: define(
@@ -88,15 +102,6 @@ function usage({ status: { hard = {}, used } }: ResourceQuota, ofLimits: boolean
     .join(", ");
 }
 
-const scopeNames = [
-  "BestEffort",
-  "CrossNamespacePodAffinity",
-  "NotBestEffort",
-  "NotTerminating",
-  "PriorityClass",
-  "Terminating",
-  "VolumeAttributesClass",
-];
 /** The resources that scopes apply to: pods, and their requests and limits. */
 const computeResources = ["pods", "cpu", "memory", "ephemeral-storage"];
 

@@ -3,18 +3,8 @@
 import { type Cause, duplicate, forbidden, invalid, notSupported, required } from "../validation/cause.ts";
 import { dnsLabel } from "../validation/names.ts";
 import { validateClaimSpec } from "./claim-spec.ts";
-import { type Volume, volumeSourceNames } from "./volume.ts";
+import { hostPathTypes, type Volume, volumeSourceNames } from "./volume.ts";
 
-const hostPathTypes = [
-  "",
-  "DirectoryOrCreate",
-  "Directory",
-  "FileOrCreate",
-  "File",
-  "Socket",
-  "CharDevice",
-  "BlockDevice",
-];
 const modeMax = 0o777;
 
 export function validateVolumes(volumes: readonly Volume[], path: string): Cause[] {

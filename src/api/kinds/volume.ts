@@ -3,6 +3,7 @@ import { z } from "zod";
 import { labelSelectorSchema } from "../meta/label-selector.ts";
 import { quantitySchema } from "../meta/quantity.ts";
 import {
+  choice,
   define,
   definitionPrefix,
   flag,
@@ -23,10 +24,21 @@ const prefix = definitionPrefix.core;
 /** Permission bits 0644. */
 const defaultMode = int32Value.default(0o644);
 
+export const hostPathTypes = [
+  "",
+  "DirectoryOrCreate",
+  "Directory",
+  "FileOrCreate",
+  "File",
+  "Socket",
+  "CharDevice",
+  "BlockDevice",
+];
+
 export const hostPathVolumeSourceSchema = define(
   `${prefix}.HostPathVolumeSource`,
   "A path of the board itself.",
-  { path: requiredText, type: z.string().default("") },
+  { path: requiredText, type: choice(hostPathTypes).default("") },
   { type: "What must be there: DirectoryOrCreate, Directory, FileOrCreate, File, Socket, CharDevice, BlockDevice." },
 );
 

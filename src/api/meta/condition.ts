@@ -1,9 +1,10 @@
 /** Conditions of a status: named facts with the time since which they hold. */
 import { z } from "zod";
-import { define, definitionPrefix, int64, requiredText, text } from "./schema.ts";
+import { annotate, define, definitionPrefix, int64, requiredText, text } from "./schema.ts";
 import { time } from "./time.ts";
 
-export const conditionStatusSchema = z.enum(["True", "False", "Unknown"]);
+/** Plain text in OpenAPI, as in Kubernetes: generated clients would get another type for the status of each condition. */
+export const conditionStatusSchema = annotate(z.enum(["True", "False", "Unknown"]), { openapi: { type: "string" } });
 export type ConditionStatus = z.infer<typeof conditionStatusSchema>;
 
 /** The form of a condition that newer kinds share. */

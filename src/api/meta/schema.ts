@@ -136,9 +136,14 @@ export const text = z
   .string()
   .transform((value) => (value === "" ? undefined : value))
   .optional();
-/** As `text`, with these values in OpenAPI. Validation checks them, so that an object with another one can still be changed. */
+/** Any string, with these values in OpenAPI. Validation checks them, so that an object with another one can still be changed. */
+export function choice(choices: readonly string[], schema: z.ZodString = z.string()): z.ZodString {
+  return annotate(schema, { openapi: { type: "string", enum: choices } });
+}
+
+/** As `text`, for a `choice`. */
 export function choiceText(choices: readonly string[]) {
-  return annotate(z.string(), { openapi: { type: "string", enum: choices } })
+  return choice(choices)
     .transform((value) => (value === "" ? undefined : value))
     .optional();
 }

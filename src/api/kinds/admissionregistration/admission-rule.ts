@@ -1,12 +1,12 @@
 /** The rules that say which requests an admission webhook or policy is asked about, with their validation. */
 import { z } from "zod";
-import { define, definitionPrefix, textList } from "../../meta/schema.ts";
+import { choice, define, definitionPrefix, textList } from "../../meta/schema.ts";
 import { type Cause, invalid, notSupported, required } from "../../validation/cause.ts";
 
 const operations = ["*", "CONNECT", "CREATE", "DELETE", "UPDATE"] as const;
 
 export const ruleFields = {
-  operations: textList,
+  operations: z.array(choice(operations)).optional(),
   apiGroups: textList,
   apiVersions: textList,
   resources: textList,

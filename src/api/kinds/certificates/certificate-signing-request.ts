@@ -1,10 +1,20 @@
-import type { z } from "zod";
+import { z } from "zod";
 import { sameJson } from "../../../lib/same-json.ts";
 import { defineResource } from "../../define-resource.ts";
 import { base64OfText } from "../../meta/base64.ts";
 import { conditionStatusSchema } from "../../meta/condition.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
-import { bytes, define, definitionPrefix, int32, mapList, requiredText, text, textList } from "../../meta/schema.ts";
+import {
+  bytes,
+  choice,
+  define,
+  definitionPrefix,
+  int32,
+  mapList,
+  requiredText,
+  text,
+  textList,
+} from "../../meta/schema.ts";
 import { time } from "../../meta/time.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn, shortDuration } from "../../printing.ts";
@@ -15,6 +25,32 @@ import { extra } from "../authentication/user-info.ts";
 
 const prefix = definitionPrefix.certificates;
 
+const usages = [
+  "any",
+  "cert sign",
+  "client auth",
+  "code signing",
+  "content commitment",
+  "crl sign",
+  "data encipherment",
+  "decipher only",
+  "digital signature",
+  "email protection",
+  "encipher only",
+  "ipsec end system",
+  "ipsec tunnel",
+  "ipsec user",
+  "key agreement",
+  "key encipherment",
+  "microsoft sgc",
+  "netscape sgc",
+  "ocsp signing",
+  "s/mime",
+  "server auth",
+  "signing",
+  "timestamping",
+];
+
 const specSchema = define(
   `${prefix}.CertificateSigningRequestSpec`,
   "What shall be certified, and who asks.",
@@ -22,7 +58,7 @@ const specSchema = define(
     request: bytes,
     signerName: requiredText,
     expirationSeconds: int32,
-    usages: textList,
+    usages: z.array(choice(usages)).optional(),
     username: text,
     uid: text,
     groups: textList,
@@ -121,31 +157,6 @@ function conditionText({ status: { conditions = [], certificate } }: Certificate
 }
 
 const secondsMin = 600;
-const usages = [
-  "any",
-  "cert sign",
-  "client auth",
-  "code signing",
-  "content commitment",
-  "crl sign",
-  "data encipherment",
-  "decipher only",
-  "digital signature",
-  "email protection",
-  "encipher only",
-  "ipsec end system",
-  "ipsec tunnel",
-  "ipsec user",
-  "key agreement",
-  "key encipherment",
-  "microsoft sgc",
-  "netscape sgc",
-  "ocsp signing",
-  "s/mime",
-  "server auth",
-  "signing",
-  "timestamping",
-];
 /** As many bytes as become whole letters of base64. */
 const heading = base64OfText("-----BEGIN CERTIFICATE REQUEST-----".slice(0, 33));
 
