@@ -1,19 +1,17 @@
 /** Lets a claim ask for more only if its class allows volumes to grow. */
 
 import { ApiError } from "../../api/api-error.ts";
-import { isClaim, isStorageClass } from "../../api/kinds/kind-guards.ts";
-import { storageClassResource } from "../../api/kinds/storage/storage-class.ts";
+import { isClaim } from "../../api/kinds/kind-guards.ts";
 import { storageBytes } from "../../api/rules/volumes/matching-volume.ts";
 import { storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
-import { readCollection } from "../storage/object-store.ts";
 import { ofKind } from "./admission.ts";
+import { readStorageClasses } from "./read-storage-classes.ts";
 
 export const claimExpansion = ofKind(isClaim, async ({ fleet }, request, object) => {
   const { operation, subresource, resource, name, oldObject } = request;
   if (operation !== "UPDATE" || subresource !== undefined || oldObject === undefined || !isClaim(oldObject)) return;
   if (storageBytes(object.spec.resources.requests) <= storageBytes(oldObject.spec.resources.requests)) return;
-  const classes = (await readCollection(fleet, storageClassResource, undefined)).map((found) => found.object);
-  const named = storageClassNamed(oldObject.spec.storageClassName ?? "", classes.filter(isStorageClass));
+  const named = storageClassNamed(oldObject.spec.storageClassName ?? "", await readStorageClasses(fleet));
   if (named?.allowVolumeExpansion === true) return;
   const why =
     "only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize";

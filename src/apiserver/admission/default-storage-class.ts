@@ -1,10 +1,10 @@
 /** Gives a claim that names no class of storage the fleet's default one. */
-import { isClaim, isStorageClass } from "../../api/kinds/kind-guards.ts";
+import { isClaim } from "../../api/kinds/kind-guards.ts";
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
-import { isDefaultStorageClass, storageClassResource } from "../../api/kinds/storage/storage-class.ts";
+import { isDefaultStorageClass } from "../../api/kinds/storage/storage-class.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
-import { readCollection } from "../storage/object-store.ts";
 import type { MutatingStep } from "./admission.ts";
+import { readStorageClasses } from "./read-storage-classes.ts";
 
 export const defaultStorageClass: MutatingStep = ({ fleet }, { operation, subresource, object }) =>
   operation === "CREATE" && subresource === undefined && isClaim(object)
@@ -18,10 +18,8 @@ async function withDefaultStorageClass(
 ): Promise<PersistentVolumeClaim> {
   // An empty name asks for a volume without a class, which is not the same as not saying.
   if (claim.spec.storageClassName !== undefined) return claim;
-  const classes = await readCollection(objects, storageClassResource, undefined);
-  const defaults = classes
-    .map(({ object }) => object)
-    .filter((object) => isStorageClass(object) && isDefaultStorageClass(object))
+  const defaults = (await readStorageClasses(objects))
+    .filter(isDefaultStorageClass)
     .sort((one, other) => compareText(other.metadata.creationTimestamp, one.metadata.creationTimestamp));
   const storageClassName = defaults[0]?.metadata.name;
   return storageClassName === undefined ? claim : { ...claim, spec: { ...claim.spec, storageClassName } };

@@ -1,18 +1,18 @@
 /** Warns when a new object names a StorageClass or a label of nodes that other clusters have, and this fleet has not. */
 
 import { missingNodeLabels } from "../../api/effects/other-clusters.ts";
-import { isClaim, isStorageClass, isVolume } from "../../api/kinds/kind-guards.ts";
+import { isClaim, isVolume } from "../../api/kinds/kind-guards.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
 import type { PodSpec } from "../../api/kinds/pod-spec.ts";
-import { storageClassResource } from "../../api/kinds/storage/storage-class.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../api/resource.ts";
 import { missingStorageClassMessage, storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { readCollection } from "../storage/object-store.ts";
 import type { MutatingStep } from "./admission.ts";
+import { readStorageClasses } from "./read-storage-classes.ts";
 
 /** The built-in kinds that have a pod's specification or claims' templates hold them at these places. */
 interface WorkloadSpec extends Partial<Pick<PodSpec, "nodeSelector" | "affinity">> {
@@ -41,7 +41,7 @@ async function warningsOf(
   const read = async (resource: AnyResource, names: readonly string[]) =>
     names.length === 0 ? [] : (await readCollection(fleet, resource, undefined)).map((found) => found.object);
   const nodes = await read(nodeResource, labels);
-  const classes = (await read(storageClassResource, classNames)).filter(isStorageClass);
+  const classes = classNames.length === 0 ? [] : await readStorageClasses(fleet);
   const missing = classNames.filter((name) => storageClassNamed(name, classes) === undefined);
   const volumes = (await read(persistentVolumeResource, missing)).filter(isVolume);
   return [
