@@ -34,11 +34,22 @@ describe("bodies made to hurt", () => {
       // What the first ones need stays; the others, 280 MiB, are to add nothing.
       if (count === 50) before = process.memoryUsage.rss();
       const coding = count % 2 === 0 ? {} : { "transfer-encoding": "chunked" };
-      // Whoever is still sending when the connection closes may be told of that alone.
-      const refused = await send("POST", maps, body, json, coding).catch((error: NodeJS.ErrnoException) => error.code);
-      expect(refused).toSatisfy((reply) => reply === "EPIPE" || reply === "ECONNRESET" || reply.status === 413);
+      expect((await send("POST", maps, body, json, coding)).status).toBe(413);
     }
     expect(process.memoryUsage.rss() - before).toBeLessThan(64 * 1024 * 1024);
+  });
+
+  it("a refused upload that goes on has its answer at once, and its connection ends soon", async () => {
+    const socket = open(server);
+    const bytes = 4 * 1024 * 1024;
+    socket.write(
+      `POST ${maps} HTTP/1.1\r\nhost: localhost\r\ntransfer-encoding: chunked\r\n\r\n${bytes.toString(16)}\r\n`,
+    );
+    socket.write(Buffer.alloc(bytes, 0x20));
+    expect(String(await once(socket, "data"))).toMatch(/^HTTP\/1.1 413 /);
+    const closed = new Promise((resolve) => socket.resume().once("close", resolve));
+    server.fleet.clock.advance(5_000);
+    await closed;
   });
 
   it("12: YAML whose aliases multiply is refused", async () => {

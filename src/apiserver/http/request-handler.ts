@@ -1,12 +1,12 @@
 /** Serves one HTTPS request: finds its route, holds it to the limits, lets its sender in, and sends the answer. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { assert } from "../../lib/assert.ts";
-import type { Logger } from "../../lib/logger.ts";
 import { refusalOf } from "../error-reply.ts";
 import { RequestMeters } from "../metrics/request-meters.ts";
 import { refuseForeignPages } from "./foreign-pages.ts";
 import type { HttpExchange, HttpServices } from "./http-exchange.ts";
 import { httpRoutes, type Route } from "./http-routes.ts";
+import { refuseUpload } from "./refuse-upload.ts";
 import { admissions, requestLine } from "./request-access.ts";
 import { boundInFlight, type InFlight, LargeBodies, releasable, within } from "./request-limits.ts";
 import { ResponseBudgets } from "./send-pieces.ts";
@@ -78,7 +78,7 @@ export function createRequestHandler(options: HttpServices) {
       if (stream !== undefined) await within([streams], stream);
     } catch (thrown) {
       if (gone.signal.aborted) return;
-      await sendRefusal(request, response, thrown, options.log);
+      await sendRefusal(request, response, thrown, options);
     }
   };
 }
@@ -103,14 +103,15 @@ async function sendRefusal(
   request: IncomingMessage,
   response: ServerResponse,
   thrown: unknown,
-  log: Logger,
+  { log, clock }: HttpServices,
 ): Promise<void> {
   const { code, status } = refusalOf(thrown, log);
   if (response.headersSent) {
     response.destroy();
     return;
   }
-  // The rest of a refused body is not read.
+  if (code === 413 && !request.complete) return refuseUpload(request, response, apiReply(code, status), clock);
+  // The rest of any other refused body is not read.
   if (!request.complete) response.setHeader("connection", "close");
   await sendReply(request, response, apiReply(code, status));
 }
