@@ -3,16 +3,26 @@ import { ownValue } from "../../lib/own-value.ts";
 import { defineResource } from "../define-resource.ts";
 import { objectMetaSchema } from "../meta/object-meta.ts";
 import { compareQuantities, quantityMilliValue } from "../meta/quantity.ts";
-import { atomic, define, definitionPrefix, requiredText, textList } from "../meta/schema.ts";
+import { atomic, choice, define, definitionPrefix, textList } from "../meta/schema.ts";
 import { typeMeta } from "../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
-import { type Cause, forbidden, invalid, notSupported, required } from "../validation/cause.ts";
+import { type Cause, forbidden, invalid, notSupported, required, tolerated } from "../validation/cause.ts";
 import { labelKey } from "../validation/names.ts";
 import { immutable } from "../validation/object-meta.ts";
 import { resourceList } from "./resource-requirements.ts";
 
 const prefix = definitionPrefix.core;
+
+const scopeNames = [
+  "BestEffort",
+  "CrossNamespacePodAffinity",
+  "NotBestEffort",
+  "NotTerminating",
+  "PriorityClass",
+  "Terminating",
+  "VolumeAttributesClass",
+];
 
 const scopeSelectorSchema = atomic(
   define(`${prefix}.ScopeSelector`, "Which objects count; all conditions must hold.", {
@@ -22,7 +32,7 @@ const scopeSelectorSchema = atomic(
           `${prefix}.ScopedResourceSelectorRequirement`,
           "One condition on a pod.",
           {
-            scopeName: requiredText,
+            scopeName: choice(scopeNames, z.string().min(1)),
             operator: z.enum(["In", "NotIn", "Exists", "DoesNotExist"]),
             values: textList,
           },
@@ -45,7 +55,11 @@ const resourceQuotaSchema = define(
     spec: define(
       `${prefix}.ResourceQuotaSpec`,
       "The bounds.",
-      { hard: resourceList, scopes: textList, scopeSelector: scopeSelectorSchema.optional() },
+      {
+        hard: resourceList,
+        scopes: z.array(choice(scopeNames)).optional(),
+        scopeSelector: scopeSelectorSchema.optional(),
+      },
       { hard: "The most of each resource.", scopes: "Which objects count; all of them where absent." },
     ).default({}),
     status: define(
@@ -76,6 +90,7 @@ export const resourceQuotaResource: Resource<ResourceQuota> = defineResource<Res
   initialStatus: () => ({}),
   answersWithDeleted: true,
   validate: validateResourceQuota,
+  validateSubmitted: validateSelectedScopes,
   validateUpdate: validateResourceQuotaUpdate,
 });
 
@@ -87,15 +102,6 @@ function usage({ status: { hard = {}, used } }: ResourceQuota, ofLimits: boolean
     .join(", ");
 }
 
-const scopeNames = [
-  "BestEffort",
-  "CrossNamespacePodAffinity",
-  "NotBestEffort",
-  "NotTerminating",
-  "PriorityClass",
-  "Terminating",
-  "VolumeAttributesClass",
-];
 /** The resources that scopes apply to: pods, and their requests and limits. */
 const computeResources = ["pods", "cpu", "memory", "ephemeral-storage"];
 
@@ -113,6 +119,21 @@ function validateResourceQuota({ spec: { hard = {}, scopes = [], scopeSelector }
   for (const [index, expression] of (scopeSelector?.matchExpressions ?? []).entries())
     causes.push(...validateExpression(expression, `spec.scopeSelector.matchExpressions[${index}]`));
   return causes;
+}
+
+/** A quota still limits those of its resources that fit the scope. Without any it limits nothing. */
+function validateSelectedScopes({ spec: { hard = {}, scopeSelector } }: ResourceQuota): Cause[] {
+  const names = Object.keys(hard);
+  return (scopeSelector?.matchExpressions ?? []).flatMap(({ scopeName }) => {
+    const unfit = names.filter(
+      (name) => isStandard(name) && !name.includes("hugepages-") && !isScoped(name, scopeName),
+    );
+    if (unfit.length === 0 || !scopeNames.includes(scopeName)) return [];
+    const detail = `unsupported scope applied to resource ${unfit.join(", ")}`;
+    const causes = [invalid("spec.scopeSelector.matchExpressions", scopeName, detail)];
+    const isOfPods = (name: string) => scopeName !== "VolumeAttributesClass" && isScoped(name, "Terminating");
+    return unfit.length < names.length || unfit.some(isOfPods) ? tolerated(causes) : causes;
+  });
 }
 
 function validateBound(name: string, amount: string, path: string): Cause[] {
@@ -161,9 +182,10 @@ type Expression = NonNullable<NonNullable<ResourceQuota["spec"]["scopeSelector"]
 
 function validateExpression({ scopeName, operator, values = [] }: Expression, path: string): Cause[] {
   const causes: Cause[] = [];
-  if (!scopeNames.includes(scopeName)) causes.push(notSupported(`${path}.scopeName`, scopeName, scopeNames));
+  const isKnown = scopeNames.includes(scopeName);
+  if (!isKnown) causes.push(notSupported(`${path}.scopeName`, scopeName, scopeNames));
   const isPriority = scopeName === "PriorityClass" || scopeName === "VolumeAttributesClass";
-  if (!isPriority && operator !== "Exists")
+  if (isKnown && !isPriority && operator !== "Exists")
     causes.push(
       invalid(
         `${path}.operator`,
