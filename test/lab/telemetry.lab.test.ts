@@ -51,12 +51,12 @@ describe("a granted token", () => {
     expect(said("fleet")).toMatchObject({ leader: "b1", nodes: { total: 3, ready: 3, offline: 0 } });
   });
 
-  it("shows Home Assistant each board as a device", async () => {
+  it("shows Home Assistant the fleet and each board as devices", async () => {
     const discovered = new MosquittoSub({ ...options, filter: "homeassistant/#" });
     await waitUntil("three devices", 10_000, async () => discovered.heard.length >= 3);
     await discovered.close();
     const names = discovered.heard.map(({ payload }) => JSON.parse(payload).device.name);
-    expect(new Set(names)).toEqual(new Set(["b1", "b2", "b3"]));
+    expect(new Set(names)).toEqual(new Set([`Fleet ${name}`, "b1", "b2", "b3"]));
   });
 
   it("cannot publish, and cannot hear anything else", async () => {
