@@ -133,7 +133,7 @@ export interface OwnNode {
   readonly ready: boolean;
   /** Why, where the Node says so. */
   readonly reason: string;
-  /** Absent if the voter is of an earlier release, or not ready to tell. */
+  /** Only on request; absent if the voter is of an earlier release, or not ready to tell. */
   readonly overview?: Overview | undefined;
 }
 
@@ -282,7 +282,7 @@ export interface CliActions {
   /** Removes the program from the machine, after everything that it created. `progress` is called before each step. */
   uninstall(options: UninstallOptions, progress: (line: string) => void): Promise<void>;
   /** Throws where no voter answers. */
-  ownNode(dataDir: string): Promise<OwnNode>;
+  ownNode(dataDir: string, options?: { readonly withOverview: boolean }): Promise<OwnNode>;
   /** The health table of the bramble that runs here, which needs no voter; undefined if none runs. */
   ownHealth(dataDir: string): Promise<readonly HealthRow[] | undefined>;
   /** Problems with the manifests of this board's static pods; needs no voter. */

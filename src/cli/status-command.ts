@@ -25,7 +25,7 @@ export async function showStatus(actions: CliActions, { dataDir, wait }: StatusF
   const deadlineMs = io.nowMs() + (wait ?? 0);
   let said = "";
   for (;;) {
-    const { isReady, text, overview } = await readStatus(actions, dataDir);
+    const { isReady, text, overview } = await readStatus(actions, dataDir, wait === undefined);
     const rows = (await actions.ownHealth(dataDir)) ?? [];
     // The Node of a copy is the original's, which may well be Ready.
     const isWell = isReady && !rows.some(({ condition }) => condition === "Ready");
@@ -33,7 +33,7 @@ export async function showStatus(actions: CliActions, { dataDir, wait }: StatusF
     if (isWell || io.nowMs() >= deadlineMs) {
       if (isWell) io.out(text);
       if (rows.length > 0) io.out(faultsText(rows));
-      if (wait === undefined && overview !== undefined) io.out(overviewText(overview));
+      if (overview !== undefined) io.out(overviewText(overview));
       if (isWell) return;
       throw new UsageError(`${reason}; see journalctl -u bramble`);
     }
@@ -48,9 +48,10 @@ export async function showStatus(actions: CliActions, { dataDir, wait }: StatusF
 async function readStatus(
   actions: CliActions,
   dataDir: string,
+  withOverview: boolean,
 ): Promise<{ isReady: boolean; text: string } & Pick<OwnNode, "overview">> {
   try {
-    const own = await actions.ownNode(dataDir);
+    const own = await actions.ownNode(dataDir, { withOverview });
     const { overview } = own;
     if (own.ready) return { overview, isReady: true, text: `${describeNode(own)}, and Ready.\n` };
     return {

@@ -47,7 +47,7 @@ export class PodLogs {
     this.#options = options;
     this.runtime = {
       ...runtime,
-      start: (id) => runtime.start(id).then(() => this.#started(id)),
+      start: (id) => runtime.start(id).then(() => void this.#started(id)),
       remove: (id) => this.#removing(id).then(() => runtime.remove(id)),
     };
     this.#loop = new PartLoop(
@@ -102,30 +102,30 @@ export class PodLogs {
   async #sweep(): Promise<Outcome> {
     const { budget, clock } = this.#options;
     const root = await this.keptDirectory();
-    return this.#turns.run(async () => {
-      const files = await withSizes(await keptFiles(root));
-      const surplus = new Set(
-        beyondBudget(files, { ...budget, bytesMax: budget.bytesMax * (1 - spareShare) }, clock.nowMs()),
-      );
-      for (const { path } of surplus) {
-        await rm(path, { force: true });
-        await removeIfEmpty(dirname(path), 4);
-      }
-      const left = files.filter((file) => !surplus.has(file));
-      this.#keptBytes = left.reduce((sum, { bytes }) => sum + bytes, 0);
-      const dueMs = left.reduce(
-        (first, { keptMs }) => Math.min(first, keptMs + budget.ageMsMax - clock.nowMs()),
-        sweepMsMax,
-      );
-      return left.length === 0 ? {} : { againMs: Math.max(dueMs, Math.min(sweepMsMin, budget.ageMsMax)) };
-    });
+    const before = this.#keptBytes;
+    const files = await withSizes(await keptFiles(root));
+    const surplus = new Set(
+      beyondBudget(files, { ...budget, bytesMax: budget.bytesMax * (1 - spareShare) }, clock.nowMs()),
+    );
+    for (const { path } of surplus)
+      await this.#turns.run(() => rm(path, { force: true }).then(() => removeIfEmpty(dirname(path), 4)));
+    const left = files.filter((file) => !surplus.has(file));
+    // Logs that were kept meanwhile may count twice, until the next sweep.
+    this.#keptBytes = left.reduce((sum, { bytes }) => sum + bytes, Math.max(0, this.#keptBytes - before));
+    const dueMs = left.reduce(
+      (first, { keptMs }) => Math.min(first, keptMs + budget.ageMsMax - clock.nowMs()),
+      sweepMsMax,
+    );
+    return this.#keptBytes === 0 ? {} : { againMs: Math.max(dueMs, Math.min(sweepMsMin, budget.ageMsMax)) };
   }
 
-  /** Never rejects: the container runs. */
+  /** Never rejects, and no pod waits for it. */
   async #started(id: string): Promise<void> {
     try {
-      const container = await this.#find(id);
-      if (container !== undefined) await this.#turns.run(() => linkLog(this.#options.linkDirectory, container));
+      await this.#turns.run(async () => {
+        const container = await this.#find(id);
+        if (container !== undefined) await linkLog(this.#options.linkDirectory, container);
+      });
     } catch {
       // The loop tries again, and reports the cause.
       this.#areLinked = false;

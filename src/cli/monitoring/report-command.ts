@@ -145,8 +145,10 @@ async function fleetParts(
       ]),
     ),
   };
-  // A service account's Secret also holds the name of its namespace.
-  const values = secrets.items.flatMap(({ data = {} }) => Object.entries(data).filter(([key]) => key !== "namespace"));
+  // Names such as `default` or `bramble` stand all over a report.
+  const values = secrets.items.flatMap(({ data = {} }) =>
+    Object.entries(data).filter(([key]) => !/^(namespace|user(name)?)$/.test(key)),
+  );
   return { parts, secrets: values.map(([, value]) => Buffer.from(value, "base64").toString()) };
 }
 

@@ -30,7 +30,7 @@ export async function readOwnHealth(dataDir: string): Promise<readonly HealthRow
 }
 
 /** Asks one voter after the other. Throws `UsageError` where the board has no fleet, or no voter of it answers. */
-export async function readOwnNode(dataDir: string): Promise<OwnNode> {
+export async function readOwnNode(dataDir: string, { withOverview = false } = {}): Promise<OwnNode> {
   const directory = new FleetDirectory(dataDir);
   const { fleet, node, address, voterId, voters, ports, sharedBroker } = await directory.readIdentity();
   const pki = await directory.readPki();
@@ -51,7 +51,9 @@ export async function readOwnNode(dataDir: string): Promise<OwnNode> {
       if (reply.status === 404) return { ...own, ready: false, reason: "it has not registered with the fleet yet" };
       if (reply.status >= 400) throw ApiError.fromReply(reply.status, reply.body);
       const ready = nodeSchema.parse(reply.body).status.conditions.find(({ type }) => type === "Ready");
-      const answer = await transport.request({ method: "GET", path: overviewPath }).catch(() => undefined);
+      const answer = withOverview
+        ? await transport.request({ method: "GET", path: overviewPath }).catch(() => undefined)
+        : undefined;
       const overview = overviewSchema.safeParse(answer?.body).data;
       return { ...own, ready: ready?.status === "True", reason: ready?.message ?? "", overview };
     } catch (error) {

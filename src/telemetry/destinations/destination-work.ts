@@ -30,6 +30,9 @@ export interface DestinationJob<T> {
   readonly signal: AbortSignal;
 }
 
+/** A silence ends by the wall clock, which may be set meanwhile. */
+const waitMsMax = 10 * 60_000;
+
 /** Wakes a loop. A ring is kept until the loop waits again. */
 export class Bell {
   #hasRung = false;
@@ -40,11 +43,13 @@ export class Bell {
     this.#wake();
   }
 
-  /** Resolves after a ring, or after `delayMs` if that is finite. */
+  /** Resolves after a ring, or at the latest after `delayMs`, which may be infinite. */
   async wait(clock: Clock, delayMs: number): Promise<void> {
     if (!this.#hasRung) {
       const { promise, resolve } = Promise.withResolvers<void>();
-      const cancel = Number.isFinite(delayMs) ? clock.after(Math.max(0, delayMs), resolve) : undefined;
+      const cancel = Number.isFinite(delayMs)
+        ? clock.after(Math.min(Math.max(0, delayMs), waitMsMax), resolve)
+        : undefined;
       this.#wake = resolve;
       await promise;
       cancel?.();
