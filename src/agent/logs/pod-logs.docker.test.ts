@@ -1,0 +1,126 @@
+/** Links and kept logs, with a real engine's files. */
+import { mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { eventually } from "../../lib/testing/eventually.ts";
+import { partContext } from "../../lib/testing/part-context.ts";
+import { dockerRuntime, dockerSocketPath, keptLogsDirectory } from "../../platform/docker/docker-runtime.ts";
+import { loadDockerode } from "../../platform/docker/load-dockerode.ts";
+import { systemClock } from "../../platform/host/system-clock.ts";
+import { label } from "../pod/observed-pod.ts";
+import { plainContainer } from "../testing/plain-container.ts";
+import { readJsonLog } from "./json-log.ts";
+import { keptFiles } from "./kept-files.ts";
+import { PodLogs, type PodLogsOptions } from "./pod-logs.ts";
+
+const image = "busybox:test";
+const socketPath = dockerSocketPath(process.env);
+const engine = dockerRuntime(socketPath);
+const kept = await keptLogsDirectory(socketPath);
+let linkDirectory: string;
+let started: PodLogs | undefined;
+
+beforeEach(async () => {
+  linkDirectory = await mkdtemp(join(tmpdir(), "bramble-links-"));
+});
+afterEach(async () => {
+  await started?.stop();
+  for (const { id } of await engine.list(label.uid)) await engine.remove(id);
+  for (const directory of [kept, linkDirectory]) await rm(directory, { recursive: true, force: true });
+});
+
+function startLogs(budget: Partial<PodLogsOptions["budget"]> = {}): PodLogs {
+  started = new PodLogs({
+    ...{ ...partContext(systemClock), runtime: engine, linkDirectory, findKeptDirectory: async () => kept },
+    budget: { bytesMax: 100_000_000, ageMsMax: 3_600_000, ...budget },
+  });
+  return started;
+}
+
+/** The pod `web-1` belongs to the Deployment `web`. */
+const labelsOf = (pod: string) => ({
+  ...{ [label.namespace]: "home", [label.pod]: pod, [label.uid]: `uid-${pod}` },
+  ...{ [label.container]: "main", [label.attempt]: "0", [label.workload]: `deployments/${pod.split("-")[0]}` },
+});
+
+const exited = (id: string) => eventually("it exits", async () => (await engine.inspect(id))?.state === "exited");
+
+async function run({ runtime }: PodLogs, pod: string, script: string): Promise<string> {
+  const id = await runtime.create({
+    ...{ ...plainContainer, name: pod, image },
+    ...{ labels: labelsOf(pod), command: ["sh", "-c", script] },
+  });
+  await runtime.start(id);
+  await exited(id);
+  return id;
+}
+
+const links = async (folder: string) => (await readdir(join(linkDirectory, folder))).sort();
+const keptPods = async () => (await keptFiles(kept)).map(({ pod }) => pod);
+const keptText = async () => {
+  const paths = (await keptFiles(kept)).map(({ path }) => path);
+  return text(readJsonLog(paths, { timestamps: false, tailLines: undefined, sinceMs: undefined }));
+};
+
+it("links a log under a kubelet's names, and keeps the very same file when its container goes", async () => {
+  const logs = startLogs();
+  const id = await run(logs, "web-1", "echo hello; exit 3");
+  const link = join(linkDirectory, "containers", `web-1_home_main-${id}.log`);
+  const line = await eventually("it is linked", () => readFile(link, "utf8"));
+  expect(JSON.parse(line)).toMatchObject({ log: "hello\n", stream: "stdout" });
+  const { ino } = await stat(join(linkDirectory, "pods/home_web-1_uid-web-1/main/0.log"));
+  await logs.runtime.remove(id);
+  const [file] = await keptFiles(kept);
+  expect(file).toMatchObject({ namespace: "home", owner: { resource: "deployments", name: "web" }, exitCode: 3 });
+  expect((await stat(file?.path ?? "")).ino).toBe(ino);
+  expect([await links("pods"), await links("containers"), await keptText()]).toEqual([[], [], "hello\n"]);
+});
+
+it("copies the log of a container that an earlier release has made", async () => {
+  const container = await loadDockerode(socketPath).createContainer({
+    ...{ Image: image, Cmd: ["echo", "from before"], Labels: labelsOf("web-1") },
+    HostConfig: { NetworkMode: "none", LogConfig: { Type: "local", Config: {} } },
+  });
+  await engine.start(container.id);
+  await exited(container.id);
+  await startLogs().runtime.remove(container.id);
+  expect(await keptText()).toBe("from before\n");
+});
+
+it("makes room at the cost of the workload that talks most", async () => {
+  const logs = startLogs({ bytesMax: 250_000 });
+  await logs.runtime.remove(await run(logs, "quiet-1", "echo once"));
+  for (const pod of ["loud-1", "loud-2", "loud-3"]) await logs.runtime.remove(await run(logs, pod, "seq 1200"));
+  await expect.poll(keptPods).toEqual(["loud-2", "loud-3", "quiet-1"]);
+});
+
+it("removes a log at its age, with its directories", async () => {
+  const logs = startLogs({ ageMsMax: 1500 });
+  await logs.runtime.remove(await run(logs, "web-1", "echo hello"));
+  expect(await keptPods()).toEqual(["web-1"]);
+  await expect.poll(() => readdir(kept)).toEqual([]);
+});
+
+it("keeps nothing with a budget of 0", async () => {
+  const logs = startLogs({ bytesMax: 0 });
+  await logs.runtime.remove(await run(logs, "web-1", "echo hello"));
+  expect(await keptPods()).toEqual([]);
+});
+
+it("catches up with containers that came and went while it did not run", async () => {
+  const before = startLogs();
+  const gone = await run(before, "web-1", "echo one");
+  await expect.poll(() => links("containers")).toHaveLength(1);
+  await before.stop();
+  await engine.remove(gone);
+  const id = await engine.create({
+    ...{ ...plainContainer, name: "web-2", image },
+    ...{ labels: labelsOf("web-2"), command: ["echo", "two"] },
+  });
+  await engine.start(id);
+  startLogs();
+  await expect.poll(() => links("containers")).toEqual([`web-2_home_main-${id}.log`]);
+  expect(await links("pods")).toEqual(["home_web-2_uid-web-2"]);
+});
