@@ -1,7 +1,7 @@
 /** Links and kept logs, with a real engine's files. */
 import { mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { eventually } from "../../lib/testing/eventually.ts";
@@ -76,6 +76,21 @@ it("links a log under a kubelet's names, and keeps the very same file when its c
   expect(file).toMatchObject({ namespace: "home", owner: { resource: "deployments", name: "web" }, exitCode: 3 });
   expect((await stat(file?.path ?? "")).ino).toBe(ino);
   expect([await links("pods"), await links("containers"), await keptText()]).toEqual([[], [], "hello\n"]);
+});
+
+it.each([
+  ["the engine's containers, as Fluent Bit and Alloy do", join(dirname(kept), "containers")],
+  ["the directory above the engine's, as Vector does", `${dirname(dirname(kept))}/`],
+])("can be read by a collector that mounts %s", async (_, files) => {
+  await run(startLogs(), "web-1", "echo hello");
+  await expect.poll(() => links("containers")).toHaveLength(1);
+  const id = await engine.create({
+    ...{ ...plainContainer, name: "collector", image, labels: { [label.uid]: "collector" }, command: ["sleep", "60"] },
+    mounts: [linkDirectory, files].map((source) => ({ source, target: source, readOnly: true })),
+  });
+  await engine.start(id);
+  const { output } = await engine.exec(id, ["sh", "-c", `cat ${linkDirectory}/containers/*.log`], 10_000);
+  expect(JSON.parse(output)).toMatchObject({ log: "hello\n" });
 });
 
 it("copies the log of a container that an earlier release has made", async () => {
