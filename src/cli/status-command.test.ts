@@ -47,6 +47,21 @@ describe("bramble status", () => {
     expect([code, out.includes("and Ready")]).toEqual([status, status === 0]);
   });
 
+  it("lists applications and problems without their control characters, and still ends with 0", async () => {
+    const web = { namespace: "default", resource: "deployments", name: "web", ready: 0, desired: 2 };
+    const problem = { id: "a", title: "web \u001b[2Jcrashes", advice: "Read its log.", since: "2026-01-01T00:00:00Z" };
+    const overview: OwnNode["overview"] = {
+      applications: [
+        { ...web, verdict: { state: "Down", reason: "shed is\noffline" }, addresses: ["http://web.home/"] },
+      ],
+      attention: [{ ...problem, severity: "critical" }],
+    };
+    const { code, out } = await brambleCommand("status", { actions: { ownNode: answering({ ...own, overview }) } });
+    expect(out).toMatch(/^default +deployment\/web +0\/2 +Down: shed is offline +http:\/\/web\.home\/$/m);
+    expect(out).toMatch(/^critical: web +\[2Jcrashes\n {4}Read its log\.$/m);
+    expect(code).toBe(0);
+  });
+
   it("names manifests of static pods that have a problem", async () => {
     const staticPodProblems = async () => ["/etc/bramble/pods/web.yaml: metadata.name is missing"];
     const { code, err } = await brambleCommand("status", { actions: { ownNode: answering(own), staticPodProblems } });

@@ -1,0 +1,94 @@
+/** `bramble logs` for pods that are gone, with the boards' answers given. */
+import { beforeAll, expect, it } from "vitest";
+import { ApiError } from "../../api/api-error.ts";
+import type { ApiTransport } from "../../api/exchange.ts";
+import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
+import { type LogRun, type LogRuns, logRunsPath } from "../../protocol/log-runs.ts";
+import { brambleCommand, connectionTo } from "../testing/bramble-command.ts";
+
+let api: ApiTransport;
+beforeAll(async () => {
+  api = (await TestApi.open()).api.asTransport(administrator);
+});
+
+const at = (second: number) => new Date(second * 1000).toISOString().replace("Z", "000000Z");
+
+/** A run that says its pod's name and the second, at each of `seconds`. */
+function runOf(pod: string, ...seconds: number[]) {
+  const run: LogRun = {
+    node: "b1",
+    pod,
+    run: `${pod}@${seconds[0]}`,
+    container: "main",
+    startMs: (seconds[0] ?? 0) * 1000,
+  };
+  return { run, log: seconds.map((second) => `${at(second)} ${pod} é ${second}\n`).join("") };
+}
+
+async function logs(line: string, all: readonly { run: LogRun; log?: string }[], answer: Partial<LogRuns> = {}) {
+  const body = { runs: all.map(({ run }) => run), missing: [], isCut: false, ...answer };
+  const streams = { open: 0, most: 0 };
+  const connection = connectionTo(
+    {
+      watch: (...request) => api.watch(...request),
+      request: async (request, signal) =>
+        request.path === logRunsPath("default") ? { status: 200, body } : api.request(request, signal),
+    },
+    {
+      async *text(_, query) {
+        const { log } = all.find(({ run }) => run.run === query["run"]) ?? {};
+        if (log === undefined) throw ApiError.notFound({ group: "", plural: "pods" }, "a");
+        streams.most = Math.max(streams.most, ++streams.open);
+        // Chunks end anywhere, also within a character.
+        for (const byte of Buffer.from(log)) yield Uint8Array.of(byte);
+        streams.open -= 1;
+      },
+    },
+  );
+  return { ...(await brambleCommand(`logs ${line}`, { actions: { connect: async () => connection } })), ...streams };
+}
+
+it("merges the runs of a workload in the order of time", async () => {
+  const { out } = await logs("--history deployment/web", [runOf("a", 1, 4), runOf("b", 2, 3), runOf("c", 5)]);
+  expect(out.trim().split("\n")).toEqual([
+    "[pod/a/main] a é 1",
+    "[pod/b/main] b é 2",
+    "[pod/b/main] b é 3",
+    "[pod/a/main] a é 4",
+    "[pod/c/main] c é 5",
+  ]);
+});
+
+it("reads runs that followed each other through one stream, and those at one time through a limited number", async () => {
+  const names = Array.from({ length: 50 }, (_, index) => index);
+  const after = await logs(
+    "--history cronjob/backup",
+    names.map((index) => runOf(`p${index}`, index * 10, index * 10 + 1)),
+  );
+  const together = await logs(
+    "--history daemonset/all",
+    names.map((index) => runOf(`p${index}`, 1, 2)),
+  );
+  expect([after.most, together.most]).toEqual([1, 32]);
+  expect([after, together].map(({ out }) => out.trim().split("\n").length)).toEqual([100, 100]);
+});
+
+it("shows the last container of a deleted pod, or the one before it", async () => {
+  const runs = [runOf("a", 1), runOf("a", 2)];
+  expect((await logs("a", runs)).out).toBe("a é 2\n");
+  expect((await logs("--previous a", runs)).out).toBe("a é 1\n");
+});
+
+it("says that a pod is not found if no board has a log of it", async () => {
+  expect(await logs("a", [])).toMatchObject({ code: 1, err: expect.stringContaining('pods "a" not found') });
+});
+
+it("prints what there is, and names what is missing", async () => {
+  const { code, out, err } = await logs("--history a", [{ run: runOf("a", 1).run }, runOf("a", 2)], {
+    missing: ["shed"],
+  });
+  expect([code, out]).toEqual([0, "a é 2\n"]);
+  expect(err).toBe(
+    'warning: logs on shed are missing: offline, or of an earlier release\nwarning: pods "a" not found\n',
+  );
+});
