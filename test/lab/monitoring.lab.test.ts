@@ -215,7 +215,8 @@ describe("trouble", { tags: "first-try" }, () => {
     expect(await bramble("status")).toMatch(
       /cronjob\/backup +- +Down: its last run failed[\s\S]*warning: The Service default\/typo has no pods/,
     );
-    expect(said("fleet").problems).toBe(incidents.length);
+    const others = () => problems().filter((each) => !incidents.some(([, , id]) => each.startsWith(id)));
+    await expect.poll(() => [said("fleet").problems, others()]).toEqual([incidents.length, []]);
   });
 
   it("is in a report, which has no password", async () => {
