@@ -56,16 +56,24 @@ export const logRunsSchema = z.object({
 export type LogRuns = z.infer<typeof logRunsSchema>;
 export type LogRun = LogRuns["runs"][number];
 
+/** As the resource of an owner, with a pod's name: containers of an earlier release do not name their workload. */
+export const unknownOwner = "unknown";
+
+/** What follows a workload's name in the names of its pods. */
+const podSuffixes: ReadonlyMap<string, RegExp> = new Map([
+  ["deployments", /^-\w{6,10}-\w{5}$/],
+  ["statefulsets", /^-\d+$/],
+  ["cronjobs", /^-\d{5,}-\w{5}$/],
+]);
+
 /** Whether pods of `owner` belong to the filter's workload. Boards know a CronJob only by the names of its Jobs. */
 export function isOfWorkload(
   { resource, name = "" }: RunFilter,
   owner: { readonly resource: string; readonly name: string },
 ): boolean {
   if (resource === undefined) return true;
-  if (resource !== "cronjobs") return owner.resource === resource && owner.name === name;
-  return (
-    owner.resource === "jobs" &&
-    owner.name.startsWith(name) &&
-    /^-(\d{5,}|manual-\w+)$/.test(owner.name.slice(name.length))
-  );
+  const continuesWith = (suffix: RegExp) => owner.name.startsWith(name) && suffix.test(owner.name.slice(name.length));
+  if (owner.resource === unknownOwner) return continuesWith(podSuffixes.get(resource) ?? /^-\w{5}$/);
+  if (resource === "cronjobs") return owner.resource === "jobs" && continuesWith(/^-(\d{5,}|manual-\w+)$/);
+  return owner.resource === resource && owner.name === name;
 }

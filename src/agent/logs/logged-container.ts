@@ -1,6 +1,6 @@
 /** A container of a pod, as far as the names of its log's files and links need it. */
 import type { PodOwner } from "../../api/rules/pod-owner.ts";
-import type { BoardRun } from "../../protocol/log-runs.ts";
+import { type BoardRun, unknownOwner } from "../../protocol/log-runs.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { RuntimeContainer } from "../ports.ts";
 
@@ -23,7 +23,9 @@ export function loggedContainer(container: RuntimeContainer): LoggedContainer | 
   const [namespace = "", pod = "", podUid = "", name = "", attempt = ""] = [
     ...[label.namespace, label.pod, label.uid, label.container, label.attempt],
   ].map((key) => labels[key]);
-  const [resource = "pods", owner = pod] = labels[label.workload]?.split("/") ?? [];
+  // Only an earlier release has made containers without a file that others can read.
+  const [resource = logFile === undefined ? unknownOwner : "pods", owner = pod] =
+    labels[label.workload]?.split("/") ?? [];
   const areNames = [namespace, pod, podUid, name, attempt, resource, owner].every((text) => fileName.test(text));
   if (!areNames || startMs === undefined) return undefined;
   return {

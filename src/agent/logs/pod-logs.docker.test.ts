@@ -9,6 +9,7 @@ import { partContext } from "../../lib/testing/part-context.ts";
 import { dockerRuntime, dockerSocketPath, keptLogsDirectory } from "../../platform/docker/docker-runtime.ts";
 import { loadDockerode } from "../../platform/docker/load-dockerode.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
+import { unknownOwner } from "../../protocol/log-runs.ts";
 import { label } from "../pod/observed-pod.ts";
 import { plainContainer } from "../testing/plain-container.ts";
 import { readJsonLog } from "./json-log.ts";
@@ -94,14 +95,16 @@ it.each([
 });
 
 it("copies the log of a container that an earlier release has made", async () => {
+  const { [label.workload]: _, ...labels } = labelsOf("web-1");
   const container = await loadDockerode(socketPath).createContainer({
-    ...{ Image: image, Cmd: ["echo", "from before"], Labels: labelsOf("web-1") },
+    ...{ Image: image, Cmd: ["echo", "from before"], Labels: labels },
     HostConfig: { NetworkMode: "none", LogConfig: { Type: "local", Config: {} } },
   });
   await engine.start(container.id);
   await exited(container.id);
   await startLogs().runtime.remove(container.id);
   expect(await keptText()).toBe("from before\n");
+  expect(await keptFiles(kept)).toMatchObject([{ owner: { resource: unknownOwner, name: "web-1" } }]);
 });
 
 it("makes room at the cost of the workload that talks most", async () => {
