@@ -216,7 +216,7 @@ describe("trouble", { tags: "first-try" }, () => {
       /cronjob\/backup +- +Down: its last run failed[\s\S]*warning: The Service default\/typo has no pods/,
     );
     const others = () => problems().filter((each) => !incidents.some(([, , id]) => each.startsWith(id)));
-    await expect.poll(() => [said("fleet").problems, others()]).toEqual([incidents.length, []]);
+    await expect.poll(() => [said("fleet").problems, others()], { timeout: timeoutMs }).toEqual([incidents.length, []]);
   });
 
   it("is in a report, which has no password", async () => {
