@@ -110,6 +110,8 @@ it("gives a pod its network back after a person has restarted its containers", a
 }, 240_000);
 
 it("finds a path that loses large packets, and sends smaller ones", async () => {
+  // Newer versions of wireguard-go send packets in batches, which a virtual cable would pass on as one large packet.
+  await shell("b1", "ip link set eth0 gso_max_segs 1");
   await shell("b2", firewall("udp dport 51820 meta length > 1400 drop"));
   await untilItWorks();
   expect(await shell("b1", "ip route show dev bramble-wg")).toContain("mtu 1328");
