@@ -1,5 +1,5 @@
 /** Links and kept logs, with a real engine's files. */
-import { mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
+import { appendFile, mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -48,7 +48,7 @@ const labelsOf = (pod: string) => ({
 
 const exited = (id: string) => eventually("it exits", async () => (await engine.inspect(id))?.state === "exited");
 
-async function run({ runtime }: PodLogs, pod: string, script: string): Promise<string> {
+async function run({ runtime }: Pick<PodLogs, "runtime">, pod: string, script: string): Promise<string> {
   const id = await runtime.create({
     ...{ ...plainContainer, name: pod, image },
     ...{ labels: labelsOf(pod), command: ["sh", "-c", script] },
@@ -125,6 +125,20 @@ it("keeps nothing with a budget of 0", async () => {
   const logs = startLogs({ bytesMax: 0 });
   await logs.runtime.remove(await run(logs, "web-1", "echo hello"));
   expect(await keptPods()).toEqual([]);
+});
+
+it.each([
+  ["half an entry", '{"log":"thr'],
+  ["zeros", "\0".repeat(40_000)],
+])("mends a log at whose end a power cut has left %s, so that the engine reads all of its lines", async (_, damage) => {
+  const id = await run({ runtime: engine }, "web-1", "echo one; echo two");
+  const { logFile = "" } = (await engine.inspect(id)) ?? {};
+  const whole = await readFile(logFile, "utf8");
+  await appendFile(logFile, damage);
+  startLogs();
+  await expect.poll(() => readFile(logFile, "utf8")).toBe(whole);
+  const all = { follow: false, timestamps: false, tailLines: undefined, sinceMs: undefined };
+  expect(await text(engine.logs(id, all, AbortSignal.timeout(10_000)))).toBe("one\ntwo\n");
 });
 
 it("catches up with containers that came and went while it did not run", async () => {

@@ -14,6 +14,7 @@ import { keepFile, keptFiles, keptPath, withSizes } from "./kept-files.ts";
 import { linkLog, removeDeadLinks, removeIfEmpty, unlinkLog } from "./log-links.ts";
 import { type LoggedContainer, loggedContainer } from "./logged-container.ts";
 import { beyondBudget } from "./plan.ts";
+import { cutTornEnd } from "./torn-log.ts";
 
 export interface PodLogsOptions extends PartContext {
   readonly runtime: Runtime;
@@ -94,6 +95,7 @@ export class PodLogs {
       const all = (await runtime.list(label.uid)).flatMap((container) => loggedContainer(container) ?? []);
       await removeDeadLinks(linkDirectory);
       for (const container of all) await linkLog(linkDirectory, container);
+      for (const { logFile, endMs } of all) if (logFile !== undefined && endMs !== undefined) await cutTornEnd(logFile);
       this.#areLinked = true;
     });
     return outcome;

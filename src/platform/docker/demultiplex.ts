@@ -1,10 +1,13 @@
 export interface EngineFrame {
   readonly channel: 1 | 2;
   readonly bytes: Uint8Array;
+  /** The engine's own words about why it cannot go on. */
+  readonly isFailure?: true;
 }
 
 const frameHeaderBytes = 8;
 const stderr = 2;
+const failure = 3;
 
 /** Takes the 8-byte frame headers out of the engine's combined stdout and stderr (Engine API, "Stream format"). */
 export class FrameReader {
@@ -19,7 +22,11 @@ export class FrameReader {
     while (at + frameHeaderBytes <= bytes.length) {
       const end = at + frameHeaderBytes + view.getUint32(at + 4);
       if (end > bytes.length) break;
-      frames.push({ channel: bytes[at] === stderr ? 2 : 1, bytes: bytes.subarray(at + frameHeaderBytes, end) });
+      frames.push({
+        channel: bytes[at] === stderr ? 2 : 1,
+        bytes: bytes.subarray(at + frameHeaderBytes, end),
+        ...(bytes[at] === failure && { isFailure: true }),
+      });
       at = end;
     }
     this.#pending = bytes.subarray(at);

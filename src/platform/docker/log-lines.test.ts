@@ -17,6 +17,13 @@ describe("the lines of a log", () => {
     expect(read(entries, { follow: false, timestamps: true })).toBe(`${stamp(1)}one\n${stamp(2)}two\n`);
   });
 
+  it("end with one that says so, at the time of the last, where the engine fails", () => {
+    const entries = [entry(stamp(1), "one\n"), { ...entry("", "Error grabbing logs: EOF\n"), isFailure: true }];
+    expect(read(entries, { follow: false, timestamps: true })).toContain(
+      `${stamp(1)}one\n${stamp(1)}[the engine cannot read the rest of this log`,
+    );
+  });
+
   it("have their time in UTC, whatever the zone of the board", () => {
     const entries = [
       entry("2026-01-02T08:49:01.000000007+05:45 ", "one\n"),

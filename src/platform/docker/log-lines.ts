@@ -15,6 +15,7 @@ const lineFeed = Uint8Array.of(10);
 const pieceBytes = 16 * 1024;
 /** How far back a line is known again; what is repeated are the few lines between two words of the file system. */
 const knownMax = 16_384;
+const damaged = Buffer.from("[the engine cannot read the rest of this log: a power cut may have damaged it]\n");
 
 export interface LineOptions {
   readonly follow: boolean;
@@ -34,15 +35,18 @@ interface Place {
 export class LogLines {
   readonly #options: LineOptions;
   readonly #places = { 1: newPlace(), 2: newPlace() };
+  #last: Uint8Array = Buffer.from("1970-01-01T00:00:00.000000000Z ");
 
   constructor(options: LineOptions) {
     this.#options = options;
   }
 
   /** The parts of lines in an entry. */
-  take({ channel, bytes: entry }: EngineFrame): Uint8Array[] {
+  take({ channel, bytes: entry, isFailure }: EngineFrame): Uint8Array[] {
+    if (isFailure) return this.#options.timestamps ? [this.#last.subarray(0, stampBytes), damaged] : [damaged];
     const place = this.#places[channel];
     const bytes = withTimeInUtc(entry);
+    this.#last = bytes;
     const text = bytes.subarray(stampBytes);
     const hasEnd = text.at(-1) === lineFeed[0];
     const isStart = !place.isInLine;

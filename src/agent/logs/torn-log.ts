@@ -1,0 +1,32 @@
+/** A power cut may leave half an entry or zeros at the end of a log. Engines then fail, and lose whole lines before it. */
+import { type FileHandle, open, truncate } from "node:fs/promises";
+import { hasErrorCode } from "../../lib/errors.ts";
+
+const blockBytes = 16 * 1024;
+const lineFeed = 10;
+
+/** Only for the log of a container that has ended. Writes nothing if it is whole. */
+export async function cutTornEnd(path: string): Promise<void> {
+  const file = await open(path).catch((thrown: unknown) => {
+    if (!hasErrorCode(thrown, "ENOENT")) throw thrown;
+  });
+  if (file === undefined) return;
+  try {
+    const { size } = await file.stat();
+    const wholeBytes = await endOfLastLine(file, size);
+    if (wholeBytes < size) await truncate(path, wholeBytes);
+  } finally {
+    await file.close();
+  }
+}
+
+async function endOfLastLine(file: FileHandle, size: number): Promise<number> {
+  const block = Buffer.alloc(blockBytes);
+  for (let end = size; end > 0; end -= blockBytes) {
+    const start = Math.max(0, end - blockBytes);
+    const { bytesRead } = await file.read(block, 0, end - start, start);
+    const found = block.subarray(0, bytesRead).lastIndexOf(lineFeed);
+    if (found >= 0) return start + found + 1;
+  }
+  return 0;
+}
