@@ -86,10 +86,9 @@ class Session implements BrokerSession {
 
   async deliver(topic: string, payload: string, retain: boolean): Promise<void> {
     const published = this.#client.publishAsync(topic, payload, { qos: 1, retain }).catch((thrown: unknown) => {
-      const isRefused = thrown instanceof Error && "code" in thrown && refusals.has(thrown.code);
       throw unreachable(
         this.#destination,
-        isRefused ? new Error(`this user may not publish on ${topic}`) : (this.#error ?? thrown),
+        isRefusal(thrown) ? new Error(`this user may not publish on ${topic}`) : (this.#error ?? thrown),
       );
     });
     await this.#unlessEnded(published);
@@ -130,7 +129,7 @@ class Session implements BrokerSession {
   }
 
   #fail(thrown: unknown): void {
-    const isRefused = thrown instanceof Error && "code" in thrown && refusals.has(thrown.code);
+    const isRefused = isRefusal(thrown);
     if (isRefused) this.mayBeOlder = false;
     const error = thrown instanceof Error ? thrown : new Error(messageOf(thrown));
     this.#error ??= isRefused ? new Error("it refuses the user or the password") : error;
@@ -140,4 +139,8 @@ class Session implements BrokerSession {
   #unlessEnded<T>(work: Promise<T>): Promise<T> {
     return Promise.race([work, this.ended.then((cause) => Promise.reject(new Error(cause)))]);
   }
+}
+
+function isRefusal(thrown: unknown): boolean {
+  return thrown instanceof Error && "code" in thrown && refusals.has(thrown.code);
 }

@@ -1,6 +1,8 @@
 /** A workload with its verdict, and with what explains that. */
+
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
+import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import type { FailedRun } from "./failed-run.ts";
 import type { Judgement } from "./judge.ts";
@@ -32,6 +34,6 @@ export function isOwnApplication({ rollout }: Pick<Application, "rollout">): boo
 
 /** A Service without a selector selects nothing. */
 export function selects({ spec }: Service, labels: Readonly<Record<string, string>>): boolean {
-  const wanted = Object.entries(spec.selector ?? {});
-  return wanted.length > 0 && wanted.every(([key, value]) => labels[key] === value);
+  const { selector: matchLabels = {} } = spec;
+  return Object.keys(matchLabels).length > 0 && matchesLabelSelector({ matchLabels }, labels);
 }
