@@ -58,6 +58,12 @@ describe("the lines of a log", () => {
     expect(read([line(1), ...long, line(4), ...long, line(4), line(5)])).toBe(`1\n${piece}end\n4\n5\n`);
   });
 
+  it("are told once when the engine tells a whole file again, also after many files", () => {
+    const numbers = Array.from({ length: 140_000 }, (_, number) => number);
+    const line = (number: number) => entry(`2026-01-02T03:04:05.${`${number}`.padStart(9, "0")}Z `, "\n");
+    expect(read([...numbers, ...numbers.slice(-70_000), 140_000].map(line))).toHaveLength(140_001);
+  });
+
   it("are all told when the clock is set back, and when two have one time", () => {
     expect(
       read([entry(stamp(30), "a\n"), entry(stamp(10), "b\n"), entry(stamp(10), "c\n"), entry(stamp(11), "d\n")]),

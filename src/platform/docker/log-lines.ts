@@ -3,6 +3,7 @@
  * what engines get wrong: a line of more than 16 KiB is kept in pieces, each with a timestamp and the last without its
  * line feed; and whoever follows a log is told the beginning of a new file again when the old one is put aside.
  */
+import { fnv1a } from "../../lib/fnv.ts";
 import type { EngineFrame } from "./demultiplex.ts";
 
 /** `2026-01-02T03:04:05.123456789Z ` */
@@ -13,8 +14,8 @@ const localStampBytes = 36;
 const lineFeed = Uint8Array.of(10);
 /** All pieces of a long line are so long, except its last. */
 const pieceBytes = 16 * 1024;
-/** How far back a line is known again; what is repeated are the few lines between two words of the file system. */
-const knownMax = 16_384;
+/** How far back a line is known again. An engine that lags behind repeats a whole file, which has fewer lines. */
+const knownMax = 2 ** 17;
 const damaged = Buffer.from("[the engine cannot read the rest of this log: a power cut may have damaged it]\n");
 
 export interface LineOptions {
@@ -29,7 +30,32 @@ interface Place {
   entry: Uint8Array;
   isInLine: boolean;
   isRepeated: boolean;
-  readonly known: Set<string>;
+  readonly known: KnownStamps;
+}
+
+/** The hashes of the last timestamps, in a ring that grows until it is full. */
+class KnownStamps {
+  #ring = new Uint32Array(256);
+  #count = 0;
+  /** A repetition goes on with the next one. */
+  #found = -1;
+
+  add(stamp: string): void {
+    if (this.#count === this.#ring.length && this.#count < knownMax) {
+      const before = this.#ring;
+      this.#ring = new Uint32Array(2 * before.length);
+      this.#ring.set(before);
+    }
+    this.#ring[this.#count % knownMax] = fnv1a(stamp);
+    this.#count += 1;
+  }
+
+  has(stamp: string): boolean {
+    const hash = fnv1a(stamp);
+    const next = (this.#found + 1) % knownMax;
+    this.#found = this.#ring[next] === hash ? next : this.#ring.indexOf(hash);
+    return this.#found >= 0;
+  }
 }
 
 export class LogLines {
@@ -67,7 +93,7 @@ function withTimeInUtc(entry: Uint8Array): Uint8Array {
 }
 
 function newPlace(): Place {
-  return { stamp: "", entry: new Uint8Array(0), isInLine: false, isRepeated: false, known: new Set() };
+  return { stamp: "", entry: new Uint8Array(0), isInLine: false, isRepeated: false, known: new KnownStamps() };
 }
 
 /** A repetition goes back in time, to what is known, and ends with the newest; a clock that was set back repeats nothing. */
@@ -79,11 +105,6 @@ function noteLine(place: Place, entry: Uint8Array): void {
   place.entry = entry;
   place.stamp = stamp;
   place.known.add(stamp);
-  if (place.known.size <= knownMax) return;
-  for (const oldest of place.known) {
-    place.known.delete(oldest);
-    break;
-  }
 }
 
 function isSame(one: Uint8Array, other: Uint8Array): boolean {
