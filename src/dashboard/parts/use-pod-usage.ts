@@ -1,10 +1,12 @@
 /** The usage of pods, updated while a table with these values is open. */
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
+import { doublingMs } from "../../lib/backoff.ts";
 import { type PodUsage, readPodUsage } from "../link/pod-usage.ts";
 import { seenNamespaces, session } from "../store.ts";
 
-const everyMs = 60_000;
+/** The first answers may lack a pod that has just started, or a board that was busy. */
+const pauses = { delayMsMin: 5_000, delayMsMax: 60_000 };
 const usage = signal<ReadonlyMap<string, PodUsage>>(new Map());
 
 /** By `namespace/name`; empty until the nodes have answered. */
@@ -20,9 +22,13 @@ export function usePodUsage(): ReadonlyMap<string, PodUsage> {
         () => {},
       );
     };
-    look();
-    const timer = window.setInterval(look, everyMs);
-    return () => window.clearInterval(timer);
+    let timer: number;
+    const lookFrom = (round: number) => {
+      look();
+      timer = window.setTimeout(() => lookFrom(round + 1), doublingMs(pauses, round));
+    };
+    lookFrom(0);
+    return () => window.clearTimeout(timer);
   }, [namespaces?.join(" ")]);
   return usage.value;
 }
