@@ -1,4 +1,12 @@
 /** The room map of ARCHITECTURE.md as import rules. `test/architecture` checks that the two say the same. */
+import { Visitor } from "@swc/core/Visitor.js";
+
+// swc parses `using`, but its visitor, which finds the imports, throws at it.
+const { visitStatement } = Visitor.prototype;
+Visitor.prototype.visitStatement = function (statement) {
+  if (statement.type !== "UsingDeclaration") return visitStatement.call(this, statement);
+  return { ...statement, decls: this.visitVariableDeclarators(statement.decls) };
+};
 
 /** Which rooms a room may import, itself aside. */
 export const rooms = {
@@ -14,7 +22,8 @@ export const rooms = {
   controllers: ["lib", "api", "client"],
   boards: ["lib", "api", "protocol", "client"],
   telemetry: ["lib", "api", "protocol", "client"],
-  agent: ["lib", "api", "protocol", "client"],
+  images: ["lib", "api", "protocol"],
+  agent: ["lib", "api", "protocol", "client", "images"],
   names: ["lib", "api"],
   network: ["lib", "api", "client"],
   ingress: ["lib", "api", "protocol"],
@@ -37,6 +46,7 @@ const reasons = {
   controllers: "controllers are clients of the public API, so that they may run on any voter",
   boards: "slices are made from the public API's objects",
   telemetry: "what the public is told is made of the public API's objects and of what boards say; brokers are ports",
+  images: "blobs move between registries, boards and the engine, all behind ports; pods are the agent's business",
   agent: "a board runs without a voter: it knows its slice and its ports only",
   names: "records follow from a board's Services alone; who answers them is platform's business",
   network: "the network is rendered from Nodes; commands are run by platform",
@@ -63,6 +73,7 @@ const packages = {
   "api-machinery": "zod|yaml|re2js|@marcbachmann/cel-js",
   protocol: "zod",
   apiserver: "zod|yaml|jose|ws",
+  images: "zod|tar-stream",
   agent: "zod|tar-stream",
   boards: "zod",
   telemetry: "zod",
@@ -76,6 +87,7 @@ const packages = {
 const builtins = {
   apiserver: "https|http|zlib|crypto|stream|net|tls|events",
   agent: "fs|fs/promises|path|crypto|net|http|http2|https|stream|stream/promises",
+  images: "fs|fs/promises|path|crypto|stream|zlib",
   cli: "process|fs|path|crypto",
   replication: "crypto|zlib",
   store: "crypto|zlib",

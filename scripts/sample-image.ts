@@ -1,5 +1,5 @@
 /** The sample image: busybox answering HTTP on 8080 with who it is and who asks. Equal inputs give an equal image id. */
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { UsageError } from "../src/lib/errors.ts";
 import { busyboxFiles, busyboxPath, ownArchitecture, writeImage } from "./write-image.ts";
 
@@ -9,10 +9,7 @@ export const sampleImageName = "bramble/hello:1";
 const applets = "sh httpd nc sleep cat ls env hostname ip echo tar true ps wget nslookup touch rm".split(" ");
 
 /** busybox's httpd runs this for `/`, having found no page of that name. */
-const answer = `#!/bin/busybox sh
-printf 'Content-Type: text/plain\\r\\n\\r\\n'
-echo "hello from \${POD_NAME:-$(busybox hostname)} on \${NODE_NAME:-an unnamed board}, to $REMOTE_ADDR"
-`;
+const answer = readFileSync(new URL("../config/samples/web/index.cgi", import.meta.url));
 
 /** As process 1, httpd alone would ignore SIGTERM. It goes on for as long as it takes until nobody is routed to it any more. */
 const command = "trap 'sleep 2; exit 0' TERM; httpd -f -p 0.0.0.0:8080 -h /www & wait";

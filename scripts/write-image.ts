@@ -59,7 +59,7 @@ export async function writeImage(path: string, image: ImageDefinition): Promise<
   await pipeline([archive], createWriteStream(path));
 }
 
-async function tar(entries: readonly ImageFile[]): Promise<Buffer> {
+export async function tar(entries: readonly ImageFile[]): Promise<Buffer> {
   const archive = pack();
   for (const { name, content, linkname, mode } of entries) {
     const owner = { uid: 0, gid: 0, mtime: longAgo, mode, name };

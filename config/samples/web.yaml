@@ -1,5 +1,5 @@
 # A web application with two pods. Every board forwards port 30080 to it.
-# The image is made by scripts/make-sample-image; no registry is needed.
+# scripts/quickstart builds the image from web/Dockerfile, and gives it to the fleet; no registry is needed.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

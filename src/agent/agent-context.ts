@@ -2,14 +2,17 @@
 import type { Pod } from "../api/kinds/pod.ts";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
 import type { BoardService } from "../api/services/board-service.ts";
+import type { FetchImage } from "../images/ports.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Logger } from "../lib/logger.ts";
 import type { Random } from "../lib/random.ts";
 import type { Semaphore } from "../lib/semaphore.ts";
-import type { ReportItem } from "../protocol/board-link.ts";
+import type { ImageAnswer, ImageQuestion, ReportItem } from "../protocol/board-link.ts";
 import type { Refusal } from "./admission/plan.ts";
 import type { ImageHistory } from "./disk/image-history.ts";
 import type { EventRecorder } from "./events/event-recorder.ts";
+import type { Downloads } from "./images/downloads.ts";
+import type { VoterQuestions } from "./link/voter-questions.ts";
 import type { AddressBook } from "./pod/address-book.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
 import type { Archiver, CloneRepository, Mounts, PodNetwork, Runtime } from "./ports.ts";
@@ -40,8 +43,13 @@ export interface AgentContext {
   readonly arch: string;
   /** Limits how many containers the engine starts at the same time. */
   readonly starts: Semaphore;
-  /** Removes unused images because there is no room for a new one. */
-  readonly makeSpace: () => Promise<void>;
+  /** Removes unused images because there is no room for a new one, which needs these many bytes if that is known. */
+  readonly makeSpace: (bytes: number) => Promise<void>;
+  /** Without it, the engine pulls. */
+  readonly fetchImage: FetchImage | undefined;
+  readonly imageQuestions: VoterQuestions<ImageQuestion, ImageAnswer>;
+  readonly downloads: Downloads;
+  readonly onImagePulled: () => void;
   readonly tokens: PodTokens;
   readonly report: (item: ReportItem) => void;
   readonly slice: () => SliceView;

@@ -1,7 +1,8 @@
 /** Runs a worker for each pod in the board's slice or in its engine. */
 import type { Node } from "../api/kinds/node.ts";
 import type { Pod } from "../api/kinds/pod.ts";
-import { containersOf, isPodFinished } from "../api/kinds/pod-state.ts";
+import { isPodFinished } from "../api/kinds/pod-state.ts";
+import { type ImageUse, imageUsesOf } from "../api/rules/images/pod-images.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
 import type { Latest } from "../lib/feed.ts";
 import { planResize, type Refusal } from "./admission/plan.ts";
@@ -9,8 +10,10 @@ import { PodAdmission } from "./admission/pod-admission.ts";
 import type { AgentContext } from "./agent-context.ts";
 import type { DesiredState } from "./desired-state.ts";
 import { EngineStop } from "./engine/engine-stop.ts";
+import { buildInSlice } from "./images/choose-build.ts";
 import type { NodeReporter } from "./node/node-reporter.ts";
 import type { Eviction } from "./pod/eviction.ts";
+import { namesOfBuild } from "./pod/image.ts";
 import { type ObservedPod, observePods } from "./pod/observed-pod.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
 import { PodWorker } from "./pod/pod-worker.ts";
@@ -225,7 +228,18 @@ export class BoardAgent {
     if (!this.#isSliceKnown) return undefined;
     return Array.from(this.#view.pods.values())
       .filter((pod) => !isPodFinished(pod))
-      .flatMap(imagesOf);
+      .flatMap((pod) => imageUsesOf(pod).map(({ image }) => image));
+  }
+
+  /** The names under which the engine may have the builds that these pods are to run. */
+  get neededBuilds(): readonly string[] {
+    const ofUse = (pod: Pod, use: ImageUse) => {
+      const build = buildInSlice(pod, use, this.#view);
+      return build === undefined ? [] : namesOfBuild(use.image, build);
+    };
+    return Array.from(this.#view.pods.values())
+      .filter((pod) => !isPodFinished(pod))
+      .flatMap((pod) => imageUsesOf(pod).flatMap((use) => ofUse(pod, use)));
   }
 
   /** Retries the tokens that pods still need. */
@@ -372,9 +386,4 @@ export class BoardAgent {
       },
     };
   }
-}
-
-function imagesOf(pod: Pod): readonly string[] {
-  const ofContainers = containersOf(pod).map(({ image }) => image ?? "");
-  return [...ofContainers, ...(pod.spec.volumes ?? []).flatMap(({ image }) => image?.reference ?? [])];
 }

@@ -1,5 +1,6 @@
 /** The interfaces through which the agent uses its board. */
 import type { HostPort } from "../api/kinds/host-ports.ts";
+import type { RegistryCredential } from "../images/ports.ts";
 import type { SliceObject } from "../protocol/board-link.ts";
 import type { FleetChange } from "../protocol/fleet-part.ts";
 
@@ -226,10 +227,9 @@ export interface Runtime {
   /** Resources that a running container has used since its start; undefined if it does not run. */
   usage(id: string): Promise<UsageReading | undefined>;
   /**
-   * A local image and its user (empty for root); undefined if the board does not have the image. Rejects with
-   * `InvalidImageNameError` if no image can have that name.
+   * Undefined if the board does not have the image. Rejects with `InvalidImageNameError` if no image can have that name.
    */
-  image(reference: string): Promise<{ readonly id: string; readonly user: string } | undefined>;
+  image(reference: string): Promise<EngineImage | undefined>;
   pull(reference: string, signal: AbortSignal, credential?: RegistryCredential): Promise<void>;
   /** Whether containers can mount the files of other images. */
   mountsImages(): Promise<boolean>;
@@ -257,6 +257,14 @@ export interface Runtime {
   ): Promise<void>;
 }
 
+export interface EngineImage {
+  readonly id: string;
+  /** Empty for root. */
+  readonly user: string;
+  /** The engine has pulled it itself. */
+  readonly isFromRegistry?: boolean;
+}
+
 export interface StoredImage {
   readonly id: string;
   /** `nginx:1.27`, `nginx@sha256:…`; empty if newer images have taken all of its names. */
@@ -264,7 +272,7 @@ export interface StoredImage {
   readonly sizeBytes: number;
   /** Whether any container uses the image, running or not. */
   readonly isUsed: boolean;
-  /** Whether the image is known to come from a registry, so that it can be pulled again. */
+  /** Whether the image is known to come from a registry or from other boards, so that it can be pulled again. */
   readonly isFromRegistry: boolean;
   /** When the image came to the board or got its latest name; 0 if that is unknown. */
   readonly taggedAtMs: number;
@@ -292,12 +300,6 @@ export interface DiskUse {
 export interface BoardCapacity {
   readonly memory: { readonly total: number; readonly free: number };
   readonly processes: { readonly total: number; readonly free: number };
-}
-
-/** Login data for a registry. */
-export interface RegistryCredential {
-  readonly username: string;
-  readonly password: string;
 }
 
 /** Counters of CPU time and memory. */

@@ -1,14 +1,18 @@
 /** The part of a board that runs its pods, with the parts that only it needs: the engine, the disks and the pods' links. */
 import { join } from "node:path";
+import type { FetchImage } from "../images/ports.ts";
 import type { Latest } from "../lib/feed.ts";
 import { type Part, runPart } from "../lib/parts/part-loop.ts";
 import { Semaphore } from "../lib/semaphore.ts";
+import { imageAnswerSchema } from "../protocol/board-link.ts";
 import { BoardAgent } from "./board-agent.ts";
 import type { BoardContext } from "./board-context.ts";
 import { ImageHistory } from "./disk/image-history.ts";
 import { diskLimitsPart } from "./disk/keep-disk-limits.ts";
-import { type DiskSpaceOptions, diskSpacePart, makeSpace } from "./disk/watch-disk-space.ts";
+import { type DiskSpaceOptions, diskSpacePart, makeSpace, withLessRoom } from "./disk/watch-disk-space.ts";
 import { EnginePart } from "./engine/engine-part.ts";
+import { Downloads, type DownloadsOptions } from "./images/downloads.ts";
+import { VoterQuestions } from "./link/voter-questions.ts";
 import { ImageList, type NodeImages } from "./node/image-list.ts";
 import { AddressBook } from "./pod/address-book.ts";
 import type { Eviction } from "./pod/eviction.ts";
@@ -37,6 +41,8 @@ import { TokenRequester } from "./tokens/token-requester.ts";
 
 /** Measured: starting more containers at the same time does not make one engine faster. */
 const startsAtOnce = 8;
+/** Longer than a voter waits for a registry. */
+const pinMsMax = 10_000;
 
 export interface AgentOptions {
   /** `/var/lib/bramble` */
@@ -59,6 +65,11 @@ export interface AgentOptions {
   readonly directoryUse: (directory: string) => Promise<DiskUse>;
   /** Removes the logs of deleted pods, when the disk is full. */
   readonly dropKeptLogs?: () => Promise<void>;
+  /** Without it, the engine pulls. */
+  readonly fetchImage: FetchImage | undefined;
+  /** Removes the blobs that the board has only for other boards' sake, when the disk fills up. */
+  readonly dropCachedBlobs?: () => Promise<void>;
+  readonly downloadTelemetry?: DownloadsOptions["telemetry"];
   /** At which pods find the API; undefined for that of `defaultServiceRange`. */
   readonly apiAddress: string | undefined;
   readonly nameResolution: Latest<NameResolution>;
@@ -143,7 +154,15 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
       volumesDirectory: join(options.dataDir, "volumes"),
       seccompDirectory: join(options.dataDir, "seccomp"),
       starts: new Semaphore(startsAtOnce),
-      makeSpace: async () => void (await makeSpace(disk, signal, { isUrgent: true })),
+      makeSpace: async (bytes) => void (await makeSpace(withLessRoom(disk, bytes), signal, { isUrgent: true })),
+      imageQuestions: new VoterQuestions({
+        ...context,
+        kind: "image",
+        answerSchema: imageAnswerSchema,
+        answerMsMax: pinMsMax,
+      }),
+      downloads: new Downloads({ clock, events: reporter.events, telemetry: options.downloadTelemetry }),
+      onImagePulled: () => images.changed(),
       tokens: new PodTokens({ questions: new TokenRequester(link, clock, random), clock, log }),
       report: (item) => mirrors.report(item),
     },
@@ -160,7 +179,8 @@ function openImages(context: BoardContext, options: AgentOptions, agent: BoardAg
   const images = new ImageList({ ...context, runtime: history, neededImages, onImages });
   const { highPercent, lowPercent } = upkeep.imageGc;
   const disk: DiskSpaceOptions = {
-    ...{ ...context, ...options, history, neededImages },
+    ...{ ...context, ...options, history },
+    neededImages: () => agent.neededImages?.concat(agent.neededBuilds),
     hasEnded: (uid) => agent.hasEnded(uid),
     marks: { percentMin: 100 - highPercent, percentEnough: 100 - lowPercent },
     isPressed: () => reporter.node.has("DiskPressure"),

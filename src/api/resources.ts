@@ -38,6 +38,8 @@ import { cronJobResource, olderCronJobResource } from "./kinds/batch/cron-job.ts
 import { jobResource } from "./kinds/batch/job.ts";
 import { bindingResource } from "./kinds/binding.ts";
 import { alertReceiverResource } from "./kinds/bramble/alert-receiver.ts";
+import { imagePinResource } from "./kinds/bramble/image-pin.ts";
+import { loadedImageResource } from "./kinds/bramble/loaded-image.ts";
 import { telemetryExportResource } from "./kinds/bramble/telemetry-export.ts";
 import { certificateSigningRequestResource } from "./kinds/certificates/certificate-signing-request.ts";
 import { componentStatusResource } from "./kinds/component-status.ts";
@@ -161,6 +163,8 @@ export const resources: readonly AnyResource[] = [
   flowSchemaResource,
   priorityLevelConfigurationResource,
   alertReceiverResource,
+  imagePinResource,
+  loadedImageResource,
   telemetryExportResource,
   ...olderVersions,
 ];

@@ -7,15 +7,23 @@ import { podResource } from "../api/kinds/pod.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import type { ApiClient } from "../client/api-client.ts";
 import type { Environment } from "../client/controller.ts";
+import { ImagePinner, type LookUpImage, noRegistry } from "../client/image-pinner.ts";
 import { versionNumber } from "../client/resource-version.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
 import { messageOf } from "../lib/errors.ts";
-import { type BoardLinks, helloSchema, reportSchema, tokenRequestSchema } from "../protocol/board-link.ts";
+import {
+  type BoardLinks,
+  helloSchema,
+  imageQuestionSchema,
+  reportSchema,
+  tokenRequestSchema,
+} from "../protocol/board-link.ts";
 import { fleetQuestionSchema } from "../protocol/fleet-part.ts";
 import { partQuestionSchema } from "../protocol/slice-parts.ts";
 import { FleetSender } from "./fleet-part/fleet-sender.ts";
 import { FleetStream } from "./fleet-part/fleet-stream.ts";
 import { informStream } from "./fleet-part/informed-stream.ts";
+import { answerImageQuestion } from "./images/answer-image-question.ts";
 import { type PresenceChannel, reportPresence } from "./presence/presence-reporter.ts";
 import { ReportReceiver } from "./reports/report-receiver.ts";
 import { informerSource } from "./slice/informer-source.ts";
@@ -34,6 +42,8 @@ export interface BoardsOptions extends Environment {
   readonly presence: PresenceChannel;
   /** The time for boards to set their clocks by; undefined while no time service keeps this voter's clock. */
   readonly trustedNowMs?: () => number | undefined;
+  /** Without it, boards ask registries themselves what a tag means. */
+  readonly lookUpImage?: LookUpImage;
   /** The voters and the addresses of their control brokers. */
   readonly voters: () => readonly FleetVoter[];
   /** Calls `listener` when the result of `voters` may have changed. Returns a function that unsubscribes. */
@@ -80,6 +90,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   });
   const cachedPod = (namespace: string, name: string) => pods.cache.get(`${namespace}/${name}`);
   const cachedNodes = () => source.nodeInformer.cache.values();
+  const pinner = new ImagePinner({ lookUpImage: noRegistry, ...options });
   const desk = new ReportReceiver({ client, links, cachedPod, cachedNodes, clock, random, log });
 
   links.onMessage((board, kind, payload) => {
@@ -97,6 +108,8 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
         slices.answerPart(board, partQuestionSchema.parse(body));
       } else if (kind === "token") {
         void answerTokenRequest({ client, links, cachedPod, log }, board, tokenRequestSchema.parse(body), signal);
+      } else if (kind === "image") {
+        void answerImageQuestion({ pinner, links, cachedPod, log }, board, imageQuestionSchema.parse(body), signal);
       } else {
         desk.receive(board, reportSchema.parse(body));
       }

@@ -4,6 +4,7 @@
  */
 
 import type { ApiTransport } from "../api/exchange.ts";
+import type { ImagePlatform } from "../api/kinds/bramble/loaded-image.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
 import type { DoctorReport } from "../doctor/finding.ts";
 import type { JoinToken } from "../lib/join-token.ts";
@@ -221,6 +222,35 @@ export interface VolumeCopyRequest {
   readonly remove?: string;
 }
 
+/** Images that are ready to be sent. Disposing of them removes their temporary files. */
+export interface OpenedImages extends AsyncDisposable {
+  /** Full names. */
+  readonly names: readonly string[];
+  /** Resolves when the board has the whole image. Throws `ApiError` and `UsageError`. */
+  send(name: string, upload: ImageUpload): Promise<SentImage>;
+}
+
+export interface ImageUpload {
+  readonly files: AdministratorFiles;
+  readonly board: string;
+  /** Images whose layers need not be sent, and the boards that have them. */
+  readonly known: readonly ImagePlatform[];
+  readonly holders: readonly string[];
+  /** The build that this one replaces: changed layers are sent as their differences from its. */
+  readonly former: readonly ImagePlatform[];
+  /** `what`: `layer 2 of 5: sending`. */
+  readonly onProgress: (what: string, bytes: number, totalBytes: number) => void;
+  readonly onWarning: (text: string) => void;
+}
+
+export interface SentImage {
+  readonly digest: string;
+  readonly size: number;
+  readonly platforms: ImagePlatform[];
+  /** In both directions. */
+  readonly sentBytes: number;
+}
+
 /** The header of a snapshot file. */
 export interface SnapshotSummary {
   readonly fleet: string;
@@ -326,6 +356,8 @@ export interface CliActions {
     progress: (bytes: number, of: number) => void,
     signal: AbortSignal,
   ): Promise<readonly string[]>;
+  /** Each source is an archive, `-` for standard input, or an image of this machine's engine. `name` replaces theirs. */
+  openImages(sources: readonly string[], name: string | undefined, signal: AbortSignal): Promise<OpenedImages>;
   kubeconfig(files: AdministratorFiles): Promise<{ readonly path: string; readonly text: string }>;
 }
 
@@ -344,6 +376,8 @@ export interface CliContext {
   readonly signal: AbortSignal;
   /** Runs an action that cleans up after itself: if the user interrupts it, `signal` aborts, and it may still finish. */
   interruptible<T>(action: (signal: AbortSignal) => Promise<T>): Promise<T>;
+  /** The width of standard error if that is a terminal, where a line can be written over. */
+  readonly terminalColumns?: number | undefined;
   /** `text` ends with a newline. */
   out(text: string): void;
   err(text: string): void;

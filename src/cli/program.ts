@@ -13,6 +13,7 @@ import {
   addTokenCommands,
   addVoterCommands,
 } from "./fleet-commands.ts";
+import { addImageCommands } from "./images/image-commands.ts";
 import { addLocalCommands } from "./local/local-commands.ts";
 import { runNamingLocalCommands } from "./local/without-fleet.ts";
 import { addMeshCommands } from "./mesh-commands.ts";
@@ -20,6 +21,7 @@ import { explainMistakes, refuseCommand } from "./mistyped-commands.ts";
 import { addAlertCommands } from "./monitoring/alert-commands.ts";
 import { addHardwareCommand } from "./monitoring/hardware-command.ts";
 import { addReportCommand } from "./monitoring/report-command.ts";
+import { addUplinkCommand } from "./monitoring/uplink-command.ts";
 import { addObjectCommands } from "./objects/object-commands.ts";
 import { addProgramCommands } from "./program-commands.ts";
 import { bareProgram } from "./run-command.ts";
@@ -43,6 +45,8 @@ export function buildProgram(actions: CliActions, io: CliContext): Command {
   addLocalCommands(program, actions, io);
   program.commandsGroup("The fleet:");
   addTokenCommands(program, actions, io);
+  addImageCommands(program, actions, io);
+  addUplinkCommand(program, actions, io);
   addTelemetryCommands(program, actions, io);
   addAlertCommands(program, actions, io);
   addVoterCommands(program, actions, io);

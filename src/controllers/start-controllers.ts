@@ -18,6 +18,7 @@ import { endpointSliceMirroringController } from "./endpoint-slice-mirroring/rec
 import { endpointsController } from "./endpoints/reconcile.ts";
 import { garbageCollectorController } from "./garbage-collector/reconcile.ts";
 import { horizontalPodAutoscalerController } from "./horizontal-pod-autoscaler/reconcile.ts";
+import { imagePinController } from "./image-pin/reconcile.ts";
 import { ingressController } from "./ingress/reconcile.ts";
 import { ingressAddressController } from "./ingress-address/reconcile.ts";
 import type { CertificateAuthority } from "./ingress-certificates/certificate-authority.ts";
@@ -25,6 +26,7 @@ import { ingressCertificatesController } from "./ingress-certificates/reconcile.
 import { jobController } from "./job/reconcile.ts";
 import { jobOrphansController } from "./job/release-pods.ts";
 import { type ApiServersSource, kubernetesServiceController } from "./kubernetes-service/reconcile.ts";
+import { loadedImageController } from "./loaded-image/reconcile.ts";
 import { namespaceController } from "./namespace/reconcile.ts";
 import { nodeIpamController } from "./node-ipam/reconcile.ts";
 import { nodeLifecycleController, type PresenceSource } from "./node-lifecycle/reconcile.ts";
@@ -105,6 +107,8 @@ export function makeControllers(context: ControllerContext, facts: FleetFacts): 
     ephemeralClaimsController(context),
     claimsController(context),
     volumesController(context),
+    loadedImageController(context),
+    imagePinController(context),
   ];
 }
 

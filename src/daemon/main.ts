@@ -55,6 +55,8 @@ const actions: CliActions = {
   checkVolumeFile: async (path, purpose) => (await import("./commands/copy-volume.ts")).checkVolumeFile(path, purpose),
   copyVolume: async (files, request, progress, signal) =>
     (await import("./commands/copy-volume.ts")).copyVolume(files, request, progress, signal),
+  openImages: async (sources, name, signal) =>
+    (await import("./commands/open-images.ts")).openImages(sources, name, signal),
   exec: async (files, request) => (await import("./commands/administrator.ts")).executeAsAdministrator(files, request),
   kubeconfig: async (files) => (await import("./commands/administrator.ts")).administratorKubeconfig(files),
 };
@@ -80,6 +82,9 @@ const context: CliContext = {
   random: secureRandom,
   nowMs: () => Date.now(),
   pause: (delayMs) => pause(delayMs),
+  get terminalColumns() {
+    return process.stderr.isTTY ? process.stderr.columns || 80 : undefined;
+  },
   out: (text) => process.stdout.write(text),
   err: (text) => process.stderr.write(text),
 };

@@ -6,6 +6,7 @@
  * Slices and reports are numbered within the session; after a gap the receiver asks for everything again.
  */
 import { z } from "zod";
+import { imageBuildSchema } from "../api/rules/images/image-build.ts";
 
 /** An API object as stored: apiVersion, kind, metadata and the rest. */
 export const apiObject = z.looseObject({
@@ -115,6 +116,19 @@ export const tokenAnswerSchema = z.discriminatedUnion("type", [
 ]);
 export type TokenAnswer = z.infer<typeof tokenAnswerSchema>;
 
+/** `up/image`: which build of one of its images a pod of the board is to run. */
+export const imageQuestionSchema = z.object({
+  id: z.string().max(64),
+  ...podRef,
+  image: z.string(),
+  policy: z.string(),
+});
+export type ImageQuestion = z.infer<typeof imageQuestionSchema>;
+
+/** `down/image`; without a build if the voter cannot tell. */
+export const imageAnswerSchema = z.object({ id: z.string(), build: imageBuildSchema.optional() });
+export type ImageAnswer = z.infer<typeof imageAnswerSchema>;
+
 /** Names an object within a slice: `Pod default/web-0`, `Node /b1`. */
 export function sliceKey(object: SliceObject): string {
   return `${object.kind} ${object.metadata.namespace ?? ""}/${object.metadata.name}`;
@@ -127,9 +141,9 @@ export function sliceInventory(objects: Iterable<SliceObject>): string {
     .join("\n");
 }
 
-export const upKinds = ["hello", "report", "token", "fleet", "part"] as const;
+export const upKinds = ["hello", "report", "token", "image", "fleet", "part"] as const;
 export type UpKind = (typeof upKinds)[number];
-export const downKinds = ["slice", "ack", "token", "fleet", "part"] as const;
+export const downKinds = ["slice", "ack", "token", "image", "fleet", "part"] as const;
 export type DownKind = (typeof downKinds)[number];
 
 /** The board's end of its one connection; the home voter behind it may change at any time. */

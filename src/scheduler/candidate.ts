@@ -4,6 +4,7 @@ import type { PersistentVolume } from "../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../api/kinds/pod.ts";
 import type { StorageClass } from "../api/kinds/storage/storage-class.ts";
+import type { ImageOrigin } from "../api/rules/images/image-name.ts";
 import type { NamespaceLabels } from "../api/rules/scheduling/other-pods.ts";
 
 export interface Candidate {
@@ -19,6 +20,15 @@ export interface Placement {
   /** Absent if no volume has to be found or created for the pod. */
   readonly unbound?: UnboundClaims;
   readonly namespaceLabels: NamespaceLabels;
+  /** The pod's images whose architectures are known. */
+  readonly images?: readonly KnownImage[];
+}
+
+export interface KnownImage {
+  /** As the pod writes it. */
+  readonly image: string;
+  readonly origin: ImageOrigin;
+  readonly architectures: readonly string[];
 }
 
 /** Claims that get a volume on the board of their first pod: one that a person made, or a new one. */

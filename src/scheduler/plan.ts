@@ -3,6 +3,7 @@ import type { Candidate, Filter, FleetRule, Placement, Score } from "./candidate
 import { awayFromPods, keptAwayByPods } from "./filters/away-from-pods.ts";
 import { evenlySpread } from "./filters/evenly-spread.ts";
 import { hostPortsFree } from "./filters/host-ports-free.ts";
+import { imagesBuilt } from "./filters/images-built.ts";
 import { nearPods } from "./filters/near-pods.ts";
 import { nodeMatches } from "./filters/node-matches.ts";
 import { resourcesFit } from "./filters/resources-fit.ts";
@@ -25,6 +26,7 @@ const filters: readonly Filter[] = [
   schedulable,
   nodeMatches,
   taintsTolerated,
+  imagesBuilt,
   hostPortsFree,
   volumesReachable,
   volumesAvailable,

@@ -1,5 +1,7 @@
 /** Binds pods to boards. Decisions are made one at a time, and many bindings are written at the same time. */
 
+import { imagePinResource } from "../api/kinds/bramble/image-pin.ts";
+import { loadedImageResource } from "../api/kinds/bramble/loaded-image.ts";
 import { eventResource } from "../api/kinds/event.ts";
 import { namespaceResource } from "../api/kinds/namespace.ts";
 import { nodeResource } from "../api/kinds/node.ts";
@@ -23,6 +25,7 @@ import type { ControllerContext } from "../client/controller-context.ts";
 import { defineController, watch } from "../client/define-controller.ts";
 import { endPod } from "../client/end-pod.ts";
 import { EventRecorder } from "../client/event-recorder.ts";
+import { ImagePinner, type LookUpImage, noRegistry } from "../client/image-pinner.ts";
 import type { Change } from "../client/informer.ts";
 import { objectKey } from "../client/object-cache.ts";
 import { isConflict, isNotFound } from "../client/refusal.ts";
@@ -30,6 +33,7 @@ import { sameJson } from "../lib/same-json.ts";
 import { AssumedPods } from "./assumed-pods.ts";
 import type { Candidate, NewVolume, Placement } from "./candidate.ts";
 import { type ClaimLookup, claimsOf } from "./claims.ts";
+import { imagesToLookUp, knownImages } from "./known-images.ts";
 import { Nominations } from "./nominations.ts";
 import {
   freesSpace,
@@ -60,8 +64,11 @@ const pending = (pod: Pod): readonly Waiting[] => {
 const withAntiAffinity = (pod: Pod): readonly string[] =>
   hasRequiredAntiAffinity(pod) && byBoard(pod).length > 0 ? ["anti-affinity"] : [];
 
-/** The scheduler as a controller. It runs beside the others, on the same informers. */
-export function schedulerController(context: ControllerContext): Controller {
+/**
+ * The scheduler as a controller. It runs beside the others, on the same informers. Without `lookUpImage`, it knows the
+ * architectures of pulled images only after a board has asked for them.
+ */
+export function schedulerController(context: ControllerContext, lookUpImage: LookUpImage = noRegistry): Controller {
   const { client, informers, clock } = context;
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
@@ -78,6 +85,7 @@ export function schedulerController(context: ControllerContext): Controller {
   const recorder = new EventRecorder(client, eventResource, schedulerName, context);
   const assumed = new AssumedPods();
   const nominations = new Nominations();
+  const pinner = new ImagePinner({ ...context, lookUpImage });
 
   const lookup: ClaimLookup = {
     claim: (namespace, name) => claims.cache.get(`${namespace}/${name}`),
@@ -105,10 +113,20 @@ export function schedulerController(context: ControllerContext): Controller {
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const pod = pods.cache.get(key);
     if (pod === undefined || !isPending(pod)) return done;
+    const unknown = imagesToLookUp(pod, Array.from(nodes.cache.values()), pinner);
+    // If a registry does not answer, the pod's board finds out what it can, and says so.
+    if (unknown.length > 0) await Promise.allSettled(unknown.map((use) => pinner.pin(pod, use, signal)));
+    return place(key, signal);
+  }
+
+  async function place(key: string, signal: AbortSignal): Promise<Outcome> {
+    const pod = pods.cache.get(key);
+    if (pod === undefined || !isPending(pod)) return done;
     const claimed = claimsOf(pod, lookup);
     if (claimed.kind === "wait") return report(pod, claimed.message, signal);
     // No `await` from here to `assumed.add`: otherwise another decision could see the board without this pod.
-    const placement = { pod, volumes: claimed.volumes, namespaceLabels, ...unboundClaims(claimed.newVolumes) };
+    const needs = { volumes: claimed.volumes, ...unboundClaims(claimed.newVolumes), ...knownImages(pod, pinner) };
+    const placement = { pod, namespaceLabels, ...needs };
     const fleet = candidates(pod);
     const decision = planPlacement(placement, fleet);
     if (decision.kind === "unschedulable") {
@@ -233,6 +251,8 @@ export function schedulerController(context: ControllerContext): Controller {
       watch(volumes, anyWaiting),
       watch(classes, anyWaiting),
       watch(namespaces, anyWaiting),
+      watch(informers.for(loadedImageResource), anyWaiting),
+      watch(informers.for(imagePinResource), anyWaiting),
     ],
     reconcile,
   });

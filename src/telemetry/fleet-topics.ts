@@ -126,7 +126,7 @@ export class FleetTopics {
           return this.#nodePayload(topic.node, topic.what, view);
         case "pod": {
           const pod = informers.pods.cache.get(objectKey({ metadata: topic }));
-          return json(pod && podTelemetry(pod));
+          return json(pod && podTelemetry(pod, this.#boards.telemetry(pod.spec.nodeName ?? "")?.downloads));
         }
         case "claim": {
           const claim = informers.claims.cache.get(objectKey({ metadata: topic }));

@@ -57,7 +57,13 @@ export class Telemetry {
     this.#options = options;
     this.#signal = signal;
     this.#boards = new BoardStates(
-      { ...options, onPresence: (node) => this.#presenceChanged(node), onTelemetry: (node) => this.#measured(node) },
+      {
+        ...options,
+        onPresence: (node) => this.#presenceChanged(node),
+        onTelemetry: (node) => this.#measured(node),
+        onDownloads: (downloads) =>
+          this.#touch(downloads.map(({ namespace, pod }) => ({ about: "pod", namespace, name: pod }))),
+      },
       signal,
     );
     this.#topics = new FleetTopics(options, this.#boards);
@@ -125,6 +131,7 @@ export class Telemetry {
     this.#touch([
       { about: "node", node, what: "metrics" },
       { about: "node", node, what: "mesh" },
+      { about: "node", node, what: "uplink" },
     ]);
     for (const { volume } of volumes) {
       const { name, namespace } = this.#topics.informers.volumes.cache.get(volume)?.spec.claimRef ?? {};

@@ -8,13 +8,15 @@ const voterFiles =
 /** Each is loaded by what needs it, when it needs it. */
 const latePackages =
   /^node_modules\/(@marcbachmann\/cel-js|@peculiar\/x509|aedes|jose|re2js|reflect-metadata|tar-stream|yaml)\//;
+/** Loaded when the board has an image to fetch or to serve. */
+const imageWork = /^src\/(images\/(?!ports)|platform\/images\/)/;
 /** `bramble run` needs one of the commands. */
 const otherCommands = /^src\/cli\/(objects\/.*-commands?|program|configuration)\.ts$/;
 /** What `scripts/lean-packages.ts` leaves out. */
 const unusedCode =
   /^node_modules\/(mqtt\/node_modules|socks|tar-fs|thread-stream|worker-timers|ws|zod\/v4\/locales(?!\/en\.))\//;
 /** Of the program's text; what it takes in memory is several times that. */
-const kilobytesMax = 1_900;
+const kilobytesMax = 1_960;
 
 it("a plain board loads no voter's code", async () => {
   const parts = await bundleParts(join(import.meta.dirname, "../../src/daemon/main.ts"), "beside");
@@ -22,7 +24,9 @@ it("a plain board loads no voter's code", async () => {
   const files = loaded.flatMap(({ inputs }) => Object.keys(inputs));
   expect(files).toContain("src/agent/start-agent.ts");
   expect(
-    files.filter((file) => [voterFiles, latePackages, otherCommands, unusedCode].some((kind) => kind.test(file))),
+    files.filter((file) =>
+      [voterFiles, latePackages, imageWork, otherCommands, unusedCode].some((kind) => kind.test(file)),
+    ),
   ).toEqual([]);
   const bytes = loaded.reduce((sum, { text }) => sum + text.length, 0);
   expect(bytes / 1_000).toBeLessThan(kilobytesMax);

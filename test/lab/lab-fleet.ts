@@ -33,6 +33,12 @@ export async function startFleet(
   await Promise.all(rest.map((board) => joinFleet(lab, founder, board, token, say)));
 }
 
+/** Joins a board that has power and no data. */
+export async function joinAnew(lab: LabRecord, board: LabBoard): Promise<void> {
+  const [founder = board] = lab.boards;
+  await joinFleet(lab, founder, board, await createToken(lab, founder), () => {});
+}
+
 /** Waits until every one of these boards is Ready, as the API sees them. */
 export async function waitUntilReady(lab: LabRecord, boards: readonly LabBoard[], timeoutMs = readyMs): Promise<void> {
   const logs = boards.map(({ name }) => `${boardPaths(lab.name, name).logs}/bramble.log`);

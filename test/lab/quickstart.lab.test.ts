@@ -35,6 +35,7 @@ const containers = async () => (await lab.docker("b1", "ps", "--all", "--quiet")
 it("starts a fleet of one board with an application that others can open, is repeated without harm, and is stopped without a trace", async () => {
   const first = await quickstart();
   expect(first).toContain('deployment "web" successfully rolled out');
+  expect(first).toContain("bramble/hello:1 is loaded");
   // It is read by a program here, and colours are for terminals.
   expect(first).not.toContain("\u001b");
   expect(first).toContain(`export KUBECONFIG=${join(data, "admin.kubeconfig")}`);

@@ -1,11 +1,14 @@
 /** Debian's docker-registry, with a password and a certificate of its own CA, for tests that pull images. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { request as httpRequest } from "node:http";
+import { request as httpsRequest } from "node:https";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import type { MadeImage } from "../../src/images/testing/made-image.ts";
 import { type RunCommand, runCommand, runCommandBehind } from "../../src/platform/host/run-command.ts";
 
 const startMsMax = 30_000;
@@ -21,6 +24,8 @@ export interface DockerRegistry {
   readonly caPath: string;
   /** Copies an image from the engine at `socketPath` into the registry. `name` is without the host: `farm/tool:1`. */
   push(socketPath: string, image: string, name: string): Promise<void>;
+  /** The same without an engine. */
+  upload(image: Pick<MadeImage, "root" | "blobs">, name: string): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -29,12 +34,19 @@ interface RegistryPlace {
   readonly port: number;
   /** The command line that enters a lab's board; empty for this machine. */
   readonly prefix: readonly string[];
+  /** Without TLS and without a password. */
+  readonly isOpen?: boolean;
 }
 
 /** On the loopback interface, unless `place` is given. */
 export async function startDockerRegistry(given?: RegistryPlace): Promise<DockerRegistry> {
   const directory = mkdtempSync(join(tmpdir(), "docker-registry-"));
-  const { address, port, prefix } = given ?? { address: "127.0.0.1", port: await freePort(), prefix: [] };
+  const {
+    address,
+    port,
+    prefix,
+    isOpen = false,
+  } = given ?? { address: "127.0.0.1", port: await freePort(), prefix: [] };
   const host = `${address}:${port}`;
   const place = (name: string) => join(directory, name);
   await makeCertificate(place, address);
@@ -43,15 +55,16 @@ export async function startDockerRegistry(given?: RegistryPlace): Promise<Docker
     version: 0.1,
     log: { level: "error" },
     storage: { filesystem: { rootdirectory: place("data") } },
-    http: { addr: host, tls: { certificate: place("server.crt"), key: place("server.key") } },
-    auth: { htpasswd: { realm: "farm", path: place("htpasswd") } },
+    http: { addr: host, ...(!isOpen && { tls: { certificate: place("server.crt"), key: place("server.key") } }) },
+    ...(!isOpen && { auth: { htpasswd: { realm: "farm", path: place("htpasswd") } } }),
   };
+  const origin = `${isOpen ? "http" : "https"}://${host}`;
   // JSON is YAML.
   writeFileSync(place("config.yml"), JSON.stringify(configuration));
   const [program = "", ...args] = [...prefix, "docker-registry", "serve", place("config.yml")];
   const child = spawn(program, args, { stdio: "ignore" });
   const ended = once(child, "exit").catch(() => {});
-  await answers(host, runCommandBehind(...prefix), () => child.exitCode !== null);
+  await answers(origin, runCommandBehind(...prefix), () => child.exitCode !== null);
 
   mkdirSync(place("client"));
   const auth = Buffer.from(`${username}:${registryPassword}`).toString("base64");
@@ -65,6 +78,31 @@ export async function startDockerRegistry(given?: RegistryPlace): Promise<Docker
       await runCommand([...docker, "tag", image, target]);
       await runCommand([...docker, "push", "--quiet", target]);
       await runCommand([...docker, "rmi", target]);
+    },
+    async upload({ root, blobs }, name) {
+      const [repository, tag] = name.split(":");
+      const send = (method: string, path: string, type = "application/octet-stream", body?: Buffer) =>
+        new Promise<string>((resolve, reject) => {
+          const headers = { authorization: `Basic ${auth}`, "content-type": type };
+          const options = { method, headers, ca: readFileSync(place("ca.crt")) };
+          const sent = (isOpen ? httpRequest : httpsRequest)(new URL(path, origin), options, (answer) => {
+            const { statusCode = 0, headers } = answer.resume();
+            if (statusCode < 300) resolve(headers.location ?? "");
+            else reject(new Error(`${method} ${path} is answered with ${statusCode}`));
+          });
+          sent.on("error", reject).end(body);
+        });
+      for (const [digest, { bytes, mediaType }] of blobs) {
+        if (/manifest|index/.test(mediaType))
+          await send("PUT", `/v2/${repository}/manifests/${digest === root.digest ? tag : digest}`, mediaType, bytes);
+        else
+          await send(
+            "PUT",
+            `${await send("POST", `/v2/${repository}/blobs/uploads/`)}&digest=${digest}`,
+            undefined,
+            bytes,
+          );
+      }
     },
     async stop() {
       child.kill("SIGTERM");
@@ -96,9 +134,9 @@ async function freePort(): Promise<number> {
   return address.port;
 }
 
-async function answers(host: string, run: RunCommand, hasEnded: () => boolean): Promise<void> {
+async function answers(origin: string, run: RunCommand, hasEnded: () => boolean): Promise<void> {
   const deadlineMs = performance.now() + startMsMax;
-  const ask = ["curl", "--silent", "--insecure", "--output", "/dev/null", `https://${host}/v2/`] as const;
+  const ask = ["curl", "--silent", "--insecure", "--output", "/dev/null", `${origin}/v2/`] as const;
   while (
     !(await run(ask).then(
       () => true,

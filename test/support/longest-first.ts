@@ -10,6 +10,7 @@ const longestFiles = [
   "monitoring.lab.test.ts",
   "healing.lab.test.ts",
   "guides.lab.test.ts",
+  "images.lab.test.ts",
   "moving.root.test.ts",
   "rules.test.ts",
   "relayed-paths.root.test.ts",

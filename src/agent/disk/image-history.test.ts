@@ -34,8 +34,10 @@ function add(name: string, change: Partial<StoredImage> = {}): void {
   stored.unshift({ ...image, builtAtMs: stored.length, ...change });
 }
 
-const order = async (history: ImageHistory) =>
-  removable(await history.images(), new Set(), clock.nowMs()).map(({ id }) => id);
+async function order(history: ImageHistory): Promise<readonly string[]> {
+  const { older, previous } = removable(await history.images(), new Set(), clock.nowMs());
+  return [...older, ...previous].map(({ id }) => id);
+}
 
 it("images of unknown age go in the order of their builds, and one that was just pulled by hand stays", async () => {
   for (const version of [1, 2, 3, 4]) add(`shop:${version}`, { isUsed: version === 4 });

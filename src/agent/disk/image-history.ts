@@ -5,6 +5,7 @@
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
+import { readBuildTag } from "../../api/rules/images/image-name.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
@@ -57,6 +58,10 @@ export class ImageHistory {
     await this.#save();
   }
 
+  isPulled(id: string): boolean {
+    return this.#entries.get(id)?.isPulled === true;
+  }
+
   /** The engine's images, completed from the record. */
   async images(): Promise<readonly StoredImage[]> {
     // An image that is pulled during the listing may be missing from it.
@@ -83,7 +88,7 @@ export class ImageHistory {
     this.#entries.set(image.id, entry);
     return {
       ...image,
-      isFromRegistry: image.isFromRegistry || entry.isPulled,
+      isFromRegistry: image.isFromRegistry || entry.isPulled || image.names.some(readBuildTag),
       taggedAtMs: Math.max(image.taggedAtMs, entry.arrivedAtMs),
       usedAtMs: entry.usedAtMs,
     };

@@ -130,7 +130,7 @@ describe("images that can go", () => {
       image("built over", { isFromRegistry: false, names: [], taggedAtMs: 0 }),
       image("just pulled", { taggedAtMs: nowMs - 60_000 }),
     ];
-    const found = removable(stored, new Set(["needed"]), nowMs).map(({ id }) => id);
+    const found = removable(stored, new Set(["needed"]), nowMs).older.map(({ id }) => id);
     expect(found).toEqual(["built over", "older", "newer"]);
   });
 
@@ -143,11 +143,8 @@ describe("images that can go", () => {
       "registry.home:5000/tool:1",
       "registry.home:5000/tool:2",
     ].map((name, index) => image(name, { names: [name], taggedAtMs: index, isUsed: /shop:3|tool:2/.test(name) }));
-    expect(removable(stored, new Set(), nowMs).map(({ id }) => id)).toEqual([
-      "shop:1",
-      "old:1",
-      "shop:2",
-      "registry.home:5000/tool:1",
-    ]);
+    const { older, previous } = removable(stored, new Set(), nowMs);
+    expect(older.map(({ id }) => id)).toEqual(["shop:1", "old:1"]);
+    expect(previous.map(({ id }) => id)).toEqual(["shop:2", "registry.home:5000/tool:1"]);
   });
 });

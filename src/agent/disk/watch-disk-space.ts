@@ -1,5 +1,5 @@
 /** Removes unused images when the disk fills up, and reports disk pressure if that does not help. */
-import { fullImageName } from "../../api/rules/scheduling/image-name.ts";
+import { repositoryOf } from "../../api/rules/images/image-name.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Part } from "../../lib/parts/part-loop.ts";
@@ -33,6 +33,8 @@ export interface DiskSpaceOptions {
   readonly hasEnded?: (uid: string) => boolean;
   /** Removes the logs of deleted pods. */
   readonly dropKeptLogs?: (() => Promise<void>) | undefined;
+  /** Removes the blobs that the board has only for other boards' sake. */
+  readonly dropCachedBlobs?: (() => Promise<void>) | undefined;
   /** When unused images are removed; a kubelet's values unless given. */
   readonly marks?: Marks;
   /** Whether the Node has the condition `DiskPressure`. */
@@ -89,15 +91,36 @@ export async function makeSpace(
   const { runtime, marks } = options;
   const room = await runtime.imageSpace();
   if (!needsSpace(room, isUrgent, marks)) return room;
-  const after = await removeUnused(options, room, signal);
+  await options.dropCachedBlobs?.();
+  const after = await removeUnused(
+    options,
+    options.dropCachedBlobs ? await runtime.imageSpace() : room,
+    signal,
+    isUrgent,
+  );
   if (!needsSpace(after, true, marks)) return after;
   const hadEnded = await removeEnded(options, signal, keepsLogs ? logMsMin : 0);
   if (!keepsLogs) await options.dropKeptLogs?.();
   if (!hadEnded) return keepsLogs ? after : runtime.imageSpace();
-  return removeUnused(options, await runtime.imageSpace(), signal);
+  return removeUnused(options, await runtime.imageSpace(), signal, isUrgent);
 }
 
-async function removeUnused(options: DiskSpaceOptions, before: DiskSpace, signal: AbortSignal): Promise<DiskSpace> {
+/** The disk as it will be when `bytes` more are on it. */
+export function withLessRoom(options: DiskSpaceOptions, bytes: number): DiskSpaceOptions {
+  const { runtime } = options;
+  const imageSpace = async () => {
+    const space = await runtime.imageSpace();
+    return { ...space, freeBytes: space.freeBytes - bytes };
+  };
+  return bytes === 0 ? options : { ...options, runtime: { ...runtime, imageSpace } };
+}
+
+async function removeUnused(
+  options: DiskSpaceOptions,
+  before: DiskSpace,
+  signal: AbortSignal,
+  isUrgent: boolean,
+): Promise<DiskSpace> {
   const { runtime, clock, log, neededImages, onRemoved, marks, history = runtime } = options;
   let room = before;
   // Listed first, so that images pulled from now on are not in the list.
@@ -109,8 +132,11 @@ async function removeUnused(options: DiskSpaceOptions, before: DiskSpace, signal
     const image = await runtime.image(name);
     if (image !== undefined) needed.add(image.id);
   }
-  for (const image of removable(stored, needed, clock.nowMs())) {
-    if (signal.aborted || !needsSpace(room, true, marks)) break;
+  const { older, previous } = removable(stored, needed, clock.nowMs());
+  for (const image of [...older, ...previous]) {
+    // A previous version goes only while the disk is too full, and not to gain a margin.
+    const wantsMargin = isUrgent || options.isPressed() || older.includes(image);
+    if (signal.aborted || !needsSpace(room, wantsMargin, marks)) break;
     await runtime.removeImage(image);
     onRemoved?.();
     room = await runtime.imageSpace();
@@ -142,13 +168,13 @@ async function removeEnded(
  * Images that can be removed, the least recently used first. An image that did not come from a registry is kept, because
  * it could not be pulled again. Pure.
  *
- * The last used version of an application that runs here comes last: a rollout may go back to it.
+ * The last used version of an application that runs here is `previous`: a rollout may go back to it.
  */
 export function removable(
   stored: readonly StoredImage[],
   needed: ReadonlySet<string>,
   nowMs: number,
-): readonly StoredImage[] {
+): { readonly older: readonly StoredImage[]; readonly previous: readonly StoredImage[] } {
   const unused = stored
     .filter(({ id, isUsed }) => !isUsed && !needed.has(id))
     .filter(({ names, isFromRegistry }) => isFromRegistry || names.length === 0)
@@ -163,14 +189,13 @@ export function removable(
     ),
   );
   const last = new Set(previous.values());
-  return [...unused.filter((image) => !last.has(image)), ...unused.filter((image) => last.has(image))];
+  return { older: unused.filter((image) => !last.has(image)), previous: unused.filter((image) => last.has(image)) };
 }
 
 function lastNeededMs({ taggedAtMs, usedAtMs = 0 }: StoredImage): number {
   return Math.max(taggedAtMs, usedAtMs);
 }
 
-/** `registry.home:5000/shop` for `registry.home:5000/shop:1`. */
 function repositoriesOf({ names }: StoredImage): readonly string[] {
-  return names.map((name) => fullImageName(name).replace(/(@|:[^:/]*$).*$/, ""));
+  return names.map(repositoryOf);
 }

@@ -1,6 +1,6 @@
 /** Reads which images the board holds, for its Node: the scheduler prefers boards that need not pull. */
 import type { NodeStatus } from "../../api/kinds/node-status.ts";
-import { fullImageName } from "../../api/rules/scheduling/image-name.ts";
+import { fullImageName, isUnfinished, readBuildTag, withDigest } from "../../api/rules/images/image-name.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
@@ -60,7 +60,7 @@ export class ImageList {
     const { runtime, log, onImages } = this.#options;
     try {
       const stored = await runtime.images();
-      this.#known = new Set(stored.flatMap(({ names }) => names.map(fullImageName)));
+      this.#known = new Set(stored.flatMap(({ names }) => publicNames(names).map(fullImageName)));
       onImages(nodeImages(stored));
     } catch (error) {
       // Read again when the engine is back, or with the next container.
@@ -72,8 +72,17 @@ export class ImageList {
 /** The largest ones, which take longest to pull. Pure. */
 export function nodeImages(stored: readonly StoredImage[]): NodeImages {
   return stored
-    .filter(({ names }) => names.length > 0)
+    .filter(({ names }) => publicNames(names).length > 0)
     .toSorted((a, b) => b.sizeBytes - a.sizeBytes || (a.id < b.id ? -1 : 1))
     .slice(0, imagesMax)
-    .map(({ names, sizeBytes }) => ({ names: names.slice(0, namesMax), sizeBytes }));
+    .map(({ names, sizeBytes }) => ({ names: publicNames(names).slice(0, namesMax), sizeBytes }));
+}
+
+/** The agent's own tags as the digests that they stand for, which come first; images that are being loaded have no names. */
+function publicNames(names: readonly string[]): string[] {
+  const builds = names.flatMap((name) => {
+    const build = readBuildTag(name);
+    return build === undefined ? [] : [withDigest(name, build.digest)];
+  });
+  return [...new Set([...builds, ...names.filter((name) => !readBuildTag(name) && !isUnfinished(name))])];
 }

@@ -10,6 +10,7 @@ import type { RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "../ports
 import { containerLimits, cpuSharesMin, limitsText, sandboxOomScoreAdjust } from "./container-limits.ts";
 import { containerSecurity, podSysctls, userOf } from "./container-security.ts";
 import { expand } from "./expand.ts";
+import type { FoundImage } from "./image.ts";
 import { type ContainerRole, label, type PodContainer } from "./observed-pod.ts";
 import { podHostname } from "./pod-files.ts";
 
@@ -94,8 +95,7 @@ export interface ContainerContext {
   readonly variables: ReadonlyMap<string, string>;
   readonly mounts: readonly RuntimeMount[];
   readonly devices: readonly RuntimeDevice[];
-  /** Empty for root. */
-  readonly imageUser: string;
+  readonly image: Pick<FoundImage, "name" | "digest" | "user">;
   /** The profile that `localSeccompProfile` names, as JSON. */
   readonly seccompProfile: string | undefined;
   readonly boardMemoryBytes: number;
@@ -113,7 +113,7 @@ export function containerSpec(
     variables,
     mounts,
     devices,
-    imageUser,
+    image,
     seccompProfile,
     boardMemoryBytes,
     group,
@@ -130,11 +130,12 @@ export function containerSpec(
   const command = container.command?.map((argument) => expand(argument, variables));
   return {
     name: engineName(pod, container.name, attempt),
-    image: container.image ?? "",
+    image: image.name,
     labels: {
       ...podLabels(pod, role),
       [label.container]: container.name,
       [label.image]: container.image ?? "",
+      ...(image.digest !== undefined && { [label.imageDigest]: image.digest }),
       [label.attempt]: `${attempt}`,
       [label.backoffLevel]: `${backoffLevel}`,
       [label.sandbox]: sandbox.id,
@@ -147,7 +148,7 @@ export function containerSpec(
     args: args?.length === 0 ? undefined : args,
     env: Array.from(variables, ([name, value]) => `${name}=${value}`),
     workingDir: container.workingDir,
-    user: userOf(pod, container, imageUser),
+    user: userOf(pod, container, image.user),
     hostname: undefined,
     stdin: container.stdin === true,
     stdinOnce: container.stdinOnce === true,

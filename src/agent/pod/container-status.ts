@@ -4,7 +4,8 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { isSidecar } from "../../api/kinds/pod-state.ts";
 import type { ContainerState, ContainerStatus } from "../../api/kinds/pod-status.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import type { ContainerRole, ObservedPod, PodContainer } from "./observed-pod.ts";
+import { withDigest } from "../../api/rules/images/image-name.ts";
+import { type ContainerRole, label, type ObservedPod, type PodContainer } from "./observed-pod.ts";
 import { policyOf, restartAtMs, restartDelayMs, restarts } from "./restart.ts";
 
 /** What the status says about changes of requests and limits; see `ContainerResizes`. */
@@ -56,10 +57,16 @@ export function containerStatus(
         : role !== "ephemeral" && started && !facts.unready.has(newest.id),
     restartCount: newest?.attempt ?? 0,
     image: container.image ?? "",
-    imageID: newest === undefined ? "" : `docker://${newest.imageId}`,
+    imageID: newest === undefined ? "" : imageIdOf(newest),
     ...(newest !== undefined && { containerID: `docker://${newest.id}` }),
     started,
   };
+}
+
+/** The digest is the same on every board; the engine's id depends on its store and its architecture. */
+function imageIdOf({ image, imageId, labels }: PodContainer): string {
+  const digest = labels[label.imageDigest];
+  return digest === undefined ? `docker://${imageId}` : `docker-pullable://${withDigest(image, digest)}`;
 }
 
 function stateOf(

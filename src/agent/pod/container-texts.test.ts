@@ -168,7 +168,7 @@ describe("containerSpec", () => {
       variables,
       mounts: [],
       devices: [],
-      imageUser,
+      image: { name: "hello:1", user: imageUser },
       seccompProfile: undefined,
       boardMemoryBytes,
       bootId: "b",

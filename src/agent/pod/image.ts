@@ -1,14 +1,23 @@
 /** Gets a container's image according to its pull policy. */
 import type { Container } from "../../api/kinds/container.ts";
+import type { ImageBuild } from "../../api/rules/images/image-build.ts";
+import { buildTag, isImageName, splitImageName, withDigest } from "../../api/rules/images/image-name.ts";
+import { type Credentials, FetchError, type FetchedImage, ImageRefusedError } from "../../images/ports.ts";
+import { byteText } from "../../lib/byte-text.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { InvalidImageNameError, type RegistryCredential, type Runtime } from "../ports.ts";
+import { type EngineImage, InvalidImageNameError, type Runtime } from "../ports.ts";
 import { isOutOfSpace, pullFailure } from "./pull-failure.ts";
 import { StepError } from "./step-error.ts";
 
-export interface LocalImage {
-  readonly id: string;
-  readonly user: string;
-  /** It has just come from its registry. */
+export interface FoundImage extends EngineImage {
+  /** The name by which containers are made from it. */
+  readonly name: string;
+  /** Of its build, where that is known. */
+  readonly digest?: string;
+}
+
+export interface LocalImage extends FoundImage {
+  /** It has just come from its registry, or from other boards. */
   readonly isPulled?: boolean;
   /** The message of the event: `Successfully pulled image "hello:1"`. */
   readonly message: string;
@@ -17,54 +26,118 @@ export interface LocalImage {
 /** Additional options of a pull. */
 export interface PullOptions {
   readonly signal: AbortSignal;
-  /**
-   * The credentials for an image's registry, in the order in which they are tried. Called only if the image is pulled.
-   */
-  readonly credentials: (reference: string) => readonly RegistryCredential[];
+  /** Called only if the image is pulled. */
+  readonly credentials: Credentials;
   /** The board's architecture, `arm64`. */
   readonly arch: string;
   /** Removes unused images because there is no room for a new one. */
   readonly makeSpace: () => Promise<void>;
+  /** The container has run in this pod before. */
+  readonly isRestart?: boolean;
+  /** The build that the fleet wants, if any. `named` is what the engine has under the image's name. */
+  readonly chooseBuild?: (named: EngineImage | undefined) => Promise<ImageBuild | undefined>;
+  /** The agent's own pull. Without it, and where it gets no further, the engine pulls. */
+  readonly fetch?: ((build: ImageBuild | undefined) => Promise<FetchedImage>) | undefined;
+  /** Why the engine pulls instead. */
+  readonly onFallback?: (why: string) => void;
 }
 
 /**
  * Returns the image after it is on the board. Throws `StepError` (`ErrImageNeverPull`, `ErrImagePull`,
  * `InvalidImageName`).
  *
- * Differs from Kubernetes in one case: if the policy is Always and the registry is unreachable, a local image is used.
- * A board that starts without its network must be able to run its pods.
+ * Differs from Kubernetes in that a local image is used if a pull fails: a board that starts without its network must be able
+ * to run its pods. Only a new pod waits for a build that was loaded, because a person has just asked for that one.
  */
 export async function ensureImage(
   container: Pick<Container, "image" | "imagePullPolicy">,
   runtime: Runtime,
   options: PullOptions,
 ): Promise<LocalImage> {
-  const reference = container.image ?? "";
+  const { image: reference = "", imagePullPolicy: policy = "IfNotPresent" } = container;
+  const { isRestart = false, signal } = options;
   if (reference === "") throw new StepError("InvalidImageName", "the container names no image");
-  const local = await runtime.image(reference).catch((thrown: unknown) => {
-    throw invalidName(reference, thrown) ?? thrown;
-  });
-  const policy = container.imagePullPolicy ?? "IfNotPresent";
-  if (local !== undefined && policy !== "Always") {
-    return { ...local, message: `Container image "${reference}" already present on machine` };
-  }
-  if (policy === "Never") {
+  const local = await findNamed(reference, runtime);
+  const build = await options.chooseBuild?.(local);
+  const isLoaded = build?.origin === "loaded";
+  const isLocalEnough = policy !== "Always" && (build === undefined || isRestart);
+  const present = (build && (await findBuild(reference, build, runtime))) ?? (isLocalEnough ? local : undefined);
+  if (present !== undefined)
+    return { ...present, message: `Container image "${reference}" already present on machine` };
+  if (policy === "Never" && !isLoaded) {
     throw new StepError("ErrImageNeverPull", `Container image "${reference}" is not present with pull policy of Never`);
   }
   try {
-    await pull(reference, runtime, options);
+    const { sources, ...pulled } = await bring(reference, build, runtime, options);
+    const image = await runtime.image(pulled.name);
+    if (image === undefined) throw new Error("it is missing after its pull");
+    return { ...image, ...pulled, isPulled: true, message: `Successfully pulled image "${reference}"${sources}` };
   } catch (thrown) {
-    if (local === undefined || options.signal.aborted) {
-      throw new StepError("ErrImagePull", pullFailure(reference, messageOf(thrown), options.arch), { cause: thrown });
+    if (local === undefined || signal.aborted || (isLoaded && !isRestart)) {
+      throw new StepError("ErrImagePull", pullFailure(reference, thrown, options.arch, isLoaded), { cause: thrown });
     }
     return {
       ...local,
       message: `Using the local image "${reference}", because it cannot be pulled: ${messageOf(thrown)}`,
     };
   }
-  const pulled = await runtime.image(reference);
-  if (pulled === undefined) throw new StepError("ErrImagePull", `Image "${reference}" is missing after its pull`);
-  return { ...pulled, isPulled: true, message: `Successfully pulled image "${reference}"` };
+}
+
+async function findNamed(reference: string, runtime: Runtime): Promise<FoundImage | undefined> {
+  const named = await runtime.image(reference).catch((thrown: unknown) => {
+    throw invalidName(reference, thrown) ?? thrown;
+  });
+  if (named !== undefined) return { ...named, name: reference };
+  const digest = splitImageName(reference).version;
+  return reference.includes("@") ? findBuild(reference, { origin: "pulled", digest }, runtime) : undefined;
+}
+
+/** The names under which the engine may have a build: from the agent's pull, or from its own. */
+export function namesOfBuild(reference: string, { origin, digest }: Omit<ImageBuild, "size">): readonly string[] {
+  const names = [buildTag(reference, origin, digest), ...(origin === "pulled" ? [withDigest(reference, digest)] : [])];
+  return names.filter(isImageName);
+}
+
+export async function findBuild(
+  reference: string,
+  build: Omit<ImageBuild, "size">,
+  runtime: Runtime,
+): Promise<FoundImage | undefined> {
+  for (const name of namesOfBuild(reference, build)) {
+    const image = await runtime.image(name);
+    if (image !== undefined) return { ...image, name, digest: build.digest };
+  }
+  return undefined;
+}
+
+async function bring(
+  reference: string,
+  build: ImageBuild | undefined,
+  runtime: Runtime,
+  options: PullOptions,
+): Promise<Pick<FoundImage, "name" | "digest"> & { readonly sources: string }> {
+  const { fetch } = options;
+  try {
+    if (fetch !== undefined && isImageName(reference)) {
+      const { tag, digest, bytesFrom } = await withSpace(() => fetch(build), options);
+      return { name: tag, digest, sources: sourcesText(bytesFrom) };
+    }
+  } catch (thrown) {
+    const mayHelp =
+      thrown instanceof ImageRefusedError ||
+      (thrown instanceof FetchError && (thrown.failure === "unsupported" || thrown.failure === "missing"));
+    if (!mayHelp || build?.origin === "loaded") throw thrown;
+    options.onFallback?.(messageOf(thrown));
+  }
+  const name = build === undefined ? reference : withDigest(reference, build.digest);
+  await withSpace(() => pullOnce(name, runtime, options), options);
+  return { name, ...(build !== undefined && { digest: build.digest }), sources: "" };
+}
+
+/** `: 12.0 MB from docker.io, 40.1 MB from shed` */
+function sourcesText(bytesFrom: FetchedImage["bytesFrom"]): string {
+  const largest = [...bytesFrom].sort(([, one], [, other]) => other - one).slice(0, 3);
+  return largest.map(([source, bytes], at) => `${at === 0 ? ":" : ","} ${byteText(bytes)} from ${source}`).join("");
 }
 
 /** In a kubelet's words. Undefined if the engine has refused something else than the name. */
@@ -76,13 +149,13 @@ function invalidName(reference: string, thrown: unknown): StepError | undefined 
   return new StepError("InvalidImageName", message, { cause: thrown });
 }
 
-async function pull(reference: string, runtime: Runtime, options: PullOptions): Promise<void> {
+async function withSpace<T>(pull: () => Promise<T>, { signal, makeSpace }: PullOptions): Promise<T> {
   try {
-    await pullOnce(reference, runtime, options);
+    return await pull();
   } catch (thrown) {
-    if (options.signal.aborted || !isOutOfSpace(messageOf(thrown))) throw thrown;
-    await options.makeSpace();
-    await pullOnce(reference, runtime, options);
+    if (signal.aborted || !isOutOfSpace(messageOf(thrown))) throw thrown;
+    await makeSpace();
+    return pull();
   }
 }
 

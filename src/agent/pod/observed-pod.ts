@@ -11,6 +11,8 @@ export const label = {
   role: "bramble.io/role",
   container: "bramble.io/container",
   image: "bramble.io/image",
+  /** Absent for an image that a person has put into the engine. */
+  imageDigest: "bramble.io/image-digest",
   attempt: "bramble.io/attempt",
   backoffLevel: "bramble.io/backoff-level",
   sandbox: "bramble.io/sandbox",

@@ -2,24 +2,70 @@
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Secret } from "../../api/kinds/secret.ts";
+import { type ImageBuild, takesAnyArchitecture } from "../../api/rules/images/image-build.ts";
+import { fullImageName } from "../../api/rules/images/image-name.ts";
+import type { ImageUse } from "../../api/rules/images/pod-images.ts";
+import type { ImageRequest } from "../../images/ports.ts";
 import type { AgentContext } from "../agent-context.ts";
+import { asksVoter, buildInSlice } from "../images/choose-build.ts";
+import type { EngineImage } from "../ports.ts";
 import type { ImageSource } from "../volumes/image-volume.ts";
 import { imageHolderSpec } from "./container-spec.ts";
-import { ensureImage, type LocalImage } from "./image.ts";
+import { ensureImage, findBuild, type LocalImage } from "./image.ts";
 import { pullCredentials } from "./pull-credentials.ts";
 
-/** Throws `StepError` as `ensureImage` does. */
+/** `isRestart`: the container has run in this pod before. Throws `StepError` as `ensureImage` does. */
 export async function ensurePodImage(
   pod: Pod,
-  image: Pick<Container, "image" | "imagePullPolicy">,
+  container: Pick<Container, "name" | "image" | "imagePullPolicy">,
+  isRestart: boolean,
   context: AgentContext,
   signal: AbortSignal,
 ): Promise<LocalImage> {
-  const { runtime, arch, makeSpace } = context;
-  const credentials = (reference: string) => pullCredentials(reference, pullSecretsOf(pod, context));
-  const local = await ensureImage(image, runtime, { signal, credentials, arch, makeSpace });
+  const { runtime, arch, makeSpace, fetchImage, log } = context;
+  const { image: reference = "", imagePullPolicy: policy = "IfNotPresent" } = container;
+  let secrets: readonly Secret[] | undefined;
+  const credentials = (name: string) => {
+    secrets ??= pullSecretsOf(pod, context);
+    return pullCredentials(name, secrets);
+  };
+  using download = context.downloads.begin(pod, container.name, reference);
+  const requestFor = (build: ImageBuild | undefined): ImageRequest => ({
+    ...{ reference, build, credentials, makeSpace, onProgress: download.progress },
+    takesAnyArchitecture: takesAnyArchitecture(pod),
+    holders() {
+      const builds = context.slice().loadedImages.get(fullImageName(reference))?.builds ?? [];
+      return builds.find(({ digest }) => digest === build?.digest)?.holders ?? [];
+    },
+  });
+  const local = await ensureImage(container, runtime, {
+    ...{ signal, credentials, arch, isRestart, makeSpace: () => makeSpace(0) },
+    chooseBuild: (named) => chooseBuild(pod, { image: reference, policy }, { named, isRestart }, context),
+    fetch: fetchImage && ((build) => fetchImage(requestFor(build), signal)),
+    onFallback: (why) => log.debug("the engine pulls this image", { image: reference, why }),
+  });
   await context.imageHistory.noteUse(local.id, local.isPulled === true);
+  if (local.isPulled === true) context.onImagePulled();
   return local;
+}
+
+async function chooseBuild(
+  pod: Pod,
+  use: ImageUse,
+  { named, isRestart }: { readonly named: EngineImage | undefined; readonly isRestart: boolean },
+  { slice, runtime, imageHistory, imageQuestions }: AgentContext,
+): Promise<ImageBuild | undefined> {
+  const known = buildInSlice(pod, use, slice());
+  const isPulled = named !== undefined && (named.isFromRegistry === true || imageHistory.isPulled(named.id));
+  // A person has put this one into the engine, to be used.
+  if (named !== undefined && !isPulled && use.policy !== "Always" && known?.origin !== "loaded") return undefined;
+  const hasBuild = known !== undefined && (await findBuild(use.image, known, runtime)) !== undefined;
+  if (!asksVoter(pod, use, slice(), { named: named && (isPulled ? "pulled" : "other"), hasBuild, isRestart }))
+    return known;
+  const { namespace = "", name, uid = "" } = pod.metadata;
+  // Without an answer, the board goes by its slice or asks the registry itself.
+  const answer = await imageQuestions.ask({ namespace, name, uid, ...use }).catch(() => undefined);
+  return answer?.build ?? buildInSlice(pod, use, slice());
 }
 
 /**
@@ -44,8 +90,8 @@ export function podImages(pod: Pod, context: AgentContext, signal: AbortSignal):
     canMount: () => runtime.mountsImages(),
     has: async (imageId) => (await runtime.image(imageId)) !== undefined,
     async ensure({ reference, pullPolicy }) {
-      const wanted = { image: reference, imagePullPolicy: pullPolicy };
-      const { id, message } = await ensurePodImage(pod, wanted, context, signal);
+      const wanted = { name: "", image: reference, imagePullPolicy: pullPolicy };
+      const { id, message } = await ensurePodImage(pod, wanted, false, context, signal);
       events.record(pod, "Normal", "Pulled", message);
       return id;
     },

@@ -1,5 +1,7 @@
 /** Explains why an image could not be pulled: the registry's own words, and what a person can do. Pure. */
-import { fullImageName } from "../../api/rules/scheduling/image-name.ts";
+import { splitImageName } from "../../api/rules/images/image-name.ts";
+import { FetchError } from "../../images/ports.ts";
+import { messageOf } from "../../lib/errors.ts";
 
 /**
  * A pull fails behind a status of 200, with nothing but a sentence. That is always passed on, and only chooses the advice.
@@ -30,17 +32,19 @@ const explanations: readonly (readonly [answer: RegExp, explain: (host: string, 
   ],
   [/not yet valid|has expired/i, () => "check the board's clock, and the registry's certificate"],
   [
-    /no such host|connection refused|no route to host|network is unreachable|timeout|timed out|deadline exceeded/i,
+    /no such host|connection refused|no route to host|network is unreachable|connection was lost|timeout|timed out|deadline exceeded/i,
     (host) => `${host} cannot be reached from this board`,
   ],
 ];
 
-/** `answer` is what the engine said; `arch` is the board's. */
-export function pullFailure(image: string, answer: string, arch: string): string {
-  const host = fullImageName(image).split("/")[0] ?? "";
-  const explain = explanations.find(([pattern]) => pattern.test(answer))?.[1];
-  const reason = explain === undefined ? "" : ` (${explain(host, arch)})`;
-  return `Failed to pull image "${image}": ${answer}${reason}`;
+/** `answer` is what the engine or the agent's own pull has said; `arch` is the board's. */
+export function pullFailure(image: string, answer: unknown, arch: string, isLoaded = false): string {
+  const text = messageOf(answer);
+  const { registry } = splitImageName(image);
+  const isExplained = answer instanceof FetchError && (answer.failure === "final" || isLoaded);
+  const explain = isExplained ? undefined : explanations.find(([pattern]) => pattern.test(text))?.[1];
+  const reason = explain === undefined ? "" : ` (${explain(registry, arch)})`;
+  return `Failed to pull image "${image}"${isLoaded ? " from the boards that keep it" : ""}: ${text}${reason}`;
 }
 
 export function isOutOfSpace(answer: string): boolean {

@@ -2,6 +2,8 @@
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { referencesOf } from "../../api/pod-references.ts";
+import { fullImageName } from "../../api/rules/images/image-name.ts";
+import { imageUsesOf } from "../../api/rules/images/pod-images.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 
 /** A text that changes if and only if the pod or an object that it refers to changes in the slice. */
@@ -24,6 +26,10 @@ export function sliceFingerprint(pod: Pod | undefined, slice: SliceView, node: s
         add(slice.persistentVolume(claim?.spec.volumeName ?? ""));
       }
     }
+  }
+  for (const { image } of slice.loadedImages.size === 0 ? [] : imageUsesOf(pod)) {
+    const builds = slice.loadedImages.get(fullImageName(image))?.builds ?? [];
+    versions.push(...builds.flatMap(({ digest, holders }) => [digest, ...holders]));
   }
   return versions.join(" ");
 }

@@ -9,7 +9,9 @@ import { type PersistentVolume, persistentVolumeSchema } from "../../api/kinds/p
 import { type PersistentVolumeClaim, persistentVolumeClaimSchema } from "../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podSchema } from "../../api/kinds/pod.ts";
 import { type Secret, secretSchema } from "../../api/kinds/secret.ts";
+import type { ImageBuild } from "../../api/rules/images/image-build.ts";
 import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
+import { type SliceImage, sliceImageSchema, slicePinSchema } from "../../protocol/slice-images.ts";
 
 export interface SliceView {
   /** By uid. */
@@ -26,6 +28,11 @@ export interface SliceView {
   secret(namespace: string, name: string): Secret | undefined;
   claim(namespace: string, name: string): PersistentVolumeClaim | undefined;
   persistentVolume(name: string): PersistentVolume | undefined;
+  /** Whether the fleet has other boards. */
+  readonly hasPeers: boolean;
+  /** Those that the board keeps or that its pods name, by their full names. */
+  readonly loadedImages: ReadonlyMap<string, SliceImage>;
+  imagePin(namespace: string, name: string): ImageBuild | undefined;
 }
 
 export type SliceObjects = ReadonlyMap<string, SliceObject>;
@@ -61,7 +68,10 @@ export function viewSlice(objects: SliceObjects, node: string, onBad: (key: stri
   const mirrorPods: Pod[] = [];
   const persistentVolumes: PersistentVolume[] = [];
   const networkPolicies: NetworkPolicy[] = [];
+  const loadedImages = new Map<string, SliceImage>();
+  let hasPeers = false;
   for (const object of objects.values()) {
+    hasPeers ||= object.kind === "Node" && object.metadata.name !== node;
     if (object.kind === "Pod") {
       const pod = parse(podSchema, object);
       if (pod?.metadata.uid === undefined || pod.spec.nodeName !== node) continue;
@@ -73,6 +83,9 @@ export function viewSlice(objects: SliceObjects, node: string, onBad: (key: stri
     } else if (object.kind === "NetworkPolicy") {
       const policy = parse(networkPolicyResource.schema, object);
       if (policy !== undefined) networkPolicies.push(policy);
+    } else if (object.kind === "LoadedImage") {
+      const loaded = parse(sliceImageSchema, object)?.spec;
+      if (loaded !== undefined) loadedImages.set(loaded.image, loaded);
     }
   }
   return {
@@ -80,6 +93,9 @@ export function viewSlice(objects: SliceObjects, node: string, onBad: (key: stri
     mirrorPods,
     persistentVolumes,
     networkPolicies,
+    hasPeers,
+    loadedImages,
+    imagePin: (namespace, name) => find(slicePinSchema, "ImagePin", namespace, name)?.spec,
     namespace: (name) => find(namespaceResource.schema, "Namespace", "", name),
     node: (name) => find(nodeSchema, "Node", "", name),
     configMap: (namespace, name) => find(configMapSchema, "ConfigMap", namespace, name),

@@ -1,4 +1,5 @@
 /** Serves the streams that voters open on this board. */
+import { withDiskRemedy } from "../../lib/disk-faults.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { StreamFailure, StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
@@ -33,11 +34,17 @@ async function serve(
     case "usage":
       return answer(stream, JSON.stringify(await context.usage.measure()));
     case "metrics":
+    case "uplink":
     case "hardware": {
       const read = context[request.type];
       if (read === undefined) throw new StreamRefusal("NotFound", `this board has no ${request.type}`);
       return answer(stream, await read());
     }
+    case "imageUpload":
+      if (context.receiveImage === undefined) throw new StreamRefusal("NotFound", "this board takes no images");
+      stream.accept();
+      await context.receiveImage({ input: stream.read(0), write: (bytes) => stream.write(1, bytes) }, signal);
+      return stream.end({ type: "closed" });
     case "log":
       return serveLog(context, stream, request, signal);
     case "logRuns":
@@ -61,7 +68,7 @@ function podOf(request: StreamRequest): string | undefined {
 }
 
 function failureOf(thrown: unknown): StreamFailure {
-  const message = messageOf(thrown).slice(0, 4_096);
+  const message = withDiskRemedy(thrown).slice(0, 4_096);
   if (thrown instanceof StreamRefusal) return { type: "failed", reason: thrown.reason, message };
   if (thrown instanceof RuntimeUnavailableError) return { type: "failed", reason: "Unavailable", message };
   return { type: "failed", reason: "Internal", message };

@@ -1,4 +1,5 @@
 /** The parts of the agent that streams use. */
+import type { UploadLink } from "../../images/upload/upload-link.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { PodDialler, Runtime } from "../ports.ts";
 import type { SliceView } from "../slice/slice-view.ts";
@@ -14,6 +15,10 @@ export interface StreamContext {
   readonly metrics?: () => Promise<string>;
   /** The board's hardware, as JSON; undefined if it does not tell. */
   readonly hardware?: () => Promise<string>;
+  /** The board's use of its uplink, as JSON; undefined if it does not count. */
+  readonly uplink?: () => Promise<string>;
+  /** Serves `bramble image load`; undefined if the board takes no images. */
+  readonly receiveImage?: (link: UploadLink, signal: AbortSignal) => Promise<void>;
   /** The directory with the logs of removed containers; undefined if none are kept. */
   readonly keptLogs?: () => Promise<string>;
   readonly slice: () => SliceView;

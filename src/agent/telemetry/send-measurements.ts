@@ -5,6 +5,7 @@
 import type { Environment } from "../../client/controller.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { BoardTelemetry, HomeTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
+import type { UplinkUse } from "../../protocol/telemetry/node-telemetry.ts";
 import { nodeMesh, nodeMetrics } from "./plan.ts";
 import type { BoardGauge, BoardReading, MeshGauge } from "./ports.ts";
 import type { VolumeGauge } from "./volume-gauge.ts";
@@ -14,6 +15,7 @@ export interface MeasurementSenderOptions extends Environment {
   readonly gauge: BoardGauge;
   readonly mesh: MeshGauge;
   readonly volumes?: Pick<VolumeGauge, "read">;
+  readonly uplink?: () => UplinkUse | undefined;
   /** Number of pods that run on the board. */
   readonly podCount: () => number;
   readonly intervalMs: number;
@@ -21,6 +23,8 @@ export interface MeasurementSenderOptions extends Environment {
 
 /** The mesh is measured the first time and then once in this many times: it needs a command, and changes slowly. */
 const meshEvery = 4;
+/** Likewise. Its bytes are paid for, too. */
+const uplinkEvery = 20;
 
 export class MeasurementSender {
   readonly #options: MeasurementSenderOptions;
@@ -69,6 +73,7 @@ export class MeasurementSender {
   async #read(): Promise<BoardTelemetry> {
     const { gauge, mesh, podCount, clock } = this.#options;
     const withMesh = this.#round < meshEvery || this.#round % meshEvery === 0;
+    const uplink = this.#round % uplinkEvery === 0 ? this.#options.uplink?.() : undefined;
     this.#round += 1;
     const [reading, peers] = await Promise.all([gauge.read(), withMesh ? mesh.peers() : undefined]);
     const metrics = nodeMetrics(reading, this.#before, { pods: podCount(), nowMs: clock.nowMs() });
@@ -77,6 +82,7 @@ export class MeasurementSender {
     return {
       metrics,
       ...(peers !== undefined && { mesh: nodeMesh(peers, clock.nowMs()) }),
+      ...(uplink !== undefined && { uplink }),
       ...(volumes.length > 0 && { volumes: [...volumes] }),
     };
   }

@@ -50,6 +50,7 @@ function defaults({ facts }: TestAgentOptions): Omit<AllOptions, Needed> {
     network: { attach: async () => [], isAttached: () => true, detach: async () => {} },
     cloneRepository: undefined,
     archiver: undefined,
+    fetchImage: undefined,
     streams: undefined,
     manifests: [],
     dataSpace: undefined,

@@ -88,6 +88,8 @@ const effects: Readonly<Record<string, KindEffect>> = {
   "runtimeclasses.node.k8s.io": { usedBy: "the API server, when pods are created; the boards' engines" },
   "endpointslices.discovery.k8s.io": { usedBy: "the leader writes them for each Service" },
   "alertreceivers.bramble.io": { usedBy: "the leader sends alerts and heartbeats to them" },
+  "imagepins.bramble.io": { usedBy: "the voters write them; boards run the builds that they name" },
+  "loadedimages.bramble.io": { usedBy: "the leader chooses boards that keep them; pods run them without a registry" },
   "telemetryexports.bramble.io": { usedBy: "the leader publishes the public topics on their brokers" },
   "flowschemas.flowcontrol.apiserver.k8s.io": { usedBy: "clients only: all requests have the same priority" },
   "prioritylevelconfigurations.flowcontrol.apiserver.k8s.io": {

@@ -70,6 +70,8 @@ describe("columns", () => {
     LimitRange: "Name Created At",
     ResourceQuota: "Name Request Limit Age",
     AlertReceiver: "Name Type Address/wide Open Silenced until Age Delivery",
+    ImagePin: "Name Image Build Origin Architectures Age",
+    LoadedImage: "Name Image Build Size Kept on Age Copies",
     TelemetryExport: "Name Address Age Delivery",
     IPAddress: "Name ParentRef",
     ServiceCIDR: "Name CIDRs Age",

@@ -56,8 +56,10 @@ function shapeOf(unwrapped: Unwrapped, depth: number): fc.Arbitrary<unknown> {
       return fc.integer();
     case "boolean":
       return fc.boolean();
-    case "string":
-      return plain;
+    case "string": {
+      const { pattern } = (def.checks?.[0]?._zod.def ?? {}) as { pattern?: RegExp };
+      return pattern === undefined ? plain : fc.stringMatching(pattern);
+    }
     default:
       return fc.jsonValue({ maxDepth: 1 }).filter((value) => value !== null);
   }

@@ -1,4 +1,6 @@
 /** The least that a client must send to create an object of each kind, for properties that hold for every kind. */
+import { loadedImageName } from "../rules/images/pod-images.ts";
+
 const metadata = { name: "web", namespace: "default" };
 const fleet = { name: "web" };
 const labels = { app: "web" };
@@ -32,9 +34,16 @@ const apiService = {
   spec: { group: "example.com", version: "v1", groupPriorityMinimum: 1000, versionPriority: 100 },
 };
 
+const imageBuild = { image: "docker.io/library/shop:1", digest: `sha256:${"a".repeat(64)}`, size: 300 };
+
 /** By `apiVersion/kind`. */
 export const minimalObjects: Readonly<Record<string, object>> = {
   "bramble.io/v1/AlertReceiver": { metadata: fleet, spec: { type: "ntfy", url: "https://ntfy.example/home" } },
+  "bramble.io/v1/ImagePin": { metadata, spec: { ...imageBuild, origin: "pulled" } },
+  "bramble.io/v1/LoadedImage": {
+    metadata: { name: loadedImageName(imageBuild.image) },
+    spec: { ...imageBuild, receivedBy: "b1" },
+  },
   "bramble.io/v1/TelemetryExport": { metadata: fleet, spec: { url: "mqtt://192.168.1.5" } },
   "networking.k8s.io/v1/IPAddress": {
     metadata: { name: "10.43.0.7" },

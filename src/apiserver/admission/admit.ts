@@ -20,6 +20,7 @@ import {
   type ValidatingStep,
 } from "./admission.ts";
 import { checkFleetNames } from "./check-fleet-names.ts";
+import { checkImageSettings } from "./check-image-settings.ts";
 import { checkPolicyTypes } from "./check-policy-types.ts";
 import { claimExpansion } from "./claim-expansion.ts";
 import { classOfIngress } from "./class-of-ingress.ts";
@@ -65,6 +66,7 @@ const validatingSteps: readonly ValidatingStep[] = [
   podSecurity,
   claimExpansion,
   checkFleetNames,
+  checkImageSettings,
   limitBounds,
 ];
 

@@ -3,6 +3,7 @@ import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiRequest, Identity } from "../../api/exchange.ts";
+import { uploadBoard } from "../../protocol/image-upload.ts";
 import { namespaceOfLogRuns } from "../../protocol/log-runs.ts";
 import { volumesPath } from "../../protocol/volume-copy.ts";
 import { authenticate, clientIdentity } from "../authentication/authenticate.ts";
@@ -82,7 +83,7 @@ async function identify(request: IncomingMessage, access: Access): Promise<Ident
 export async function admitRequest(request: IncomingMessage, access: Access): Promise<AdmittedRequest> {
   const line = requestLine(request);
   const { target, method } = line;
-  const attributes = logRunsRight(line) ?? attributesOf({ method, ...target });
+  const attributes = logRunsRight(line) ?? uploadRight(line) ?? attributesOf({ method, ...target });
   const trail = access.audit?.trailOf(request);
   trail?.asked(attributes);
   const isUpgrade = request.headers.upgrade !== undefined;
@@ -106,6 +107,13 @@ function logRunsRight({ target, method }: RequestLine): RequestAttributes | unde
   if (namespace === undefined) return undefined;
   const place = { group: "", version: "v1", resource: "pods", subresource: "log", namespace };
   return { type: "resource", verb: "get", ...place, name: target.query["pod"] ?? "", fields: new Map() };
+}
+
+/** Sending an image to a board needs the right to give it a name afterwards. */
+function uploadRight({ target }: RequestLine): RequestAttributes | undefined {
+  if (uploadBoard(target.path) === undefined) return undefined;
+  const place = { group: "bramble.io", version: "v1", resource: "loadedimages", subresource: "", namespace: "" };
+  return { type: "resource", verb: "create", ...place, name: "", fields: new Map() };
 }
 
 /** Lets a request in, and notes it in the audit log. Each throws `ApiError`. */

@@ -9,6 +9,7 @@ import type { Identity } from "../../api/exchange.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { BoardStreams } from "../../protocol/board-stream.ts";
+import { uploadBoard } from "../../protocol/image-upload.ts";
 import type { ApiServer } from "../api-server.ts";
 import { refusalOf } from "../error-reply.ts";
 import { admitRequest } from "../http/request-access.ts";
@@ -21,6 +22,7 @@ import { openLog } from "./log/serve-log.ts";
 import { openPortForward } from "./port-forward/serve-port-forward.ts";
 import { FleetProxy } from "./proxy/fleet-proxy.ts";
 import { openRemoteCommand } from "./remote-command/serve-command.ts";
+import { openImageUpload } from "./serve-image-upload.ts";
 import { type StreamPlace, streamPlace } from "./stream-place.ts";
 import { type StreamSources, type Upgrade, upgradeProtocol } from "./upgrade.ts";
 import { refuseUpgrade } from "./upgrade-answer.ts";
@@ -123,6 +125,8 @@ export class StreamServer {
     refuseForeignPage(request);
     const upgrade: Upgrade = { request, socket, head, query: queryOf(request), protocol, signal };
     if (volume !== undefined) return openVolumeCopy(this.#sources, volume, upgrade);
+    const receiver = uploadBoard(target.path);
+    if (receiver !== undefined) return openImageUpload(this.#sources, receiver, upgrade);
     if (place === undefined) {
       const aggregated = await aggregator.apis.at(target.path);
       if (aggregated === undefined) throw ApiError.noSuchPath();

@@ -12,7 +12,6 @@ import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { secretResource } from "../../api/kinds/secret.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { type ReferencedKind, referencesOf } from "../../api/pod-references.ts";
-import { fleetNamesMap } from "../../api/rules/fleet-names.ts";
 import { servedIngresses } from "../../api/rules/ingress/ingress-class.ts";
 import { secretsOfIngress } from "../../api/rules/ingress/ingress-routes.ts";
 import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
@@ -21,8 +20,9 @@ import type { Change, Informer } from "../../client/informer.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
 import { sameJson } from "../../lib/same-json.ts";
+import { imageSource } from "../images/image-source.ts";
 import { Peers } from "./peers.ts";
-import type { SliceSource } from "./plan.ts";
+import { mapsOfAllBoards, type SliceSource } from "./plan.ts";
 import { type FleetVoter, peerNode } from "./reductions.ts";
 
 const byNodeName = (pod: Pod): readonly string[] => (pod.spec.nodeName === undefined ? [] : [pod.spec.nodeName]);
@@ -97,7 +97,7 @@ export function informerSource(
     referenced[kind].onChange(({ object: { metadata } }) => touchUsersOf(kind, metadata.namespace, metadata.name));
   }
   referenced.ConfigMap.onChange(({ key }) => {
-    if (key === `${fleetNamesMap.namespace}/${fleetNamesMap.name}`) touchAll();
+    if (mapsOfAllBoards.some(({ namespace, name }) => key === `${namespace}/${name}`)) touchAll();
   });
   referenced.Secret.onChange(({ object }) => {
     if (ingressesBySecret.get(objectKey(object)).length > 0) touchAll();
@@ -133,6 +133,7 @@ export function informerSource(
       return Array.from(secrets).flatMap((key) => referenced.Secret.cache.get(key) ?? []);
     },
     voters,
+    imagesFor: imageSource(informers, touch),
     namespace: (name) => namespaces.cache.get(name),
     policiesIn: (namespace) => policiesByNamespace.get(namespace),
   };

@@ -40,6 +40,7 @@ function worldOf(content: Content): SliceSource {
     ingressSecretsFor: () => [],
     voters: () => [{ node: "b1", address: "10.99.0.1:8883" }],
     namespace: (name) => namespaces.find(({ metadata }) => metadata.name === name),
+    imagesFor: () => [],
     policiesIn: (namespace) => policies.filter(({ metadata }) => metadata.namespace === namespace),
   };
 }

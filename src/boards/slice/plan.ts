@@ -12,6 +12,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { type ReferencedKind, referencesOf } from "../../api/pod-references.ts";
 import { fleetNamesMap } from "../../api/rules/fleet-names.ts";
+import { imageSettingsMap } from "../../api/rules/images/image-settings.ts";
 import { selectsPod } from "../../api/rules/network-policy/pod-isolation.ts";
 import { type SliceObject, sliceInventory, sliceKey } from "../../protocol/board-link.ts";
 import { lineOf, type Peers, type SliceChange } from "./peers.ts";
@@ -41,7 +42,11 @@ export interface SliceSource {
   voters(): readonly FleetVoter[];
   namespace(name: string): Namespace | undefined;
   policiesIn(namespace: string): readonly NetworkPolicy[];
+  /** LoadedImages and ImagePins, reduced. */
+  imagesFor(board: string, pods: readonly Pod[]): readonly SliceObject[];
 }
+
+export const mapsOfAllBoards = [fleetNamesMap, imageSettingsMap];
 
 export interface Slice {
   /** Objects for this board only, including its own Node, by `sliceKey`. */
@@ -58,8 +63,11 @@ export function planSlice(board: string, source: SliceSource): Slice {
   if (node !== undefined) add(whole(node));
   for (const volume of source.volumesOn(board)) add(volumeForBoard(volume));
   for (const secret of source.ingressSecretsFor(board)) add(whole(secret));
-  const names = source.referenced("ConfigMap", fleetNamesMap.namespace, fleetNamesMap.name);
-  if (names !== undefined) add(whole(names));
+  for (const { namespace, name } of mapsOfAllBoards) {
+    const settings = source.referenced("ConfigMap", namespace, name);
+    if (settings !== undefined) add(whole(settings));
+  }
+  for (const object of source.imagesFor(board, source.podsOn(board))) add(object);
   for (const pod of source.podsOn(board)) {
     add(podForBoard(pod));
     const namespace = pod.metadata.namespace ?? "";

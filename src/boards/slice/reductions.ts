@@ -13,6 +13,7 @@ import {
   relaysAnnotation,
 } from "../../api/mesh-annotations.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
+import { siteLabel } from "../../api/rules/images/image-settings.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
 
@@ -52,7 +53,7 @@ export function podForBoard(pod: Pod): SliceObject {
   });
 }
 
-/** Another board's Node, reduced to the fields that the mesh needs. */
+/** Another board's Node, reduced to the fields that the mesh and the exchange of images need. */
 export function peerNode(node: Node): SliceObject {
   return remember(node, () => {
     const annotations: Record<string, string> = {};
@@ -62,11 +63,13 @@ export function peerNode(node: Node): SliceObject {
     }
     const addresses = node.status.addresses?.filter(({ type }) => type === "InternalIP") ?? [];
     const { podCIDR } = node.spec;
-    const content = { annotations, spec: podCIDR === undefined ? {} : { podCIDR }, status: { addresses } };
+    const site = node.metadata.labels?.[siteLabel];
+    const labelled = site === undefined ? {} : { labels: { [siteLabel]: site } };
+    const content = { ...labelled, annotations, spec: podCIDR === undefined ? {} : { podCIDR }, status: { addresses } };
     return {
       apiVersion: "v1",
       kind: "Node",
-      metadata: { name: node.metadata.name, annotations, resourceVersion: contentVersion(content) },
+      metadata: { name: node.metadata.name, ...labelled, annotations, resourceVersion: contentVersion(content) },
       spec: content.spec,
       status: content.status,
     };

@@ -62,6 +62,7 @@ describe("a slice that is larger than many brokers take", () => {
       ingressSecretsFor: () => [],
       voters: () => [],
       namespace: () => undefined,
+      imagesFor: () => [],
       policiesIn: () => [],
     };
     sender = new SliceSender({ links: socket, source, refresh: async () => {}, ...environment });

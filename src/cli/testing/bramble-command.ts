@@ -44,6 +44,7 @@ const noActions: CliActions = {
   connect: unexpected,
   exec: unexpected,
   checkVolumeFile: unexpected,
+  openImages: unexpected,
   copyVolume: unexpected,
   kubeconfig: unexpected,
   saveSnapshot: unexpected,

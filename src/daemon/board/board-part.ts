@@ -2,10 +2,14 @@
 import type { BoardContext } from "../../agent/board-context.ts";
 import type { NameResolution } from "../../agent/pod/pod-files.ts";
 import type { Agent } from "../../agent/start-agent.ts";
+import type { PayloadBytes } from "../../agent/uplink/plan.ts";
+import type { FetchImage } from "../../images/ports.ts";
+import type { UploadLink } from "../../images/upload/upload-link.ts";
 import { Feed, Latest } from "../../lib/feed.ts";
 import { type Part, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
 import type { BoardNetwork } from "../../network/board-network.ts";
 import type { DnsRoute } from "../../network/render/rule-table.ts";
+import type { UplinkUse } from "../../protocol/telemetry/node-telemetry.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 import type { openAgentLink } from "./agent-link.ts";
 import type { Board } from "./board.ts";
@@ -21,6 +25,13 @@ export interface BoardPartContext extends BoardContext<ReturnType<typeof openAge
   readonly board: Board;
   readonly membership: VoterMembership;
   readonly found: Findings;
+}
+
+export interface ImageServices {
+  readonly fetch: FetchImage;
+  readonly receive: (link: UploadLink, signal: AbortSignal) => Promise<void>;
+  /** The disk is filling up. */
+  readonly dropCache: () => Promise<void>;
 }
 
 /** What one part has found or made, for whichever needs it. The comments name the part that sends it. */
@@ -41,6 +52,12 @@ export function newFindings(onError: (error: unknown) => void) {
     nameResolution: latest<NameResolution>({ clusterDns: undefined, boardResolvConf: "" }),
     /** names: the name server answers, or will not. */
     areNamesSettled: latest(false),
+    /** uplink: as it was last counted, and as it is now. */
+    uplink: latest<{ last(): UplinkUse; current(): Promise<UplinkUse> } | undefined>(undefined),
+    /** images and pods: bytes that this process has sent or received. */
+    traffic: new Feed<{ readonly kind: keyof PayloadBytes; readonly bytes: number }>(onError),
+    /** images */
+    images: latest<ImageServices | undefined>(undefined),
     /** pods */
     pods: latest<Agent | undefined>(undefined),
     /** home: the voters' control brokers. */

@@ -17,12 +17,14 @@ import { startHardware } from "./parts/hardware.ts";
 import { startHealthRecord } from "./parts/health-record.ts";
 import { startHome, startLanSearch } from "./parts/home.ts";
 import { startIdentity } from "./parts/identity.ts";
+import { startImages } from "./parts/images.ts";
 import { startIngress } from "./parts/ingress.ts";
 import { startLanAddresses } from "./parts/lan-addresses.ts";
 import { startBoardNames } from "./parts/names.ts";
 import { startBoardNetwork } from "./parts/network.ts";
 import { startPods } from "./parts/pods.ts";
 import { startPrograms } from "./parts/programs.ts";
+import { startUplink } from "./parts/uplink.ts";
 
 /** Started in this order, and stopped in reverse. Parts that follow Services or policies come before the pods. */
 const boardParts: readonly BoardPart[] = [
@@ -32,6 +34,8 @@ const boardParts: readonly BoardPart[] = [
   startBoardNames,
   startIngress,
   startLanAddresses,
+  startUplink,
+  startImages,
   startPods,
   // The link connects here: every part that reads the fleet's messages has started.
   startHome,

@@ -31,6 +31,7 @@ async function boot(text: string | undefined, ...outcomes: readonly ("joined" | 
   const said: string[] = [];
   const tries: JoinOptions[] = [];
   const pauses: number[] = [];
+  const imageProblems: string[] = [];
   const board: FirstBootBoard = {
     systemRoot,
     async run(command) {
@@ -44,6 +45,7 @@ async function boot(text: string | undefined, ...outcomes: readonly ("joined" | 
       await writeFile(join(dataDir, "identity.json"), "{}");
       return { fleet: "home", node: options.name ?? "", address: "10.0.0.7", voter: false };
     },
+    loadImages: async () => imageProblems,
     random: seededRandom(1),
     async pause(delayMs) {
       pauses.push(delayMs);
@@ -52,7 +54,7 @@ async function boot(text: string | undefined, ...outcomes: readonly ("joined" | 
   };
   const start = () => firstBoot({ bootDir, dataDir }, board, (line) => said.push(line));
   const onCard = (name: string) => readFile(join(bootDir, name), "utf8");
-  return { start, onCard, bootDir, dataDir, systemRoot, commands, said, tries, pauses };
+  return { start, onCard, bootDir, dataDir, systemRoot, commands, said, tries, pauses, imageProblems };
 }
 
 describe("the first boot", () => {

@@ -1,4 +1,4 @@
-/** The first start of a board from a flashed card: reads `bramble.yaml`, sets the system up, and joins the fleet. */
+/** The first start of a board from a flashed card: reads `bramble.yaml`, sets the system up, joins the fleet, and loads images. */
 import { access, chmod, mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { ApiError } from "../../api/api-error.ts";
@@ -26,6 +26,8 @@ export interface FirstBootBoard {
   readonly random: Random;
   pause(delayMs: number): Promise<void>;
   readonly ports: JoinOptions["ports"];
+  /** See `loadBootImages`. */
+  loadImages(bootDir: string, progress: (line: string) => void): Promise<readonly string[]>;
 }
 
 /**
@@ -58,7 +60,13 @@ export async function firstBoot(
     await setUpAndJoin(file, dataDir, board, errorFile, progress);
   }
   if (file !== undefined) await writeDurably(path, withoutSecrets(file));
-  await errorFile.remove();
+  const problems = await board.loadImages(bootDir, progress);
+  if (problems.length === 0) await errorFile.remove();
+  else
+    await errorFile.write(
+      "The board has joined, but lacks these images; give them to the fleet with bramble image load:",
+      problems,
+    );
 }
 
 /** Windows hides the `.txt` that its editor adds. */

@@ -1,9 +1,13 @@
 /** The board that this process runs on, as its first boot needs it. */
 import { setTimeout as pause } from "node:timers/promises";
 import { defaultPorts } from "../../cli/shared-options.ts";
+import { dockerImageStore } from "../../platform/docker/docker-image-store.ts";
+import { dockerSocketPath } from "../../platform/docker/docker-runtime.ts";
+import { readBoardFacts } from "../../platform/host/measurements/board-facts.ts";
 import { runCommand } from "../../platform/host/run-command.ts";
 import { systemRandom } from "../../platform/host/system-clock.ts";
 import { joinFleet } from "../commands/join.ts";
+import { loadBootImages } from "./boot-images.ts";
 import type { FirstBootBoard } from "./first-boot.ts";
 
 export const thisBoard: FirstBootBoard = {
@@ -13,4 +17,9 @@ export const thisBoard: FirstBootBoard = {
   random: systemRandom,
   pause: (delayMs) => pause(delayMs),
   ports: defaultPorts,
+  async loadImages(bootDir, progress) {
+    const { arch: architecture } = await readBoardFacts("/");
+    const engine = dockerImageStore(dockerSocketPath(process.env));
+    return loadBootImages(bootDir, { engine, architecture, scratch: "/var/tmp", progress });
+  },
 };

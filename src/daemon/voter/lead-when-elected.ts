@@ -25,6 +25,7 @@ import type { ReplicatedStore } from "../../replication/ports.ts";
 import { schedulerController } from "../../scheduler/scheduler.ts";
 import type { Board } from "../board/board.ts";
 import { clientSigner, handOverFleetKey, recordOwnKey } from "./fleet-key.ts";
+import { lookUpImage } from "./look-up-image.ts";
 
 export interface LeaderOptions {
   readonly board: Board;
@@ -95,7 +96,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
       certificateAuthority: acmeAuthority({ ...environment, directory: "/run/bramble/acme" }),
     }),
     certificateSignerController(context, clientSigner(options.store, board.credentials.current.caPem, context.clock)),
-    schedulerController(context),
+    schedulerController(context, lookUpImage),
   ];
   await runControllers(context, controllers, signal);
   environment.log.info("no longer leading");

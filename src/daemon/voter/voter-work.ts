@@ -12,6 +12,7 @@ import type { MetricRegistry } from "../../lib/metrics.ts";
 import type { TelemetryBroker } from "../../platform/mqtt/telemetry/telemetry-broker.ts";
 import type { Board } from "../board/board.ts";
 import { leadWhenElected } from "./lead-when-elected.ts";
+import { lookUpImage } from "./look-up-image.ts";
 import type { VoterApi } from "./voter-api.ts";
 import { missingKeyError } from "./voter-keyring.ts";
 import type { VoterLinks } from "./voter-links.ts";
@@ -59,6 +60,7 @@ export function startVoterWork(
       informers,
       links: boards,
       presence: channel,
+      lookUpImage,
       trustedNowMs: () => time.trustedNowMs,
       voters: () => store.members,
       onVotersChange: (listener) => store.onMembers(listener),

@@ -1,5 +1,7 @@
 /** Small components for values: meters, ages, badges and sparklines. */
+
 import type { BoardStatus } from "../state/board-status.ts";
+import { downloadShare } from "../state/download-progress.ts";
 import type { PodState } from "../state/fleet-state.ts";
 import { formatAge, formatAgo, formatShare } from "../state/format-values.ts";
 import type { MetricSample } from "../state/metric-history.ts";
@@ -51,7 +53,9 @@ export function Badge({ tone, children }: { readonly tone: Tone; readonly childr
 export function PodBadge({ pod, isLastKnown }: { readonly pod: PodState; readonly isLastKnown: boolean }) {
   return (
     <span class="pod-state">
-      <Badge tone={isLastKnown ? "quiet" : podTone(pod)}>{pod.status}</Badge>
+      <Badge tone={isLastKnown ? "quiet" : podTone(pod)}>
+        {pod.download === undefined ? pod.status : `Pulling ${formatShare(downloadShare(pod.download))}`}
+      </Badge>
       {isLastKnown && <span class="last-known">last known</span>}
     </span>
   );

@@ -61,6 +61,8 @@ function nodeNews(node: string, what: NodeTopicName, payload: string): Telemetry
       return withContent({ about: "metrics", node }, nodeMetricsSchema, json(payload));
     case "mesh":
       return withContent({ about: "mesh", node }, nodeMeshSchema, json(payload));
+    case "uplink":
+      return { about: "nothing" };
     case "history":
       return withContent({ about: "history", node }, nodeHistorySchema, json(payload));
   }

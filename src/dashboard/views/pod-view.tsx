@@ -3,8 +3,10 @@ import { useSignal } from "@preact/signals";
 import { ActionButton } from "../parts/actions.tsx";
 import { Age, PodBadge } from "../parts/figures.tsx";
 import { Facts, Nothing, Page } from "../parts/page.tsx";
+import { ProgressBar } from "../parts/progress.tsx";
 import { usePodUsage } from "../parts/use-pod-usage.ts";
 import { hrefOf, type ObjectPlace, type PodTab, podTabs } from "../routes.ts";
+import { downloadProgress } from "../state/download-progress.ts";
 import type { PodState } from "../state/fleet-state.ts";
 import { formatBytes, formatLoad } from "../state/format-values.ts";
 import { awayBoards, isLoaded, pods, session, workloads } from "../store.ts";
@@ -42,6 +44,7 @@ export function PodView({ namespace, name, tab }: PodViewProps) {
         {isAway && <span class="quiet">Node {pod.node} is offline or silent.</span>}
         {pod.message !== undefined && <span class="quiet">{pod.message}</span>}
       </div>
+      {pod.download !== undefined && !isAway && <ProgressBar progress={downloadProgress(pod.download)} />}
       <div class="beside">
         <section class="card tabbed" aria-label={tabWords[tab]}>
           <nav class="tabs" aria-label="Pod details">

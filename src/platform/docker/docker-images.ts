@@ -1,7 +1,7 @@
 /** The images in the engine's store: finds, lists and removes them. */
 import type Dockerode from "dockerode";
 import { z } from "zod";
-import { InvalidImageNameError, type StoredImage } from "../../agent/ports.ts";
+import { type EngineImage, InvalidImageNameError, type StoredImage } from "../../agent/ports.ts";
 import { statusOf, translateError, unlessStatus } from "./docker-errors.ts";
 import { type EngineInfo, usesContainerdStore } from "./engine-traits.ts";
 
@@ -15,6 +15,7 @@ const listedImage = z.object({
 });
 const inspected = z.object({
   Id: z.string(),
+  RepoDigests: z.array(z.string()).catch([]),
   Config: z.object({ User: z.string().nullish() }).nullish(),
   Metadata: z.object({ LastTagTime: z.string() }).catch({ LastTagTime: "" }),
 });
@@ -29,10 +30,12 @@ const goneOrUsed = [404, 409];
 export async function findImage(
   docker: Dockerode,
   reference: string,
-): Promise<{ readonly id: string; readonly user: string } | undefined> {
+  info: () => Promise<EngineInfo>,
+): Promise<EngineImage | undefined> {
   try {
-    const { Id: id, Config: config } = inspected.parse(await docker.getImage(reference).inspect());
-    return { id, user: config?.User ?? "" };
+    const { Id: id, Config: config, RepoDigests } = inspected.parse(await docker.getImage(reference).inspect());
+    const isFromRegistry = RepoDigests.length > 0 && !usesContainerdStore(await info());
+    return { id, user: config?.User ?? "", ...(isFromRegistry && { isFromRegistry }) };
   } catch (thrown) {
     if (statusOf(thrown) === 404) return undefined;
     const refusal = translateError(thrown);

@@ -3,7 +3,8 @@ import { createServer, type IncomingMessage, type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type RegistryCredential, RuntimeUnavailableError } from "../../agent/ports.ts";
+import { RuntimeUnavailableError } from "../../agent/ports.ts";
+import type { RegistryCredential } from "../../images/ports.ts";
 import { dockerRuntime } from "./docker-runtime.ts";
 
 /** An engine that has answered 200 by the time it finds out what is wrong, as every engine does. */

@@ -3,7 +3,6 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
-import { z } from "zod";
 import type {
   Runtime,
   RuntimeContainer,
@@ -12,7 +11,6 @@ import type {
   UsageReading,
 } from "../../agent/ports.ts";
 import { UsageError } from "../../lib/errors.ts";
-import { jsonLines } from "../../protocol/json-lines.ts";
 import { readDiskSpace } from "../host/measurements/disk-space.ts";
 import { groupUsage } from "../host/measurements/process-group-usage.ts";
 import { parseInspected, toCreateOptions, toLimits } from "./docker-container.ts";
@@ -21,6 +19,7 @@ import { followEvents } from "./docker-events.ts";
 import { runInside } from "./docker-exec.ts";
 import { findImage, removeStoredImage, storedImages } from "./docker-images.ts";
 import { openLogs } from "./docker-logs.ts";
+import { finishProgress } from "./docker-progress.ts";
 import { attach, openExec } from "./docker-session.ts";
 import { containersDiskUse, imageDirectory } from "./engine-disk.ts";
 import { EnginePulse } from "./engine-pulse.ts";
@@ -35,8 +34,6 @@ import {
 import { loadDockerode } from "./load-dockerode.ts";
 import { mayProtectFromOom } from "./oom-protection.ts";
 import { limitPodGroup, removePodGroup } from "./pod-group.ts";
-
-const progressLineBytesMax = 1024 * 1024;
 
 /**
  * The engine's socket: `DOCKER_HOST` if it names a Unix socket, `/var/run/docker.sock` otherwise.
@@ -162,12 +159,12 @@ export function dockerRuntime(socketPath: string): Runtime {
 
     usage,
 
-    image: (reference) => findImage(docker, reference),
+    image: (reference) => findImage(docker, reference, () => asking(() => traits.info())),
 
     pull: (reference, abortSignal, credential) =>
       asking(async () => {
         const authconfig = credential === undefined ? {} : { authconfig: { ...credential } };
-        return finish(await docker.pull(withTag(reference), { abortSignal, ...authconfig }));
+        return finishProgress(await docker.pull(withTag(reference), { abortSignal, ...authconfig }));
       }),
 
     mountsImages: () => asking(async () => canMountImages(await traits.version())),
@@ -182,7 +179,7 @@ export function dockerRuntime(socketPath: string): Runtime {
 
     diskUse: (ids) => asking(async () => containersDiskUse(docker, await traits.info(), ids)),
 
-    load: (archive) => asking(async () => finish(await docker.loadImage(Readable.from([archive])))),
+    load: (archive) => asking(async () => finishProgress(await docker.loadImage(Readable.from([archive])))),
 
     events: (label, onOpen, onChange, signal) => asking(() => followEvents(docker, label, onOpen, onChange, signal)),
   };
@@ -200,21 +197,6 @@ function requireWithinLimit(usage: UsageReading | undefined, limitBytes: number 
 function withTag(reference: string): string {
   const name = reference.slice(reference.lastIndexOf("/") + 1);
   return name.includes(":") || name.includes("@") ? reference : `${reference}:latest`;
-}
-
-/** Engines write the reason in either field, and API 1.48 drops `error` one day. */
-const progressSchema = z.object({
-  error: z.string().optional().catch(undefined),
-  errorDetail: z.object({ message: z.string().optional() }).optional().catch(undefined),
-});
-
-/** Reads a progress stream to its end. What fails after its beginning is told in it, behind a status of 200. */
-async function finish(progress: NodeJS.ReadableStream): Promise<void> {
-  for await (const line of jsonLines(buffersOf(progress), progressLineBytesMax)) {
-    const { error, errorDetail } = progressSchema.parse(line);
-    const reason = errorDetail?.message ?? error;
-    if (reason !== undefined) throw new Error(reason);
-  }
 }
 
 async function* buffersOf(stream: NodeJS.ReadableStream): AsyncGenerator<Buffer> {

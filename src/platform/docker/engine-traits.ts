@@ -88,6 +88,10 @@ export function canMountImages({ Version: version }: EngineVersion): boolean {
   return isAtLeast(version, "29.1.4");
 }
 
+export function unpacksZstd({ Version: version }: EngineVersion): boolean {
+  return isAtLeast(version, "23");
+}
+
 /**
  * runc 1.1.15, which Debian 13 has, starts with a copy of its program in the container's memory, and so fails below this
  * limit (https://github.com/opencontainers/runc/issues/4427).

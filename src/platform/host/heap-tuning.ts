@@ -134,9 +134,7 @@ export const v8Heap: Heap = {
     setFlagsFromString("--optimize-for-size");
     if (dropsCode) setFlagsFromString("--stress-flush-code");
     // V8 returns memory only when it collects, which an idle process does not do. This takes 60 ms and frees 90 MB.
-    setFlagsFromString("--expose-gc");
-    const gc: unknown = runInNewContext("gc");
-    if (typeof gc === "function") gc({ type: "major", flavor: "last-resort" });
+    collector()({ type: "major", flavor: "last-resort" });
     setFlagsFromString("--no-stress-flush-code");
   },
 };
@@ -155,7 +153,8 @@ export function tuneHeap(clock: Clock): Pick<HeapTuner, "loosen" | "stop"> {
   );
   const observer = new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
-      const kind = kindOf(entry);
+      const kind = detailOf(entry, "kind");
+      if (kind === constants.NODE_PERFORMANCE_GC_MINOR && isForced(entry)) continue;
       if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) tuner.collected("major");
       else if (kind === constants.NODE_PERFORMANCE_GC_MINOR) tuner.collected("minor");
     }
@@ -171,7 +170,32 @@ export function tuneHeap(clock: Clock): Pick<HeapTuner, "loosen" | "stop"> {
 }
 
 /** Node's types know no `detail` of entries in general. */
-function kindOf(entry: object): unknown {
+function detailOf(entry: object, name: "kind" | "flags"): unknown {
   const detail: unknown = "detail" in entry ? entry.detail : undefined;
-  return typeof detail === "object" && detail !== null && "kind" in detail ? detail.kind : undefined;
+  return typeof detail === "object" && detail !== null ? Reflect.get(detail, name) : undefined;
+}
+
+function isForced(entry: object): boolean {
+  return (Number(detailOf(entry, "flags")) & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED) !== 0;
+}
+
+/** Sockets make a new buffer for each read. V8 collects them only when there are 32 MB and more. */
+const unfreedBytesMax = 2 * 2 ** 20;
+
+/** Returns a function to call with the bytes that pass through the process. It frees their buffers early, within 1 ms. */
+export function bufferCollector(): (bytes: number) => void {
+  const collect = collector();
+  let unfreed = 0;
+  return (bytes) => {
+    unfreed += bytes;
+    if (unfreed < unfreedBytesMax) return;
+    unfreed = 0;
+    collect({ type: "minor" });
+  };
+}
+
+function collector(): (options: object) => void {
+  setFlagsFromString("--expose-gc");
+  const gc: unknown = runInNewContext("gc");
+  return (options) => typeof gc === "function" && gc(options);
 }

@@ -3,7 +3,8 @@
  * messages; the next one replaces them.
  */
 import { z } from "zod";
-import { nodeMeshSchema, nodeMetricsSchema } from "./node-telemetry.ts";
+import { nodeMeshSchema, nodeMetricsSchema, uplinkUseSchema } from "./node-telemetry.ts";
+import { downloadSchema } from "./workload-telemetry.ts";
 
 const volumeUseSchema = z.object({
   /** The PersistentVolume's name. */
@@ -14,12 +15,18 @@ const volumeUseSchema = z.object({
 });
 export type VolumeUse = z.infer<typeof volumeUseSchema>;
 
+const podDownloadSchema = downloadSchema.extend({ namespace: z.string().max(63), pod: z.string().max(253) });
+export type PodDownload = z.infer<typeof podDownloadSchema>;
+
 /** `up/telemetry`, at most once. */
 export const boardTelemetrySchema = z.object({
   metrics: nodeMetricsSchema.optional(),
   mesh: nodeMeshSchema.optional(),
   /** With `metrics`; absent on a board without volumes. */
   volumes: z.array(volumeUseSchema).max(10_000).optional(),
+  uplink: uplinkUseSchema.optional(),
+  /** Sent alone, while pods wait for images; the last such message is empty. */
+  downloads: z.array(podDownloadSchema).max(1_000).optional(),
 });
 export type BoardTelemetry = z.infer<typeof boardTelemetrySchema>;
 

@@ -10,6 +10,7 @@ import {
   nodeMeshSchema,
   nodeMetricsSchema,
   nodeStatusSchema,
+  uplinkUseSchema,
 } from "./node-telemetry.ts";
 import { claimTelemetrySchema, podTelemetrySchema, workloadTelemetrySchema } from "./workload-telemetry.ts";
 
@@ -79,6 +80,14 @@ export const telemetryCatalogue: readonly CataloguedTopic[] = [
     retained: true,
     description:
       "Measurements of the last day: one a minute for the last hour, and averages of 15 minutes before that. Updated every five minutes.",
+  },
+  {
+    pattern: "nodes/<node>/uplink",
+    title: "node-uplink",
+    schema: uplinkUseSchema,
+    retained: true,
+    description:
+      "The bytes that the board has moved over its uplink this month, by purpose. Updated with every 20th measurement.",
   },
   {
     pattern: "namespaces/<namespace>/pods/<pod>",

@@ -91,3 +91,21 @@ export const nodeMeshSchema = z.object({
   ),
 });
 export type NodeMesh = z.infer<typeof nodeMeshSchema>;
+
+const uplinkBytes = (description: string) => z.number().nonnegative().meta({ description });
+
+export const uplinkUseSchema = z.object({
+  month: z.string().max(16).meta({ description: "The calendar month in UTC, such as 2026-12." }),
+  bytes: z
+    .object({
+      images: uplinkBytes("From registries, from and to boards of other sites, and from `bramble image load`."),
+      fleet: uplinkBytes("The link to the voters; on a voter, also consensus and the API."),
+      telemetry: uplinkBytes("Measurements."),
+      logs: uplinkBytes("Logs, commands, forwarded ports and copies of volumes."),
+      pods: uplinkBytes("Pods' traffic with the internet, and with boards of other sites."),
+      other: uplinkBytes("The board's other programs, and pods on its own network."),
+    })
+    .meta({ description: "Sent and received beyond the board's LAN since the month began." }),
+  problem: z.string().max(1_024).optional().meta({ description: "Why only images are counted." }),
+});
+export type UplinkUse = z.infer<typeof uplinkUseSchema>;

@@ -17,7 +17,7 @@ export type TelemetryTopic =
   | { readonly about: "event"; readonly namespace: string }
   | { readonly about: "attention"; readonly id: string };
 
-export const nodeTopicNames = ["availability", "status", "metrics", "mesh", "history"] as const;
+export const nodeTopicNames = ["availability", "status", "metrics", "mesh", "history", "uplink"] as const;
 export type NodeTopicName = (typeof nodeTopicNames)[number];
 
 /** `bramble/<fleet>/telemetry/v1` */

@@ -2,6 +2,14 @@
 import { z } from "zod";
 import { verdictSchema } from "./verdict.ts";
 
+export const downloadSchema = z.object({
+  image: z.string().max(512),
+  bytes: z.number().nonnegative(),
+  totalBytes: z.number().nonnegative().meta({ description: "Of the layers that the board lacks, compressed." }),
+  source: z.string().max(253).meta({ description: "A registry, or another board." }),
+  problem: z.string().max(1_024).optional().meta({ description: "Why no bytes arrive at the moment." }),
+});
+
 export const podTelemetrySchema = z.object({
   uid: z.string(),
   phase: z.enum(["Pending", "Running", "Succeeded", "Failed", "Unknown"]),
@@ -17,6 +25,7 @@ export const podTelemetrySchema = z.object({
     .nonnegative()
     .meta({ description: "The number of ready containers, as its board has last reported it." }),
   restarts: z.int().nonnegative(),
+  download: downloadSchema.optional().meta({ description: "The image that the pod is waiting for." }),
   owner: z.object({ resource: z.string(), name: z.string() }).optional().meta({
     description: "The workload that the pod belongs to, such as daemonsets and hello.",
   }),

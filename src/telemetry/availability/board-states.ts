@@ -7,6 +7,7 @@ import type { Clock } from "../../lib/clock.ts";
 import type {
   BoardTelemetry,
   BoardTelemetryCarrier,
+  PodDownload,
   VoterTelemetryCarrier,
 } from "../../protocol/telemetry/carriers.ts";
 import type { NodeHistory } from "../../protocol/telemetry/node-telemetry.ts";
@@ -35,6 +36,8 @@ export interface BoardStatesOptions {
   /** Called with a board whose presence has changed. */
   readonly onPresence: (board: string) => void;
   readonly onTelemetry: (board: string) => void;
+  /** Downloads that have begun, advanced or ended. */
+  readonly onDownloads: (downloads: readonly PodDownload[]) => void;
 }
 
 export interface HeardTelemetry extends BoardTelemetry {
@@ -119,16 +122,20 @@ export class BoardStates {
     return this.#telemetry.get(board);
   }
 
-  #take(board: string, { metrics, mesh, volumes }: BoardTelemetry): void {
+  #take(board: string, { metrics, mesh, volumes, uplink, downloads }: BoardTelemetry): void {
     const before = this.#telemetry.get(board);
     const heardMs = this.#options.clock.nowMs();
     this.#telemetry.set(board, {
       ...before,
       ...(metrics && { metrics, volumes, history: withMeasurement(before?.history, metrics, heardMs) }),
       ...(mesh && { mesh }),
-      heardMs,
+      ...(uplink && { uplink }),
+      ...(downloads && { downloads }),
+      // It says how old the measurements are.
+      heardMs: downloads === undefined ? heardMs : (before?.heardMs ?? heardMs),
     });
-    this.#options.onTelemetry(board);
+    if (downloads === undefined) this.#options.onTelemetry(board);
+    else this.#options.onDownloads([...(before?.downloads ?? []), ...downloads]);
   }
 
   #lose(board: string): void {

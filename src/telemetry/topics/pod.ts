@@ -1,12 +1,15 @@
 import { type Pod, podStatusText, readyCount, restartCount } from "../../api/kinds/pod.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { podOwner } from "../../api/rules/pod-owner.ts";
+import type { PodDownload } from "../../protocol/telemetry/carriers.ts";
 import type { PodTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 
-export function podTelemetry(pod: Pod): PodTelemetry {
+/** `downloads` are those of the pod's board. */
+export function podTelemetry(pod: Pod, downloads: readonly PodDownload[] = []): PodTelemetry {
   const { metadata, spec, status } = pod;
   const message = messageOf(pod);
   const owner = podOwner(pod);
+  const download = downloadOf(pod, downloads);
   return {
     uid: metadata.uid ?? "",
     phase: status.phase ?? "Unknown",
@@ -17,9 +20,19 @@ export function podTelemetry(pod: Pod): PodTelemetry {
     containers: spec.containers.map(({ name, image = "" }) => ({ name, image })),
     ready: readyCount(pod),
     restarts: restartCount(pod),
+    ...(download !== undefined && { download }),
     ...(owner !== undefined && { owner }),
     created: metadata.creationTimestamp ?? formatTime(0),
   };
+}
+
+/** The message that ends a download may be lost, so a pod that no longer waits has none. */
+function downloadOf({ metadata, status }: Pod, downloads: readonly PodDownload[]): PodTelemetry["download"] {
+  const found = downloads.find(({ namespace, pod }) => namespace === metadata.namespace && pod === metadata.name);
+  const isWaiting = status.phase === "Pending" || status.containerStatuses?.some(({ state }) => !state.running);
+  if (found === undefined || !isWaiting) return undefined;
+  const { namespace: _, pod: __, ...download } = found;
+  return download;
 }
 
 /** The first that something has to say about what went wrong. */

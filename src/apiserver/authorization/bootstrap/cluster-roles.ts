@@ -120,6 +120,13 @@ export const defaultClusterRoles: readonly ClusterRole[] = [
     rule(readVerbs, "apps", "daemonsets deployments statefulsets"),
     rule(readVerbs, "batch", "jobs"),
   ]),
+  clusterRole("bramble:image-pin-reader", [rule(readVerbs, "bramble.io", "imagepins")], ["view"]),
+  clusterRole("bramble:image-pin-remover", [rule(["delete", "deletecollection"], "bramble.io", "imagepins")], ["edit"]),
+  // A loaded image takes the place of any other of its name, in all namespaces. So no other role has this right.
+  clusterRole("bramble:image-loader", [
+    rule([...readVerbs, ...writeVerbs], "bramble.io", "loadedimages"),
+    rule(["list"], "", "nodes"),
+  ]),
   clusterRole("system:discovery", [pathRule(`/api /api/* /apis /apis/* ${healthPaths} /openapi /openapi/*`)]),
   clusterRole("system:public-info-viewer", [pathRule(healthPaths)]),
   clusterRole("system:basic-user", [

@@ -9,6 +9,7 @@ import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { metricsContentType } from "../../../lib/render-metrics.ts";
 import { boardHardwareSchema } from "../../../protocol/board-hardware.ts";
 import type { BoardStreams } from "../../../protocol/board-stream.ts";
+import { uplinkUseSchema } from "../../../protocol/telemetry/node-telemetry.ts";
 import { apiReply, type HttpReply, textReply } from "../../http/send-reply.ts";
 import { refusal } from "../board-refusal.ts";
 import type { FleetObjects } from "../fleet-objects.ts";
@@ -46,6 +47,10 @@ export async function replyOfNode(
       const answer = await readAnswer(boards, name, { type: "hardware" }, { signal, answerMsMax: hardwareMsMax });
       return apiReply(200, boardHardwareSchema.parse(JSON.parse(answer.toString())));
     }
+    case "/uplink": {
+      const answer = await readAnswer(boards, name, { type: "uplink" }, { signal });
+      return apiReply(200, uplinkUseSchema.parse(JSON.parse(answer.toString())));
+    }
     default:
       throw notServed(name, path);
   }
@@ -55,6 +60,6 @@ function notServed(node: string, path: string): ApiError {
   return refusal(
     501,
     "NotImplemented",
-    `boards serve no HTTP: of node "${node}" there are /hardware, /healthz, /metrics and /pods, not ${path}. Use kubectl logs, exec and top, or proxy to a pod of it`,
+    `boards serve no HTTP: of node "${node}" there are /hardware, /healthz, /metrics, /pods and /uplink, not ${path}. Use kubectl logs, exec and top, or proxy to a pod of it`,
   );
 }

@@ -1,6 +1,7 @@
 /** The board's pods: connects the agent to this machine's engine, disks and network, and measures the board. */
 
 import { join } from "node:path";
+import type { DownloadsOptions } from "../../../agent/images/downloads.ts";
 import { systemLogDirectory } from "../../../agent/logs/log-links.ts";
 import { PodLogs } from "../../../agent/logs/pod-logs.ts";
 import type { ManifestSource, PodNetwork } from "../../../agent/ports.ts";
@@ -28,6 +29,8 @@ import { directoryUse } from "../../../platform/host/volumes/directory-use.ts";
 import { tarArchiver } from "../../../platform/host/volumes/tar-archiver.ts";
 import { manifestFolder } from "../../../platform/manifests/manifest-folder.ts";
 import { manifestUrl } from "../../../platform/manifests/manifest-url.ts";
+import type { HomeStreamCarrier } from "../../../protocol/board-streams/stream-carriers.ts";
+import type { BoardTelemetry, HomeTelemetryCarrier } from "../../../protocol/telemetry/carriers.ts";
 import type { Board } from "../board.ts";
 import type { BoardPartContext, RunningPart } from "../board-part.ts";
 import { meshGauge } from "../read-slice.ts";
@@ -36,7 +39,7 @@ import { meshGauge } from "../read-slice.ts";
 const namesMsMax = 5_000;
 
 export async function startPods(context: BoardPartContext): Promise<RunningPart> {
-  const { board, link, found, health, isConnected, clock, log } = context;
+  const { board, found, health, isConnected, clock, log } = context;
   const dataDir = board.directory.path;
   const gauge = boardGauge(dataDir);
   const metrics = boardMetrics(gauge, { pods: () => podCount(context), isConnected: () => isConnected.value, health });
@@ -49,6 +52,9 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
     ...{ linkDirectory: systemLogDirectory, findKeptDirectory: () => keptLogsDirectory(socketPath) },
   });
   const [hardware, keptLogs] = [hardwareReader(clock), () => logs.keptDirectory()];
+  const [images, uplink] = [found.images.value, found.uplink.value];
+  assert(images !== undefined && uplink !== undefined, "images and the uplink start before the pods");
+  const carrier = countingCarrier(context);
   const agent = await startAgent(
     { ...context, log: log.with({ room: "agent" }) },
     {
@@ -57,7 +63,12 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
       runtime: logs.runtime,
       dropKeptLogs: () => logs.dropKept(),
       network: networkAfterNames(context),
-      streams: { carrier: link, dialler: podDialler(clock), meter: boardMeter, metrics, hardware, keptLogs },
+      ...{ fetchImage: images.fetch, dropCachedBlobs: images.dropCache },
+      downloadTelemetry: downloadTelemetry(board, carrier),
+      streams: {
+        ...{ carrier, dialler: podDialler(clock), meter: boardMeter, metrics, hardware, keptLogs },
+        ...{ receiveImage: images.receive, uplink: async () => JSON.stringify(await uplink.current()) },
+      },
       manifests: manifestSources(board.staticPods),
       dataSpace: () => readDiskSpace(dataDir),
       boardCapacity: async () => readBoardCapacity(),
@@ -66,7 +77,7 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
   );
   found.pods.send(agent);
   const stopping = new AbortController();
-  startMeasuring(context, gauge, stopping.signal);
+  startMeasuring(context, carrier, gauge, stopping.signal);
   const serving = serveLocalCommands({ "end-pods": agent.endPodsBeforeEngine }, stopping.signal).catch(
     (error: unknown) => log.warn("`bramble end-pods` cannot reach this process", { error: messageOf(error) }),
   );
@@ -75,6 +86,33 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
       stopping.abort(new Error("the board is stopping"));
       await Promise.all([agent[Symbol.asyncDispose](), serving, logs.stop()]);
     },
+  };
+}
+
+type Carrier = HomeStreamCarrier & HomeTelemetryCarrier;
+
+/** The link, which tells the uplink's part of its streams and measurements. */
+function countingCarrier({ link, found: { traffic } }: BoardPartContext): Carrier {
+  link.onStream(({ length }) => traffic.send({ kind: "streams", bytes: length }));
+  return {
+    onStream: (handler) => link.onStream(handler),
+    onConnection: (handler) => link.onConnection(handler),
+    sendStream(message) {
+      traffic.send({ kind: "streams", bytes: message.length });
+      link.sendStream(message);
+    },
+    sendTelemetry(payload) {
+      traffic.send({ kind: "telemetry", bytes: payload.length });
+      link.sendTelemetry(payload);
+    },
+  };
+}
+
+function downloadTelemetry({ telemetry }: Board, carrier: Carrier): DownloadsOptions["telemetry"] {
+  if (telemetry.telemetryIntervalMs === 0) return undefined;
+  return {
+    everyMs: telemetry.metered ? 30_000 : 2_000,
+    send: (downloads) => carrier.sendTelemetry(Buffer.from(JSON.stringify({ downloads } satisfies BoardTelemetry))),
   };
 }
 
@@ -109,8 +147,8 @@ function podCount({ desired }: BoardPartContext): number {
 }
 
 /** Sends measurements to the board's home, unless the configuration says never. */
-function startMeasuring(context: BoardPartContext, gauge: BoardGauge, signal: AbortSignal): void {
-  const { board, link, found, isConnected } = context;
+function startMeasuring(context: BoardPartContext, carrier: Carrier, gauge: BoardGauge, signal: AbortSignal): void {
+  const { board, found, isConnected } = context;
   const intervalMs = board.telemetry.telemetryIntervalMs;
   if (intervalMs === 0) return;
   const mesh = meshGauge({ traffic: async () => (await found.network.value?.traffic().catch(() => [])) ?? [] });
@@ -120,7 +158,16 @@ function startMeasuring(context: BoardPartContext, gauge: BoardGauge, signal: Ab
     volumes: () => context.desired.slice.value.view.persistentVolumes.filter(({ status }) => status.phase === "Bound"),
   });
   const measuring = new MeasurementSender(
-    { ...context, carrier: link, gauge, mesh, volumes, podCount: () => podCount(context), intervalMs },
+    {
+      ...context,
+      carrier,
+      gauge,
+      mesh,
+      volumes,
+      uplink: () => found.uplink.value?.last(),
+      podCount: () => podCount(context),
+      intervalMs,
+    },
     signal,
   );
   isConnected.subscribe((connected) => connected && measuring.homeFound());

@@ -17,6 +17,7 @@ import { createElementTable } from "../../nftables/element-table.ts";
 import { createFlows } from "../../nftables/flows.ts";
 import { createRuleTable } from "../../nftables/rule-table.ts";
 import { createServiceTable } from "../../nftables/service-table.ts";
+import { removeUplinkTable } from "../../nftables/uplink-counters.ts";
 import { createPeerRecord, peerRecordPath } from "../../wireguard/peer-record.ts";
 import { createWireguardTunnel } from "../../wireguard/wireguard-tunnel.ts";
 import { runInShell } from "../command-shell.ts";
@@ -58,6 +59,7 @@ export async function startNetwork(options: NetworkOptions): Promise<BoardNetwor
 
 /** Removes the network of a board on which bramble does not run any more. */
 export async function removeNetwork(options: ToolOptions): Promise<void> {
+  await removeUplinkTable(options.run ?? runCommand);
   await tearDownBoardNetwork(boardTools(options));
 }
 

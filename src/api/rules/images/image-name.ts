@@ -1,0 +1,87 @@
+/** The names of images, and the names under which a board's engine has the builds that the agent has brought. */
+
+const registryDefault = "docker.io";
+
+/** The full name of an image, however it is written: `docker.io/library/nginx:latest` for `nginx`. */
+export function fullImageName(reference: string): string {
+  // A digest alone decides.
+  const [first = "", ...rest] = reference.replace(/:[^:@/]*@/, "@").split("/");
+  const hasRegistry = rest.length > 0 && (/[.:]/.test(first) || first === "localhost");
+  const named = hasRegistry && first !== "index.docker.io" ? first : registryDefault;
+  const parts = hasRegistry ? rest : [first, ...rest];
+  const path = [...(named === registryDefault && parts.length === 1 ? ["library"] : []), ...parts].join("/");
+  const hasVersion = /[:@]/.test(path.slice(path.lastIndexOf("/") + 1));
+  return `${named}/${path}${hasVersion ? "" : ":latest"}`;
+}
+
+/** As people write it: `nginx:1` for `docker.io/library/nginx:1`. */
+export function shortImageName(reference: string): string {
+  return reference.replace(/^docker\.io\/(library\/(?=[^/]*$))?/, "");
+}
+
+export interface ImageName {
+  /** `docker.io`, `registry.home:5000` */
+  readonly registry: string;
+  /** `library/nginx` */
+  readonly path: string;
+  /** A tag, or a digest. */
+  readonly version: string;
+}
+
+export function splitImageName(reference: string): ImageName {
+  const [, registry = "", path = "", version = ""] = /^([^/]*)\/([^:@]*)[:@](.*)$/.exec(fullImageName(reference)) ?? [];
+  return { registry, path, version };
+}
+
+/** `registry.home:5000/shop` for `registry.home:5000/shop:1`. */
+export function repositoryOf(reference: string): string {
+  const { registry, path } = splitImageName(reference);
+  return `${registry}/${path}`;
+}
+
+export const digestPattern = /^sha256:[0-9a-f]{64}$/;
+const nameLengthMax = 255;
+
+/** By the grammar of the OCI Distribution Specification. */
+export function isImageName(reference: string): boolean {
+  const { registry, path, version } = splitImageName(reference);
+  return (
+    registry.length + path.length < nameLengthMax &&
+    /^[a-z0-9][a-z0-9.-]*(:\d{1,5})?$/i.test(registry) &&
+    path.split("/").every((part) => /^[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*$/.test(part)) &&
+    (/^\w[\w.-]{0,127}$/.test(version) || digestPattern.test(version))
+  );
+}
+
+/** `pulled` from a registry, or `loaded` into the fleet by a person. */
+export const imageOrigins = ["pulled", "loaded"] as const;
+export type ImageOrigin = (typeof imageOrigins)[number];
+
+/** The classic image store cannot give a digest to an image that it has not pulled itself, so a tag records it. */
+export function buildTag(reference: string, origin: ImageOrigin, digest: string): string {
+  return `${shortImageName(repositoryOf(reference))}:bramble-${origin}-${digest.slice("sha256:".length)}`;
+}
+
+/** Undefined for any other name than a `buildTag`. */
+export function readBuildTag(name: string): { readonly origin: ImageOrigin; readonly digest: string } | undefined {
+  const [, word, hex] = /:bramble-([a-z]+)-([0-9a-f]{64})$/.exec(name) ?? [];
+  const origin = imageOrigins.find((each) => each === word);
+  return origin === undefined ? undefined : { origin, digest: `sha256:${hex}` };
+}
+
+/** Images have such names until they are whole and on the disk. */
+export const unfinishedRepository = "bramble/unfinished";
+
+export function isUnfinished(name: string): boolean {
+  return name.split(/[:@]/)[0] === unfinishedRepository;
+}
+
+/** `nginx@sha256:…` */
+export function withDigest(reference: string, digest: string): string {
+  return `${shortImageName(repositoryOf(reference))}@${digest}`;
+}
+
+/** The twelve digits by which people tell builds apart. */
+export function shortDigest(digest: string): string {
+  return digest.replace(/^sha256:/, "").slice(0, 12);
+}

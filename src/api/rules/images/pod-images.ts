@@ -1,0 +1,54 @@
+/** The images that a pod names, and the names of the objects that say which build of each it runs. */
+import { contentVersion } from "../../../lib/content-version.ts";
+import type { Pod } from "../../kinds/pod.ts";
+import { containersOf } from "../../kinds/pod-state.ts";
+import { controllerOf } from "../../meta/owner.ts";
+import { fullImageName, type ImageOrigin, shortImageName } from "./image-name.ts";
+
+export interface ImageUse {
+  /** As the pod writes it. */
+  readonly image: string;
+  readonly policy: string;
+}
+
+export function imageUsesOf(pod: Pod): readonly ImageUse[] {
+  const ofVolumes = (pod.spec.volumes ?? []).flatMap(({ image }) =>
+    image === undefined ? [] : [{ image: image.reference, imagePullPolicy: image.pullPolicy }],
+  );
+  return [...containersOf(pod), ...ofVolumes].map(({ image = "", imagePullPolicy }) => ({
+    image,
+    policy: imagePullPolicy ?? "IfNotPresent",
+  }));
+}
+
+/** The name of the LoadedImage for `image`: `myapp-1-3fa4…`. */
+export function loadedImageName(image: string): string {
+  return objectName(image, []);
+}
+
+/**
+ * The name of the ImagePin for this use, in the pod's namespace. A pulled image that is not to be pulled `Always` has one pin
+ * for all pods: the fleet keeps the build that it has, as a single board does. Others have one for each rollout.
+ */
+export function imagePinName(pod: Pod, use: ImageUse, origin: ImageOrigin): string {
+  const isOfRollout = origin === "loaded" || use.policy === "Always";
+  return isOfRollout ? objectName(use.image, [origin, rolloutOf(pod)]) : namespacePinName(use.image);
+}
+
+export function namespacePinName(image: string): string {
+  return objectName(image, ["pulled"]);
+}
+
+/** The same for all pods that one controller makes from one template. */
+function rolloutOf(pod: Pod): string {
+  const owner = controllerOf(pod);
+  if (owner === undefined || owner.kind === "Node") return pod.metadata.uid ?? "";
+  return `${owner.uid} ${pod.metadata.labels?.["controller-revision-hash"] ?? ""}`;
+}
+
+function objectName(image: string, more: readonly string[]): string {
+  const full = fullImageName(image);
+  const words = shortImageName(full).toLowerCase().replace(/@.*/, "").split("/").at(-1) ?? "";
+  const readable = words.slice(0, 40).match(/[a-z0-9]+/g) ?? [];
+  return [...readable, contentVersion([full, ...more])].join("-");
+}

@@ -1,0 +1,46 @@
+/** Deletes ImagePins that no longer hold. A pod that needs such a pin replaces it anyway, so there is no hurry. */
+import { imagePinResource } from "../../api/kinds/bramble/image-pin.ts";
+import { nodeResource } from "../../api/kinds/node.ts";
+import { podResource } from "../../api/kinds/pod.ts";
+import { pinHolds, pinKeysOf } from "../../api/rules/images/image-pins.ts";
+import { type Controller, done, type Outcome } from "../../client/controller.ts";
+import type { ControllerContext } from "../../client/controller-context.ts";
+import { defineController, watch } from "../../client/define-controller.ts";
+
+/** By then the Node of a board that has fetched the build lists it. */
+const settleMs = 30_000;
+/** Notices builds that boards have removed. */
+const recheckMs = 3_600_000;
+
+export function imagePinController(context: ControllerContext): Controller {
+  const { client, informers } = context;
+  const pins = informers.for(imagePinResource);
+  const pods = informers.for(podResource);
+  const nodes = informers.for(nodeResource);
+
+  async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    const pin = pins.cache.get(key);
+    if (pin === undefined) return done;
+    const { namespace, uid, resourceVersion } = pin.metadata;
+    const users = Array.from(pods.cache.values()).filter(
+      (pod) => pod.metadata.namespace === namespace && pinKeysOf(pod).includes(key),
+    );
+    if (pinHolds(pin, users, nodes.cache.values())) return { kind: "after", delayMs: recheckMs };
+    await client.delete(imagePinResource, pin.metadata, { preconditions: { uid, resourceVersion } }, signal);
+    return done;
+  }
+
+  return defineController(context, {
+    name: "image-pin",
+    watches: [
+      watch(pins, undefined, settleMs),
+      watch(
+        pods,
+        ({ type, object }) =>
+          type === "deleted" && pins.cache.size > 0 ? pinKeysOf(object).filter((key) => pins.cache.get(key)) : [],
+        settleMs,
+      ),
+    ],
+    reconcile,
+  });
+}

@@ -1,0 +1,38 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { expect, it, onTestFinished } from "vitest";
+import { ownArchitecture } from "../../../scripts/write-image.ts";
+import { dockerArchive, file, makeImage, ociArchive, shellLayer } from "../../images/testing/made-image.ts";
+import { dockerImageStore } from "../../platform/docker/docker-image-store.ts";
+import { dockerSocketPath } from "../../platform/docker/docker-runtime.ts";
+import { runCommand } from "../../platform/host/run-command.ts";
+import { loadBootImages } from "./boot-images.ts";
+
+it("the images on a card are loaded, and those that cannot be are named", async () => {
+  const card = mkdtempSync(join(tmpdir(), "card-"));
+  onTestFinished(() => rmSync(card, { recursive: true }));
+  const engine = dockerImageStore(dockerSocketPath(process.env));
+  const options = { engine, architecture: ownArchitecture, scratch: join(card, "scratch"), progress: () => {} };
+  expect(await loadBootImages(card, options)).toEqual([]);
+  const layers = (version: string) => [shellLayer(), [file("version", version)]];
+  const shop = await dockerArchive(await makeImage(layers("shop")), "shop:1");
+  const files = {
+    "SHOP.TGZ": gzipSync(shop, { level: 1 }),
+    "._SHOP.TGZ": "what macOS adds",
+    "cut.tar": shop.subarray(0, 9_000),
+    "foreign.tar": await dockerArchive(await makeImage([[]], ["s390x"]), "foreign:1"),
+    "tool.tar": await ociArchive(await makeImage(layers("tool"), ["s390x", ownArchitecture]), {
+      "io.containerd.image.name": "docker.io/library/tool:1",
+    }),
+  };
+  mkdirSync(join(card, "Images"));
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(card, "Images", name), content);
+  expect(await loadBootImages(card, options)).toEqual([
+    "Images/cut.tar is cut short: save or copy it again",
+    `Images/foreign.tar: the image has no build for this board's architecture, ${ownArchitecture}, only for s390x`,
+  ]);
+  expect((await engine.names()).toSorted()).toEqual(["busybox:test", "shop:1", "tool:1"]);
+  expect(await runCommand(["docker", "run", "--rm", "--network=none", "tool:1", "cat", "/version"])).toBe("tool");
+});

@@ -1,0 +1,33 @@
+/** Tells compressed data by their first bytes, and unpacks them. */
+import { pipeline, Readable, type Transform } from "node:stream";
+import { createGunzip, createGzip } from "node:zlib";
+import type { UnpackWith } from "../ports.ts";
+
+const marks = { gzip: "1f8b", zstd: "28b52ffd", xz: "fd377a585a00", bzip2: "425a68" } as const;
+export type Compression = keyof typeof marks;
+const chunkSize = 256 * 1024;
+
+export function compressionOf(head: Uint8Array): Compression | undefined {
+  const hex = Buffer.from(head.subarray(0, 6)).toString("hex");
+  // zstd may begin with a frame that readers skip.
+  if (/^5.2a4d18/.test(hex)) return "zstd";
+  return (["gzip", "zstd", "xz", "bzip2"] as const).find((name) => hex.startsWith(marks[name]));
+}
+
+/** An error of `chunks` is thrown to the reader. */
+export function through(chunks: AsyncIterable<Uint8Array>, transform: Transform): AsyncIterable<Buffer> {
+  return pipeline(Readable.from(chunks, { highWaterMark: 1 }), transform, () => {});
+}
+
+export const gzipped = (chunks: AsyncIterable<Uint8Array>) => through(chunks, createGzip({ chunkSize }));
+export const gunzipped = (chunks: AsyncIterable<Uint8Array>) => through(chunks, createGunzip({ chunkSize }));
+
+/** Node's own zstd stops after the first frame, without an error. */
+export function unpacked(
+  chunks: AsyncIterable<Uint8Array>,
+  compression: Compression | undefined,
+  unpackWith: UnpackWith,
+): AsyncIterable<Uint8Array> {
+  if (compression === undefined) return chunks;
+  return compression === "gzip" ? gunzipped(chunks) : unpackWith(compression, chunks);
+}

@@ -1,0 +1,42 @@
+/** Finds the entries of a tar archive in one pass, without unpacking anything. */
+import { Readable } from "node:stream";
+import tarStream from "tar-stream";
+import { digestOf, newHash } from "../bytes.ts";
+
+export interface TarEntry {
+  /** Without a leading `./`. */
+  readonly name: string;
+  /** `file`, `symlink`, `link`, `directory` and others. */
+  readonly type: string;
+  readonly linkname: string;
+  /** Of its content, within the archive. */
+  readonly start: number;
+  readonly size: number;
+}
+
+export interface HashedEntry extends TarEntry {
+  readonly digest: string;
+}
+
+/** `onHeader` may throw, before the entry's content is read. Chunks must be buffers of their own. */
+export async function* scanTar(
+  chunks: AsyncIterable<Uint8Array>,
+  onHeader: (entry: TarEntry) => void = () => {},
+): AsyncGenerator<HashedEntry, void, undefined> {
+  const extract = tarStream.extract();
+  const source = Readable.from(chunks, { highWaterMark: 1 });
+  source.on("error", (error) => extract.destroy(error)).pipe(extract as unknown as NodeJS.WritableStream);
+  try {
+    for await (const content of extract) {
+      const { name, type, linkname, size = 0 } = content.header;
+      const start = Number(Reflect.get(content.header, "byteOffset"));
+      const entry = { name: name.replace(/^(\.\/)+/, ""), type: type ?? "", linkname: linkname ?? "", start, size };
+      onHeader(entry);
+      const hash = newHash();
+      for await (const chunk of content) hash.update(chunk as Uint8Array);
+      yield { ...entry, digest: digestOf(hash) };
+    }
+  } finally {
+    source.destroy();
+  }
+}

@@ -1,0 +1,109 @@
+/** Digests, and reading of files and streams in pieces. */
+import { createHash, type Hash } from "node:crypto";
+import { open } from "node:fs/promises";
+import type { Blob, Chunks } from "./ports.ts";
+
+const chunkBytes = 256 * 1024;
+
+export const hexOf = (digest: string) => digest.slice("sha256:".length);
+
+export const newHash = () => createHash("sha256");
+
+export const digestOf = (hash: Hash) => `sha256:${hash.digest("hex")}`;
+
+export function blobOf(bytes: Uint8Array): Blob {
+  return { digest: digestOf(newHash().update(bytes)), size: bytes.length };
+}
+
+/** A part of a file. */
+export interface FileRange {
+  readonly path: string;
+  readonly start: number;
+  readonly size: number;
+}
+
+/** Each chunk is a buffer of its own. Ends early if the file does. */
+export async function* readRange({ path, start, size }: FileRange): AsyncGenerator<Buffer, void, undefined> {
+  const file = await open(path);
+  try {
+    for (let done = 0; done < size; ) {
+      const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, size - done));
+      const { bytesRead } = await file.read(buffer, 0, buffer.length, start + done);
+      if (bytesRead === 0) return;
+      done += bytesRead;
+      yield buffer.subarray(0, bytesRead);
+    }
+  } finally {
+    await file.close();
+  }
+}
+
+export async function collect(chunks: Chunks): Promise<Buffer> {
+  const parts: Buffer[] = [];
+  for await (const chunk of chunks) parts.push(Buffer.from(chunk));
+  return Buffer.concat(parts);
+}
+
+/** Writes a new file, and returns its content's digest and size. */
+export async function writeHashed(path: string, chunks: Chunks): Promise<Blob> {
+  const file = await open(path, "w", 0o600);
+  const hash = newHash();
+  let size = 0;
+  try {
+    for await (const chunk of chunks) {
+      hash.update(chunk);
+      size += chunk.length;
+      await file.writeFile(chunk);
+    }
+  } finally {
+    await file.close();
+  }
+  return { digest: digestOf(hash), size };
+}
+
+/** Takes lines and counted bytes from one stream. Each function throws if the stream ends in between. */
+export class ByteReader {
+  readonly #chunks: AsyncIterator<Uint8Array>;
+  #rest: Uint8Array = new Uint8Array();
+
+  constructor(chunks: AsyncIterable<Uint8Array>) {
+    this.#chunks = chunks[Symbol.asyncIterator]();
+  }
+
+  async hasEnded(): Promise<boolean> {
+    while (this.#rest.length === 0) {
+      const next = await this.#chunks.next();
+      if (next.done === true) return true;
+      this.#rest = next.value;
+    }
+    return false;
+  }
+
+  async *take(count: number): AsyncGenerator<Uint8Array, void, undefined> {
+    for (let left = count; left > 0; ) {
+      await this.#fill();
+      const chunk = this.#rest.subarray(0, left);
+      this.#rest = this.#rest.subarray(chunk.length);
+      left -= chunk.length;
+      yield chunk;
+    }
+  }
+
+  async line(bytesMax: number): Promise<string> {
+    const parts: Uint8Array[] = [];
+    for (let bytes = 0; bytes <= bytesMax; ) {
+      await this.#fill();
+      const end = this.#rest.indexOf(10);
+      const part = end < 0 ? this.#rest : this.#rest.subarray(0, end + 1);
+      this.#rest = this.#rest.subarray(part.length);
+      parts.push(part);
+      bytes += part.length;
+      if (end >= 0) return Buffer.concat(parts).toString();
+    }
+    throw new RangeError(`a line is longer than ${bytesMax} bytes`);
+  }
+
+  async #fill(): Promise<void> {
+    if (await this.hasEnded()) throw new Error("the connection has ended early");
+  }
+}

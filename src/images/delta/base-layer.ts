@@ -1,0 +1,90 @@
+/** The board's end of a difference: the layer that it has, unpacked into a file. */
+import { open } from "node:fs/promises";
+import { constants, createZstdDecompress } from "node:zlib";
+import { through } from "../archive/compression.ts";
+import { scanTar } from "../archive/scan-tar.ts";
+import { ByteReader, collect, type FileRange, hexOf, readRange } from "../bytes.ts";
+import { decodeInstruction, instruction, instructionBytes, piecesHeadBytes, windowLog } from "./difference-format.ts";
+import { filesMax, hashBytes, isIndexed, nameHash, pieceBits, piecesMax, piecesOf } from "./pieces.ts";
+
+const readBytesMax = 256 * 1024;
+
+export class BaseLayer {
+  readonly #path: string;
+  readonly #starts: number[] = [];
+  readonly #sizes: number[] = [];
+  readonly #byName = new Map<number, number>();
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /** Returns the hashes of its files, in their order. */
+  async index(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
+    const hashes = Buffer.allocUnsafe(filesMax * hashBytes);
+    for await (const entry of scanTar(chunks)) {
+      const number = this.#starts.length;
+      if (!isIndexed(entry) || number === filesMax) continue;
+      hashes.write(hexOf(entry.digest), number * hashBytes, hashBytes, "hex");
+      this.#byName.set(nameHash(entry.name), number);
+      this.#starts.push(entry.start);
+      this.#sizes.push(entry.size);
+    }
+    return hashes.subarray(0, this.#starts.length * hashBytes);
+  }
+
+  /** For each name, the pieces of that file; none if there is no such file. */
+  async pieces(names: readonly number[]): Promise<Buffer> {
+    const recordBytes = hashBytes + 2;
+    const answer = Buffer.allocUnsafe(names.length * piecesHeadBytes + piecesMax * recordBytes);
+    let [at, total] = [0, 0];
+    for (const name of names) {
+      const number = this.#byName.get(name);
+      const head = answer.subarray(at, at + piecesHeadBytes).fill(0);
+      at += piecesHeadBytes;
+      if (number === undefined) continue;
+      const file = this.#file(number);
+      const before = total;
+      for await (const { hash, size } of piecesOf(readRange(file), pieceBits(file.size))) {
+        if (total === piecesMax) break;
+        answer.writeUIntBE(hash, at, hashBytes);
+        at = answer.writeUInt16BE(size, at + hashBytes);
+        total += 1;
+      }
+      head.writeUInt32BE(number, 0);
+      head.writeUInt8(pieceBits(file.size), 4);
+      head.writeUInt32BE(total - before, 5);
+    }
+    return answer.subarray(0, at);
+  }
+
+  /** The new layer, which is to have `size` bytes. Throws for instructions that do not fit the base. */
+  async *apply(difference: AsyncIterable<Uint8Array>, size: number): AsyncGenerator<Uint8Array, void, undefined> {
+    const params = { [constants.ZSTD_d_windowLogMax]: windowLog };
+    const reader = new ByteReader(through(difference, createZstdDecompress({ params })));
+    await using base = await open(this.#path);
+    let [written, last] = [0, -1];
+    while (!(await reader.hasEnded())) {
+      const { type, first, second, third } = decodeInstruction(await collect(reader.take(instructionBytes)));
+      if (type === instruction.file) last += first;
+      const file = type === instruction.bytes ? undefined : this.#file(type === instruction.file ? last : first);
+      const [from, count] = type === instruction.part ? [second, third] : [0, file?.size ?? first];
+      written += count;
+      if (count <= 0 || written > size || from + count > (file?.size ?? count)) throw damaged();
+      if (file === undefined) yield* reader.take(count);
+      for (let done = 0; file !== undefined && done < count; done += readBytesMax) {
+        const buffer = Buffer.allocUnsafe(Math.min(readBytesMax, count - done));
+        await base.read(buffer, 0, buffer.length, file.start + from + done);
+        yield buffer;
+      }
+    }
+  }
+
+  #file(number: number): FileRange {
+    const [start, size] = [this.#starts[number], this.#sizes[number]];
+    if (start === undefined || size === undefined) throw damaged();
+    return { path: this.#path, start, size };
+  }
+}
+
+const damaged = () => new Error("the difference does not fit the layer that the board has");

@@ -1,0 +1,39 @@
+/** Finds out which build a tag stands for, and for which architectures it is. Stores nothing on the disk. */
+import { blobOf, collect } from "./bytes.ts";
+import { architecturesOf, documentBytesMax, parseConfig, parseManifest } from "./manifests.ts";
+import type { Blob, Chunks, Repository } from "./ports.ts";
+
+/** By digest. Reading a manifest counts against a registry's rate limit, and a CronJob asks with each run. */
+const known = new Map<string, string[]>();
+const knownMax = 200;
+
+/** Throws `FetchError` if the tag cannot be resolved. The architectures are left out if they cannot be read. */
+export async function describeImage(repository: Repository, version: string, signal: AbortSignal) {
+  const { digest, size } = await repository.resolve(version, signal);
+  const architectures =
+    known.get(digest) ?? (await architecturesAt(repository, { digest, size }, signal).catch(() => []));
+  if (architectures.length === 0) return { digest, size };
+  if (known.size >= knownMax) known.clear();
+  known.set(digest, architectures);
+  return { digest, size, architectures };
+}
+
+async function architecturesAt(repository: Repository, root: Blob, signal: AbortSignal): Promise<string[]> {
+  const read = async (blob: Blob) => {
+    const bytes = await collect(atMost(repository.read(blob, 0, signal), documentBytesMax));
+    if (blobOf(bytes).digest !== blob.digest) throw new Error("a wrong digest");
+    return bytes;
+  };
+  const document = parseManifest(await read({ ...root, isManifest: true }));
+  if ("manifests" in document) return architecturesOf(document.manifests);
+  return architecturesOf([{ ...root, platform: parseConfig(await read(document.config)) }]);
+}
+
+async function* atMost(chunks: Chunks, bytesMax: number): Chunks {
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    if (bytes > bytesMax) return;
+    yield chunk;
+  }
+}

@@ -1,0 +1,148 @@
+/** Brings the blobs of one build to this board, and counts what has come from where. */
+import type { BoardBlobs } from "../board-blobs.ts";
+import { documentBytesMax } from "../manifests.ts";
+import { type Blob, FetchError, type FetchProgress } from "../ports.ts";
+import { BlobTransfer, type Origin, type Tally } from "./blob-transfer.ts";
+
+export interface BuildTransferOptions {
+  /** Of the build. */
+  readonly digest: string;
+  readonly origin: Origin;
+  /** The board keeps the build for the fleet. */
+  readonly isCopy?: boolean;
+  readonly onProgress?: (progress: FetchProgress) => void;
+}
+
+/**
+ * The next layer begins when so little of the others is left. Small layers thus share their round trips, and large ones
+ * arrive one by one, so that the engine unpacks each while the next is on its way.
+ */
+const overlapBytes = 4 * 2 ** 20;
+const layersAtOnce = 3;
+
+/** Its blobs stay on the disk until it is disposed of, which ends all that is still under way. */
+export class BuildTransfer implements Tally, Disposable {
+  /** By the name of each source. */
+  readonly bytesFrom = new Map<string, number>();
+  movedAtMs: number | undefined;
+  readonly #board: BoardBlobs;
+  readonly #options: BuildTransferOptions;
+  readonly #held: Set<string> & Disposable;
+  readonly #ending = new AbortController();
+  readonly #signal: AbortSignal;
+  #progress: FetchProgress | undefined;
+  #onMoved = () => {};
+
+  constructor(board: BoardBlobs, options: BuildTransferOptions, signal: AbortSignal) {
+    this.#board = board;
+    this.#options = options;
+    this.#held = board.uses.hold();
+    this.#signal = AbortSignal.any([signal, this.#ending.signal]);
+  }
+
+  /** Undefined before the first layer. */
+  get progress(): FetchProgress | undefined {
+    return this.#progress;
+  }
+
+  /** A manifest, an index or a configuration. */
+  async document(blob: Blob): Promise<Buffer> {
+    if (blob.size > documentBytesMax)
+      throw new FetchError("unsupported", `a document of the image has more than ${documentBytesMax} bytes`);
+    const { store } = this.#board;
+    await this.#note([blob]);
+    const known = await store.document(blob.digest);
+    if (known !== undefined) return known;
+    await this.#complete(blob);
+    const bytes = await store.document(blob.digest);
+    if (bytes === undefined) throw new FetchError("final", "the board's disk does not keep what is written to it");
+    return bytes;
+  }
+
+  /** The bytes of these layers that the board lacks. */
+  async missingBytes(layers: readonly Blob[]): Promise<number> {
+    const unique = new Map(layers.map(({ digest, size }) => [digest, size]));
+    let missing = 0;
+    for (const [digest, size] of unique) missing += Math.max(0, size - (await this.#board.store.held(digest)).bytes);
+    return missing;
+  }
+
+  /** Fetches them in this order. Returns a promise for each, and all that are left reject if one does. */
+  async layers(layers: readonly Blob[]): Promise<readonly Promise<void>[]> {
+    const { origin, onProgress } = this.#options;
+    await this.#note(layers);
+    await this.#board.catalogue.save();
+    const totalBytes = new Map(layers.map(({ digest, size }) => [digest, size])).values().reduce((a, b) => a + b, 0);
+    const source = origin.type === "registry" ? origin.name : "other boards";
+    this.#progress = { bytes: totalBytes - (await this.missingBytes(layers)), totalBytes, source };
+    onProgress?.(this.#progress);
+    const arrivals = layers.map((blob) => ({ blob, ...Promise.withResolvers<void>() }));
+    const waiting = [...arrivals];
+    const moving = new Set<Blob>();
+    const { store } = this.#board;
+    const startNext = () => {
+      const leftBytes = moving.values().reduce((sum, blob) => sum + blob.size - store.arrivedBytes(blob.digest), 0);
+      const next = moving.size < layersAtOnce && leftBytes <= overlapBytes ? waiting.shift() : undefined;
+      if (next === undefined) return;
+      moving.add(next.blob);
+      this.#complete(next.blob).then(
+        () => {
+          moving.delete(next.blob);
+          next.resolve();
+          startNext();
+        },
+        (thrown: unknown) => {
+          waiting.length = 0;
+          for (const { reject } of arrivals) reject(thrown);
+        },
+      );
+      startNext();
+    };
+    this.#onMoved = startNext;
+    startNext();
+    // The caller may stop waiting at the first that rejects.
+    for (const { promise } of arrivals) promise.catch(() => {});
+    return arrivals.map(({ promise }) => promise);
+  }
+
+  moved(bytes: number, source: string): void {
+    this.movedAtMs = this.#board.clock.monotonicMs();
+    this.bytesFrom.set(source, (this.bytesFrom.get(source) ?? 0) + bytes);
+    this.#onMoved();
+    if (this.#progress === undefined) return;
+    const { bytes: before, totalBytes } = this.#progress;
+    this.#progress = { bytes: Math.min(totalBytes, before + bytes), totalBytes, source };
+    this.#options.onProgress?.(this.#progress);
+  }
+
+  interrupted(problem: string): void {
+    if (this.#progress !== undefined) this.#options.onProgress?.({ ...this.#progress, problem });
+  }
+
+  [Symbol.dispose](): void {
+    this.#ending.abort(new Error("the download has ended"));
+    this.#held[Symbol.dispose]();
+    this.#board.onChange();
+  }
+
+  /** Before their first byte, so that no private one is ever taken for public. */
+  async #note(blobs: readonly Blob[]): Promise<void> {
+    const { catalogue, store } = this.#board;
+    const { digest: build, origin, isCopy } = this.#options;
+    const entry = { keys: origin.type === "registry" ? origin.keys : [], builds: [build], ...(isCopy && { isCopy }) };
+    for (const { digest } of blobs) {
+      this.#held.add(digest);
+      const isNew = !store.isArriving(digest) && (await store.held(digest)).bytes === 0;
+      catalogue.note(digest, entry, isNew);
+    }
+  }
+
+  #complete(blob: Blob): Promise<void> {
+    const [board, signal] = [this.#board, this.#signal];
+    return board.store.complete(
+      blob,
+      (spool) => new BlobTransfer(board, spool, this.#options.origin, this, signal).run(),
+      signal,
+    );
+  }
+}

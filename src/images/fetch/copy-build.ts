@@ -1,0 +1,48 @@
+/** A keeper's copy of a loaded build: all its blobs, for every architecture. */
+import type { BoardBlobs } from "../board-blobs.ts";
+import { parseManifest } from "../manifests.ts";
+import type { Blob } from "../ports.ts";
+import { BuildTransfer } from "./build-transfer.ts";
+import { requireSpace } from "./require-space.ts";
+
+interface BuildBlobs {
+  readonly documents: readonly Blob[];
+  readonly layers: readonly Blob[];
+}
+
+/** As far as `read` has the manifests. */
+async function blobsOf(root: Blob, read: (blob: Blob) => Promise<Buffer | undefined>): Promise<BuildBlobs> {
+  const bytes = await read(root);
+  const document = bytes && parseManifest(bytes);
+  if (document === undefined) return { documents: [root], layers: [] };
+  if (!("manifests" in document)) return { documents: [root, document.config], layers: document.layers };
+  const parts: BuildBlobs[] = [];
+  for (const manifest of document.manifests) parts.push(await blobsOf(manifest, read));
+  return {
+    documents: [root, ...parts.flatMap(({ documents }) => documents)],
+    layers: parts.flatMap(({ layers }) => layers),
+  };
+}
+
+/** The digests of the build's blobs, as far as the board knows them, and whether it has all. Writes nothing. */
+export async function examineCopy({ store }: BoardBlobs, root: Blob) {
+  const { documents, layers } = await blobsOf(root, ({ digest }) => store.document(digest));
+  const digests = [...documents, ...layers].map(({ digest }) => digest);
+  const held = await Promise.all(digests.map((digest) => store.held(digest)));
+  return { digests, isWhole: held.every(({ isWhole }) => isWhole) };
+}
+
+/** Takes what is missing from the boards in `holders`. */
+export async function copyBuild(
+  board: BoardBlobs,
+  root: Blob,
+  holders: () => readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const origin = { type: "holders", names: holders } as const;
+  using transfer = new BuildTransfer(board, { digest: root.digest, origin, isCopy: true }, signal);
+  const { documents, layers } = await blobsOf(root, (blob) => transfer.document(blob));
+  for (const document of documents) await transfer.document(document);
+  await requireSpace(board, { spoolBytes: await transfer.missingBytes(layers), layers: [], makeSpace: async () => {} });
+  await Promise.all(await transfer.layers(layers));
+}

@@ -1,0 +1,76 @@
+/** Answers the other boards of the fleet. Reads only. */
+import type { BoardBlobs } from "../board-blobs.ts";
+import { Pace } from "../pace.ts";
+import type { BlobQuestion, BlobService, Chunks, Offer, Peer } from "../ports.ts";
+import { proofOf } from "../store/access.ts";
+
+/** Further boards take from one of these, so that a large site forms a tree. */
+const readersEnough = 4;
+const readersMax = 32;
+/** A check reads a whole blob. */
+const checkEveryMs = 60_000;
+
+export class BlobServer implements BlobService {
+  readonly #board: BoardBlobs;
+  readonly #pace: Pace;
+  #readers = 0;
+  readonly #checked = new Set<string>();
+
+  constructor(board: BoardBlobs) {
+    this.#board = board;
+    this.#pace = new Pace(board.clock, () => board.view().settings.sharingRate);
+  }
+
+  async offer(address: string, question: BlobQuestion, isClaim: boolean): Promise<Offer | undefined> {
+    const { store, site } = this.#board;
+    const { digest } = question;
+    const peer = this.#entitled(address, question);
+    if (peer === undefined) return undefined;
+    // In this order: a blob that has ceased to arrive by the time of the second is whole, or is not offered.
+    const [state, isArriving] = [site.hear(peer, digest, isClaim), store.isArriving(digest)];
+    const { bytes, isWhole } = await store.held(digest);
+    return isWhole || isArriving ? { bytes, state, isBusy: this.#readers >= readersEnough } : undefined;
+  }
+
+  async read(address: string, question: BlobQuestion, from: number, signal: AbortSignal): Promise<Chunks | undefined> {
+    const { store } = this.#board;
+    const { digest } = question;
+    const peer = this.#entitled(address, question);
+    if (peer === undefined || this.#readers >= readersMax) return undefined;
+    const isThere = store.isArriving(digest) || (await store.held(digest)).isWhole;
+    return isThere ? this.#send(peer, digest, from, signal) : undefined;
+  }
+
+  async doubt(address: string, question: BlobQuestion): Promise<void> {
+    const { store, clock, log, onChange } = this.#board;
+    const { digest } = question;
+    if (this.#entitled(address, question) === undefined || this.#checked.has(digest)) return;
+    this.#checked.add(digest);
+    clock.after(checkEveryMs, () => this.#checked.delete(digest));
+    if (!(await store.dropIfDamaged(digest, new AbortController().signal))) return;
+    log.warn("the disk has damaged a blob, which is removed", { digest });
+    onChange();
+  }
+
+  async *#send(peer: Peer, digest: string, from: number, signal: AbortSignal): Chunks {
+    const { store, uses, onMoved } = this.#board;
+    this.#readers += 1;
+    try {
+      for await (const chunk of this.#pace.of(store.read(digest, from, signal), signal)) {
+        onMoved(chunk.length, peer.isOnSite ? "site" : "otherSite");
+        yield chunk;
+      }
+    } finally {
+      this.#readers -= 1;
+      uses.touch(digest);
+    }
+  }
+
+  #entitled(address: string, { digest, proofs }: BlobQuestion): Peer | undefined {
+    const { peers, shares } = this.#board.view();
+    const peer = peers.find((each) => each.address === address);
+    const keys = this.#board.catalogue.get(digest)?.keys;
+    if (!shares || peer === undefined || keys === undefined) return undefined;
+    return keys.length === 0 || keys.some((key) => proofs.includes(proofOf(key, peer.name, digest))) ? peer : undefined;
+  }
+}

@@ -1,0 +1,21 @@
+/**
+ * Who may have a private blob: a board whose pod has the credentials with which the blob came. The asking board proves that
+ * without showing them, and its proof is worth nothing from another address.
+ */
+import { createHmac, pbkdf2 } from "node:crypto";
+import type { RegistryCredential } from "../ports.ts";
+
+/** Makes it slow to guess a password from a proof. */
+const rounds = 50_000;
+
+export function accessKey({ username, password }: RegistryCredential, registry: string): Promise<string> {
+  return new Promise((resolve, reject) =>
+    pbkdf2(`${username}:${password}`, registry, rounds, 32, "sha256", (error, key) =>
+      error === null ? resolve(key.toString("hex")) : reject(error),
+    ),
+  );
+}
+
+export function proofOf(key: string, board: string, digest: string): string {
+  return createHmac("sha256", key).update(`${board} ${digest}`).digest("hex");
+}

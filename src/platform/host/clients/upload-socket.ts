@@ -1,0 +1,30 @@
+/** The client's end of an image's way to a board (`protocol/image-upload.ts`). */
+import { on } from "node:events";
+import type { UploadLink } from "../../../images/upload/upload-link.ts";
+import { uploadsPath } from "../../../protocol/image-upload.ts";
+import type { KubeconfigUser } from "./read-kubeconfig.ts";
+import { openVoterSocket } from "./voter-socket.ts";
+
+/** The kernel then notices a voter that has lost its power, also while the client only waits. */
+const pingEveryMs = 10_000;
+
+/** Throws `ApiError` and `UsageError`. */
+export async function openUploadLink(user: KubeconfigUser, board: string): Promise<UploadLink & Disposable> {
+  const opened = Promise.withResolvers<void>();
+  const socket = openVoterSocket(user, `${uploadsPath}${encodeURIComponent(board)}`, [], opened.reject);
+  const messages = on(socket, "message", { close: ["close"] });
+  socket.once("open", opened.resolve);
+  await opened.promise;
+  const pings = setInterval(() => socket.ping(), pingEveryMs);
+  return {
+    input: (async function* () {
+      for await (const [bytes] of messages) yield bytes as Buffer;
+    })(),
+    write: (bytes) =>
+      new Promise((resolve, reject) => socket.send(bytes, (error) => (error ? reject(error) : resolve()))),
+    [Symbol.dispose]() {
+      clearInterval(pings);
+      socket.terminate();
+    },
+  };
+}
