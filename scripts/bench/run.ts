@@ -17,6 +17,7 @@ import { goalRowNames } from "./goal-rows.ts";
 import { hostile } from "./hostile.ts";
 import { idle } from "./idle.ts";
 import { idleWrites } from "./idle-writes.ts";
+import { images } from "./images.ts";
 import { leaves, takeDownOnSignals } from "./leftovers.ts";
 import { memory } from "./memory.ts";
 import { network } from "./network.ts";
@@ -50,6 +51,7 @@ const benches: Readonly<Record<string, (run: BenchRun) => Promise<void>>> = {
   dashboard,
   failover,
   hostile,
+  images,
   scheduler,
   "service-changes": serviceChanges,
   services,
@@ -59,7 +61,7 @@ const benches: Readonly<Record<string, (run: BenchRun) => Promise<void>>> = {
   webhooks,
 };
 
-const defaultSeconds: Readonly<Record<string, number>> = { hostile: 60, idle: 600, webhooks: 240 };
+const defaultSeconds: Readonly<Record<string, number>> = { hostile: 60, idle: 600, images: 1_100, webhooks: 240 };
 
 /** These measure their own process; all others, voters and boards. */
 const inOwnProcess = new Set(["scheduler", "pod-churn"]);
@@ -87,10 +89,10 @@ if (values.help || bench === undefined || positionals.length !== 1 || !(seconds 
   console[
     values.help ? "log" : "error"
   ](`usage: npm run bench -- ${Object.keys(benches).join("|")} [--quick] [--out FILE] [--dir DIRECTORY]
-  --seconds N   how long memory, idle and idle-writes last, and each input of hostile lasts
+  --seconds N   how long memory, idle and idle-writes last, each input of hostile lasts, and engines may pull in images
   --only NAME   only this one of hostile's inputs, of api-server's rows, of failover's losses, or of network's parts:
-                boards, ingress, policies; of all, the rows that begin so: ${goalRowNames.join(",")}
-  --boards N    how many boards join in boards (200), or are there in scheduler (100)
+                boards, ingress, policies; or of images': site, fast, memory, difference; of all, the rows that begin so: ${goalRowNames.join(",")}
+  --boards N    how many boards join in boards (200), or are there in scheduler (100) and images (10)
   --kubernetes D  folder or kubeconfig of a Kubernetes API server, for api-server and all to measure beside; if there is a
                 program kube-scheduler in the folder, schedulers are compared, too
   --quick       a short run, in about a minute: less exact
