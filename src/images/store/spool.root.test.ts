@@ -3,7 +3,7 @@
  * @module-tag first-try
  */
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { rename, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -21,6 +21,13 @@ const mount = () => runCommand(["mount", "-o", "loop", image, disk]);
 /** EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH. */
 const shutDown =
   "import fcntl, os, struct, sys; fcntl.ioctl(os.open(sys.argv[1], os.O_RDONLY), 0x8004587d, struct.pack('I', 2))";
+
+/** A mount namespace that another test has made meanwhile keeps the dead file system, and the same file would lead to it. */
+async function mountCopy(): Promise<void> {
+  await runCommand(["cp", "--sparse=always", image, `${image}.copy`]);
+  await rename(`${image}.copy`, image);
+  await mount();
+}
 
 beforeAll(async () => {
   mkdirSync(disk);
@@ -48,7 +55,7 @@ it("each power cut costs at most 4 MiB, and the blob is right in the end", async
     await runCommand(["python3", "-c", shutDown, disk]);
     await spool.close();
     await runCommand(["umount", disk]);
-    await mount();
+    await mountCopy();
     spool = await Spool.open(join(disk, "blob"), blob);
     lost.push(reached - spool.bytes);
   }
