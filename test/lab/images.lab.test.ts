@@ -3,10 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { blobOf, hexOf } from "../../src/images/bytes.ts";
 import { dockerArchive, file, makeImage, noise, ociArchive, shellLayer } from "../../src/images/testing/made-image.ts";
 import { runCommand } from "../../src/platform/host/run-command.ts";
+import { Browser, signIn } from "../dashboard/browser.ts";
 import { type DockerRegistry, registryPassword, startDockerRegistry } from "../support/docker-registry.ts";
 import { repetitions } from "../support/repetitions.ts";
 import { type Lab, upLab } from "./lab.ts";
@@ -16,6 +17,7 @@ import { boardPaths } from "./lab-names.ts";
 import { boardNamed } from "./lab-record.ts";
 import { trustRegistry } from "./lab-registry.ts";
 import { type LabUplink, layUplink } from "./lab-uplink.ts";
+import { MosquittoSub } from "./mosquitto-sub.ts";
 import { removeLab } from "./remove-lab.ts";
 
 const name = "test-images";
@@ -42,6 +44,11 @@ const bramble = (...args: string[]) => runCommand([brambleProgram, ...args, "--k
 const kubectl = (line: string, object?: object) => lab.kubectl(line.split(" "), object && JSON.stringify(object));
 const perPod = async (app: string, field: string) =>
   (await lab.kubectl(["get", "pods", "-l", `app=${app}`, "-o", `jsonpath={.items[*].${field}}`])).split(" ");
+
+async function dashboardAccess(): Promise<{ readonly token: string; readonly url: string }> {
+  const printed = await lab.on("b1")([brambleProgram, "dashboard", "--data-dir", boardPaths(name, "b1").bramble]);
+  return { token: printed.split("\n")[0] ?? "", url: /https:\/\/\S+/.exec(printed)?.[0] ?? "" };
+}
 
 function saved(fileName: string, bytes: Buffer): string {
   writeFileSync(join(directory, fileName), bytes);
@@ -189,6 +196,20 @@ describe("from a registry", () => {
     expect(await bramble("uplink")).toMatch(/^together +10\.0 MB /m);
   });
 
+  it("each board's use of its uplink is a topic", async () => {
+    const sub = new MosquittoSub({
+      ...{ host: boardNamed(lab.record, "b1").address, caFile: join(boardPaths(name, "b1").bramble, "pki", "ca.crt") },
+      ...{
+        user: "test",
+        token: (await dashboardAccess()).token,
+        filter: `bramble/${name}/telemetry/v1/nodes/+/uplink`,
+      },
+    });
+    onTestFinished(() => sub.close());
+    await expect.poll(() => new Set(sub.heard.map(({ topic }) => topic)).size).toBe(boards.length);
+    expect(JSON.parse(sub.heard[0]?.payload ?? "")).toMatchObject({ bytes: { images: expect.any(Number) } });
+  });
+
   it("a rollout keeps its build when the tag moves, and the next one fetches only the changed layer", async () => {
     await registry.upload(await tool("second"), "farm/tool:latest");
     await kubectl(`delete pod ${(await perPod("tool", "metadata.name"))[0]}`);
@@ -218,6 +239,21 @@ describe("from a registry", () => {
     await kubectl("delete pod stranger --wait=false");
   });
 
+  it("the dashboard shows how far a download is, and from where", async () => {
+    await registry.upload(await makeImage([shellLayer(), [file("slow", noise("slow", 3_000_000))]]), "farm/slow:1");
+    const { token, url } = await dashboardAccess();
+    await using browser = await Browser.open();
+    const { page } = await browser.page();
+    await signIn(page, url, token);
+    await uplink.limitTo("500kbit");
+    await runPod("slow", `${registry.host}/farm/slow:1`, { nodeName: "b2", imagePullSecrets });
+    await page.goto(`${url}#/pods/default/slow/log`);
+    await page.getByText(/^Pulling \S+slow:1 from \S+: [\d.]+ [kM]B of [\d.]+ MB$/).waitFor({ timeout: 40_000 });
+    await uplink.limitTo("100mbit");
+    await page.getByText("Running", { exact: true }).first().waitFor({ timeout: 60_000 });
+    expect(await page.locator(".progress").count()).toBe(0);
+  });
+
   it(`power cuts (${powerCuts}) cost little of a download through a mirror, whose image runs whole`, async () => {
     const mirror = await startDockerRegistry({ ...uplink, port: 5001, isOpen: true });
     const stepBytes = 3_000_000;
@@ -241,7 +277,8 @@ describe("from a registry", () => {
         await lab.kill("b2");
         await lab.start("b2");
       }
-      await kubectl("wait --for=condition=Ready pod/large --timeout=200s");
+      await uplink.limitTo("200mbit");
+      await expect.poll(() => kubectl("get pod large"), patiently).toContain("1/1");
     }).finally(mirror.stop);
     expect(bytes).toBeLessThan(content.length * 1.05 + powerCuts * 2 ** 20);
     await expect

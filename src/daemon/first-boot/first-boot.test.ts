@@ -75,6 +75,15 @@ describe("the first boot", () => {
     expect(card.said.at(-1)).toBe("kitchen at 10.0.0.7 has joined the fleet home");
   });
 
+  it("says on the card which of its images the board lacks", async () => {
+    const card = await boot(fleet, "joined");
+    card.imageProblems.push("images/app.tar is cut short");
+    await card.start();
+    expect(await card.onCard("bramble-error.txt")).toMatch(
+      /has joined, but lacks these images.*app\.tar is cut short/s,
+    );
+  });
+
   it("asks again while nobody answers, longer and longer apart, and writes the reason once", async () => {
     const silent = new UsageError("10.0.0.1:6443 cannot be reached");
     const card = await boot(fleet, silent, silent, silent, "joined");
