@@ -12,7 +12,7 @@ import { brambleProgram } from "../../test/lab/lab-board.ts";
 import type { LabUplink } from "../../test/lab/lab-uplink.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { type ImageLab, imageOf, secondsOf, stores, upImageLab } from "./image-lab.ts";
-import { residentMb } from "./process-figures.ts";
+import { machineCpuSeconds, residentMb } from "./process-figures.ts";
 import { median } from "./statistics.ts";
 
 const cut = { everyMs: 30_000, forMs: 3_000 };
@@ -124,20 +124,23 @@ async function fast({ quick }: BenchRun) {
     await using fleet = await upImageLab(1, [system], true);
     await fleet.uplink.limitTo("1gbit");
     const times = { engine: [] as number[], bramble: [] as number[] };
+    const busy = { engine: [] as number[], bramble: [] as number[] };
     for (let round = 0; round < (quick ? 1 : 5); round += 1) {
       for (const who of ["engine", "bramble"] as const) {
         const [app, image] = [`${who}-${round}`, `farm/${who}:${round}`];
         await fleet.registry.upload(await imageOf(app, 200e6), image);
         await runLongCommand(["sync"]);
+        const busyBefore = machineCpuSeconds();
         const pulling = who === "engine" ? await secondsOf(() => fleet.pullByEngine("b1", image)) : 0;
         times[who].push(pulling + (await secondsOf(() => fleet.run(app, image, ["b1"]))));
+        busy[who].push(machineCpuSeconds() - busyBefore);
       }
     }
     const [engine, bramble] = [median(times.engine), median(times.bramble)];
     ratios[store] = bramble / engine;
-    console.log(
-      `  ${store} store: engine ${engine.toFixed(2)} s, bramble ${bramble.toFixed(2)} s: ${(bramble / engine).toFixed(2)} ×`,
-    );
+    const shown = (who: keyof typeof times) =>
+      `${who} ${median(times[who]).toFixed(2)} s (processors ${median(busy[who]).toFixed(2)} s)`;
+    console.log(`  ${store} store: ${shown("engine")}, ${shown("bramble")}: ${(bramble / engine).toFixed(2)} ×`);
   }
   return ratios;
 }
@@ -157,6 +160,10 @@ async function memory({ quick }: BenchRun) {
   await pause(restMs);
   const pids = boards.map((board) => brambleProcess(fleet.lab.record.name, board));
   const before = pids.map(residentMb);
+  await fleet.registry.upload(await imageOf("small", 1e6), "farm/small:1");
+  await fleet.run("small", "farm/small:1", boards);
+  await pause(restMs);
+  const loaded = pids.map(residentMb);
   let peaks = before;
   const sampling = setInterval(() => {
     peaks = pids.map((pid, at) => Math.max(residentMb(pid), peaks[at] ?? 0));
@@ -168,12 +175,15 @@ async function memory({ quick }: BenchRun) {
   await fleet.run("second", "farm/large:1", ["b3"]).finally(() => clearInterval(sampling));
   const writtenBytes = bytesToStorage(server) - writtenBefore;
   await pause(restMs);
-  const rows = pids.map((pid, at) => ({ before: before[at] ?? 0, peak: peaks[at] ?? 0, after: residentMb(pid) }));
+  const rows = pids.map((pid, at) => {
+    const start = before[at] ?? 0;
+    return { start, small: (loaded[at] ?? 0) - start, peak: (peaks[at] ?? 0) - start, after: residentMb(pid) - start };
+  });
   console.log(`an image of ${mb(bytes)} (goals: ≤ 30 MB more, none afterwards, nothing written while serving)`);
   for (const [at, row] of rows.entries()) {
     const role = at === 0 ? "from the registry, then serving" : "from its neighbour";
     console.log(
-      `  ${role}: ${row.before.toFixed(1)} MB, at most ${(row.peak - row.before).toFixed(1)} more, afterwards ${(row.after - row.before).toFixed(1)} more`,
+      `  ${role}: ${row.start.toFixed(1)} MB; more after an image of 1 MB ${row.small.toFixed(1)}, at most ${row.peak.toFixed(1)}, afterwards ${row.after.toFixed(1)}`,
     );
   }
   console.log(`  written while serving: ${writtenBytes} bytes`);

@@ -25,3 +25,10 @@ export function cpuSeconds(pid: number): number {
   const fields = after.split(" ");
   return (Number(fields[11]) + Number(fields[12])) / 100;
 }
+
+/** For which the machine's processors have been busy since it started, all together. */
+export function machineCpuSeconds(): number {
+  const [, ...ticks] = readFileSync("/proc/stat", "utf8").split(/\s+/, 8).map(Number);
+  const [idle = 0, waiting = 0] = ticks.slice(3);
+  return (ticks.reduce((sum, each) => sum + each) - idle - waiting) / 100;
+}
