@@ -41,15 +41,15 @@ export async function openArchive(source: ArchiveSource, copyPath: string, unpac
     requireArchive(name, head);
     const compression = compressionOf(head);
     const path = compression === undefined ? (source.path ?? copyPath) : copyPath;
-    const room = path === copyPath ? await statfs(dirname(path)) : undefined;
-    const limits = new Limits(name, room && room.bavail * room.bsize, dirname(path));
+    const disk = path === copyPath ? await statfs(dirname(path)) : undefined;
+    const limits = new Limits(name, disk && disk.bavail * disk.bsize, dirname(path));
     const plain = limits.of(unpacked(chunks, compression, unpackWith));
     for await (const entry of scanTar(path === copyPath ? copied(plain, path) : plain, (each) => limits.admit(each)))
       entries.set(posix.normalize(entry.name), entry);
     return { name, file: (wanted) => fileOf(entries, wanted, path) };
   } catch (cause) {
     if (cause instanceof UsageError) throw cause;
-    if (hasErrorCode(cause, "ENOSPC")) throw noRoom(name, dirname(copyPath));
+    if (hasErrorCode(cause, "ENOSPC")) throw noSpace(name, dirname(copyPath));
     const isCut = /unexpected end|premature end|truncated/i.test(messageOf(cause));
     const what = isCut ? "is cut short" : `is damaged, or no tar archive (${oneLine(messageOf(cause), 200)})`;
     throw new UsageError(`${name} ${what}: save or copy it again`, { cause });
@@ -64,7 +64,7 @@ function requireArchive(name: string, head: Buffer): void {
   if (start === "504b0304") throw new UsageError(`${name} is a zip file: unpack it, and load the tar file in it`);
 }
 
-function noRoom(name: string, directory: string): UsageError {
+function noSpace(name: string, directory: string): UsageError {
   return new UsageError(
     `${name} does not fit into ${dirname(directory)} when it is unpacked: set TMPDIR to a larger disk`,
   );
@@ -96,7 +96,7 @@ class Limits {
     if (this.#entries > entriesMax)
       throw new UsageError(`${this.#name} has more than ${entriesMax} files: save fewer images in it`);
     if (this.#declaredBytes > imageBytesMax) throw tooLarge(this.#name);
-    if (this.#declaredBytes > (this.#freeBytes ?? imageBytesMax)) throw noRoom(this.#name, this.#directory);
+    if (this.#declaredBytes > (this.#freeBytes ?? imageBytesMax)) throw noSpace(this.#name, this.#directory);
   }
 
   async *of(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {

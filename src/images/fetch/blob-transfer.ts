@@ -3,7 +3,15 @@ import { shortDigest } from "../../api/rules/images/image-name.ts";
 import { doublingMs } from "../../lib/backoff.ts";
 import { delay } from "../../lib/clock.ts";
 import type { BoardBlobs, Counterpart } from "../board-blobs.ts";
-import { type BlobQuestion, type Chunks, FetchError, isFailure, type Peer, type Repository } from "../ports.ts";
+import {
+  type BlobQuestion,
+  type Chunks,
+  FetchError,
+  isFailure,
+  type Peer,
+  type Repository,
+  trickleBytes,
+} from "../ports.ts";
 import type { Step } from "../site/plan.ts";
 import { proofOf } from "../store/access.ts";
 import type { Spool } from "../store/spool.ts";
@@ -26,8 +34,6 @@ const retryTimeoutMs = 90_000;
 /** A board that fetches gives up its claim much sooner when no bytes come. One that holds it for this long stalls. */
 const claimMsMax = 45_000;
 const retries = { delayMsMin: 1_000, delayMsMax: 4_000 };
-/** Less is no progress. */
-const trickleBytes = 1_024;
 
 export class BlobTransfer {
   readonly #board: BoardBlobs;

@@ -8,7 +8,7 @@ const usualGrowth = 3;
 /** For the fleet's state and the pods' logs. */
 const reserveBytes = 32 * 2 ** 20;
 
-export interface RoomRequest {
+export interface SpaceRequest {
   /** What has yet to arrive. */
   readonly spoolBytes: number;
   /** What the engine is to unpack. */
@@ -16,8 +16,8 @@ export interface RoomRequest {
   readonly makeSpace: (bytes: number) => Promise<void>;
 }
 
-/** Makes room for what images usually take. Throws `FetchError` only if the least that they can take does not fit. */
-export async function requireSpace({ store, engine }: BoardBlobs, request: RoomRequest): Promise<void> {
+/** Makes space for what images usually take. Throws `FetchError` only if the least that they can take does not fit. */
+export async function requireSpace({ store, engine }: BoardBlobs, request: SpaceRequest): Promise<void> {
   const { spoolBytes, layers, makeSpace } = request;
   const sizes = layers.map(({ size }) => size);
   const packedBytes = sizes.reduce((sum, size) => sum + size, 0);

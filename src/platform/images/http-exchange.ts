@@ -2,15 +2,12 @@
 import { type ClientRequest, type IncomingMessage, request as plainRequest } from "node:http";
 import { type RequestOptions, request as secureRequest } from "node:https";
 import type { Writable } from "node:stream";
-import { type Chunks, FetchError } from "../../images/ports.ts";
+import { type Chunks, FetchError, trickleBytes } from "../../images/ports.ts";
 import { deadline } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import { systemClock } from "../host/system-clock.ts";
 import { Gatherer } from "./gatherer.ts";
-
-/** Less within the time limit counts as a stall. */
-export const trickleBytes = 1_024;
 
 const causes: Readonly<Record<string, string>> = {
   ECONNREFUSED: "connection refused",

@@ -3,10 +3,10 @@
  * packet instead, and leaves a buffer for each to the garbage collector.
  */
 import { connect, type TcpNetConnectOpts } from "node:net";
-import type { Chunks } from "../../images/ports.ts";
+import { type Chunks, trickleBytes } from "../../images/ports.ts";
 import { deadline, delay } from "../../lib/clock.ts";
 import { systemClock } from "../host/system-clock.ts";
-import { type Exchange, fetchErrorOf, timedOut, trickleBytes } from "./http-exchange.ts";
+import { type Exchange, fetchErrorOf, timedOut } from "./http-exchange.ts";
 
 const bufferBytes = 256 * 1024;
 /** After a shorter read, the next one waits. */
