@@ -16,6 +16,8 @@ export function compressionOf(head: Uint8Array): Compression | undefined {
 
 /** An error of `chunks` is thrown to the reader. */
 export function through(chunks: AsyncIterable<Uint8Array>, transform: Transform): AsyncIterable<Buffer> {
+  // `pipeline` stops listening when the input has ended. A later error would end the process unless the reader has begun.
+  transform.on("error", () => {});
   return pipeline(Readable.from(chunks, { highWaterMark: 1 }), transform, () => {});
 }
 
