@@ -1,0 +1,18 @@
+/** Reads annotations whose value is JSON. */
+import type { z } from "zod";
+import type { ApiObject } from "../../meta/object-meta.ts";
+
+/** Undefined if the annotation is absent or cannot be read. */
+export function jsonAnnotation<T>(
+  { metadata }: Pick<ApiObject, "metadata">,
+  key: string,
+  schema: z.ZodType<T>,
+): T | undefined {
+  const text = metadata.annotations?.[key];
+  if (text === undefined) return undefined;
+  try {
+    return schema.safeParse(JSON.parse(text)).data;
+  } catch {
+    return undefined;
+  }
+}
