@@ -40,6 +40,8 @@ import { bindingResource } from "./kinds/binding.ts";
 import { alertReceiverResource } from "./kinds/bramble/alert-receiver.ts";
 import { imagePinResource } from "./kinds/bramble/image-pin.ts";
 import { loadedImageResource } from "./kinds/bramble/loaded-image.ts";
+import { rolloutPolicyResource } from "./kinds/bramble/rollout-policy.ts";
+import { rolloutStateResource } from "./kinds/bramble/rollout-state.ts";
 import { telemetryExportResource } from "./kinds/bramble/telemetry-export.ts";
 import { certificateSigningRequestResource } from "./kinds/certificates/certificate-signing-request.ts";
 import { componentStatusResource } from "./kinds/component-status.ts";
@@ -165,6 +167,8 @@ export const resources: readonly AnyResource[] = [
   alertReceiverResource,
   imagePinResource,
   loadedImageResource,
+  rolloutPolicyResource,
+  rolloutStateResource,
   telemetryExportResource,
   ...olderVersions,
 ];

@@ -54,7 +54,7 @@ function reached({ awaited, pending, timeoutMs }: UnreachedBoards) {
   return { status: "False" as const, reason: waitsForBoards, message };
 }
 
-function namesOf(boards: readonly string[]): string {
+export function namesOf(boards: readonly string[]): string {
   const more = boards.length - namesMax;
   return `${boards.slice(0, namesMax).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }

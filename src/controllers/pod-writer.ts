@@ -4,7 +4,7 @@ import { controllerOf } from "../api/meta/owner.ts";
 import type { ControllerContext } from "../client/controller-context.ts";
 import type { EventRecorder } from "../client/event-recorder.ts";
 import { objectKey } from "../client/object-cache.ts";
-import { isAlreadyExists, isNamespaceTerminating } from "../client/refusal.ts";
+import { isAlreadyExists, isNamespaceTerminating, isNotFound } from "../client/refusal.ts";
 import { versionNumber } from "../client/resource-version.ts";
 import { waitForDeletion } from "../client/wait-for-deletion.ts";
 import { messageOf } from "../lib/errors.ts";
@@ -91,6 +91,22 @@ export class PodWriter {
       if (!signal.aborted) this.#record(owner, "FailedDelete", `Error deleting: ${messageOf(error)}`);
       throw error;
     }
+  }
+
+  /** Changes annotations, where `null` removes one, and returns once the cache shows it. Ignores pods that are gone. */
+  async annotate(
+    changes: readonly { readonly pod: Pod; readonly annotations: object }[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { client, informers } = this.#context;
+    await inParallel(changes, writesMax, async ({ pod: { metadata }, annotations }) => {
+      try {
+        const written = await client.mergePatch(podResource, metadata, { metadata: { annotations } }, signal);
+        await informers.for(podResource).caughtUp(written.metadata.resourceVersion, signal);
+      } catch (error) {
+        if (!isNotFound(error)) throw error;
+      }
+    });
   }
 
   async #createNamed(owner: Owner, podOf: (suffix: string) => Pod, suffix: string, signal: AbortSignal): Promise<Pod> {

@@ -1,10 +1,12 @@
 /** Writes the ControllerRevisions of DaemonSets and StatefulSets that `planRevisions` has decided on. */
 import { ApiError } from "../api/api-error.ts";
 import { type ControllerRevision, controllerRevisionResource } from "../api/kinds/apps/controller-revision.ts";
+import type { PodTemplateSpec } from "../api/kinds/pod-template.ts";
 import type { LabelSelector } from "../api/meta/label-selector.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import { controllerOf } from "../api/meta/owner.ts";
 import type { Resource } from "../api/resource.ts";
+import { templateOf } from "../api/rules/template-revision.ts";
 import { matchesLabelSelector } from "../api/selectors/label-selector.ts";
 import type { ControllerContext } from "../client/controller-context.ts";
 import type { Informer } from "../client/informer.ts";
@@ -42,6 +44,12 @@ export class RevisionKeeper<T extends Selecting> {
 
   #ownedBy({ metadata: { uid = "" } }: T): readonly ControllerRevision[] {
     return this.#revisions.cache.indexBy(byControllerUid).get(uid);
+  }
+
+  /** The name and the template of the revision with this hash. */
+  find(workload: T, hash: string): { readonly name: string; readonly template: PodTemplateSpec } | undefined {
+    const revision = this.#ownedBy(workload).find(({ metadata }) => metadata.labels?.[this.#hashLabel] === hash);
+    return revision && { name: revision.metadata.name, template: templateOf(revision) };
   }
 
   /**

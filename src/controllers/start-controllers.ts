@@ -33,6 +33,8 @@ import { nodeLifecycleController, type PresenceSource } from "./node-lifecycle/r
 import { podGcController } from "./pod-gc/reconcile.ts";
 import { replicaSetController, replicationControllerController } from "./replica-set/reconcile.ts";
 import { resourceQuotaController } from "./resource-quota/reconcile.ts";
+import { RolloutGates } from "./rollout/gates.ts";
+import { type LastLines, rolloutControllers } from "./rollout/reconcile.ts";
 import { serviceAccountController } from "./service-account/reconcile.ts";
 import { serviceLoadBalancerController } from "./service-load-balancer/reconcile.ts";
 import { statefulSetController } from "./stateful-set/reconcile.ts";
@@ -60,6 +62,8 @@ export interface FleetFacts {
   readonly timeMs: () => number | undefined;
   /** The zones of schedules; the runtime's unless given. */
   readonly timeZones?: TimeZones;
+  /** Reads the logs of failed versions; none are read unless given. */
+  readonly lastLines?: LastLines;
   /** Why browsers do not trust a Secret's certificate for these hosts; undefined if they may. */
   readonly certificateFault: (secret: Secret, hosts: readonly string[]) => string | undefined;
   /** Orders the certificates of Ingresses. */
@@ -71,13 +75,16 @@ export interface FleetFacts {
  */
 export function makeControllers(context: ControllerContext, facts: FleetFacts): readonly Controller[] {
   const { presence, podCidr, serviceRange = defaultServiceRange, caPem, apiServers, timeMs } = facts;
+  const { timeZones = runtimeTimeZone, lastLines = async () => undefined } = facts;
+  const gates = new RolloutGates(context, { timeMs, timeZones });
   return [
-    daemonSetController(context),
-    deploymentController(context),
-    statefulSetController(context),
-    replicaSetController(context),
+    daemonSetController(context, gates),
+    deploymentController(context, gates),
+    statefulSetController(context, gates),
+    ...rolloutControllers(context, gates, lastLines),
+    replicaSetController(context, gates),
     replicationControllerController(context),
-    cronJobController(context, timeMs, facts.timeZones ?? runtimeTimeZone),
+    cronJobController(context, timeMs, timeZones),
     jobController(context),
     jobOrphansController(context),
     ttlAfterFinishedController(context),

@@ -64,12 +64,22 @@ async function talkative(): Promise<string> {
 
 const row = (text: string) => page.locator("tr", { has: page.getByRole("link", { name: text, exact: true }) });
 
+/** `ready`, or else the whole page, which names the board's faults. */
+async function shownAs(board: string): Promise<string | null> {
+  const isReady = await row(board).getByText("ready", { exact: true }).isVisible();
+  return isReady ? "ready" : page.locator("body").textContent();
+}
+
 describe("a person who signs in with what `bramble dashboard` prints", () => {
   it("is refused with another token, and sees the fleet with this one", async () => {
+    // A second try must begin signed out, too.
+    await page.goto(url);
+    await page.evaluate("sessionStorage.clear()");
+    await page.goto("about:blank");
     await signIn(page, url, `${token.slice(0, -4)}AAAA`);
     await page.getByRole("alert").getByText("This token is not valid").waitFor();
     await signIn(page, url, token);
-    for (const board of boards) await row(board).getByText("ready", { exact: true }).waitFor();
+    for (const board of boards) await expect.poll(() => shownAs(board), { timeout: 90_000 }).toBe("ready");
     await row("b1").getByText("leader").waitFor();
     await page.locator("tr", { hasText: "°C" }).or(row("b2").locator(".meter").first()).first().waitFor();
   });

@@ -153,9 +153,7 @@ describe("a Service that is asked a hundred times a second loses no request", ()
       for (const { name: board } of lab.record.boards) {
         await restart(board, "SIGTERM");
       }
-      const newPort = [{ op: "replace", path: "/spec/ports/0/port", value: 81 }];
-      await lab.kubectl(["patch", "service", "sticky", "--type=json", "--patch", JSON.stringify(newPort)]);
-      await stickyAnswersAt(81);
+      await moveStickyTo(81);
     }));
 
   it("while the fleet's leader is lost, and in a rolling update under the next one", () =>
@@ -163,10 +161,19 @@ describe("a Service that is asked a hundred times a second loses no request", ()
       const leader = await leaderOf(lab);
       await restart(leader, "SIGKILL");
       await waitUntil("another board leads", 60_000, async () => (await leaderOf(lab)) !== leader);
+      // A board that is connected may still wait for its voter to catch up, and would not hear that pods end.
+      await moveStickyTo(82);
       await lab.kubectl(["set", "env", "deployment/web", "RELEASE=3"]);
       await isRolledOut();
     }));
 });
+
+/** Returns when the boards of both clients have followed the change. */
+async function moveStickyTo(port: number): Promise<void> {
+  const patch = JSON.stringify([{ op: "replace", path: "/spec/ports/0/port", value: port }]);
+  await lab.kubectl(["patch", "service", "sticky", "--type=json", "--patch", patch]);
+  await stickyAnswersAt(port);
+}
 
 async function stickyAnswersAt(port: number): Promise<void> {
   for (const pod of clients) {

@@ -1,5 +1,6 @@
 /** Explains why an image could not be pulled: the registry's own words, and what a person can do. Pure. */
 import { splitImageName } from "../../api/rules/images/image-name.ts";
+import { cannotBeReached, hasNoSpace } from "../../api/rules/images/pull-obstacles.ts";
 import { FetchError } from "../../images/ports.ts";
 import { messageOf } from "../../lib/errors.ts";
 
@@ -12,7 +13,7 @@ const explanations: readonly (readonly [answer: RegExp, explain: (host: string, 
     /no matching manifest|no match for platform|does not match the specified platform/i,
     (_, arch) => `the image has no build for this board's architecture, ${arch}`,
   ],
-  [/no space left on device/i, () => "the board's disk has no space for it"],
+  [/no space left on device/i, () => hasNoSpace],
   [
     /manifest unknown|manifest for .* not found|name unknown|failed to resolve .*: not found/i,
     () => "the registry has no such image, tag or digest",
@@ -33,7 +34,7 @@ const explanations: readonly (readonly [answer: RegExp, explain: (host: string, 
   [/not yet valid|has expired/i, () => "check the board's clock, and the registry's certificate"],
   [
     /no such host|connection refused|no route to host|network is unreachable|connection was lost|timeout|timed out|deadline exceeded/i,
-    (host) => `${host} cannot be reached from this board`,
+    (host) => `${host} ${cannotBeReached}`,
   ],
 ];
 

@@ -90,6 +90,8 @@ const effects: Readonly<Record<string, KindEffect>> = {
   "alertreceivers.bramble.io": { usedBy: "the leader sends alerts and heartbeats to them" },
   "imagepins.bramble.io": { usedBy: "the voters write them; boards run the builds that they name" },
   "loadedimages.bramble.io": { usedBy: "the leader chooses boards that keep them; pods run them without a registry" },
+  "rolloutpolicies.bramble.io": { usedBy: "the leader rolls out the workloads that name them in stages and hours" },
+  "rolloutstates.bramble.io": { usedBy: "the leader writes them; the controllers of workloads keep within them" },
   "telemetryexports.bramble.io": { usedBy: "the leader publishes the public topics on their brokers" },
   "flowschemas.flowcontrol.apiserver.k8s.io": { usedBy: "clients only: all requests have the same priority" },
   "prioritylevelconfigurations.flowcontrol.apiserver.k8s.io": {

@@ -72,6 +72,8 @@ describe("columns", () => {
     AlertReceiver: "Name Type Address/wide Open Silenced until Age Delivery",
     ImagePin: "Name Image Build Origin Architectures Age",
     LoadedImage: "Name Image Build Size Kept on Age Copies",
+    RolloutPolicy: "Name Stages Switch hours Age",
+    RolloutState: "Name Phase Stage Age Message",
     TelemetryExport: "Name Address Age Delivery",
     IPAddress: "Name ParentRef",
     ServiceCIDR: "Name CIDRs Age",

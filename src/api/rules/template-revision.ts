@@ -1,16 +1,17 @@
 /** The data of a ControllerRevision: the pod template of a DaemonSet or StatefulSet, in Kubernetes' own format. */
 import { z } from "zod";
 import { canonicalJson } from "../../lib/canonical-json.ts";
+import { memoize } from "../../lib/memoize.ts";
 import type { ControllerRevision } from "../kinds/apps/controller-revision.ts";
 import { type PodTemplateSpec, podTemplateSpecSchema } from "../kinds/pod-template.ts";
 
 const dataSchema = z.object({ spec: z.object({ template: z.record(z.string(), z.unknown()) }) });
 
 /** The pod template of a revision. Throws if the revision has data in another format. */
-export function templateOf({ data }: ControllerRevision): PodTemplateSpec {
+export const templateOf = memoize(({ data }: ControllerRevision): PodTemplateSpec => {
   const { $patch: _, metadata, ...template } = dataSchema.parse(data).spec.template;
   return podTemplateSpecSchema.parse({ ...template, metadata: { ...Object(metadata), creationTimestamp: undefined } });
-}
+});
 
 /**
  * The same text that Kubernetes writes, including its null and the order of fields: programs compare it with the

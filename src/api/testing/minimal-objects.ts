@@ -44,6 +44,8 @@ export const minimalObjects: Readonly<Record<string, object>> = {
     metadata: { name: loadedImageName(imageBuild.image) },
     spec: { ...imageBuild, receivedBy: "b1" },
   },
+  "bramble.io/v1/RolloutPolicy": { metadata: fleet, spec: { stages: [{ name: "all" }] } },
+  "bramble.io/v1/RolloutState": { metadata, status: { version: "5d8f", phase: "Complete" } },
   "bramble.io/v1/TelemetryExport": { metadata: fleet, spec: { url: "mqtt://192.168.1.5" } },
   "networking.k8s.io/v1/IPAddress": {
     metadata: { name: "10.43.0.7" },

@@ -29,6 +29,9 @@ export class SimulatedBoard {
   /** The exit code of pods that end as soon as they start; undefined for those that run on. */
   endsAtOnce: (pod: SliceObject) => number | undefined = () => undefined;
 
+  /** The status of pods that do not simply run; undefined for the others. */
+  statusOf: (pod: SliceObject) => Readonly<Record<string, unknown>> | undefined = () => undefined;
+
   constructor(name: string, environment: Environment, isMetered = false) {
     this.cable = new BoardCable(name);
     this.#clock = environment.clock;
@@ -120,11 +123,12 @@ export class SimulatedBoard {
       return;
     }
     const { name, namespace = "" } = object.metadata;
-    const status = this.healthy ? "True" : "False";
+    const own = this.statusOf(object);
+    const status = this.healthy && own === undefined ? "True" : "False";
     const lastTransitionTime = formatTime(this.#clock.nowMs());
     const conditions = ["ContainersReady", "Ready"].map((type) => ({ type, status, lastTransitionTime }));
     const podIP = `10.42.${this.cable.node.slice(1)}.${this.started.indexOf(uid) + 2}`;
-    const pod = { phase: "Running" as const, startTime: lastTransitionTime, podIP, conditions };
+    const pod = { phase: "Running" as const, startTime: lastTransitionTime, podIP, conditions, ...own };
     this.#session.report({ type: "podStatus", namespace, name, uid, status: pod });
   }
 }

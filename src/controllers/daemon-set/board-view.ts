@@ -1,5 +1,3 @@
-/** The state of a DaemonSet on each board: which pods should run, which do, and whether the board can be reached. */
-import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
 import { isNodeReady, type Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
@@ -8,9 +6,12 @@ import { type Placement, placementOn } from "../../api/rules/daemon-set/placemen
 import { hashLabel } from "../../api/rules/daemon-set/template-hash.ts";
 import { availableInMs } from "../pod-availability.ts";
 import { boardOfPod } from "./pod-for-board.ts";
+import type { Target, TargetOf } from "./targets.ts";
 
 export interface BoardView {
   readonly name: string;
+  readonly node: Node;
+  readonly target: Target;
   readonly placement: Placement;
   /** Whether the board is not Ready. Such a board is skipped, and gets its pod or update when it returns. */
   readonly away: boolean;
@@ -20,7 +21,7 @@ export interface BoardView {
   readonly pods: readonly Pod[];
   /** Those of `pods` that have not ended and are not being deleted. */
   readonly live: readonly Pod[];
-  /** The oldest live pod of the current template. */
+  /** The oldest live pod of the target's template. */
   readonly updated: Pod | undefined;
   /** Milliseconds until `updated` is available if it stays ready: 0 when it is, undefined while it is not ready. */
   readonly updatedAvailableInMs: number | undefined;
@@ -42,8 +43,7 @@ export interface Times {
 
 /** The boards by name, and the pods of boards that no longer exist. */
 export function viewBoards(
-  set: DaemonSet,
-  hash: string,
+  targetOf: TargetOf,
   nodes: readonly Node[],
   pods: readonly Pod[],
   { nowMs, awayMs }: Times,
@@ -51,13 +51,15 @@ export function viewBoards(
   const byBoard = Map.groupBy([...pods].sort(byAge), boardOfPod);
   const boards = [...nodes]
     .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
-    .map((node) => viewBoard(set, hash, node, byBoard.get(node.metadata.name) ?? [], { nowMs, awayMs }));
+    .map((node) => viewBoard(targetOf, node, byBoard.get(node.metadata.name) ?? [], { nowMs, awayMs }));
   const known = new Set(nodes.map((node) => node.metadata.name));
   const withoutBoard = pods.filter((pod) => !known.has(boardOfPod(pod) ?? ""));
   return { boards, withoutBoard };
 }
 
-function viewBoard(set: DaemonSet, hash: string, node: Node, pods: readonly Pod[], times: Times): BoardView {
+function viewBoard(targetOf: TargetOf, node: Node, pods: readonly Pod[], times: Times): BoardView {
+  const target = targetOf(node, pods);
+  const { set, hash } = target;
   const live = pods.filter((pod) => !isPodFinished(pod) && !isTerminating(pod));
   const updated = live.find((pod) => pod.metadata.labels?.[hashLabel] === hash);
   const waitMs = (pod: Pod) => availableInMs(pod, set.spec.minReadySeconds ?? 0, times.nowMs);
@@ -65,6 +67,8 @@ function viewBoard(set: DaemonSet, hash: string, node: Node, pods: readonly Pod[
   const away = !isNodeReady(node);
   return {
     name: node.metadata.name,
+    node,
+    target,
     placement: placementOn(set, node),
     away,
     awayMs: times.awayMs.get(node.metadata.name) ?? 0,

@@ -1,26 +1,32 @@
 /** Creates and deletes the pods of each DaemonSet as planned, and updates its status. */
 import { type DaemonSet, daemonSetResource } from "../../api/kinds/apps/daemon-set.ts";
 import { eventResource } from "../../api/kinds/event.ts";
-import { isNodeReady, type Node, nodeResource } from "../../api/kinds/node.ts";
+import { nodeResource } from "../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { isTerminating } from "../../api/kinds/pod-state.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { hashLabel } from "../../api/rules/daemon-set/template-hash.ts";
+import { affectsPlacement } from "../../api/rules/daemon-set/placement.ts";
+import { hashLabel, templateHash, versionOfPod } from "../../api/rules/daemon-set/template-hash.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, watch } from "../../client/define-controller.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
 import { objectKey } from "../../client/object-cache.ts";
-import { sameJson } from "../../lib/same-json.ts";
 import { AwayBoards } from "../away-boards.ts";
 import { carryOutClaims } from "../claim-writer.ts";
 import { planClaims } from "../claims.ts";
+import { earliest } from "../earliest.ts";
 import { byControllerUid, byOrphanage } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
+import { LastingEvents } from "../lasting-events.ts";
 import { PodWriter } from "../pod-writer.ts";
 import { RevisionKeeper } from "../revision-keeper.ts";
+import type { TimedGate } from "../rollout/gate.ts";
+import type { RolloutGates } from "../rollout/gates.ts";
 import { StatusWriter } from "../status-writer.ts";
+import { trialText } from "./fetch-first.ts";
+import { type Notice, noticePod, noticeStatus } from "./notice.ts";
 import { type DaemonSetPlan, planDaemonSet } from "./plan.ts";
 import { podForBoard } from "./pod-for-board.ts";
 
@@ -29,14 +35,17 @@ const failedPodBackoff = { delayMsMin: 1000, delayMsMax: 900_000 };
 /** Delay after changes of pods: a thousand boards report at once, and each reconcile counts all pods. */
 const gatherMs = 20;
 
-export function daemonSetController(context: ControllerContext): Controller {
+export function daemonSetController(context: ControllerContext, gates: RolloutGates): Controller {
   const { client, informers, clock } = context;
   const sets = informers.for(daemonSetResource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
   const podsByController = pods.cache.indexBy(byControllerUid);
   const orphans = pods.cache.indexBy(byOrphanage);
-  const podWriter = new PodWriter(context, new EventRecorder(client, eventResource, "daemonset-controller", context));
+  const recorder = new EventRecorder(client, eventResource, "daemonset-controller", context);
+  const lasting = new LastingEvents(recorder);
+  const podWriter = new PodWriter(context, recorder);
+  const noticeWriter = new StatusWriter(client, podResource, pods);
   const statusWriter = new StatusWriter(client, daemonSetResource, sets);
   const revisions = new RevisionKeeper(context, daemonSetResource, hashLabel);
   const backoff = new KeyedBackoff(failedPodBackoff);
@@ -47,6 +56,8 @@ export function daemonSetController(context: ControllerContext): Controller {
     // The garbage collector deletes the dependents of a deleted set.
     if (set === undefined || set.metadata.deletionTimestamp !== undefined) return done;
     await adoptAndRelease(set, signal);
+    const gate = gates.of(set, () => templateHash(set));
+    if (gate === "pending") return done;
     const uid = set.metadata.uid ?? "";
     const boards = Array.from(nodes.cache.values());
     const waitMs = (board: string) => backoff.waitMs(`${uid} ${board}`, clock.monotonicMs());
@@ -57,20 +68,41 @@ export function daemonSetController(context: ControllerContext): Controller {
       failedPodsWaitMs: new Map(boards.map(({ metadata: { name } }) => [name, waitMs(name)])),
       nowMs: clock.nowMs(),
       awayMs: away.awayMs(clock.monotonicMs()),
+      staging: gate && { gate, templateOf: (version) => revisions.find(set, version)?.template },
     });
     for (const board of plan.failed) backoff.failed(`${uid} ${board}`, clock.monotonicMs());
     let collisionCount = {};
     try {
-      await podWriter.remove(set, plan.remove, signal);
-      await podWriter.create(set, plan.create, (board, name) => podForBoard(set, board, plan.hash, name), signal);
-      const { collisions } = await keepRevisions(set, plan, signal);
+      await carryOut(set, plan, gate, signal);
+      const { collisions } = await keepRevisions(set, plan, gate, signal);
+      await showNotice(set, plan.notice, signal);
       if (collisions > 0) collisionCount = { collisionCount: collisions };
     } catch (error) {
       // The status must be up to date even if no pod can be created, because it shows how many boards wait for one.
       if (!signal.aborted) await statusWriter.write(set, plan.status, undefined, signal);
       throw error;
     }
-    return statusWriter.write(set, { ...plan.status, ...collisionCount }, plan.recheckMs, signal);
+    const isBehind = plan.status.updatedNumberScheduled !== plan.status.desiredNumberScheduled;
+    const recheckMs = earliest([plan.recheckMs, gate && isBehind ? gates.hoursRecheckMs(gate) : undefined]);
+    return statusWriter.write(set, { ...plan.status, ...collisionCount }, recheckMs, signal);
+  }
+
+  async function carryOut(set: DaemonSet, plan: DaemonSetPlan, gate: TimedGate | undefined, signal: AbortSignal) {
+    await podWriter.annotate(plan.annotate, signal);
+    await podWriter.remove(set, plan.remove, signal);
+    const podOf = (board: string, name: string) => {
+      const { set: versioned, hash } = plan.targets.get(board) ?? { set, hash: plan.hash };
+      return podForBoard(versioned, board, hash, name, trialText(gate, hash));
+    };
+    await podWriter.create(set, plan.create, podOf, signal);
+  }
+
+  async function showNotice(set: DaemonSet, notice: Notice | undefined, signal: AbortSignal): Promise<void> {
+    lasting.report(set, { type: "Warning", reason: "FailedFetch" }, notice?.message);
+    if (notice === undefined) return;
+    // The new pod causes another reconcile, which gives it its status.
+    if (notice.pod === undefined) await podWriter.create(set, [notice], noticePod, signal);
+    else await noticeWriter.write(notice.pod, noticeStatus(notice.pod, notice.message), undefined, signal);
   }
 
   function adoptAndRelease(set: DaemonSet, signal: AbortSignal): Promise<void> {
@@ -82,9 +114,12 @@ export function daemonSetController(context: ControllerContext): Controller {
     return carryOutClaims(client, { resource: daemonSetResource, object: set }, claimed, claims, signal);
   }
 
-  function keepRevisions(set: DaemonSet, { hash }: DaemonSetPlan, signal: AbortSignal) {
-    const running = new Set(podsByController.get(set.metadata.uid ?? "").map(hashOf));
-    return revisions.keep(set, hash, (revision) => running.has(hashOf(revision)), signal);
+  function keepRevisions(set: DaemonSet, { hash }: DaemonSetPlan, gate: TimedGate | undefined, signal: AbortSignal) {
+    const needed = new Set([
+      ...podsByController.get(set.metadata.uid ?? "").map(versionOfPod),
+      ...(gate?.versions ?? []),
+    ]);
+    return revisions.keep(set, hash, (revision) => needed.has(versionOfPod(revision)), signal);
   }
 
   nodes.onChange((change) => {
@@ -98,24 +133,13 @@ export function daemonSetController(context: ControllerContext): Controller {
     adopts: (set, { metadata }) => matchesLabelSelector(set.spec.selector, metadata.labels),
     gatherMs,
     watches: [
+      ...gates.watches(daemonSetResource.kind, sets),
       watch(nodes, (change) =>
-        change.type === "updated" && !affectsDaemonPods(change.old, change.object)
+        change.type === "updated" && !affectsPlacement(change.old, change.object)
           ? []
           : Array.from(sets.cache.values(), objectKey),
       ),
     ],
     reconcile,
   });
-}
-
-function affectsDaemonPods(old: Node, node: Node): boolean {
-  return !(
-    sameJson(old.metadata.labels, node.metadata.labels) &&
-    sameJson(old.spec.taints, node.spec.taints) &&
-    isNodeReady(old) === isNodeReady(node)
-  );
-}
-
-function hashOf({ metadata }: ApiObject): string | undefined {
-  return metadata.labels?.[hashLabel];
 }

@@ -7,7 +7,9 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { scaledValue } from "../../api/meta/int-or-string.ts";
 import { isZeroShare } from "../../api/validation/share.ts";
 import { rolloutTimeoutMs } from "../boards-reached.ts";
+import type { TimedGate } from "../rollout/gate.ts";
 import type { BoardView } from "./board-view.ts";
+import { isOutdated, maySwitch } from "./fetch-first.ts";
 
 export interface Rollout {
   /** Pods of older templates to delete now. */
@@ -26,7 +28,7 @@ export interface Rollout {
  * Boards that were away before their update do not count and are not waited for: they get the new pod when they return.
  * A board that vanished during its update counts as unavailable for as long as `rolloutTimeoutMs` says.
  */
-export function planRollout(set: DaemonSet, boards: readonly BoardView[]): Rollout {
+export function planRollout(set: DaemonSet, boards: readonly BoardView[], gate: TimedGate | undefined): Rollout {
   const wanted = boards.filter((board) => board.placement === "run");
   const vanished = wanted.filter((board) => board.vanishedDuringUpdate);
   const timeoutMs = rolloutTimeoutMs(vanished.length);
@@ -34,11 +36,11 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[]): Rollo
   if (set.spec.updateStrategy.type !== "RollingUpdate") return nothing;
 
   const reachable = wanted.filter((board) => !board.away);
-  const outdated = reachable.filter((board) => board.live.length > 0 && board.updated === undefined);
+  const outdated = reachable.filter((board) => isOutdated(board) && maySwitch(board, gate));
   const broken = outdated.filter((board) => !board.available);
   const working = outdated.filter((board) => board.available);
   const awaited = vanished.filter((board) => board.awayMs < timeoutMs);
-  const surges = canSurge(set);
+  const surges = wanted.every(({ target }) => canSurge(target.set)) && canSurge(set);
   const busy = reachable.filter((board) => (surges ? isSurging(board) : !board.available)).length + awaited.length;
   const budget = Math.max(0, boardsMax(set, reachable.length) - busy);
   // Replacing a pod that does not work makes no further board unavailable.

@@ -27,7 +27,7 @@ export function daemonSetStatus(
     desiredNumberScheduled: reachable.length,
     numberReady: reachable.filter((board) => board.live.some(isPodReady)).length,
     observedGeneration: set.metadata.generation ?? 0,
-    updatedNumberScheduled: reachable.filter((board) => board.updated !== undefined && !isSurging(board)).length,
+    updatedNumberScheduled: reachable.filter((board) => isUpdated(board) && !isSurging(board)).length,
     numberAvailable: available,
     numberUnavailable: reachable.length - available,
     ...(collisionCount !== undefined && { collisionCount }),
@@ -41,11 +41,15 @@ function conditionsOf(
   { awaited, timeoutMs }: Rollout,
   nowMs: number,
 ): DaemonSetStatus["conditions"] {
-  const unreached = wanted.filter((board) => board.away && (board.updated === undefined || board.vanishedDuringUpdate));
+  const unreached = wanted.filter((board) => board.away && (!isUpdated(board) || board.vanishedDuringUpdate));
   const pending = unreached.filter((board) => !awaited.includes(board));
   return withBoardsReached(
     set.status.conditions,
     { awaited: awaited.map(({ name }) => name), pending: pending.map(({ name }) => name), timeoutMs },
     nowMs,
   );
+}
+
+function isUpdated({ updated, target }: BoardView): boolean {
+  return updated !== undefined && target.isCurrent;
 }

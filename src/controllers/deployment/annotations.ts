@@ -2,6 +2,7 @@
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { revisionKey } from "../../api/rules/deployment/names.ts";
+import { approvedAnnotation, failureAnnotation, undoneAnnotation } from "../../api/rules/rollout/annotations.ts";
 
 /** Earlier revision numbers of a ReplicaSet that was rolled back to: `1,3`. */
 export const revisionHistoryKey = "deployment.kubernetes.io/revision-history";
@@ -18,6 +19,9 @@ const ownKeys: ReadonlySet<string> = new Set([
   revisionHistoryKey,
   desiredReplicasKey,
   maxReplicasKey,
+  approvedAnnotation,
+  failureAnnotation,
+  undoneAnnotation,
 ]);
 
 /** The annotations that a ReplicaSet copies from its Deployment, such as the cause of a change. */

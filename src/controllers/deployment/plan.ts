@@ -13,6 +13,7 @@ import { recreatedSizes, rollingSizes } from "./rollout.ts";
 import { isRescaled, rescaledSizes } from "./scaling.ts";
 import { changesOf, type SetChange, sizedReplicaSet } from "./set-changes.ts";
 import { isIdle } from "./sizes.ts";
+import { inEmptyingOrder, type Staging, stagedSizes, versionOf } from "./staging.ts";
 import { deploymentStatus, figuresOf } from "./status.ts";
 
 export interface DeploymentSnapshot {
@@ -25,6 +26,7 @@ export interface DeploymentSnapshot {
   /** How long the rollout has made no progress, by a monotonic clock. */
   readonly stalledMs: number;
   readonly nowMs: number;
+  readonly staging?: Staging | undefined;
 }
 
 export interface DeploymentPlan {
@@ -42,7 +44,9 @@ export interface DeploymentPlan {
 }
 
 export function planDeployment(snapshot: DeploymentSnapshot): DeploymentPlan {
-  const { deployment, sets, stalledMs, nowMs } = snapshot;
+  const { deployment, sets, nowMs, staging } = snapshot;
+  // Stages wait on purpose, and have a deadline of their own.
+  const stalledMs = staging?.gate.isProgressing ? 0 : snapshot.stalledMs;
   const { paused: isPaused = false, strategy } = deployment.spec;
   const { current, old } = generationsOf(deployment, sets);
   const isRolling = strategy.type === "RollingUpdate";
@@ -52,11 +56,13 @@ export function planDeployment(snapshot: DeploymentSnapshot): DeploymentPlan {
   const oldPods = observeOldPods(podsOf(old, snapshot.pods), snapshot.boardsAway, nowMs);
   const isClear = isRolling || (!oldPods.mayRun && old.every(isIdle));
   const draft = current ?? newReplicaSet(deployment);
-  const sizes = standsStill
+  const wanted = standsStill
     ? rescaledSizes(deployment, current, old)
     : isRolling
-      ? rollingSizes(deployment, draft, old)
+      ? rollingSizes(deployment, draft, inEmptyingOrder(old, staging))
       : recreatedSizes(deployment, draft, old, isClear);
+  const step = { sizes: wanted, isRescaling: isRescaled(deployment, sets) };
+  const sizes = staging === undefined ? wanted : stagedSizes(deployment, { current: draft, old }, step, staging);
   const isNew = current === undefined && !standsStill && isClear;
   const create = isNew ? sizedReplicaSet(deployment, draft, old, sizes.get(draft) ?? 0) : undefined;
   const change = changesOf(deployment, current, new Map([...sizes].filter(([set]) => sets.includes(set))), standsStill);
@@ -69,7 +75,7 @@ export function planDeployment(snapshot: DeploymentSnapshot): DeploymentPlan {
   return {
     create,
     change,
-    remove: isSettled ? surplusSets(deployment, old) : [],
+    remove: isSettled ? surplusSets(deployment, old).filter((set) => !staging?.gate.versions.has(versionOf(set))) : [],
     status: deploymentStatus(deployment, sizes, figures, progress, nowMs),
     revision: promoted ?? (create ?? current ?? deployment).metadata.annotations?.[revisionKey],
     isMoving: progress.isMoving,

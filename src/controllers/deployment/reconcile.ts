@@ -4,23 +4,30 @@ import { type Deployment, deploymentResource } from "../../api/kinds/apps/deploy
 import { type ReplicaSet, replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { podResource } from "../../api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import { revisionKey } from "../../api/rules/deployment/names.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController } from "../../client/define-controller.ts";
+import { objectKey } from "../../client/object-cache.ts";
 import { isAlreadyExists } from "../../client/refusal.ts";
 import { boardsAway } from "../away-boards.ts";
 import { carryOutClaims } from "../claim-writer.ts";
 import { planClaims } from "../claims.ts";
+import { earliest } from "../earliest.ts";
 import { byControllerUid, byOrphanage } from "../indexes.ts";
+import type { TimedGate } from "../rollout/gate.ts";
+import type { RolloutGates } from "../rollout/gates.ts";
 import { StatusWriter } from "../status-writer.ts";
 import { type DeploymentPlan, planDeployment } from "./plan.ts";
 import { selects, watchForRecreate } from "./recreate-watches.ts";
 import { ReplicaSetWriter } from "./replica-set-writer.ts";
 import { RolloutTimes } from "./rollout-times.ts";
+import { versionOf } from "./staging.ts";
 import { failedCreation } from "./status.ts";
+import { templateVersion } from "./template-text.ts";
 
-export function deploymentController(context: ControllerContext): Controller {
+export function deploymentController(context: ControllerContext, gates: RolloutGates): Controller {
   const { client, informers, clock } = context;
   const deployments = informers.for(deploymentResource);
   const sets = informers.for(replicaSetResource);
@@ -47,7 +54,10 @@ export function deploymentController(context: ControllerContext): Controller {
     const claimed = { resource: replicaSetResource, informer: sets };
     await carryOutClaims(client, workload, claimed, claims, signal);
 
+    const gate = gates.of(deployment, () => templateVersion(deployment.spec.template));
+    if (gate === "pending") return done;
     const owned = setsByController.get(uid);
+    const staging = gate && { gate, isClosed: isClosedFor(deployment, owned, gate) };
     const isRecreated = deployment.spec.strategy.type === "Recreate";
     const plan = planDeployment({
       deployment,
@@ -56,13 +66,28 @@ export function deploymentController(context: ControllerContext): Controller {
       boardsAway: isRecreated ? boardsAway(nodes.cache.values()) : new Set(),
       stalledMs: times.stalledMs(key, uid, clock.monotonicMs()),
       nowMs: clock.nowMs(),
+      staging,
     });
     await setWriter.change(deployment, plan.change, signal);
     await setWriter.remove(plan.remove, signal);
     const refusal = plan.create && (await create(deployment, plan.create, signal));
     if (refusal !== undefined) return refusal;
     const waitMs = times.statusWaitMs(key, deployment.status, plan, clock.monotonicMs());
-    return waitMs > 0 ? { kind: "after", delayMs: waitMs } : writeStatus(deployment, plan, signal);
+    if (waitMs > 0) return { kind: "after", delayMs: waitMs };
+    const recheckMs = earliest([plan.recheckMs, staging?.isClosed ? gates.hoursRecheckMs(staging.gate) : undefined]);
+    return writeStatus(deployment, { ...plan, recheckMs }, signal);
+  }
+
+  /** Any old pod may be the next to go, so the hours must be open on all their boards. */
+  function isClosedFor({ spec }: Deployment, owned: readonly ReplicaSet[], { closedFor }: TimedGate): boolean {
+    return owned
+      .filter((set) => versionOf(set) !== templateVersion(spec.template))
+      .flatMap(({ metadata }) => podsByController.get(metadata.uid ?? ""))
+      .filter((pod) => !isTerminating(pod) && !isPodFinished(pod))
+      .some(
+        ({ spec: { nodeName: name = "" } }) =>
+          closedFor(nodes.cache.get(objectKey({ metadata: { name } }))) !== undefined,
+      );
   }
 
   /** Returns the outcome if the API refuses the ReplicaSet. */
@@ -116,7 +141,10 @@ export function deploymentController(context: ControllerContext): Controller {
     for: deploymentResource,
     owns: [replicaSetResource],
     adopts: selects,
-    watches: watchForRecreate({ deployments, sets, pods, nodes }),
+    watches: [
+      ...watchForRecreate({ deployments, sets, pods, nodes }),
+      ...gates.watches(deploymentResource.kind, deployments),
+    ],
     reconcile,
   });
 }

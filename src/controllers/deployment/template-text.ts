@@ -3,6 +3,8 @@ import { withPodDefaults } from "../../api/kinds/pod-defaults.ts";
 import type { PodTemplateSpec } from "../../api/kinds/pod-template.ts";
 import { templateHashLabel } from "../../api/rules/deployment/names.ts";
 import { canonicalJson } from "../../lib/canonical-json.ts";
+import { hashName } from "../../lib/hash-name.ts";
+import { memoize } from "../../lib/memoize.ts";
 
 /**
  * Equal for templates that differ only in the hash label, in empty lists or in defaults of pods. `kubectl rollout undo`
@@ -12,6 +14,9 @@ export function templateText({ metadata, spec }: PodTemplateSpec): string {
   const { [templateHashLabel]: _, ...labels } = metadata.labels ?? {};
   return canonicalJson(withoutEmptyLists({ metadata: { ...metadata, labels }, spec: withPodDefaults(spec) }));
 }
+
+/** Names the template in a RolloutState. */
+export const templateVersion = memoize((template: PodTemplateSpec): string => hashName(templateText(template)));
 
 function withoutEmptyLists(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutEmptyLists);

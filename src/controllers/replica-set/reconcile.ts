@@ -12,16 +12,20 @@ import { type Controller, done, type Outcome } from "../../client/controller.ts"
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController } from "../../client/define-controller.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
+import { objectKey } from "../../client/object-cache.ts";
 import { assert } from "../../lib/assert.ts";
 import { boardsAway } from "../away-boards.ts";
 import { carryOutClaims } from "../claim-writer.ts";
 import { planClaims } from "../claims.ts";
+import { templateVersion } from "../deployment/template-text.ts";
 import { byControllerUid, byOrphanage } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { podFromTemplate } from "../pod-from-template.ts";
 import { PodWriter } from "../pod-writer.ts";
+import type { RolloutGates } from "../rollout/gates.ts";
 import { StatusWriter } from "../status-writer.ts";
 import type { BoardFacts } from "./deletion-order.ts";
+import { onBoards } from "./on-boards.ts";
 import { planReplicas, type ReplicaPlan } from "./plan.ts";
 import { isActive, type Replicated, selectorOf } from "./replicated.ts";
 import { knownFailure, observeReplicas, type ReplicaFailure } from "./status.ts";
@@ -31,8 +35,8 @@ const refusalBackoff = { delayMsMin: 1000, delayMsMax: 30_000 };
 /** Delay after changes of pods: the pods of a set start together, and each reconcile counts all of them. */
 const gatherMs = 20;
 
-export function replicaSetController(context: ControllerContext): Controller {
-  return replicaController(context, replicaSetResource, "replica-set", "replicaset-controller");
+export function replicaSetController(context: ControllerContext, gates: RolloutGates): Controller {
+  return replicaController(context, replicaSetResource, "replica-set", "replicaset-controller", gates);
 }
 
 export function replicationControllerController(context: ControllerContext): Controller {
@@ -44,6 +48,7 @@ function replicaController<T extends Replicated>(
   resource: Resource<T>,
   name: string,
   component: string,
+  gates?: RolloutGates,
 ): Controller {
   const { client, informers, clock } = context;
   const sets = informers.for(resource);
@@ -108,7 +113,12 @@ function replicaController<T extends Replicated>(
     try {
       if (plan.type === "delete") await podWriter.remove(set, plan.pods, signal);
       if (plan.type === "create") {
-        const templates = Array.from({ length: plan.count }, () => template);
+        const stage = gates?.stageOf(set);
+        const placed =
+          stage !== undefined && stage.version === templateVersion(template)
+            ? onBoards(template, stage.nodes)
+            : template;
+        const templates = Array.from({ length: plan.count }, () => placed);
         const podOf = (of: typeof template, podName: string) => podFromTemplate(set, of, podName);
         await podWriter.create(set, templates, podOf, signal, { isCautious: knownFailure(set) !== undefined });
       }
@@ -128,7 +138,10 @@ function replicaController<T extends Replicated>(
         const { nodeName } = pod.spec;
         if (nodeName !== undefined && isActive(pod)) siblings.set(nodeName, (siblings.get(nodeName) ?? 0) + 1);
       }
-    return { away: boardsAway(nodes.cache.values()), siblings };
+    const staged = gates?.stageOf(set)?.nodes;
+    const isStaged = (board: string) =>
+      matchesLabelSelector(staged, nodes.cache.get(objectKey({ metadata: { name: board } }))?.metadata.labels);
+    return { away: boardsAway(nodes.cache.values()), siblings, isStaged };
   }
 
   return defineController(context, {

@@ -12,6 +12,9 @@ import { claimOwner } from "./claim-owners.ts";
 export const revisionLabel = "controller-revision-hash";
 
 /** A template, and the name of the ControllerRevision that stores it. */
+/** The label of a ControllerRevision that has its template's hash. */
+export const revisionHashLabel = "controller.kubernetes.io/hash";
+
 export interface Revision {
   readonly name: string;
   readonly template: PodTemplateSpec;

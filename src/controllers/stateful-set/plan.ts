@@ -10,11 +10,14 @@ import { earliest } from "../earliest.ts";
 import { isLeaving, planClaimOwner } from "./claim-owners.ts";
 import { claimNames, identityLabels, memberClaims, memberName, memberPod, type Revision } from "./identity.ts";
 import { blocksOthers, type Member, type Members, type MembersSnapshot, viewMembers } from "./members.ts";
-import { isBelowPartition, isOutdated, planRollout } from "./rollout.ts";
+import { isBelowPartition, isDue, planRollout } from "./rollout.ts";
+import { type Staging, withoutStages } from "./staging.ts";
 
 export interface StatefulSetSnapshot extends MembersSnapshot {
   /** The templates before and after the current update. */
   readonly revisions: { readonly current: Revision; readonly update: Revision };
+  /** Absent if every number is to get `revisions.update` at once. */
+  readonly staging?: Staging | undefined;
   /** Finds a claim in the set's namespace. */
   claim(name: string): PersistentVolumeClaim | undefined;
   /** Whether a pod that the set does not control has this name. */
@@ -56,7 +59,7 @@ export function planStatefulSet(snapshot: StatefulSetSnapshot): StatefulSetPlan 
   // Surplus pods are deleted before new ones are created. Pods on absent boards are not waited for.
   const isScaled = surplus.length === 0 && members.surplus.every(({ isAway, isAwaited }) => isAway && !isAwaited);
   const isRolling = !isOrdered || (isSettled && isScaled);
-  const replaced = isRolling ? planRollout(set, snapshot.revisions.update.name, members) : [];
+  const replaced = isRolling ? planRollout(set, stagingOf(snapshot), members) : [];
 
   const create = steps.flatMap(({ ordinal, step }) => (step.type === "create" ? ordinal : []));
   const failed = steps.flatMap(({ step }) => (step.type === "failed" && step.waitMs === 0 ? step.pod : []));
@@ -102,14 +105,20 @@ function stepWithoutPod({ set, claim, isTaken }: StatefulSetSnapshot, ordinal: n
   return { type: claims.some((each) => each !== undefined && isLeaving(set, each, name)) ? "wait" : "create" };
 }
 
-function stepOf({ set, revisions, failedWaitMs }: StatefulSetSnapshot, member: Member, isOrdered: boolean): Step {
+function stagingOf({ staging, revisions }: StatefulSetSnapshot): Staging {
+  return staging ?? withoutStages(revisions.update);
+}
+
+function stepOf(snapshot: StatefulSetSnapshot, member: Member, isOrdered: boolean): Step {
+  const { set, failedWaitMs } = snapshot;
+  const staging = stagingOf(snapshot);
   const { pod } = member;
   if (isPodFinished(pod) && !isTerminating(pod))
     return { type: "failed", pod, waitMs: failedWaitMs(pod.metadata.name) };
   if (!isOrdered || !blocksOthers(member)) return { type: "settled" };
   // The pod cannot start with its old template, so waiting for it would never end.
-  const isStuck = !isTerminating(pod) && !member.isAway && !hasStarted(pod);
-  return isStuck && isOutdated(set, revisions.update.name, member) ? { type: "remove", pod } : { type: "wait" };
+  const isStuck = !isTerminating(pod) && !member.isAway && (!hasStarted(pod) || staging.isGivenUp(pod));
+  return isStuck && isDue(set, staging, member) ? { type: "remove", pod } : { type: "wait" };
 }
 
 function hasStarted({ status }: Pod): boolean {
@@ -132,10 +141,11 @@ function planSurplus({ surplus }: Members, isOrdered: boolean): readonly Pod[] {
 }
 
 /** A number below the partition is created with the template from before the update. */
-function revisionFor({ set, revisions }: StatefulSetSnapshot, ordinal: number): Revision {
+function revisionFor(snapshot: StatefulSetSnapshot, ordinal: number): Revision {
+  const { set, revisions } = snapshot;
   const { type, rollingUpdate } = set.spec.updateStrategy;
   const isOld = type === "RollingUpdate" && isBelowPartition(set, ordinal, rollingUpdate?.partition);
-  return isOld ? revisions.current : revisions.update;
+  return isOld ? revisions.current : stagingOf(snapshot).revisionOf(ordinal, undefined);
 }
 
 function isWaitingForClaims(member: Member | undefined): boolean {

@@ -7,6 +7,7 @@ import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../..
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { isTerminating } from "../../api/kinds/pod-state.ts";
 import { serviceResource } from "../../api/kinds/service.ts";
+import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
 import { unreachedBoardsText } from "../../api/rules/daemon-set/boards-reached.ts";
 import { templateHash } from "../../api/rules/daemon-set/template-hash.ts";
@@ -20,23 +21,26 @@ import { objectKey } from "../../client/object-cache.ts";
 import { AwayBoards } from "../away-boards.ts";
 import { carryOutClaims } from "../claim-writer.ts";
 import { planClaims } from "../claims.ts";
+import { earliest } from "../earliest.ts";
 import { byControllerUid, byNodeName, byOrphanage } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { LastingEvents } from "../lasting-events.ts";
 import { type KeptRevisions, RevisionKeeper } from "../revision-keeper.ts";
+import type { TimedGate } from "../rollout/gate.ts";
+import type { RolloutGates } from "../rollout/gates.ts";
 import { StatusWriter } from "../status-writer.ts";
-import { claimNames, ordinalOf, parseMemberName, type Revision, revisionLabel } from "./identity.ts";
+import { claimNames, ordinalOf, parseMemberName, type Revision, revisionHashLabel, revisionLabel } from "./identity.ts";
 import { MemberWriter } from "./member-writer.ts";
 import { planStatefulSet, type StatefulSetPlan } from "./plan.ts";
+import { inStages, type Staging } from "./staging.ts";
 import { statefulSetStatus } from "./status.ts";
 
 /** How long a failed pod is kept before it is created again. */
 const failedPodBackoff = { delayMsMin: 1000, delayMsMax: 900_000 };
 /** Delay after changes of pods: those of a parallel set start together. */
 const gatherMs = 20;
-const hashLabel = "controller.kubernetes.io/hash";
 
-export function statefulSetController(context: ControllerContext): Controller {
+export function statefulSetController(context: ControllerContext, gates: RolloutGates): Controller {
   const { client, informers, clock } = context;
   const sets = informers.for(statefulSetResource);
   const pods = informers.for(podResource);
@@ -50,7 +54,7 @@ export function statefulSetController(context: ControllerContext): Controller {
   const lasting = new LastingEvents(recorder);
   const writer = new MemberWriter(context, recorder);
   const statusWriter = new StatusWriter(client, statefulSetResource, sets);
-  const revisionKeeper = new RevisionKeeper(context, statefulSetResource, hashLabel);
+  const revisionKeeper = new RevisionKeeper(context, statefulSetResource, revisionHashLabel);
   const backoff = new KeyedBackoff(failedPodBackoff);
   const away = new AwayBoards();
 
@@ -59,7 +63,9 @@ export function statefulSetController(context: ControllerContext): Controller {
     // The garbage collector deletes the dependents of a deleted set.
     if (set === undefined || set.metadata.deletionTimestamp !== undefined) return done;
     await takeAndRelease(set, signal);
-    const kept = await keepRevisions(set, signal);
+    const gate = gates.of(set, () => templateHash(set));
+    if (gate === "pending") return done;
+    const kept = await keepRevisions(set, gate, signal);
     const revisions = revisionsOf(set, kept);
     const members = () => ({
       set,
@@ -71,6 +77,7 @@ export function statefulSetController(context: ControllerContext): Controller {
     const plan = planStatefulSet({
       ...members(),
       revisions,
+      staging: gate && stagingOf(set, gate, kept, revisions.update),
       claim: (name) => claims.cache.get(objectKey({ metadata: { name, namespace } })),
       isTaken: (name) => {
         const holder = pods.cache.get(objectKey({ metadata: { name, namespace } }));
@@ -84,7 +91,8 @@ export function statefulSetController(context: ControllerContext): Controller {
       const observed = { current: current.name, update: update.name, collisions: kept.collisions };
       const status = statefulSetStatus({ ...members(), ...observed });
       explain(set, plan, status);
-      return statusWriter.write(set, status, plan.recheckMs, signal);
+      const hoursMs = gate && status.updatedReplicas !== status.replicas ? gates.hoursRecheckMs(gate) : undefined;
+      return statusWriter.write(set, status, earliest([plan.recheckMs, hoursMs]), signal);
     };
     try {
       await carryOut(set, plan, signal);
@@ -111,10 +119,22 @@ export function statefulSetController(context: ControllerContext): Controller {
     return carryOutClaims(client, { resource: statefulSetResource, object: set }, claimed, taken, signal);
   }
 
-  function keepRevisions(set: StatefulSet, signal: AbortSignal): Promise<KeptRevisions> {
+  function stagingOf(set: StatefulSet, gate: TimedGate, { owned }: KeptRevisions, update: Revision): Staging {
+    const versions = new Map(owned.map(({ metadata }) => [metadata.name, metadata.labels?.[revisionHashLabel]]));
+    return inStages(set, {
+      ...{ gate, update },
+      revisionOf: (version) => (version === versions.get(update.name) ? update : revisionKeeper.find(set, version)),
+      versionOf: ({ metadata }) => versions.get(metadata.labels?.[revisionLabel] ?? "") ?? "",
+      nodeOf: ({ spec }) => nodes.cache.get(objectKey({ metadata: { name: spec.nodeName ?? "" } })),
+    });
+  }
+
+  function keepRevisions(set: StatefulSet, gate: TimedGate | undefined, signal: AbortSignal): Promise<KeptRevisions> {
     const inUse = new Set(podsOf(set).map(({ metadata }) => metadata.labels?.[revisionLabel]));
     inUse.add(set.status.currentRevision);
-    return revisionKeeper.keep(set, templateHash(set), ({ metadata }) => inUse.has(metadata.name), signal);
+    const isNeeded = ({ metadata: { name, labels } }: ApiObject) =>
+      inUse.has(name) || gate?.versions.has(labels?.[revisionHashLabel] ?? "") === true;
+    return revisionKeeper.keep(set, templateHash(set), isNeeded, signal);
   }
 
   async function carryOut(set: StatefulSet, plan: StatefulSetPlan, signal: AbortSignal): Promise<void> {
@@ -166,6 +186,7 @@ export function statefulSetController(context: ControllerContext): Controller {
     adopts: (set, orphan) => ordinalOf(set, orphan) !== undefined,
     gatherMs,
     watches: [
+      ...gates.watches(statefulSetResource.kind, sets),
       watch(claims, ({ type, object }) => (type === "deleted" ? setsOfClaim(object) : [])),
       watch(nodes, (change) => {
         const states = versionsOf(change).map(isNodeReady);

@@ -6,6 +6,7 @@ import { isTerminating } from "../../api/kinds/pod-state.ts";
 import { scaledValue } from "../../api/meta/int-or-string.ts";
 import { revisionLabel } from "./identity.ts";
 import { blocksOthers, type Member, type Members } from "./members.ts";
+import type { Staging } from "./staging.ts";
 
 /**
  * Whether the update will replace the pod, now or later. `updateRevision` is the name of the current template's
@@ -22,8 +23,13 @@ export function isBelowPartition({ spec }: StatefulSet, ordinal: number, partiti
   return ordinal < (spec.ordinals?.start ?? 0) + partition;
 }
 
+/** Whether the pod is to be replaced as soon as the limits allow. */
+export function isDue(set: StatefulSet, staging: Staging, member: Member): boolean {
+  return isOutdated(set, staging.revisionOf(member.ordinal, member.pod).name, member) && staging.mayReplace(member.pod);
+}
+
 /** The pods to delete. At most `maxUnavailable` pods are unavailable because of the update. */
-export function planRollout(set: StatefulSet, updateRevision: string, members: Members): readonly Pod[] {
+export function planRollout(set: StatefulSet, staging: Staging, members: Members): readonly Pod[] {
   const { byOrdinal, wanted } = members;
   const present = wanted.flatMap((ordinal) => byOrdinal.get(ordinal) ?? []);
   const missing = wanted.length - present.length;
@@ -31,7 +37,7 @@ export function planRollout(set: StatefulSet, updateRevision: string, members: M
   const replace: Pod[] = [];
   for (const member of present.toReversed()) {
     // The deletion of a pod on an absent board could not finish until the board returns.
-    if (!isOutdated(set, updateRevision, member) || isTerminating(member.pod) || member.isAway) continue;
+    if (!isDue(set, staging, member) || isTerminating(member.pod) || member.isAway) continue;
     // The pod is already unavailable.
     if (blocksOthers(member)) replace.push(member.pod);
     else if (budget > 0) {

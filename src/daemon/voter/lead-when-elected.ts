@@ -21,10 +21,12 @@ import type { MetricRegistry } from "../../lib/metrics.ts";
 import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
 import { acmeAuthority } from "../../platform/ingress/acme-authority.ts";
 import { certificateFault } from "../../platform/ingress/certificates.ts";
+import type { BoardStreams } from "../../protocol/board-stream.ts";
 import type { ReplicatedStore } from "../../replication/ports.ts";
 import { schedulerController } from "../../scheduler/scheduler.ts";
 import type { Board } from "../board/board.ts";
 import { clientSigner, handOverFleetKey, recordOwnKey } from "./fleet-key.ts";
+import { lastLines } from "./last-lines.ts";
 import { lookUpImage } from "./look-up-image.ts";
 
 export interface LeaderOptions {
@@ -32,6 +34,7 @@ export interface LeaderOptions {
   readonly store: ReplicatedStore;
   readonly keyring: Keyring;
   readonly apiServer: ApiServer;
+  readonly boardStreams: BoardStreams;
   readonly presence: FleetPresence;
   readonly metrics: MetricRegistry;
   readonly fail: (error: unknown) => void;
@@ -91,6 +94,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
       serviceRange: serviceRangeOf(board.identity.serviceCidr),
       caPem: board.credentials.current.caPem,
       apiServers: apiServersOf(options, signal),
+      lastLines: (pod, container, ended) => lastLines(options.boardStreams, pod, container, ended),
       timeMs: () => board.time.scheduleMs,
       certificateFault: ({ data = {} }, hosts) => certificateFault(data, hosts, context.clock.nowMs()),
       certificateAuthority: acmeAuthority({ ...environment, directory: "/run/bramble/acme" }),

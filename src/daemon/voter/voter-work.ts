@@ -76,7 +76,16 @@ export function startVoterWork(
     signal,
   );
   void removed.follow({ reader: store.reader, clock, log: log.with({ room: "joining" }) }, signal);
-  const leading = leadWhenElected({ board, store, keyring, apiServer: api.server, presence, metrics, fail });
+  const leading = leadWhenElected({
+    board,
+    store,
+    keyring,
+    apiServer: api.server,
+    boardStreams: api.boardStreams,
+    presence,
+    metrics,
+    fail,
+  });
   opened.defer(() => leading.stop());
   serveDestinationsWhenElected(board, published, { store, informers, apiServer: api.server, fail }, signal);
   return {

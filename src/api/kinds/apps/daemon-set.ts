@@ -6,6 +6,7 @@ import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, labelsText, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { rolloutWait } from "../../rules/daemon-set/boards-reached.ts";
+import { flagWarnings, undoneWarnings } from "../../rules/rollout/annotations.ts";
 import { type Cause, invalid, required } from "../../validation/cause.ts";
 import { immutable } from "../../validation/object-meta.ts";
 import { isZeroShare, validateNonnegative, validateShare } from "../../validation/share.ts";
@@ -89,10 +90,8 @@ export const daemonSetResource: Resource<DaemonSet> = defineResource<DaemonSet>(
     numberReady: 0,
   }),
   // `kubectl rollout status` shows figures alone, and these beside them.
-  readWarnings({ status }) {
-    const wait = rolloutWait(status.conditions);
-    return wait === undefined ? [] : [wait];
-  },
+  readWarnings: (set) => [...undoneWarnings(set), rolloutWait(set.status.conditions) ?? []].flat(),
+  warnings: flagWarnings,
   validate: validateDaemonSet,
   validateUpdate: validateDaemonSetUpdate,
 });

@@ -8,6 +8,7 @@ import { time } from "../../meta/time.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
+import { flagWarnings, undoneWarnings } from "../../rules/rollout/annotations.ts";
 import { type Cause, forbidden, invalid } from "../../validation/cause.ts";
 import { immutable } from "../../validation/object-meta.ts";
 import { isZeroShare, validateNonnegative, validateShare, validateSurplus } from "../../validation/share.ts";
@@ -105,7 +106,8 @@ export const deploymentResource: Resource<Deployment> = defineResource<Deploymen
   initialStatus: () => ({}),
   validate: validateDeployment,
   validateSubmitted: ({ status }) => validateReplicaCounts(status),
-  warnings: hostnameWarnings,
+  warnings: (deployment) => [...hostnameWarnings(deployment), ...flagWarnings(deployment)],
+  readWarnings: undoneWarnings,
   validateUpdate: validateDeploymentUpdate,
 });
 

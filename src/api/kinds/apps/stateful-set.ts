@@ -7,6 +7,7 @@ import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { unreachedBoardsText } from "../../rules/daemon-set/boards-reached.ts";
+import { flagWarnings, undoneWarnings } from "../../rules/rollout/annotations.ts";
 import { type Cause, forbidden, invalid } from "../../validation/cause.ts";
 import { validateEach, validateText } from "../../validation/checks.ts";
 import { dnsLabel, dnsSubdomain } from "../../validation/names.ts";
@@ -73,10 +74,8 @@ export const statefulSetResource: Resource<StatefulSet> = defineResource<Statefu
   scale: workloadScale<StatefulSet>(),
   desired: ({ spec }) => spec,
   // `kubectl rollout status` waits for all pods, but does not show that a node is away.
-  readWarnings({ status }) {
-    const unreached = unreachedBoardsText(status.conditions);
-    return unreached === undefined ? [] : [unreached];
-  },
+  readWarnings: (set) => [...undoneWarnings(set), unreachedBoardsText(set.status.conditions) ?? []].flat(),
+  warnings: flagWarnings,
   initialStatus: () => ({ replicas: 0, availableReplicas: 0 }),
   validate: validateStatefulSet,
   validateSubmitted: validateSubmittedSet,

@@ -8,6 +8,7 @@ import { time } from "../../meta/time.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
 import { age, ageColumn, nameColumn, orNone } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
+import { isTimeZone } from "../../rules/cron-job/time-zone.ts";
 import { type Cause, invalid, tolerated } from "../../validation/cause.ts";
 import { validateText } from "../../validation/checks.ts";
 import { validateLabelsAndAnnotations } from "../../validation/object-meta.ts";
@@ -146,15 +147,6 @@ function validateCronJob({ metadata, spec }: CronJob): Cause[] {
 /** Kubernetes looks for a file of that name, and the parts of such names begin with capitals. */
 function zoneSpelling(name: string): string | undefined {
   return /(^|\/)[a-z]/.test(name) ? "must be written as in the time zone database, such as Europe/Berlin" : undefined;
-}
-
-function isTimeZone(name: string): boolean {
-  if (name === "" || name.toLowerCase() === "local") return false;
-  try {
-    return new Intl.DateTimeFormat("en", { timeZone: name }) !== undefined;
-  } catch {
-    return false;
-  }
 }
 
 const olderCronJobSchema = define(

@@ -14,6 +14,15 @@ export function runtimeTimeZone(name: string): TimeZone {
   return (atMs) => zoneOffsetMs(name, atMs);
 }
 
+export function isTimeZone(name: string): boolean {
+  if (name === "" || name.toLowerCase() === "local") return false;
+  try {
+    return formatOf(name) !== undefined;
+  } catch {
+    return false;
+  }
+}
+
 function zoneOffsetMs(timeZone: string, atMs: number): number {
   if (timeZone === "UTC") return 0;
   const parts = new Map(

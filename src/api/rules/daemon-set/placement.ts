@@ -1,6 +1,8 @@
 /** Decides whether a node runs a DaemonSet's pod. */
+import { sameJson } from "../../../lib/same-json.ts";
 import type { DaemonSet } from "../../kinds/apps/daemon-set.ts";
 import type { Node } from "../../kinds/node.ts";
+import { isNodeReady } from "../../kinds/node.ts";
 import { notReadyTaint, unreachableTaint } from "../scheduling/board-taints.ts";
 import { matchesNodeSelectorAndAffinity } from "../scheduling/node-affinity.ts";
 import { toleratesTaints } from "../scheduling/taints.ts";
@@ -23,4 +25,13 @@ export function placementOn(set: DaemonSet, node: Node): Placement {
   const tolerations = daemonPodTolerations(set);
   if (!toleratesTaints(tolerations, taints, ["NoExecute"])) return "evict";
   return toleratesTaints(tolerations, taints, ["NoSchedule"]) ? "run" : "keep";
+}
+
+/** Whether this change of a Node can change which pods it should run, or whether it can be reached. */
+export function affectsPlacement(old: Node, node: Node): boolean {
+  return !(
+    sameJson(old.metadata.labels, node.metadata.labels) &&
+    sameJson(old.spec.taints, node.spec.taints) &&
+    isNodeReady(old) === isNodeReady(node)
+  );
 }

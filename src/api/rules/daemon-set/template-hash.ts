@@ -2,8 +2,13 @@ import { canonicalJson } from "../../../lib/canonical-json.ts";
 import { hashName } from "../../../lib/hash-name.ts";
 import { withPodDefaults } from "../../kinds/pod-defaults.ts";
 import type { PodTemplateSpec } from "../../kinds/pod-template.ts";
+import type { ApiObject } from "../../meta/object-meta.ts";
 
 export const hashLabel = "controller-revision-hash";
+
+export function versionOfPod({ metadata }: Pick<ApiObject, "metadata">): string {
+  return metadata.labels?.[hashLabel] ?? "";
+}
 
 /**
  * Names the template as a label's value: pods with this hash were made from it. A template that writes out defaults of

@@ -11,7 +11,7 @@ export interface ImageUse {
   readonly policy: string;
 }
 
-export function imageUsesOf(pod: Pod): readonly ImageUse[] {
+export function imageUsesOf(pod: Pick<Pod, "spec">): readonly ImageUse[] {
   const ofVolumes = (pod.spec.volumes ?? []).flatMap(({ image }) =>
     image === undefined ? [] : [{ image: image.reference, imagePullPolicy: image.pullPolicy }],
   );

@@ -1,8 +1,44 @@
 /** The annotations by which a workload asks for a careful rollout, and those that the fleet sets for it. */
+import { oneLine } from "../../../lib/one-line.ts";
+import type { ApiObject } from "../../meta/object-meta.ts";
 
 /** The name of a RolloutPolicy. */
-export const policyAnnotation = "bramble.io/rollout-policy";
+const policyAnnotation = "bramble.io/rollout-policy";
 /** `"true"`: a version that fails is undone. */
 export const autoRollbackAnnotation = "bramble.io/auto-rollback";
 /** Set by the fleet when it has put the last good template back: which version failed, and why. */
 export const undoneAnnotation = "bramble.io/undone";
+/** `"true"`: no further pod is replaced. A Deployment has `spec.paused` for this. */
+export const pausedAnnotation = "bramble.io/rollout-paused";
+/** A person's consent to a stage: the `status.approval` of the workload's RolloutState. */
+export const approvedAnnotation = "bramble.io/rollout-approved";
+/** On the ControllerRevision or ReplicaSet of a version that was undone: where and why it failed, then its log. */
+export const failureAnnotation = "bramble.io/failure";
+
+/** Reads an annotation that is `"true"` or `"false"`, in any case. Undefined for other texts. */
+export function flagOf({ metadata }: Pick<ApiObject, "metadata">, key: string): boolean | undefined {
+  const text = (metadata.annotations?.[key] ?? "").trim().toLowerCase();
+  return text === "true" || (text === "false" || text === "" ? false : undefined);
+}
+
+export function policyNameOf({ metadata }: Pick<ApiObject, "metadata">): string | undefined {
+  return metadata.annotations?.[policyAnnotation]?.trim() || undefined;
+}
+
+/** Whether the fleet keeps a RolloutState for this workload. */
+export function wantsRollout(workload: Pick<ApiObject, "metadata">): boolean {
+  const flags = [autoRollbackAnnotation, pausedAnnotation];
+  return policyNameOf(workload) !== undefined || flags.some((key) => flagOf(workload, key) === true);
+}
+
+export function flagWarnings(workload: Pick<ApiObject, "metadata">): readonly string[] {
+  return [autoRollbackAnnotation, pausedAnnotation]
+    .filter((key) => flagOf(workload, key) === undefined)
+    .map((key) => `metadata.annotations[${key}]: has no effect, because it is neither "true" nor "false"`);
+}
+
+/** For `kubectl rollout status`, which would report the success of the version that the workload returned to. */
+export function undoneWarnings({ metadata }: Pick<ApiObject, "metadata">): readonly string[] {
+  const text = metadata.annotations?.[undoneAnnotation];
+  return text ? [oneLine(text, 300)] : [];
+}

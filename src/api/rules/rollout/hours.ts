@@ -22,6 +22,7 @@ const form = "must be days, times or both, such as 02:00-05:00, Sat,Sun or Mon-F
 
 /** The window, or what is wrong with its text. */
 export function parseWindow(text: string): Window | string {
+  if (text.length > 100) return form;
   const tight = text
     .toLowerCase()
     .replace(/\s+/g, " ")

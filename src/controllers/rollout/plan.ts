@@ -1,0 +1,192 @@
+/**
+ * Decides how far a workload's current version may go, and whether it has failed. The workloads' own controllers replace
+ * the pods, within what the resulting state allows. Pure: the same snapshot always yields the same plan.
+ */
+import type { RolloutStage } from "../../api/kinds/bramble/rollout-policy.ts";
+import type { RolloutFailure, RolloutStatus, StageStatus } from "../../api/kinds/bramble/rollout-state.ts";
+import { failureText } from "../../api/rules/rollout/failure-text.ts";
+import { wentBackReason } from "../../api/rules/rollout/trial.ts";
+import { oneLine } from "../../lib/one-line.ts";
+import { earliest } from "../earliest.ts";
+import { type Cause, failureOf, type Member, obstacleOf } from "./member.ts";
+import type { Times } from "./member-times.ts";
+import { bears, hostsIn, membersOf, progressOf, replicasOf, waitSecondsOf } from "./stages.ts";
+import { oneStage, type Terms } from "./terms.ts";
+import { leftOut, noProof, pendingWait, placesOf, type Wait, waits } from "./waits.ts";
+import type { Layout } from "./workload.ts";
+
+export interface RolloutSnapshot {
+  /** Its `version` is the workload's current one. */
+  readonly status: RolloutStatus;
+  readonly revision: number | undefined;
+  readonly terms: Terms;
+  readonly members: readonly Member[];
+  readonly times: ReadonlyMap<string, Times>;
+  readonly layout: Layout;
+  /** Why the member's old pod must not be replaced at this hour. */
+  closedFor(member: Member): string | undefined;
+}
+
+export interface RolloutPlan {
+  readonly status: RolloutStatus;
+  /** The failures in `status` that are new, each with the container whose log belongs to it. */
+  readonly found: readonly Found[];
+  readonly recheckMs: number | undefined;
+}
+
+export interface Found {
+  readonly failure: RolloutFailure;
+  readonly member: Member;
+  readonly container: string | undefined;
+}
+
+const causeLengthMax = 400;
+
+export function planRollout(snapshot: RolloutSnapshot): RolloutPlan {
+  const { status } = snapshot;
+  if (status.version === status.good) return afterwards(snapshot);
+  // A first version gets another chance for as long as it stays: what it needs may come later.
+  if (status.good === undefined) return onTrial({ ...snapshot, terms: { ...snapshot.terms, stages: oneStage } });
+  return status.phase === "Stopped" ? { status, found: [], recheckMs: undefined } : onTrial(snapshot);
+}
+
+/** A board may tell of a failure days later. It keeps the version that it went back to, and the others theirs. */
+function afterwards(snapshot: RolloutSnapshot): RolloutPlan {
+  const { status } = snapshot;
+  const late = snapshot.members.filter(({ pod }) => pod?.status.reason === wentBackReason);
+  const found = newFailures({ ...snapshot, members: late }, () => status.earlier);
+  const failures = [...(status.failures ?? []), ...found.map(({ failure }) => failure)];
+  return { status: { ...status, failures }, found, recheckMs: undefined };
+}
+
+function onTrial(snapshot: RolloutSnapshot): RolloutPlan {
+  const { status, terms, members, times } = snapshot;
+  const { version, good, attempt, earlier, abandoned } = status;
+  const failing = new Set(members.filter((member) => causeOf(member, snapshot)).map(({ name }) => name));
+  const known = (status.failures ?? []).filter(({ member }) => good !== undefined || failing.has(member));
+  const found = newFailures(snapshot, (member) => fallbackOf(status, member));
+  const failures = [...known, ...found.map(({ failure }) => failure)];
+  const own = failures.filter((failure) => failure.version === version);
+  const walk = walkStages(snapshot, new Set(own.map(({ member }) => member)));
+  const base = { version, attempt, good, earlier, abandoned, failures, stages: walk.stages };
+  if (walk.type === "passed") {
+    const complete = { ...base, phase: "Complete", good: version, earlier: good, stages: undefined } as const;
+    return { status: { ...complete, failures: own }, found, recheckMs: undefined };
+  }
+  const deadlineMs = terms.deadlineSeconds * 1000;
+  const late = members.filter((member) => !failing.has(member.name) && obstacleOf(member, version));
+  const deadlinesMs = late.map(({ name }) => deadlineMs - (times.get(name)?.lateMs ?? 0)).filter((ms) => ms > 0);
+  if (walk.type === "waits")
+    return {
+      status: { ...base, phase: "Progressing", ...walk.wait },
+      found,
+      recheckMs: earliest([walk.recheckMs, ...deadlinesMs]),
+    };
+  // Without going back, the failed pods stay for inspection.
+  if (!terms.goesBack) for (const { failure } of found) failure.returnsTo = undefined;
+  const [first = own[0]] = own.filter(({ member }) => walk.failed.has(member));
+  const message = first && failureText(first, own.length - 1);
+  return { status: { ...base, phase: "Stopped", message, needsAttention: true }, found, recheckMs: undefined };
+}
+
+/** The good version, unless that has failed for this member. */
+export function fallbackOf({ good, failures = [] }: RolloutStatus, member: string): string | undefined {
+  return failures.find((failure) => failure.member === member && failure.version === good)?.returnsTo ?? good;
+}
+
+function causeOf(member: Member, { status, terms, times }: RolloutSnapshot): Cause | undefined {
+  const failure = failureOf(member);
+  if (failure !== undefined || (times.get(member.name)?.lateMs ?? 0) < terms.deadlineSeconds * 1000) return failure;
+  const obstacle = obstacleOf(member, status.version);
+  return obstacle && { ...obstacle, words: `not Ready after ${terms.deadlineSeconds} s: ${obstacle.words}` };
+}
+
+function newFailures(snapshot: RolloutSnapshot, returnsTo: (member: string) => string | undefined): readonly Found[] {
+  const { status, revision } = snapshot;
+  const { version, failures = [] } = status;
+  const known = new Set(failures.filter((failure) => failure.version === version).map(({ member }) => member));
+  return snapshot.members.flatMap((member) => {
+    const cause = known.has(member.name) ? undefined : causeOf(member, snapshot);
+    if (cause === undefined) return [];
+    const failure = {
+      ...{ version, revision, member: member.name, node: member.node?.metadata.name },
+      ...{ cause: oneLine(cause.words, causeLengthMax), log: cause.log, returnsTo: returnsTo(member.name) },
+    };
+    return { failure, member, container: cause.container };
+  });
+}
+
+type Walk = { readonly stages: StageStatus[] } & (
+  | { readonly type: "passed" }
+  | { readonly type: "failed"; readonly failed: ReadonlySet<string> }
+  | { readonly type: "waits"; readonly wait: Wait; readonly recheckMs?: number | undefined }
+);
+
+/** Goes through the stages up to the first that has not passed. */
+function walkStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>): Walk {
+  const { status, terms, members, times, layout } = snapshot;
+  const begun = new Map(status.stages?.map((stage) => [stage.name, stage]));
+  const isFirstVersion = status.good === undefined;
+  if (terms.missingPolicy !== undefined && !isFirstVersion)
+    return { type: "waits", stages: status.stages ?? [], wait: waits.policy(terms.missingPolicy) };
+  const stages: StageStatus[] = [];
+  let free = members;
+  let hasProof = false;
+  for (const stage of terms.stages) {
+    const { name, nodeSelector } = stage;
+    const before = begun.get(name);
+    const hasPassed = before?.passed === true;
+    const choice = { free, total: members.length, chosen: new Set(before?.members), hasPassed };
+    const own = layout.type === "replicas" ? replicasOf(stage, choice, layout.hosts) : membersOf(stage, choice);
+    if (own.length === 0 && members.length > 0) {
+      const away = layout.type === "replicas" ? hostsIn(stage, layout.hosts) : [];
+      if (!hasProof && away.length > 0)
+        return {
+          type: "waits",
+          stages,
+          wait: noProof(
+            name,
+            away.map(({ metadata }) => metadata.name),
+          ),
+        };
+      if (hasProof || layout.type !== "boards") continue;
+    }
+    const wait = before === undefined && !isFirstVersion ? entryWait(stage, snapshot) : undefined;
+    if (wait !== undefined) return { type: "waits", stages, wait };
+    const taken = new Set(own.map((member) => member.name));
+    free = free.filter((member) => !taken.has(member.name));
+    const entry = { name, members: [...taken], ...(layout.type === "replicas" && { nodeSelector }) };
+    const working = own.filter((member) => !failed.has(member.name));
+    if (!bears(stage, own.length - working.length, own.length))
+      return { type: "failed", stages: [...stages, entry], failed: taken };
+    if (!hasPassed || free.length === 0) {
+      // The last stage is watched until the deadline: a version that has passed it is no longer undone.
+      const seconds =
+        free.length > 0
+          ? waitSecondsOf(stage)
+          : terms.goesBack
+            ? Math.max(terms.deadlineSeconds, stage.waitSeconds ?? 0)
+            : 0;
+      const progress = progressOf({
+        members: working,
+        times,
+        steadyMs: seconds * 1000,
+        deadlineMs: terms.deadlineSeconds * 1000,
+      });
+      const unmet =
+        pendingWait(name, progress, seconds, snapshot) ??
+        (hasProof || progress.proved > 0 ? undefined : noProof(name, placesOf(working.filter(({ isAway }) => isAway))));
+      if (unmet !== undefined)
+        return { type: "waits", stages: [...stages, entry], wait: unmet, recheckMs: progress.recheckMs };
+    }
+    stages.push({ ...entry, passed: true });
+    hasProof = true;
+  }
+  return free.length === 0 ? { type: "passed", stages } : { type: "waits", stages, wait: leftOut(free) };
+}
+
+function entryWait({ name, approval }: RolloutStage, { status, terms }: RolloutSnapshot): Wait | undefined {
+  if (terms.isPaused) return waits.paused;
+  const token = `${status.version}.${status.attempt}/${name}`;
+  return approval === true && terms.approved !== token ? waits.approval(name, token) : undefined;
+}
