@@ -1,4 +1,5 @@
 /** The scheduler and the controllers of a voter that is measured. Its boards exist as Nodes only. */
+import { hash } from "node:crypto";
 import type { ApiServer } from "../../src/apiserver/api-server.ts";
 import { ApiClient } from "../../src/client/api-client.ts";
 import type { Environment } from "../../src/client/controller.ts";
@@ -32,6 +33,7 @@ export class LeaderWork {
       caPem: this.#caPem,
       apiServers: { current: () => ({ addresses: ["127.0.0.1"], port: 6443 }), onChange: () => {} },
       timeMs: () => this.#environment.clock.nowMs(),
+      sha256: (text: string) => hash("sha256", text),
       certificateFault: () => undefined,
       certificateAuthority: new SimulatedAuthority(),
     });

@@ -17,6 +17,15 @@ const ownLabels = new Set([
   "topology.kubernetes.io/region",
   "topology.kubernetes.io/zone",
 ]);
+/** The labels in which every board describes itself. */
+export const reportedLabels: ReadonlySet<string> = new Set([
+  "beta.kubernetes.io/arch",
+  "beta.kubernetes.io/os",
+  "bramble.io/board-model",
+  "kubernetes.io/arch",
+  "kubernetes.io/hostname",
+  "kubernetes.io/os",
+]);
 const ownDomains = ["kubelet.kubernetes.io", "node.kubernetes.io"];
 const protectedDomains = ["kubernetes.io", "k8s.io"];
 

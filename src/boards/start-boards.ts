@@ -91,7 +91,8 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   const cachedPod = (namespace: string, name: string) => pods.cache.get(`${namespace}/${name}`);
   const cachedNodes = () => source.nodeInformer.cache.values();
   const pinner = new ImagePinner({ lookUpImage: noRegistry, ...options });
-  const desk = new ReportReceiver({ client, links, cachedPod, cachedNodes, clock, random, log });
+  const selectsSecretsBy = (label: string) => source.values.selectsSecretsBy(label);
+  const desk = new ReportReceiver({ client, links, cachedPod, cachedNodes, selectsSecretsBy, clock, random, log });
 
   links.onMessage((board, kind, payload) => {
     if (signal.aborted) return;

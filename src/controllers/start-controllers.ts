@@ -39,6 +39,8 @@ import { statefulSetController } from "./stateful-set/reconcile.ts";
 import { taintEvictionController } from "./taint-eviction/reconcile.ts";
 import { tokenSecretController } from "./token-secret/reconcile.ts";
 import { ttlAfterFinishedController } from "./ttl-after-finished/reconcile.ts";
+import { valuesRestartController } from "./values-restart/reconcile.ts";
+import { variantController } from "./variant/reconcile.ts";
 import { claimsController } from "./volumes/claims-reconcile.ts";
 import { ephemeralClaimsController } from "./volumes/ephemeral-reconcile.ts";
 import { volumesController } from "./volumes/volumes-reconcile.ts";
@@ -62,6 +64,8 @@ export interface FleetFacts {
   readonly timeZones?: TimeZones;
   /** Why browsers do not trust a Secret's certificate for these hosts; undefined if they may. */
   readonly certificateFault: (secret: Secret, hosts: readonly string[]) => string | undefined;
+  /** In hex digits. */
+  readonly sha256: (text: string) => string;
   /** Orders the certificates of Ingresses. */
   readonly certificateAuthority: CertificateAuthority;
 }
@@ -109,6 +113,8 @@ export function makeControllers(context: ControllerContext, facts: FleetFacts): 
     volumesController(context),
     loadedImageController(context),
     imagePinController(context),
+    variantController(context),
+    valuesRestartController(context, facts.sha256),
   ];
 }
 

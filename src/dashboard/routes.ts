@@ -16,7 +16,7 @@ export type Route =
   | { readonly view: "services" }
   | { readonly view: "ingresses" }
   | { readonly view: "configs"; readonly resource: ConfigKind }
-  | { readonly view: "config"; readonly resource: ConfigKind; readonly namespace: string; readonly name: string }
+  | ({ readonly view: "config"; readonly board?: string } & ConfigPlace)
   | { readonly view: "devices" }
   | { readonly view: "storage" }
   | { readonly view: "attention" }
@@ -28,6 +28,10 @@ export interface ObjectPlace {
   readonly namespace: string;
   readonly resource: string;
   readonly name: string;
+}
+
+export interface ConfigPlace extends ObjectPlace {
+  readonly resource: ConfigKind;
 }
 
 /** `#/pods/default/hello-x/log` */
@@ -46,7 +50,7 @@ function pathOf(route: Route): readonly string[] {
     case "configs":
       return [route.resource];
     case "config":
-      return [route.resource, route.namespace, route.name];
+      return [route.resource, route.namespace, route.name, ...(route.board === undefined ? [] : [route.board])];
     case "apply": {
       const { edited } = route;
       return edited === undefined ? ["apply"] : ["apply", edited.namespace, edited.resource, edited.name];
@@ -85,7 +89,7 @@ export function routeOf(hash: string): Route {
     case "configmaps":
     case "secrets":
       return second && third
-        ? { view: "config", resource: first, namespace: second, name: third }
+        ? { view: "config", resource: first, namespace: second, name: third, ...(fourth && { board: fourth }) }
         : { view: "configs", resource: first };
     case "apply":
       return second && third && fourth

@@ -9,6 +9,7 @@ const sessions = [
   "reach-an-application.md",
   "serve-web-sites.md",
   "restrict-traffic.md",
+  "values-for-each-board.md",
   "keep-data.md",
   "coming-from-k3s.md",
   "run-a-database.md",

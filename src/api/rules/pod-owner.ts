@@ -11,6 +11,8 @@ export interface PodOwner {
 
 const plurals: ReadonlyMap<string, string> = new Map([
   ["DaemonSet", "daemonsets"],
+  // Of a pod that serves until its replacement is available: see `controllers/values-restart`.
+  ["Deployment", "deployments"],
   ["StatefulSet", "statefulsets"],
   ["Job", "jobs"],
   ["ReplicaSet", "replicasets"],

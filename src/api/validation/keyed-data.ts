@@ -7,7 +7,7 @@ import { immutable } from "./object-meta.ts";
 type Content = Readonly<Record<string, string>> | undefined;
 
 /** Kubernetes' limit; a larger object belongs into a volume. */
-const bytesMax = 1024 * 1024;
+export const contentBytesMax = 1024 * 1024;
 
 export function keyCount(...contents: readonly Content[]): number {
   return contents.reduce((total, content) => total + Object.keys(content ?? {}).length, 0);
@@ -33,7 +33,7 @@ export function validateSize(texts: Content, bytes: Content, path: string): Caus
   let size = 0;
   for (const value of Object.values(texts ?? {})) size += value.length;
   for (const value of Object.values(bytes ?? {})) size += base64ByteLength(value);
-  return size > bytesMax ? [tooLong(path, bytesMax)] : [];
+  return size > contentBytesMax ? [tooLong(path, contentBytesMax)] : [];
 }
 
 /** Content that was declared immutable stays, and stays immutable. */

@@ -22,6 +22,7 @@ import {
 import { checkFleetNames } from "./check-fleet-names.ts";
 import { checkImageSettings } from "./check-image-settings.ts";
 import { checkPolicyTypes } from "./check-policy-types.ts";
+import { checkVariantMarks, guardVariants } from "./check-variants.ts";
 import { claimExpansion } from "./claim-expansion.ts";
 import { classOfIngress } from "./class-of-ingress.ts";
 import { defaultStorageClass } from "./default-storage-class.ts";
@@ -53,11 +54,13 @@ const mutatingSteps: readonly MutatingStep[] = [
   limitDefaults,
   priorityOfPod,
   checkPolicyTypes,
+  checkVariantMarks,
 ];
 
 const validatingSteps: readonly ValidatingStep[] = [
   preventEscalation,
   guardProviderSettings,
+  guardVariants,
   requireSignerRight,
   restrictNode,
   protectNamespaces,

@@ -6,6 +6,7 @@ import { isConfigMap, isService } from "../../api/kinds/kind-guards.ts";
 import { serviceResource } from "../../api/kinds/service.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { fleetNamesMap, readFleetNames } from "../../api/rules/fleet-names.ts";
+import { baseNameOf } from "../../api/rules/values/variant.ts";
 import { clusterDnsName, clusterDnsNamespace } from "../../api/services/cluster-dns.ts";
 import { defaultServiceRange } from "../../api/services/service-range.ts";
 import { forbidden } from "../../api/validation/cause.ts";
@@ -15,7 +16,9 @@ import { ofKind } from "./admission.ts";
 
 function isFleetNames(object: ApiObject): object is ConfigMap {
   const { namespace, name } = object.metadata;
-  return name === fleetNamesMap.name && namespace === fleetNamesMap.namespace && isConfigMap(object);
+  return (
+    (baseNameOf(object) ?? name) === fleetNamesMap.name && namespace === fleetNamesMap.namespace && isConfigMap(object)
+  );
 }
 
 export const checkFleetNames = ofKind(

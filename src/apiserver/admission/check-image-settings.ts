@@ -1,15 +1,21 @@
 /** Refuses mirrors and rates that the boards could not use. */
+
 import { ApiError } from "../../api/api-error.ts";
 import type { ConfigMap } from "../../api/kinds/config-map.ts";
 import { isConfigMap } from "../../api/kinds/kind-guards.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { imageSettingsMap, readImageSettings } from "../../api/rules/images/image-settings.ts";
+import { baseNameOf } from "../../api/rules/values/variant.ts";
 import { forbidden } from "../../api/validation/cause.ts";
 import { ofKind } from "./admission.ts";
 
 function isImageSettings(object: ApiObject): object is ConfigMap {
   const { namespace, name } = object.metadata;
-  return name === imageSettingsMap.name && namespace === imageSettingsMap.namespace && isConfigMap(object);
+  return (
+    (baseNameOf(object) ?? name) === imageSettingsMap.name &&
+    namespace === imageSettingsMap.namespace &&
+    isConfigMap(object)
+  );
 }
 
 export const checkImageSettings = ofKind(isImageSettings, (_, { resource, name }, { data, binaryData = {} }) => {

@@ -27,6 +27,7 @@ export interface ItemContext {
   /** The pod as this voter last saw it, which saves a read if nothing has changed. */
   readonly cachedPod: (namespace: string, name: string) => Pod | undefined;
   readonly cachedNodes: () => Iterable<Node>;
+  readonly selectsSecretsBy: (label: string) => boolean;
   readonly nowMs: number;
   readonly signal: AbortSignal;
 }
@@ -57,7 +58,7 @@ export async function applyItem(context: ItemContext, item: ReportItem): Promise
 }
 
 async function applyNode(
-  { client, board, signal }: ItemContext,
+  { client, board, selectsSecretsBy, signal }: ItemContext,
   {
     node: reported,
     firstLabels,
@@ -66,7 +67,7 @@ async function applyNode(
   },
 ): Promise<Refusal | undefined> {
   const current = await client.find(nodeResource, { name: board }, signal);
-  const decision = planNodeReport(board, reported, current, firstLabels);
+  const decision = planNodeReport(board, reported, current, firstLabels, selectsSecretsBy);
   switch (decision.kind) {
     case "refused":
       return decision;

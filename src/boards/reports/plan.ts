@@ -1,6 +1,6 @@
 /** Decides what to write for each item of a board's report, and which items the board may not report. */
 
-import { isProtectedLabel } from "../../api/board-labels.ts";
+import { isProtectedLabel, reportedLabels } from "../../api/board-labels.ts";
 import { type Event, eventSchema } from "../../api/kinds/event.ts";
 import { boardUidOf, isMirrorPod, mirrorAnnotation } from "../../api/kinds/mirror-pod.ts";
 import { type Node, nodeSchema } from "../../api/kinds/node.ts";
@@ -32,25 +32,30 @@ export type NodeDecision =
 
 /**
  * `firstLabels` are the labels that the board was given when it joined. They are set only when the Node is created.
+ * Reported labels that would attract pods or Secrets are left out.
  */
 export function planNodeReport(
   board: string,
   reported: unknown,
   current: Node | undefined,
   firstLabels: Readonly<Record<string, string>> = {},
+  selectsSecretsBy: (label: string) => boolean = () => false,
 ): NodeDecision {
   const parsed = nodeSchema.safeParse(reported);
   if (!parsed.success) return refused(`invalid node: ${parsed.error.message}`);
   const { metadata, status } = parsed.data;
   if (metadata.name !== board) return refused(`a board cannot report for node "${metadata.name}"`);
+  const mayReport = (label: string) =>
+    reportedLabels.has(label) || !(isProtectedLabel(label) || selectsSecretsBy(label));
+  const ownLabels = Object.fromEntries(Object.entries(metadata.labels ?? {}).filter(([label]) => mayReport(label)));
   if (current === undefined) {
     const { name, annotations } = metadata;
     const allowed = Object.entries(firstLabels).filter(([key]) => !isProtectedLabel(key));
-    const labels = { ...Object.fromEntries(allowed), ...metadata.labels };
+    const labels = { ...Object.fromEntries(allowed), ...ownLabels };
     const own = { name, ...(Object.keys(labels).length > 0 && { labels }), ...(annotations && { annotations }) };
     return { kind: "create", node: { apiVersion: "v1", kind: "Node", metadata: own, spec: {}, status } };
   }
-  const labels = { ...current.metadata.labels, ...metadata.labels };
+  const labels = { ...current.metadata.labels, ...ownLabels };
   const annotations = { ...current.metadata.annotations, ...metadata.annotations };
   const nextMetadata = { ...current.metadata, labels, annotations };
   // Many scripts take the last condition for Ready.

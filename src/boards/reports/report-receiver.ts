@@ -36,6 +36,7 @@ export interface ReportReceiverOptions extends Environment {
   readonly links: Pick<BoardLinks, "send">;
   readonly cachedPod: (namespace: string, name: string) => Pod | undefined;
   readonly cachedNodes: () => Iterable<Node>;
+  readonly selectsSecretsBy: (label: string) => boolean;
 }
 
 export class ReportReceiver {
@@ -92,10 +93,13 @@ export class ReportReceiver {
 
   /** Never throws. A refused item is dropped; other failures are retried until the session ends. */
   async #applyUntilDone(board: string, item: ReportItem, signal: AbortSignal): Promise<void> {
-    const { client, cachedPod, cachedNodes, clock, random, log } = this.#options;
+    const { client, cachedPod, cachedNodes, selectsSecretsBy, clock, random, log } = this.#options;
     for (let attempt = 0; !signal.aborted; attempt += 1) {
       try {
-        const refusal = await applyItem({ client, board, cachedPod, cachedNodes, nowMs: clock.nowMs(), signal }, item);
+        const refusal = await applyItem(
+          { client, board, cachedPod, cachedNodes, selectsSecretsBy, nowMs: clock.nowMs(), signal },
+          item,
+        );
         if (refusal !== undefined) log.warn("report refused", { board, type: item.type, reason: refusal.why });
         return;
       } catch (error) {

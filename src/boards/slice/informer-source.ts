@@ -16,11 +16,13 @@ import { servedIngresses } from "../../api/rules/ingress/ingress-class.ts";
 import { secretsOfIngress } from "../../api/rules/ingress/ingress-routes.ts";
 import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
 import { boardLabel } from "../../api/volume-names.ts";
+import { FleetValues } from "../../client/fleet-values.ts";
 import type { Change, Informer } from "../../client/informer.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { imageSource } from "../images/image-source.ts";
+import { boardValues } from "./board-values.ts";
 import { Peers } from "./peers.ts";
 import { mapsOfAllBoards, type SliceSource } from "./plan.ts";
 import { type FleetVoter, peerNode } from "./reductions.ts";
@@ -38,6 +40,7 @@ const byNamespace = ({ metadata }: ApiObject): readonly string[] => [metadata.na
 
 export interface InformerSource extends SliceSource {
   readonly pods: Informer<Pod>;
+  readonly values: FleetValues;
   readonly nodeInformer: Informer<Node>;
   readonly networkPolicies: Informer<NetworkPolicy>;
 }
@@ -58,6 +61,7 @@ export function informerSource(
     Secret: informers.for(secretResource),
     PersistentVolumeClaim: informers.for(persistentVolumeClaimResource),
   };
+  const values = new FleetValues(informers);
   const ingresses = informers.for(ingressResource);
   const classes = informers.for(ingressClassResource);
   const ingressesBySecret = ingresses.cache.indexBy(secretsOfIngress);
@@ -115,6 +119,8 @@ export function informerSource(
 
   return {
     pods,
+    values,
+    withValues: boardValues(values, touch),
     nodeInformer: nodes,
     networkPolicies: policies,
     node: (name) => nodes.cache.get(name),

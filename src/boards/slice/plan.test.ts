@@ -38,6 +38,7 @@ function worldOf(content: Content): SliceSource {
     volume: (name) => volumes.find((volume) => volume.metadata.name === name),
     volumesOn: (board) => volumes.filter((volume) => volume.metadata.labels?.["bramble.io/board"] === board),
     ingressSecretsFor: () => [],
+    withValues: (_, object) => object,
     voters: () => [{ node: "b1", address: "10.99.0.1:8883" }],
     namespace: (name) => namespaces.find(({ metadata }) => metadata.name === name),
     imagesFor: () => [],

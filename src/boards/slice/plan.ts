@@ -39,6 +39,8 @@ export interface SliceSource {
   volumesOn(board: string): readonly PersistentVolume[];
   /** Secrets with certificates and passwords for the Ingresses that the board serves. */
   ingressSecretsFor(board: string): readonly ApiObject[];
+  /** A ConfigMap or Secret with the board's variants; undefined if the board must not get it. Other objects unchanged. */
+  withValues(board: string, object: SliceObject): SliceObject | undefined;
   voters(): readonly FleetVoter[];
   namespace(name: string): Namespace | undefined;
   policiesIn(namespace: string): readonly NetworkPolicy[];
@@ -57,7 +59,10 @@ export interface Slice {
 
 export function planSlice(board: string, source: SliceSource): Slice {
   const own = new Map<string, SliceObject>();
-  const add = (object: SliceObject) => own.set(sliceKey(object), object);
+  const add = (stored: SliceObject) => {
+    const object = source.withValues(board, stored);
+    if (object !== undefined) own.set(sliceKey(object), object);
+  };
   add(fleetObject(source.voters()));
   const node = source.node(board);
   if (node !== undefined) add(whole(node));

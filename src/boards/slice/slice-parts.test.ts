@@ -60,6 +60,7 @@ describe("a slice that is larger than many brokers take", () => {
       volume: () => undefined,
       volumesOn: () => [],
       ingressSecretsFor: () => [],
+      withValues: (_, object) => object,
       voters: () => [],
       namespace: () => undefined,
       imagesFor: () => [],

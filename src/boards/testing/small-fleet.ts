@@ -1,4 +1,5 @@
 /** A real voter in virtual time. Its connections, its disk and the boards' container engines are simulated. */
+import { hash } from "node:crypto";
 import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import type { Environment } from "../../client/controller.ts";
@@ -83,6 +84,7 @@ export class SmallFleet {
       caPem: "the CA of a fleet under test\n",
       apiServers,
       timeMs: this.timeMs,
+      sha256: (text: string) => hash("sha256", text),
       certificateFault: () => undefined,
       certificateAuthority: new SimulatedAuthority(),
     };

@@ -1,7 +1,9 @@
 /** Registers the commands for the fleet's objects, named as in kubectl. */
+
 import type { Command } from "commander";
 import type { CliActions, CliContext } from "../cli-actions.ts";
 import { fallBackToBoard } from "../local/without-fleet.ts";
+import { addValuesCommands } from "../values/values-commands.ts";
 import { addVolumeCommands } from "../volumes/volume-commands.ts";
 import { addChangingCommands, addRolloutCommands } from "./changing-commands.ts";
 import type { PlaceFlags } from "./object-options.ts";
@@ -17,6 +19,7 @@ export function addObjectCommands(program: Command, actions: CliActions, io: Cli
   addChangingCommands(program, opened);
   addRolloutCommands(program, opened);
   addWorkloadCommands(program, opened);
+  addValuesCommands(program, opened);
   addBoardMaintenanceCommands(program, opened);
   addPodCommands(program, actions, opened, fallBack);
   addVolumeCommands(program, actions, io, opened);

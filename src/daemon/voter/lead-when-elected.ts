@@ -1,5 +1,6 @@
 /** The work of the leader: initial objects, controllers and the scheduler. Its term fences every write. */
 
+import { hash } from "node:crypto";
 import { keptPortsOf } from "../../api/services/kept-ports.ts";
 import { serviceRangeOf } from "../../api/services/service-range.ts";
 import type { ApiServer } from "../../apiserver/api-server.ts";
@@ -92,6 +93,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
       caPem: board.credentials.current.caPem,
       apiServers: apiServersOf(options, signal),
       timeMs: () => board.time.scheduleMs,
+      sha256: (text) => hash("sha256", text),
       certificateFault: ({ data = {} }, hosts) => certificateFault(data, hosts, context.clock.nowMs()),
       certificateAuthority: acmeAuthority({ ...environment, directory: "/run/bramble/acme" }),
     }),

@@ -1,10 +1,10 @@
 /** A voter asks a registry what a tag means, as its own board would for a pull. */
 import { pullCredentials } from "../../agent/pod/pull-credentials.ts";
 import { configMapResource } from "../../api/kinds/config-map.ts";
-import { secretResource } from "../../api/kinds/secret.ts";
 import { splitImageName } from "../../api/rules/images/image-name.ts";
 import { imageSettingsMap, readImageSettings } from "../../api/rules/images/image-settings.ts";
 import type { LookUpImage } from "../../client/image-pinner.ts";
+import { readBoardSecret } from "../../client/read-board-secret.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import { dockerSocketPath } from "../../platform/docker/docker-runtime.ts";
 
@@ -21,7 +21,9 @@ export const lookUpImage: LookUpImage = (pod, image, client, ended) => {
       import("../../images/describe-image.ts"),
     ]);
     const names = (pod.spec.imagePullSecrets ?? []).flatMap(({ name }) => name || []);
-    const secrets = await Promise.all(names.map((name) => client.find(secretResource, { namespace, name }, signal)));
+    const secrets = await Promise.all(
+      names.map((name) => readBoardSecret(client, pod.spec.nodeName, { namespace, name }, signal)),
+    );
     const { settings } = readImageSettings((await client.find(configMapResource, imageSettingsMap, signal))?.data);
     const credentials = (reference: string) =>
       pullCredentials(

@@ -1,8 +1,8 @@
 /** Kinds that have no topics, read from the API while a view shows them. Each function throws `RefusedError`. */
 import { z } from "zod";
 import { ingressUrls, serviceUrls } from "../../api/services/outside-urls.ts";
-import type { ConfigKind, ObjectPlace } from "../routes.ts";
-import { type KubeApi, objectPath, rootOf } from "./kube-api.ts";
+import type { ConfigKind } from "../routes.ts";
+import { type KubeApi, rootOf } from "./kube-api.ts";
 
 /** Undefined for all. */
 type Namespaces = readonly string[] | undefined;
@@ -43,10 +43,6 @@ const ingressSchema = z.object({
   }),
   status,
 });
-const tableSchema = z.object({
-  rows: z.array(z.object({ cells: z.array(z.unknown()), object: z.object({ metadata }) })).nullish(),
-});
-const configSchema = z.object({ data: texts.default({}), binaryData: texts.default({}) });
 
 export interface ListedObject {
   readonly namespace: string;
@@ -135,38 +131,29 @@ export async function listIngresses(api: KubeApi, namespaces: Namespaces): Promi
   });
 }
 
-/** As a Table, so that no value reaches the browser before somebody asks for it. */
 export async function listConfigs(api: KubeApi, resource: ConfigKind, namespaces: Namespaces): Promise<ListedConfig[]> {
+  return (await listRows(api, resource, namespaces, metadata)).map(({ cells: [, second, third], object }) => ({
+    ...listed(object.metadata),
+    ...(resource === "secrets"
+      ? { type: String(second), keys: Number(third) }
+      : { type: undefined, keys: Number(second) }),
+  }));
+}
+
+/** As a Table, so that no value reaches the browser before somebody asks for it. */
+export async function listRows<T>(
+  api: KubeApi,
+  resource: ConfigKind,
+  namespaces: Namespaces,
+  metadataSchema: z.ZodType<T>,
+  query: Readonly<Record<string, string>> = {},
+) {
   const accept = "application/json;as=Table;v=v1;g=meta.k8s.io";
+  const row = z.object({ cells: z.array(z.unknown()), object: z.object({ metadata: metadataSchema }) });
   const replies = await Promise.all(
-    pathsOf(resource, namespaces).map((path) => api.ask({ method: "GET", path, accept })),
+    pathsOf(resource, namespaces).map((path) => api.ask({ method: "GET", path, query, accept })),
   );
-  return replies
-    .flatMap(({ body }) => tableSchema.parse(body).rows ?? [])
-    .map(({ cells: [, second, third], object }) => ({
-      ...listed(object.metadata),
-      ...(resource === "secrets"
-        ? { type: String(second), keys: Number(third) }
-        : { type: undefined, keys: Number(second) }),
-    }));
-}
-
-/** By key. A value that is no text is undefined. */
-export async function readConfig(api: KubeApi, place: ObjectPlace): Promise<ReadonlyMap<string, string | undefined>> {
-  const { data, binaryData } = configSchema.parse((await api.ask({ method: "GET", path: objectPath(place) })).body);
-  const decoded = (values: Record<string, string>) =>
-    Object.entries(values).map(([key, value]) => [key, textOf(value)] as const);
-  return new Map(place.resource === "secrets" ? decoded(data) : [...Object.entries(data), ...decoded(binaryData)]);
-}
-
-function textOf(base64: string): string | undefined {
-  try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(
-      Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0)),
-    );
-  } catch {
-    return undefined;
-  }
+  return replies.flatMap(({ body }) => z.object({ rows: z.array(row).nullish() }).parse(body).rows ?? []);
 }
 
 function pathsOf(resource: string, namespaces: Namespaces): string[] {

@@ -1,6 +1,7 @@
 /** Buttons for actions: they check the user's rights, ask for confirmation, and show the result. */
 import { signal } from "@preact/signals";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { UsageError } from "../../lib/errors.ts";
 import { type Action, RefusedError } from "../link/kube-api.ts";
 import { session } from "../store.ts";
 
@@ -116,7 +117,7 @@ export function useMay(action: Action): boolean | undefined {
 }
 
 export function wordsOf(error: unknown): string {
-  if (error instanceof RefusedError) return error.message;
+  if (error instanceof RefusedError || error instanceof UsageError) return error.message;
   if (error instanceof DOMException && error.name === "TimeoutError")
     return "The voter did not answer in time. Try again.";
   if (error instanceof TypeError) return "The voter is unreachable. Check your connection and try again.";

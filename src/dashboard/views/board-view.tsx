@@ -12,6 +12,7 @@ import { counted, formatAge, formatBytes } from "../state/format-values.ts";
 import { boards, moment, podsByName, session } from "../store.ts";
 import { BoardDrain, isDraining } from "./board-drain.tsx";
 import { Hardware } from "./board-hardware.tsx";
+import { BoardVariants } from "./board-variants.tsx";
 import { Peers } from "./mesh-view.tsx";
 import { PodTable } from "./pods-view.tsx";
 
@@ -74,6 +75,7 @@ export function BoardView({ node }: { readonly node: string }) {
         <h2 id="board-pods">{counted(own.length, "pod")}</h2>
         <PodTable pods={own} label={`Pods on ${node}`} />
       </section>
+      <BoardVariants board={{ name: node, labels: status?.labels }} />
       {board.mesh !== undefined && (
         <section class="card" aria-labelledby="board-mesh">
           <h2 id="board-mesh">Network links</h2>

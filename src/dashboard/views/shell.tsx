@@ -9,7 +9,8 @@ import { AddBoardView } from "./add-board-view.tsx";
 import { ApplyView } from "./apply-view.tsx";
 import { AttentionView } from "./attention-view.tsx";
 import { BoardView } from "./board-view.tsx";
-import { ConfigsView, ConfigView } from "./config-views.tsx";
+import { ConfigView } from "./config-view.tsx";
+import { ConfigsView } from "./config-views.tsx";
 import { ConnectionBanner, ConnectionState } from "./connection.tsx";
 import { DevicesView } from "./devices-view.tsx";
 import { FleetView } from "./fleet-view.tsx";
@@ -81,7 +82,7 @@ function View({ route: { ...at } }: { readonly route: Route }) {
     case "configs":
       return <ConfigsView {...at} />;
     case "config":
-      return <ConfigView key={hrefOf(at)} {...at} />;
+      return <ConfigView key={`${at.resource}/${at.namespace}/${at.name}`} {...at} />;
     case "devices":
       return <DevicesView />;
     case "storage":

@@ -1,8 +1,12 @@
 /** The objects that a board may read: its own pods, and the objects that these use, as this voter has them. */
+import { configMapResource } from "../../../api/kinds/config-map.ts";
 import { isPod, isVolume } from "../../../api/kinds/kind-guards.ts";
+import { nodeResource } from "../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
+import { secretResource } from "../../../api/kinds/secret.ts";
 import { type ReferencedKind, referencesOf } from "../../../api/pod-references.ts";
+import { appliesTo, baseNameOf } from "../../../api/rules/values/variant.ts";
 import { objectKey } from "../../storage/object-key.ts";
 import { type ObjectStore, readCollection } from "../../storage/object-store.ts";
 
@@ -26,12 +30,22 @@ export class BoardObjects {
     return found !== undefined && isPod(found.object) ? found.object : undefined;
   }
 
-  /** Whether a pod of the board names the object. */
+  /** Whether a pod of the board names the object, and it is no variant for other boards. */
   async uses(node: string, kind: ReferencedKind, namespace: string, name: string): Promise<boolean> {
     for (const pod of await this.#podsOf(node, namespace)) {
-      if (referencesOf(pod).some((reference) => reference.kind === kind && reference.name === name)) return true;
+      if (referencesOf(pod).some((reference) => reference.kind === kind && reference.name === name))
+        return !(await this.#isForOthers(node, kind, namespace, name));
     }
     return false;
+  }
+
+  async #isForOthers(node: string, kind: ReferencedKind, namespace: string, name: string): Promise<boolean> {
+    if (kind === "PersistentVolumeClaim") return false;
+    const resource = kind === "Secret" ? secretResource : configMapResource;
+    const found = await this.#objects.get(objectKey(resource, { namespace, name }));
+    if (found === undefined || baseNameOf(found.object) === undefined) return false;
+    const own = await this.#objects.get(objectKey(nodeResource, { name: node }));
+    return !appliesTo(found.object, { name: node, labels: own?.object.metadata.labels });
   }
 
   /** Whether a pod of the board is of the account. */

@@ -1,16 +1,20 @@
-/** Labels and taints that a board may not set on its own Node, because they would attract pods. */
+/** Labels and taints that a board may not set on its own Node, because they would attract pods or Secrets. */
+
 import { ApiError } from "../../../api/api-error.ts";
-import { isProtectedLabel } from "../../../api/board-labels.ts";
+import { isProtectedLabel, reportedLabels } from "../../../api/board-labels.ts";
 import { isNode } from "../../../api/kinds/kind-guards.ts";
 import type { Node } from "../../../api/kinds/node.ts";
+import { secretResource } from "../../../api/kinds/secret.ts";
+import { selectedLabels } from "../../../api/rules/values/variant.ts";
 import { sameJson } from "../../../lib/same-json.ts";
-import type { AdmissionRequest, ValidatingStep } from "../../admission/admission.ts";
+import type { AdmissionContext, AdmissionRequest, ValidatingStep } from "../../admission/admission.ts";
 import { nodeOf } from "../../authentication/well-known-groups.ts";
+import { readCollection } from "../../storage/object-store.ts";
 
 type NodeRequest = Parameters<ValidatingStep>[1];
 
 /** Throws `ApiError` (403). */
-export const restrictNode: ValidatingStep = (_context, request) => {
+export const restrictNode: ValidatingStep = (context, request) => {
   const node = nodeOf(request.identity);
   const { resource, object } = request;
   if (node === undefined || resource.group !== "") return undefined;
@@ -23,8 +27,23 @@ export const restrictNode: ValidatingStep = (_context, request) => {
   const { name } = object.metadata;
   if (name !== node) throw refusal(request, `node "${node}" is not allowed to modify node "${name}"`);
   checkOwnNode(request, node, object);
-  return undefined;
+  const changed = changedLabels(object.metadata.labels ?? {}, request.oldObject?.metadata.labels ?? {});
+  const chosen = changed.filter((label) => !reportedLabels.has(label));
+  return chosen.length === 0 ? undefined : checkSecretLabels(context, request, node, chosen);
 };
+
+async function checkSecretLabels(
+  { fleet }: AdmissionContext,
+  request: NodeRequest,
+  node: string,
+  changed: readonly string[],
+): Promise<undefined> {
+  const secrets = await readCollection(fleet, secretResource, undefined);
+  const selected = new Set(secrets.flatMap(({ object }) => selectedLabels(object)));
+  const labels = changed.filter((label) => selected.has(label));
+  if (labels.length === 0) return undefined;
+  throw refusal(request, `is not allowed to modify labels that select variants of Secrets: ${labels.join(", ")}`, node);
+}
 
 /** Labels select pods for Services and policies: a status report must not change them. */
 function checkPod(request: NodeRequest, node: string): void {

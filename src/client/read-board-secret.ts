@@ -1,0 +1,27 @@
+/** One Secret as a board gets it, for code that has no informers. */
+import { nodeResource } from "../api/kinds/node.ts";
+import { type Secret, secretResource } from "../api/kinds/secret.ts";
+import { contentOf, resolveValues } from "../api/rules/values/resolve.ts";
+import { boardOf, variantOfLabel } from "../api/rules/values/variant.ts";
+import { labelValue } from "../api/validation/names.ts";
+import type { ApiClient } from "./api-client.ts";
+
+/** Without a board, the Secret as it is stored. */
+export async function readBoardSecret(
+  client: ApiClient,
+  board: string | undefined,
+  { namespace = "", name }: { readonly namespace?: string | undefined; readonly name: string },
+  signal: AbortSignal,
+): Promise<Secret | undefined> {
+  const base = await client.find(secretResource, { namespace, name }, signal);
+  if (base === undefined || board === undefined || labelValue(name) !== undefined) return base;
+  const { items } = await client.list(
+    secretResource,
+    { namespace, labelSelector: `${variantOfLabel}=${name}` },
+    signal,
+  );
+  const node = items.length === 0 ? undefined : await client.find(nodeResource, { name: board }, signal);
+  return node === undefined
+    ? base
+    : { ...base, data: { ...contentOf(resolveValues(base, items, boardOf(node))).data } };
+}

@@ -1,0 +1,192 @@
+/** One ConfigMap or Secret: its values on all boards or on one, and its variants. A Secret's values appear on request. */
+import { useSignal } from "@preact/signals";
+import {
+  boardsText,
+  familyFaults,
+  type ShownValue,
+  valuesIn,
+  valuesOn,
+  widestFirst,
+} from "../../api/rules/values/family.ts";
+import { baseNameOf, selectionOf, selectorOf } from "../../api/rules/values/variant.ts";
+import { changeValue, readFamily, type StoredFamily } from "../link/board-values.ts";
+import { ActionButton } from "../parts/actions.tsx";
+import { Nothing, Page } from "../parts/page.tsx";
+import { Answered, useAnswer } from "../parts/use-answer.tsx";
+import { type ConfigPlace, hrefOf } from "../routes.ts";
+import { boardsByName, session } from "../store.ts";
+import { kindWords } from "./config-views.tsx";
+import { SetValue } from "./set-value.tsx";
+
+const everyMs = 5_000;
+
+export interface ConfigViewProps extends ConfigPlace {
+  /** Shows what this board gets. */
+  readonly board?: string;
+}
+
+interface FamilyProps {
+  readonly place: ConfigPlace;
+  readonly family: StoredFamily;
+  readonly board: string | undefined;
+  readonly onChanged: () => void;
+}
+
+export function ConfigView({ resource, namespace, name, board }: ConfigViewProps) {
+  const place = { resource, namespace, name };
+  const changes = useSignal(0);
+  const answer = useAnswer((api) => readFamily(api, place), String(changes.value), everyMs);
+  const edit = (
+    <a class="button" href={hrefOf({ view: "apply", edited: place })}>
+      Edit
+    </a>
+  );
+  return (
+    <Page title={name} back={{ to: { view: "configs", resource }, label: kindWords[resource] }} aside={edit}>
+      <p class="quiet">In the namespace {namespace}</p>
+      <Answered answer={answer}>
+        {(family) => (
+          <FamilyValues place={place} family={family} board={board} onChanged={() => (changes.value += 1)} />
+        )}
+      </Answered>
+    </Page>
+  );
+}
+
+function FamilyValues(props: FamilyProps) {
+  const { place, family, onChanged } = props;
+  const baseName = baseNameOf(family.base);
+  const boards = boardsByName.value.map(({ node, status }) => ({ name: node, labels: status?.labels }));
+  const takesVariants = baseName === undefined && family.isComplete;
+  const board = takesVariants ? boards.find(({ name }) => name === props.board) : undefined;
+  const values = board === undefined ? valuesIn(family.base) : valuesOn(family, board);
+  const faults = boards.length === 0 ? [] : familyFaults(family, boards, board);
+  return (
+    <>
+      {baseName !== undefined && (
+        <p>
+          A variant of <a href={hrefOf({ view: "config", ...place, name: baseName })}>{baseName}</a> for{" "}
+          <code>{boardsText(family.base)}</code>
+        </p>
+      )}
+      {!family.isComplete && (
+        <p class="quiet">Your roles do not allow listing its variants, so boards may get other values.</p>
+      )}
+      {takesVariants && boards.length > 0 && (
+        <label class="labelled inline">
+          <span>Values on</span>
+          <select
+            class="field"
+            value={board?.name ?? ""}
+            onChange={({ currentTarget: { value } }) => {
+              location.hash = hrefOf({ view: "config", ...place, ...(value !== "" && { board: value }) });
+            }}
+          >
+            <option value="">boards without a variant</option>
+            {boards.map(({ name }) => (
+              <option key={name}>{name}</option>
+            ))}
+          </select>
+        </label>
+      )}
+      {faults.map((fault) => (
+        <p key={fault} class="notice tone-warning">
+          {fault}
+        </p>
+      ))}
+      {values.length === 0 && <Nothing>It has no keys.</Nothing>}
+      {values.map((value) => (
+        <Value key={`${board?.name} ${value.key}`} {...props} board={board?.name} value={value} />
+      ))}
+      {takesVariants && (
+        <SetValue
+          key={board?.name}
+          place={place}
+          board={board?.name}
+          keys={values.map(({ key }) => key)}
+          onChanged={onChanged}
+        />
+      )}
+      {family.variants.length > 0 && <Variants {...props} />}
+    </>
+  );
+}
+
+function Value({
+  place,
+  family,
+  board,
+  value: { key, text, from },
+  onChanged,
+}: FamilyProps & { readonly value: ShownValue }) {
+  const isSecret = place.resource === "secrets";
+  const isShown = useSignal(!isSecret);
+  const verb = isShown.value ? "Hide" : "Show";
+  const isOfBase = from === family.base;
+  const unset = async () => {
+    if (session.value !== undefined) await changeValue(session.value.api, place, selectorOf(from), key, undefined);
+    onChanged();
+  };
+  const boards = boardsText(from);
+  const rest = selectionOf(from)?.reach === "board" ? "The board gets" : "All these boards get";
+  return (
+    <section class="card" aria-label={key}>
+      <div class="value-head">
+        <h2>{key}</h2>
+        <div class="actions">
+          {isSecret && text !== undefined && (
+            <button
+              type="button"
+              class="button"
+              aria-label={`${verb} ${key}`}
+              onClick={() => (isShown.value = !isShown.value)}
+            >
+              {verb}
+            </button>
+          )}
+          {!isOfBase && (
+            <ActionButton
+              label="Unset"
+              action={{ verb: "patch", group: "", ...place }}
+              run={unset}
+              done={`${key} is unset for ${boards}.`}
+              confirm={{
+                title: `Unset ${key} for ${boards}?`,
+                text: `${rest} the next wider value, if there is one. Pods may restart.`,
+              }}
+            />
+          )}
+        </div>
+      </div>
+      {text === undefined ? (
+        <p class="quiet">Binary data</p>
+      ) : (
+        <pre class="value">{isShown.value ? text : "••••••••"}</pre>
+      )}
+      {board !== undefined && (
+        <p class="quiet value-source">
+          From {from.metadata.name}, for {isOfBase ? "all boards" : boards}
+        </p>
+      )}
+    </section>
+  );
+}
+
+function Variants({ place, family }: FamilyProps) {
+  return (
+    <section class="card" aria-labelledby="variants">
+      <h2 id="variants">Variants</h2>
+      <ul class="variants">
+        {widestFirst(family.variants).map((variant) => (
+          <li key={variant.metadata.name}>
+            <a href={hrefOf({ view: "config", ...place, name: variant.metadata.name })}>{variant.metadata.name}</a> sets{" "}
+            {valuesIn(variant)
+              .map(({ key }) => key)
+              .join(", ") || "nothing"}{" "}
+            for <code>{boardsText(variant)}</code>
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
