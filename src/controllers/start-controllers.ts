@@ -41,6 +41,8 @@ import { statefulSetController } from "./stateful-set/reconcile.ts";
 import { taintEvictionController } from "./taint-eviction/reconcile.ts";
 import { tokenSecretController } from "./token-secret/reconcile.ts";
 import { ttlAfterFinishedController } from "./ttl-after-finished/reconcile.ts";
+import { valuesRestartController } from "./values-restart/reconcile.ts";
+import { variantController } from "./variant/reconcile.ts";
 import { claimsController } from "./volumes/claims-reconcile.ts";
 import { ephemeralClaimsController } from "./volumes/ephemeral-reconcile.ts";
 import { volumesController } from "./volumes/volumes-reconcile.ts";
@@ -66,6 +68,8 @@ export interface FleetFacts {
   readonly lastLines?: LastLines;
   /** Why browsers do not trust a Secret's certificate for these hosts; undefined if they may. */
   readonly certificateFault: (secret: Secret, hosts: readonly string[]) => string | undefined;
+  /** In hex digits. */
+  readonly sha256: (text: string) => string;
   /** Orders the certificates of Ingresses. */
   readonly certificateAuthority: CertificateAuthority;
 }
@@ -116,6 +120,8 @@ export function makeControllers(context: ControllerContext, facts: FleetFacts): 
     volumesController(context),
     loadedImageController(context),
     imagePinController(context),
+    variantController(context),
+    valuesRestartController(context, facts.sha256),
   ];
 }
 
