@@ -77,7 +77,7 @@ const packages = {
   agent: "zod|tar-stream",
   boards: "zod",
   telemetry: "zod",
-  cli: "commander|uqr|yaml|zod",
+  cli: "commander|diff|uqr|yaml|zod",
   replication: "zod",
   store: "zod",
   network: "zod",

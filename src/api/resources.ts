@@ -40,6 +40,7 @@ import { bindingResource } from "./kinds/binding.ts";
 import { alertReceiverResource } from "./kinds/bramble/alert-receiver.ts";
 import { imagePinResource } from "./kinds/bramble/image-pin.ts";
 import { loadedImageResource } from "./kinds/bramble/loaded-image.ts";
+import { manifestSourceResource } from "./kinds/bramble/manifest-source.ts";
 import { rolloutPolicyResource } from "./kinds/bramble/rollout-policy.ts";
 import { rolloutStateResource } from "./kinds/bramble/rollout-state.ts";
 import { telemetryExportResource } from "./kinds/bramble/telemetry-export.ts";
@@ -167,6 +168,7 @@ export const resources: readonly AnyResource[] = [
   alertReceiverResource,
   imagePinResource,
   loadedImageResource,
+  manifestSourceResource,
   rolloutPolicyResource,
   rolloutStateResource,
   telemetryExportResource,

@@ -8,7 +8,7 @@ const neverProposed = ["init", "join", "reset", "uninstall", "first-boot"];
 
 /** Commands of kubectl that bramble does not have. */
 const kubectlCommands = new Set(
-  `alpha api-versions attach auth certificate cluster-info cp debug diff edit explain expose kustomize
+  `alpha api-versions attach auth certificate cluster-info cp debug edit explain expose kustomize
    options patch plugin port-forward proxy replace set taint wait`.split(/\s+/),
 );
 

@@ -17,7 +17,7 @@ export async function runCli(args: readonly string[], actions: CliActions, io: C
     // Commander has already said what is wrong, or shown the help that was asked for.
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 1;
     if (error instanceof ExitCode) {
-      io.err(`${error.message}\n`);
+      if (error.message !== "") io.err(`${error.message}\n`);
       return error.code;
     }
     io.err(`bramble: ${messageOf(error).replaceAll("\n", " ")}\n`);

@@ -43,6 +43,7 @@ export type FoundKind =
       readonly group: string;
       readonly version: string;
       readonly plural: string;
+      readonly namespaced: boolean;
       readonly isScalable: boolean;
     }
   | { readonly type: "missing"; readonly why: string };
@@ -56,11 +57,12 @@ export async function findKind(
 ): Promise<FoundKind> {
   const served = await read(client, versionPath(apiVersion), signal);
   const { resources } = served.type === "read" ? apiResourceListSchema.parse(served.body) : { resources: [] };
-  const plural = resources.find((known) => known.kind === kind && !known.name.includes("/"))?.name;
-  if (plural === undefined) return { type: "missing", why: `no matches for kind "${kind}" in version "${apiVersion}"` };
+  const found = resources.find((known) => known.kind === kind && !known.name.includes("/"));
+  if (found === undefined) return { type: "missing", why: `no matches for kind "${kind}" in version "${apiVersion}"` };
+  const { name: plural, namespaced } = found;
   const [version = "", group = ""] = apiVersion.split("/").reverse();
   const isScalable = resources.some((known) => known.name === `${plural}/scale`);
-  return { type: "found", group, version, plural, isScalable };
+  return { type: "found", group, version, plural, namespaced, isScalable };
 }
 
 /** Asks for `replicas`. Throws `ApiError`: a conflict where the object changed since `found` was read. */

@@ -1,5 +1,6 @@
 /** The current payload of each topic of the fleet, from informers and from boards' measurements. */
 import { alertReceiverResource } from "../api/kinds/bramble/alert-receiver.ts";
+import { manifestSourceResource } from "../api/kinds/bramble/manifest-source.ts";
 import { telemetryExportResource } from "../api/kinds/bramble/telemetry-export.ts";
 import { nodeResource } from "../api/kinds/node.ts";
 import { persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
@@ -58,6 +59,7 @@ export class FleetTopics {
       claims: informers.for(persistentVolumeClaimResource),
       volumes: informers.for(persistentVolumeResource),
       storageClasses: informers.for(storageClassResource),
+      sources: informers.for(manifestSourceResource),
       receivers: informers.for(alertReceiverResource),
       exports: informers.for(telemetryExportResource),
     };
@@ -93,6 +95,7 @@ export class FleetTopics {
         const use = uses.get(claim.spec.volumeName ?? "");
         return use === undefined ? [] : [{ ...this.#claim(claim), ...place(claim.metadata), ...use }];
       }),
+      sources: Array.from(this.informers.sources.cache.values()),
       outlets: [...receivers.cache.values(), ...exports.cache.values()],
     };
   }

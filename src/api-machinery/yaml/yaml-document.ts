@@ -1,11 +1,12 @@
 /** Parses YAML into documents of typed nodes. `yaml-value.ts` turns these into values. */
 import {
   type Alias,
+  Composer,
   type Document,
   isScalar,
   LineCounter,
   type Node,
-  parseAllDocuments,
+  Parser,
   type Scalar,
   visit,
 } from "yaml";
@@ -23,7 +24,14 @@ export interface YamlDocument {
  * line and column. A key may occur twice only with `keepsLast`; then the last one counts, as for kubectl.
  */
 export function parseYaml(text: string, { keepsLast = false }: { readonly keepsLast?: boolean } = {}): YamlDocument[] {
-  return refusingDepth(() => parsedDocuments(text, keepsLast));
+  return refusingDepth(() => [...parsedDocuments(text, keepsLast)]);
+}
+
+/** As `parseYaml`, one document at a time, so that the caller can do other work in between. */
+export function* eachYamlDocument(text: string): Generator<YamlDocument> {
+  const documents = parsedDocuments(text, false);
+  const next = () => refusingDepth(() => documents.next());
+  for (let step = next(); step.done !== true; step = next()) yield step.value;
 }
 
 /** Parser and readers follow a document's nesting with their own stack. */
@@ -36,18 +44,17 @@ export function refusingDepth<Result>(read: () => Result): Result {
   }
 }
 
-function parsedDocuments(source: string, keepsLast: boolean): YamlDocument[] {
+function* parsedDocuments(source: string, keepsLast: boolean): Generator<YamlDocument> {
   const lines = new LineCounter();
   const text = source.replace(/^\uFEFF/, "").replaceAll(/\r\n?/g, "\n");
-  const documents = parseAllDocuments(text, {
-    lineCounter: lines,
+  const composer = new Composer({
     logLevel: "silent",
-    prettyErrors: false,
     resolveKnownTags: false,
     schema: "failsafe",
     uniqueKeys: !keepsLast,
   });
-  return [...documents].filter(holdsSomething).map((parsed) => {
+  for (const parsed of composer.compose(new Parser(lines.addNewLine).parse(text))) {
+    if (!holdsSomething(parsed)) continue;
     const [error] = parsed.errors;
     if (error !== undefined) {
       if (error.code === "DUPLICATE_KEY") refuseRepeatedKey(parsed, lines);
@@ -59,8 +66,8 @@ function parsedDocuments(source: string, keepsLast: boolean): YamlDocument[] {
     const { contents } = parsed;
     if (isScalar(contents) && /:\u00A0/.test(contents.source ?? ""))
       throw new UnreadableTextError(noBreakSpace, lineOf(contents));
-    return { parsed, targets: targetsOf(parsed), lineOf };
-  });
+    yield { parsed, targets: targetsOf(parsed), lineOf };
+  }
 }
 
 /** The keys with which a manifest begins. */

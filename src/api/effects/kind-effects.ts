@@ -89,6 +89,7 @@ const effects: Readonly<Record<string, KindEffect>> = {
   "endpointslices.discovery.k8s.io": { usedBy: "the leader writes them for each Service" },
   "alertreceivers.bramble.io": { usedBy: "the leader sends alerts and heartbeats to them" },
   "imagepins.bramble.io": { usedBy: "the voters write them; boards run the builds that they name" },
+  "manifestsources.bramble.io": { usedBy: "the leader applies the manifests of their repositories and folders" },
   "loadedimages.bramble.io": { usedBy: "the leader chooses boards that keep them; pods run them without a registry" },
   "rolloutpolicies.bramble.io": { usedBy: "the leader rolls out the workloads that name them in stages and hours" },
   "rolloutstates.bramble.io": { usedBy: "the leader writes them; the controllers of workloads keep within them" },

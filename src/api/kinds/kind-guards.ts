@@ -14,6 +14,7 @@ import type {
 } from "./admissionregistration/webhook-configuration.ts";
 import type { CustomResourceDefinition } from "./apiextensions/custom-resource-definition.ts";
 import type { ApiService } from "./apiregistration/api-service.ts";
+import type { ManifestSource } from "./bramble/manifest-source.ts";
 import type { CertificateSigningRequest } from "./certificates/certificate-signing-request.ts";
 import type { ConfigMap } from "./config-map.ts";
 import type { Endpoints } from "./endpoints.ts";
@@ -61,6 +62,7 @@ export const isIngressClass = guard<IngressClass>("networking.k8s.io/v1", "Ingre
 export const isRuntimeClass = guard<RuntimeClass>("node.k8s.io/v1", "RuntimeClass");
 export const isDisruptionBudget = guard<PodDisruptionBudget>("policy/v1", "PodDisruptionBudget");
 export const isSigningRequest = guard<CertificateSigningRequest>("certificates.k8s.io/v1", "CertificateSigningRequest");
+export const isManifestSource = guard<ManifestSource>("bramble.io/v1", "ManifestSource");
 export const isDefinition = guard<CustomResourceDefinition>("apiextensions.k8s.io/v1", "CustomResourceDefinition");
 export const isMutatingConfiguration = guard<MutatingWebhookConfiguration>(
   "admissionregistration.k8s.io/v1",

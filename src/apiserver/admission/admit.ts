@@ -7,6 +7,7 @@ import { ApiError } from "../../api/api-error.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { guardProviderSettings } from "../authentication/oidc/guard-provider-settings.ts";
 import { nameRequester, requireSignerRight } from "../authorization/certificates/certificate-steps.ts";
+import { requireSourceRights } from "../authorization/manifest-sources/require-source-rights.ts";
 import { restrictNode } from "../authorization/node/restrict-node.ts";
 import { preventEscalation } from "../authorization/rbac/prevent-escalation.ts";
 import {
@@ -62,6 +63,7 @@ const validatingSteps: readonly ValidatingStep[] = [
   guardProviderSettings,
   guardVariants,
   requireSignerRight,
+  requireSourceRights,
   restrictNode,
   protectNamespaces,
   firstServiceAccount,

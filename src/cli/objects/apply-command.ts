@@ -1,58 +1,111 @@
-/** `bramble apply`: creates and updates objects from manifests, by server-side apply. */
+/** `bramble apply`: creates and updates objects from manifests, by server-side apply, and prunes. */
 import { ApiError } from "../../api/api-error.ts";
+import { matchesRequirements } from "../../api/selectors/label-selector.ts";
+import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { sameJson } from "../../lib/same-json.ts";
+import { findPruned, type PruneFlags } from "./find-pruned.ts";
 import { type ObjectSession, shownName } from "./object-session.ts";
 import { type OutputForm, printObjects } from "./output-form.ts";
 import { type PlainObject, plainObject } from "./plain-object.ts";
+import type { ServedKind } from "./served-kinds.ts";
 
-export interface ApplyFlags {
+export interface ApplyFlags extends PruneFlags {
   readonly dryRun: boolean;
   readonly forceConflicts: boolean;
-  readonly fieldManager: string;
   readonly output?: OutputForm;
 }
 
-/** In the order of the manifests; the first refusal ends it, and says which object it is about. */
+export interface Applied {
+  readonly kind: ServedKind;
+  readonly shown: string;
+  /** Undefined for a new object. */
+  readonly before: PlainObject | undefined;
+  readonly after: PlainObject;
+}
+
+/** In the order of the manifests. The first refusal ends it, says which object it is about, and nothing is pruned. */
 export async function applyObjects(
   session: ObjectSession,
   manifests: readonly PlainObject[],
   flags: ApplyFlags,
 ): Promise<void> {
-  const named = manifests.map((manifest) => ({ manifest, name: nameOf(manifest) }));
-  const applied: PlainObject[] = [];
-  for (const { manifest, name } of named) {
-    const kind = session.kinds.ofObject(manifest.apiVersion, manifest.kind);
-    const namespace = manifest.metadata.namespace ?? session.namespace;
-    const path = session.pathOf({ kind, name }, namespace);
-    const before = await session.reply({ method: "GET", path });
-    const reply = await session.reply({
-      method: "PATCH",
-      path,
-      contentType: "application/apply-patch+yaml",
-      query: {
-        fieldManager: flags.fieldManager,
-        fieldValidation: "Strict",
-        ...(flags.forceConflicts && { force: "true" }),
-        ...(flags.dryRun && { dryRun: "All" }),
-      },
-      body: manifest,
-    });
-    if (reply.status === 409) throw conflictOf(ApiError.fromReply(reply.status, reply.body), shownName(kind, name));
-    // A dry run has not created the namespace that an earlier manifest describes.
-    const awaitsNamespace =
-      flags.dryRun && reply.status === 404 && applied.some((each) => isNamespace(each, namespace));
-    const after = awaitsNamespace ? manifest : plainObject(successBody(reply));
-    applied.push(after);
-    if (flags.output === undefined || flags.output === "wide")
-      session.io.out(
-        `${shownName(kind, name)} ${outcome(before.status, before.body, after, flags.dryRun)}${flags.dryRun ? " (server dry run)" : ""}\n`,
-      );
-    else if (flags.output === "name") session.io.out(`${shownName(kind, name)}\n`);
+  const isDocument = flags.output === "json" || flags.output === "yaml";
+  const tell = (shown: string, what: string) => {
+    const words = flags.output === "name" ? shown : `${shown} ${what}${flags.dryRun ? " (server dry run)" : ""}`;
+    if (!isDocument) session.io.out(`${words}\n`);
+  };
+  const applied: Applied[] = [];
+  for (const manifest of chosenManifests(manifests, flags)) {
+    const each = await applyObject(session, manifest, applied, flags);
+    applied.push(each);
+    tell(each.shown, outcome(each, flags.dryRun));
   }
-  if (flags.output === "json" || flags.output === "yaml")
-    session.io.out(printObjects(applied, flags.output, applied.length === 1));
+  const objects = applied.map(({ after }) => after);
+  if (isDocument) session.io.out(printObjects(objects, flags.output, objects.length === 1));
+  for (const { kind, shown, live } of await findPruned(session, objects, flags)) {
+    const { name, namespace, uid } = live.metadata;
+    const options = {
+      propagationPolicy: "Background",
+      preconditions: { uid },
+      ...(flags.dryRun && { dryRun: ["All"] }),
+    };
+    const path = session.pathOf({ kind, name }, namespace);
+    const reply = await session.reply({
+      method: "DELETE",
+      path,
+      body: { apiVersion: "v1", kind: "DeleteOptions", ...options },
+    });
+    if (reply.status !== 404) successBody(reply);
+    tell(shown, "pruned");
+  }
+}
+
+/** Those that the selector matches. Throws `UsageError` before anything is changed. */
+export function chosenManifests(manifests: readonly PlainObject[], flags: PruneFlags): readonly PlainObject[] {
+  const { prune, all, selector = "" } = flags;
+  if (prune && all === (selector.trim() !== ""))
+    throw new UsageError("--prune needs either -l with labels that only these manifests use, or --all");
+  const parsed = parseLabelSelector(selector);
+  if (!parsed.ok) throw new UsageError(`--selector ${JSON.stringify(selector)} cannot be read: ${parsed.message}`);
+  const chosen = manifests.filter(({ metadata }) => matchesRequirements(parsed.requirements, metadata.labels));
+  if (chosen.length === 0) throw new UsageError(`no object of the manifests has the labels ${selector}: add them`);
+  for (const manifest of chosen) nameOf(manifest);
+  return chosen;
+}
+
+/** Throws `ConflictError` where other managers own fields that would change. */
+export async function applyObject(
+  session: ObjectSession,
+  manifest: PlainObject,
+  earlier: readonly Applied[],
+  flags: Pick<ApplyFlags, "dryRun" | "forceConflicts" | "fieldManager">,
+): Promise<Applied> {
+  const name = nameOf(manifest);
+  const kind = session.kinds.ofObject(manifest.apiVersion, manifest.kind);
+  const shown = shownName(kind, name);
+  const namespace = manifest.metadata.namespace ?? session.namespace;
+  const path = session.pathOf({ kind, name }, namespace);
+  const found = await session.reply({ method: "GET", path });
+  const reply = await session.reply({
+    method: "PATCH",
+    path,
+    contentType: "application/apply-patch+yaml",
+    query: {
+      fieldManager: flags.fieldManager,
+      fieldValidation: "Strict",
+      ...(flags.forceConflicts && { force: "true" }),
+      ...(flags.dryRun && { dryRun: "All" }),
+    },
+    body: manifest,
+  });
+  if (reply.status === 409) throw conflictOf(ApiError.fromReply(reply.status, reply.body), shown);
+  // A dry run has not created the namespace that an earlier manifest describes.
+  const awaitsNamespace =
+    flags.dryRun && reply.status === 404 && earlier.some(({ after }) => isNamespace(after, namespace));
+  const after = awaitsNamespace ? manifest : plainObject(successBody(reply));
+  return { kind, shown, before: found.status === 404 ? undefined : plainObject(successBody(found)), after };
 }
 
 function nameOf({ kind, metadata: { name } }: PlainObject): string {
@@ -64,9 +117,8 @@ function isNamespace({ apiVersion, kind, metadata }: PlainObject, name: string |
   return apiVersion === "v1" && kind === "Namespace" && metadata.name === name;
 }
 
-function outcome(statusBefore: number, bodyBefore: unknown, after: PlainObject, isDryRun: boolean): string {
-  if (statusBefore === 404) return "created";
-  const before = plainObject(bodyBefore);
+function outcome({ before, after }: Applied, isDryRun: boolean): string {
+  if (before === undefined) return "created";
   // A dry run keeps the resource version, so there it only shows whether somebody else has written meanwhile.
   const isSameVersion = before.metadata.resourceVersion === after.metadata.resourceVersion;
   if (isDryRun && !isSameVersion) return sameJson(desired(before), desired(after)) ? "unchanged" : "configured";
@@ -79,8 +131,10 @@ function desired({ status: _status, metadata, ...rest }: PlainObject) {
   return { ...rest, metadata: kept };
 }
 
+export class ConflictError extends UsageError {}
+
 function conflictOf(error: ApiError, shown: string): Error {
-  return new UsageError(
+  return new ConflictError(
     `${shown}: ${error.message}; take the fields over with --force-conflicts, or leave them out of the manifest`,
     { cause: error },
   );

@@ -2,6 +2,8 @@
 import { type Command, Option } from "commander";
 import { applyObjects } from "./apply-command.ts";
 import { deleteObjects } from "./delete-command.ts";
+import { diffFailed, diffObjects, withDiffStatus } from "./diff-command.ts";
+import { ExitCode } from "./exit-code.ts";
 import { readManifests } from "./manifests.ts";
 import { type Mark, markObjects } from "./mark-commands.ts";
 import {
@@ -17,16 +19,20 @@ import { naturalValue, optionalDuration } from "./object-values.ts";
 import { restartRollout, rolloutHistory, rolloutStatus, setPaused, undoRollout } from "./rollout-commands.ts";
 
 export function addChangingCommands(program: Command, open: Open): void {
-  namespacedCommand(program.command("apply").description("create or update objects from manifests"))
-    .requiredOption("-f, --filename <files...>", "manifests: files, directories, or - for standard input")
-    .option("-R, --recursive", "include subdirectories", false)
+  manifestsCommand(program.command("apply").description("create or update objects from manifests"))
     .addOption(dryRunOption())
-    .option("--server-side", "always on; accepted as in kubectl", true)
-    .option("--force-conflicts", "take over fields that other managers have set", false)
-    .option("--field-manager <name>", "name of the manager that sets the fields", "bramble")
     .addOption(outputOption())
     .action(async (flags: Flags & ManifestFlags & Parameters<typeof applyObjects>[2]) =>
       applyObjects(await open(flags), readManifests(flags.filename ?? [], flags.recursive), serverDryRun(flags)),
+    );
+  manifestsCommand(program.command("diff").description("show what apply would change; exit with 1 if anything would"))
+    .exitOverride((error) => {
+      throw error.exitCode === 0 ? error : new ExitCode(diffFailed, "");
+    })
+    .action((flags: Flags & ManifestFlags & Parameters<typeof diffObjects>[2]) =>
+      withDiffStatus(async () =>
+        diffObjects(await open(flags), readManifests(flags.filename ?? [], flags.recursive), flags),
+      ),
     );
   namespacedCommand(program.command("delete").description("delete objects, and wait until they are gone"), true)
     .argument("[objects...]", "a kind and names, or KIND/NAME")
@@ -66,6 +72,19 @@ export function addChangingCommands(program: Command, open: Open): void {
         markObjects(await open(flags), mark, words, serverDryRun(flags)),
       );
   }
+}
+
+/** `diff` takes the options of `apply`, so that one command line serves both. */
+function manifestsCommand(command: Command): Command {
+  return namespacedCommand(command)
+    .requiredOption("-f, --filename <files...>", "manifests: files, directories, or - for standard input")
+    .option("-R, --recursive", "include subdirectories", false)
+    .option("--server-side", "always on; accepted as in kubectl", true)
+    .option("--force-conflicts", "take over fields that other managers have set", false)
+    .option("--field-manager <name>", "name of the manager that sets the fields", "bramble")
+    .addOption(selectorOption())
+    .option("--prune", "delete objects that were applied earlier and have left the manifests; needs -l or --all", false)
+    .option("--all", "with --prune: whatever their labels, in the namespaces of the manifests", false);
 }
 
 interface ManifestFlags {

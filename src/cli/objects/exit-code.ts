@@ -1,4 +1,4 @@
-/** Ends the program with a code of its own, after one line. */
+/** Ends the program with a code of its own, after one line unless that is empty. */
 export class ExitCode extends Error {
   override readonly name = "ExitCode";
   readonly code: number;

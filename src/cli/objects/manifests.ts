@@ -1,13 +1,12 @@
 /** Reads manifests: files, directories, and standard input; YAML with several documents, JSON, and lists of objects. */
 import { readdirSync, readFileSync, statSync } from "node:fs";
-import { extname, join } from "node:path";
+import { join } from "node:path";
+import { isManifestName, manifestObjects, type PlainObject } from "../../api/rules/manifests/manifest-object.ts";
 import { parseYaml } from "../../api-machinery/yaml/yaml-document.ts";
 import { yamlValue } from "../../api-machinery/yaml/yaml-value.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
-import { manifestObject, type PlainObject } from "./plain-object.ts";
 
-const extensions = [".yaml", ".yml", ".json"];
 const standardInput = 0;
 
 /** Every object in the order given. Throws `UsageError` that names the file. */
@@ -30,7 +29,7 @@ function filesOf(path: string, recursive: boolean): string[] {
   try {
     if (!statSync(path).isDirectory()) return [path];
     return readdirSync(path, { recursive, encoding: "utf8" })
-      .filter((name) => extensions.includes(extname(name)))
+      .filter(isManifestName)
       .sort()
       .map((name) => join(path, name));
   } catch (cause) {
@@ -40,14 +39,7 @@ function filesOf(path: string, recursive: boolean): string[] {
 
 function objectsIn(path: string): PlainObject[] {
   const shown = path === "-" ? "standard input" : path;
-  return documentsIn(path, shown).flatMap((value, index) => {
-    const where = `${shown}, document ${index + 1}`;
-    if (value === null) return [];
-    const object = manifestObject(isList(value) ? { ...value, metadata: {} } : value, where);
-    return isList(object)
-      ? object.items.map((item, place) => manifestObject(item, `${where}, item ${place + 1}`))
-      : object;
-  });
+  return documentsIn(path, shown).flatMap((value, index) => manifestObjects(value, `${shown}, document ${index + 1}`));
 }
 
 function documentsIn(path: string, shown: string): unknown[] {
@@ -57,16 +49,4 @@ function documentsIn(path: string, shown: string): unknown[] {
     if (cause instanceof UnreadableTextError) throw new UsageError(`${shown}: ${cause.message}`, { cause });
     throw new UsageError(`${shown} cannot be read (${messageOf(cause)})`, { cause });
   }
-}
-
-function isList<T>(value: T): value is T & { readonly items: readonly unknown[] } {
-  return (
-    typeof value === "object" &&
-    value !== null &&
-    "kind" in value &&
-    typeof value.kind === "string" &&
-    value.kind.endsWith("List") &&
-    "items" in value &&
-    Array.isArray(value.items)
-  );
 }

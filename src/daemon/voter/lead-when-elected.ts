@@ -13,6 +13,7 @@ import { ApiClient } from "../../client/api-client.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
 import { certificateSignerController } from "../../controllers/certificate-signer/reconcile.ts";
 import type { ApiServersSource } from "../../controllers/kubernetes-service/reconcile.ts";
+import { manifestSourceController } from "../../controllers/manifest-source/reconcile.ts";
 import { makeControllers, runControllers } from "../../controllers/start-controllers.ts";
 import { backoffMs } from "../../lib/backoff.ts";
 import { delay } from "../../lib/clock.ts";
@@ -29,6 +30,7 @@ import type { Board } from "../board/board.ts";
 import { clientSigner, handOverFleetKey, recordOwnKey } from "./fleet-key.ts";
 import { lastLines } from "./last-lines.ts";
 import { lookUpImage } from "./look-up-image.ts";
+import { manifestSourcePorts } from "./manifest-source-ports.ts";
 
 export interface LeaderOptions {
   readonly board: Board;
@@ -102,6 +104,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
       certificateAuthority: acmeAuthority({ ...environment, directory: "/run/bramble/acme" }),
     }),
     certificateSignerController(context, clientSigner(options.store, board.credentials.current.caPem, context.clock)),
+    manifestSourceController(context, manifestSourcePorts(board, apiServer, term)),
     schedulerController(context, lookUpImage),
   ];
   await runControllers(context, controllers, signal);

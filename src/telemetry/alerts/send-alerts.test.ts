@@ -78,6 +78,7 @@ async function open(spec: object = {}) {
       presence: (node) => ({ state: node === state.away ? "offline" : "online" }),
       ...{ metrics: () => undefined, isVoter: () => false, nowMs: clock.nowMs() },
       ...{ pods: [], applications: state.applications, services: [], volumes: [], claims: [], outlets: [] },
+      sources: [],
     });
   const carrier: Carrier = {
     ...outsideCarrier,

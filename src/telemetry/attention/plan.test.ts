@@ -93,6 +93,7 @@ function look(view: Partial<TroubleView>, before: ReturnType<typeof planAttentio
       applications: [],
       services: [],
       claims: [],
+      sources: [],
       outlets: [],
       volumes: [],
       nowMs,

@@ -1,4 +1,5 @@
 /** Computes all current problems that need a person's attention, anew after each change. */
+import type { ManifestSource } from "../../api/kinds/bramble/manifest-source.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
@@ -12,6 +13,7 @@ import { boardTroubles, type HeardMetrics } from "./board-troubles.ts";
 import { emptyServices } from "./empty-services.ts";
 import { fullClaim, type MeasuredClaim } from "./full-claims.ts";
 import { type Outlet, outletTrouble } from "./outlet-troubles.ts";
+import { sourceTrouble } from "./source-troubles.ts";
 import type { Trouble } from "./trouble.ts";
 import { unclaimedVolume } from "./unclaimed-volumes.ts";
 import { waitingPods } from "./waiting-pods.ts";
@@ -27,6 +29,7 @@ export interface TroubleView {
   readonly services: readonly Service[];
   readonly volumes: readonly PersistentVolume[];
   readonly claims: readonly MeasuredClaim[];
+  readonly sources: readonly ManifestSource[];
   readonly outlets: readonly Outlet[];
   readonly nowMs: number;
 }
@@ -126,6 +129,8 @@ function findInOtherObjects(view: TroubleView, found: Findings): void {
     const id = `claim.${claim.namespace}.${claim.name}`;
     note(found, id, fullClaim(claim, found.before.has(id)));
   }
+  for (const source of view.sources)
+    note(found, `source.${source.metadata.namespace}.${source.metadata.name}`, sourceTrouble(source));
   for (const outlet of view.outlets) {
     const [id, trouble] = outletTrouble(outlet);
     note(found, id, trouble);

@@ -123,6 +123,8 @@ export const defaultClusterRoles: readonly ClusterRole[] = [
   clusterRole("bramble:image-pin-reader", [rule(readVerbs, "bramble.io", "imagepins")], ["view"]),
   clusterRole("bramble:image-pin-remover", [rule(["delete", "deletecollection"], "bramble.io", "imagepins")], ["edit"]),
   clusterRole("bramble:rollout-reader", [rule(readVerbs, "bramble.io", "rolloutpolicies rolloutstates")], ["view"]),
+  clusterRole("bramble:manifest-source-reader", [rule(readVerbs, "bramble.io", "manifestsources")], ["view"]),
+  clusterRole("bramble:manifest-source-writer", [rule(writeVerbs, "bramble.io", "manifestsources")], ["edit"]),
   // A loaded image takes the place of any other of its name, in all namespaces. So no other role has this right.
   clusterRole("bramble:image-loader", [
     rule([...readVerbs, ...writeVerbs], "bramble.io", "loadedimages"),

@@ -1,0 +1,56 @@
+/** Decides which objects go when they have left their manifests, for ManifestSources, `apply --prune` and `diff`. */
+import type { PlainObject } from "./manifest-object.ts";
+
+/** On an object that a ManifestSource keeps: that source's `namespace/name`. */
+export const sourceAnnotation = "bramble.io/source";
+/** On a workload of a source: a hash of the pod template that the source applied last. */
+export const templateAnnotation = "bramble.io/source-template";
+/** With the value `false`, the object is never pruned. */
+const pruneAnnotation = "bramble.io/prune";
+
+/** Deleting one of these deletes data, or other objects. */
+const neverPruned = new Set([
+  "Namespace",
+  "Node",
+  "PersistentVolume",
+  "PersistentVolumeClaim",
+  "CustomResourceDefinition",
+]);
+
+/** Each kind needs those before it. Other kinds, such as ConfigMaps, come between the two lists. */
+const firstKinds = [
+  ...["Namespace", "CustomResourceDefinition", "ServiceAccount"],
+  ...["ClusterRole", "Role", "ClusterRoleBinding", "RoleBinding"],
+];
+const lastKinds = ["DaemonSet", "Deployment", "StatefulSet", "ReplicaSet", "CronJob", "Job", "Pod"];
+
+/** Lower ranks are applied first, and pruned last. */
+export function rankOf({ kind }: { readonly kind: string }): number {
+  if (firstKinds.includes(kind)) return firstKinds.indexOf(kind);
+  return firstKinds.length + (lastKinds.includes(kind) ? 1 : 0);
+}
+
+export interface PrunePlan<T> {
+  /** In the order of deletion. */
+  readonly remove: readonly T[];
+  /** They have left the manifests, too, but only a person may delete them. */
+  readonly spare: readonly T[];
+}
+
+/**
+ * `earlier`: live objects that came from these manifests. `present`: the uids of those that the manifests still have. Uids
+ * are compared because one object may be served under several groups and versions.
+ */
+export function planPrune<T extends { readonly live: PlainObject }>(
+  earlier: readonly T[],
+  present: ReadonlySet<string | undefined>,
+): PrunePlan<T> {
+  const left = [...new Map(earlier.map((each) => [each.live.metadata.uid, each])).values()]
+    .filter(({ live: { metadata } }) => !present.has(metadata.uid) && metadata.deletionTimestamp === undefined)
+    .sort((one, other) => rankOf(other.live) - rankOf(one.live));
+  const isSpared = ({ live: { kind, metadata } }: T) =>
+    neverPruned.has(kind) ||
+    metadata.annotations?.[pruneAnnotation]?.toLowerCase() === "false" ||
+    metadata.ownerReferences?.some(({ controller }) => controller === true) === true;
+  return { remove: left.filter((each) => !isSpared(each)), spare: left.filter(isSpared) };
+}

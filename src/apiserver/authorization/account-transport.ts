@@ -1,0 +1,32 @@
+/** A client in this process that has only the rights of a ServiceAccount. Other clients in it are not authorized at all. */
+import type { ApiTransport, Identity } from "../../api/exchange.ts";
+import type { ApiServer } from "../api-server.ts";
+import {
+  authenticatedGroup,
+  type ServiceAccountRef,
+  serviceAccountGroups,
+  serviceAccountUser,
+} from "../authentication/well-known-groups.ts";
+import { forbidden } from "./forbidden.ts";
+import { attributesOf } from "./request-attributes.ts";
+
+/** Paths are percent-encoded, as over HTTP. `fence` is the term in which its writes are valid. */
+export function accountTransport(server: ApiServer, account: ServiceAccountRef, fence?: number): ApiTransport {
+  const identity: Identity = {
+    user: serviceAccountUser(account),
+    groups: [...serviceAccountGroups(account.namespace), authenticatedGroup],
+  };
+  const transport = server.asTransport(identity, fence);
+  return {
+    async request(sent, signal) {
+      const request = { ...sent, path: decodeURIComponent(sent.path) };
+      const attributes = attributesOf(request);
+      const { type, reason } = await server.access.authorizer.authorize(identity, attributes);
+      if (type === "allowed") return transport.request(request, signal);
+      return { status: 403, body: forbidden(identity, attributes, reason).toStatus() };
+    },
+    watch() {
+      throw new Error("a client with an account's rights cannot watch");
+    },
+  };
+}

@@ -1,0 +1,46 @@
+/** `bramble diff`: shows what `bramble apply` would change, from a dry run on the server. */
+import { messageOf } from "../../lib/errors.ts";
+import { type Applied, type ApplyFlags, applyObject, ConflictError, chosenManifests } from "./apply-command.ts";
+import { ExitCode } from "./exit-code.ts";
+import { findPruned } from "./find-pruned.ts";
+import type { ObjectSession } from "./object-session.ts";
+import type { PlainObject } from "./plain-object.ts";
+
+/** The exit status, as with kubectl and diff: 0 for no differences, 1 for some, and this for an error. */
+export const diffFailed = 2;
+
+/** `compare` returns whether there are differences. */
+export async function withDiffStatus(compare: () => Promise<boolean>): Promise<void> {
+  const differs = await compare().catch((error: unknown) => {
+    throw new ExitCode(diffFailed, `bramble: ${messageOf(error).replaceAll("\n", " ")}`);
+  });
+  if (differs) throw new ExitCode(1, "");
+}
+
+/** Returns whether anything would change. */
+export async function diffObjects(
+  session: ObjectSession,
+  manifests: readonly PlainObject[],
+  flags: Omit<ApplyFlags, "dryRun" | "output">,
+): Promise<boolean> {
+  const { objectDiff } = await import("./object-diff.ts");
+  const applied: Applied[] = [];
+  for (const manifest of chosenManifests(manifests, flags)) {
+    const dryRun = (forceConflicts: boolean) =>
+      applyObject(session, manifest, applied, { ...flags, dryRun: true, forceConflicts });
+    applied.push(
+      await dryRun(flags.forceConflicts).catch((error: unknown) => {
+        if (!(error instanceof ConflictError)) throw error;
+        session.io.err(`Warning: ${error.message.replaceAll("\n", " ")}\n`);
+        return dryRun(true);
+      }),
+    );
+  }
+  const objects = applied.map(({ after }) => after);
+  const text = [
+    ...applied.map(({ shown, before, after }) => objectDiff(shown, before, after)),
+    ...(await findPruned(session, objects, flags)).map(({ shown, live }) => objectDiff(shown, live, undefined)),
+  ].join("");
+  session.io.out(text);
+  return text !== "";
+}

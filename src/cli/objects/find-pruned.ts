@@ -1,0 +1,78 @@
+/** Finds the objects that `--prune` deletes: those that this field manager applied, and that the manifests no longer have. */
+import { planPrune, sourceAnnotation } from "../../api/rules/manifests/plan-prune.ts";
+import { successBody } from "../../client/reply.ts";
+import { inParallel } from "../../lib/in-parallel.ts";
+import { type ObjectSession, shownName } from "./object-session.ts";
+import { type PlainObject, plainList } from "./plain-object.ts";
+import type { ServedKind } from "./served-kinds.ts";
+
+export interface PruneFlags {
+  readonly prune: boolean;
+  readonly all: boolean;
+  readonly selector?: string;
+  readonly fieldManager: string;
+}
+
+interface Candidate {
+  readonly kind: ServedKind;
+  readonly shown: string;
+  readonly live: PlainObject;
+}
+
+const listsAtOnce = 8;
+
+/**
+ * Looks in the namespaces of `applied`, and with a selector also at objects that are in none. Kinds that the user may not
+ * list are passed over, with a warning.
+ */
+export async function findPruned(
+  session: ObjectSession,
+  applied: readonly PlainObject[],
+  { prune, selector, fieldManager, all }: PruneFlags,
+): Promise<readonly Candidate[]> {
+  if (!prune) return [];
+  const namespaces = [...new Set(applied.flatMap(({ metadata }) => metadata.namespace ?? []))];
+  // A selector also reaches a namespace whose last object has left the manifests, if the command names it.
+  if (!all && session.namespace !== undefined && !namespaces.includes(session.namespace))
+    namespaces.push(session.namespace);
+  const places = session.kinds
+    .preferred(["list", "delete"])
+    .filter(({ kind }) => kind !== "Event")
+    .flatMap((kind) =>
+      (kind.namespaced ? namespaces : all ? [] : [undefined]).map((namespace) => ({ kind, namespace })),
+    );
+  const candidates: Candidate[] = [];
+  const hidden = new Set<string>();
+  await inParallel(places, listsAtOnce, async ({ kind, namespace }) => {
+    const path = session.pathOf({ kind, name: undefined }, namespace);
+    const reply = await session.api.request({
+      method: "GET",
+      path,
+      query: selector ? { labelSelector: selector } : {},
+    });
+    if (reply.status === 403) hidden.add(kind.plural);
+    for (const live of reply.status === 403 ? [] : plainList(successBody(reply)).items)
+      if (wasApplied(live, fieldManager))
+        candidates.push({ kind, live, shown: shownName(kind, live.metadata.name ?? "") });
+  });
+  if (hidden.size > 0)
+    session.io.err(
+      `Warning: ${hidden.size} kinds that you may not list are not pruned, such as ${[...hidden].sort()[0]}\n`,
+    );
+  candidates.sort((one, other) => (one.shown < other.shown ? -1 : 1));
+  const { remove, spare } = planPrune(candidates, new Set(applied.map(({ metadata }) => metadata.uid)));
+  for (const { shown } of spare)
+    session.io.err(
+      `Warning: ${shown} has left the manifests, and is not pruned: delete it when it is no longer needed\n`,
+    );
+  return remove;
+}
+
+/** What a ManifestSource keeps is that source's to prune. */
+function wasApplied({ metadata }: PlainObject, fieldManager: string): boolean {
+  const { managedFields = [], annotations } = metadata;
+  return (
+    annotations?.[sourceAnnotation] === undefined &&
+    managedFields.some(({ manager, operation }) => manager === fieldManager && operation === "Apply")
+  );
+}
