@@ -73,7 +73,8 @@ export const programs: readonly Program[] = [
     use: "ordered certificates",
     versions: range("4.9", "4.35", "--version", "lego version v?"),
   },
-  { name: "git", debianPackage: "git", use: "gitRepo volumes" },
+  { name: "git", debianPackage: "git", use: "ManifestSources and gitRepo volumes" },
+  { name: "ssh", debianPackage: "openssh-client", use: "ManifestSources over SSH" },
   { name: "mount.nfs", debianPackage: "nfs-common", use: "NFS volumes" },
 ];
 

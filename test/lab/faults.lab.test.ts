@@ -13,6 +13,7 @@ import { brambleProgram } from "./lab-board.ts";
 import { waitUntilReady } from "./lab-fleet.ts";
 import { boardPaths, labDirectory } from "./lab-names.ts";
 import { boardNamed, type LabBoard } from "./lab-record.ts";
+import { addLabSource, sourceIntervalSeconds } from "./lab-source.ts";
 import { leaderOf, leadershipOf } from "./leader.ts";
 import { emptyNames, holdersOf, holdingStatefulSet } from "./name-holders.ts";
 import { removeLab } from "./remove-lab.ts";
@@ -298,6 +299,9 @@ describe("a fleet of three voters", () => {
   });
 
   it("writes nothing while nothing happens", { retry: 0, timeout: 3 * (idleSeconds + 200) * 1_000 }, async () => {
+    // Also while the leader asks a repository, and looks for changes by hand.
+    await using source = await addLabSource(lab, { "map.json": JSON.stringify(configMap("from-git")) });
+    const { requests } = source.traffic;
     let idle = await observeIdleFleet();
     // On a busy machine the voters may elect a new leader. An election writes, and is the only excuse for a write.
     for (let again = 0; again < 2 && idle.after.term !== idle.before.term; again += 1) idle = await observeIdleFleet();
@@ -306,6 +310,7 @@ describe("a fleet of three voters", () => {
     if (idle.after.written !== idle.before.written && files(idle.after) === files(idle.before))
       idle = await observeIdleFleet();
     expect(idle.after).toEqual(idle.before);
+    expect(source.traffic.requests - requests).toBeGreaterThan(idleSeconds / sourceIntervalSeconds);
   });
 
   // The last one: the lab goes by the addresses that it gave.

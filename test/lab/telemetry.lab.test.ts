@@ -6,6 +6,7 @@ import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram, runOn } from "./lab-board.ts";
 import { boardPaths } from "./lab-names.ts";
 import { boardNamed } from "./lab-record.ts";
+import { addLabSource, sourceIntervalSeconds } from "./lab-source.ts";
 import { MosquittoSub, publish, refusalOf, type SubscriberOptions } from "./mosquitto-sub.ts";
 import { removeLab } from "./remove-lab.ts";
 import { waitUntil } from "./wait-until.ts";
@@ -100,6 +101,25 @@ it("a crashing pod and a missing image ask for attention, until they are deleted
     .toEqual(["default/crashing keeps crashing", "The image of default/missing cannot be downloaded"]);
   await lab.kubectl(["delete", "pods", "crashing", "missing", "--wait=false"]);
   await expect.poll(titles).toEqual([undefined, undefined]);
+});
+
+it("a push to git runs within the source's interval and 10 s, and a mistake in it asks for attention", async () => {
+  const pod = (name: string) => {
+    const containers = [{ name: "a", image: "bramble/hello:1" }];
+    const spec = { nodeName: "b2", terminationGracePeriodSeconds: 0, containers };
+    return JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name, labels: { from: "git" } }, spec });
+  };
+  await using source = await addLabSource(lab, { "pod.json": pod("first") });
+  source.push({ "pod.json": pod("second") });
+  const pushedMs = performance.now();
+  const pods = () =>
+    lab.kubectl(["get", "pods", "-l", "from=git", "-o", "jsonpath={.items[*]['metadata.name', 'status.phase']}"]);
+  await expect.poll(pods, { timeout: (sourceIntervalSeconds + 10) * 1_000, interval: 300 }).toBe("second Running");
+  console.log(`git: a push ran after ${((performance.now() - pushedMs) / 1000).toFixed(1)} s`);
+  source.push({ "pod.json": null, "web.yaml": "kind: Pod\n\tspec: {}\n" });
+  const advice = () => JSON.parse(sub.latest(`${root}/attention/source.default.git`)?.payload || "{}").advice ?? "";
+  await expect.poll(advice).toContain("web.yaml:");
+  expect(await pods()).toBe("second Running");
 });
 
 describe("a board without power", () => {

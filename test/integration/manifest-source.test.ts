@@ -1,0 +1,313 @@
+/** What a ManifestSource does with its manifests, which come from a folder here. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { undoneAnnotation } from "../../src/api/rules/rollout/annotations.ts";
+import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
+import { readManifests } from "../../src/cli/objects/manifests.ts";
+import { changeFiles, type FileChanges } from "../support/git-server.ts";
+import { configMap, mergePatch, openSourceFleet, type SourceFleet, sourcesPath } from "../support/source-fleet.ts";
+
+let fleet: SourceFleet;
+
+beforeEach(async () => {
+  fleet = await openSourceFleet();
+  await fleet.addSource({ folder: fleet.home });
+});
+afterEach(() => fleet[Symbol.dispose]());
+
+function save(changes: FileChanges): Promise<string> {
+  changeFiles(fleet.home, changes);
+  return fleet.round();
+}
+
+const core = "/api/v1/namespaces/default";
+const web = "/apis/apps/v1/namespaces/default/deployments/web";
+const deployment = (container: string, replicas = 1) => `apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: ${replicas}
+  selector: {matchLabels: {app: web}}
+  template:
+    metadata: {labels: {app: web}}
+    spec:
+      containers:
+        - name: web
+          ${container}
+`;
+const object = (kind: string, name: string, rest = "") =>
+  `apiVersion: v1\nkind: ${kind}\nmetadata: {name: "${name}"}\n${rest}\n`;
+const claim = object(
+  "PersistentVolumeClaim",
+  "data",
+  "spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}",
+);
+const container = async () => (await fleet.api.get(web)).body.spec.template.spec.containers[0];
+const accept = (said: string) =>
+  fleet.change({ metadata: { annotations: { "bramble.io/accept": /accept=(\w+)$/.exec(said)?.[1] } } });
+
+describe("a source", () => {
+  it("applies, and then writes nothing, also under another leader", async () => {
+    const others = [
+      object("Secret", "key", "stringData: {a: b}"),
+      object("Service", "web", "spec: {type: NodePort, ports: [{port: 80}]}"),
+      object("ServiceAccount", "web"),
+      "apiVersion: rbac.authorization.k8s.io/v1\nkind: Role\nmetadata: {name: 'web:reader'}\n",
+      "apiVersion: batch/v1\nkind: Job\nmetadata: {name: once}\nspec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}\n",
+      claim,
+    ];
+    const said = await save({ "web.yaml": deployment("image: web:1"), "more/all.yml": others.join("---\n") });
+    expect(said).toMatch(/^Synced: revision \w{10} is applied: 7 objects$/);
+    const { transactions } = fleet.api.store;
+    fleet.api.clock.advance(60_000);
+    await fleet.round();
+    await fleet.changeLeader();
+    expect(await fleet.round()).toBe(said);
+    expect(fleet.api.store.transactions).toBe(transactions);
+  });
+
+  it("repairs what is changed, added to a pod template, or deleted by hand", async () => {
+    await save({ "web.yaml": deployment("image: web:1"), "a.yaml": configMap("a"), "b.yaml": configMap("b") });
+    const annotations = { "kubectl.kubernetes.io/restartedAt": "today" };
+    const containers = [{ name: "web", image: "web:2", env: [{ name: "DEBUG", value: "1" }] }];
+    const edit = { spec: { replicas: 3, template: { metadata: { annotations }, spec: { containers } } } };
+    await fleet.api.send("PATCH", `${web}?fieldManager=kubectl-edit`, edit, mergePatch);
+    await fleet.api.send("PATCH", `${core}/configmaps/a`, { data: { value: "2" } }, mergePatch);
+    await fleet.api.send("DELETE", `${core}/configmaps/b`);
+    await fleet.round();
+    expect(await fleet.values()).toEqual({ a: "1", b: "1" });
+    expect((await fleet.api.get(web)).body.spec).toMatchObject({
+      replicas: 1,
+      template: { metadata: { annotations } },
+    });
+    expect(await container()).toMatchObject({ image: "web:1" });
+    expect(await container()).not.toHaveProperty("env");
+    await expect.poll(fleet.events).toContain("Repaired: ConfigMap b was deleted, and is again as b.yaml:1 says");
+  });
+
+  it("adopts what kubectl created, without a rollout", async () => {
+    changeFiles(fleet.home, { "web.yaml": deployment("image: web:1") });
+    const [manifest = {}] = readManifests([fleet.home]);
+    await fleet.create(web.replace("/web", "?fieldManager=kubectl-client-side-apply"), manifest);
+    const { spec } = (await fleet.api.get(web)).body;
+    expect(await fleet.round()).toMatch(/^Synced/);
+    expect((await fleet.api.get(web)).body.spec).toEqual(spec);
+  });
+
+  it("does nothing while it is suspended", async () => {
+    await fleet.change({ spec: { suspend: true } });
+    expect(await save({ "a.yaml": configMap("a") })).toMatch(/^Suspended/);
+    expect(await fleet.values()).toEqual({});
+  });
+
+  it("leaves an object to the source that has it", async () => {
+    await save({ "a.yaml": configMap("a"), ".other/a.yaml": configMap("a", "2") });
+    await fleet.addSource({ folder: join(fleet.home, ".other") }, "other");
+    expect(await fleet.round("other")).toContain("a.yaml:1: ConfigMap a: the source default/fleet keeps it");
+    expect(await fleet.values()).toEqual({ a: "1" });
+  });
+
+  it("reads files as people save them", async () => {
+    const windows = (name: string) => `\uFEFF${configMap(name, "ü").replaceAll("\n", "\r\n")}`;
+    await save({
+      "A.YAML": windows("a"),
+      "b.Yml": Buffer.from(windows("b"), "utf16le"),
+      "c.json": JSON.stringify({
+        apiVersion: "v1",
+        kind: "List",
+        items: [{ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "c" } }],
+      }),
+      ".shared/d.txt": configMap("d"),
+      "d.yaml": { link: ".shared/d.txt" },
+      again: { link: "." },
+      "notes.yaml": "# nothing yet\n",
+      "README.md": "# Our fleet",
+    });
+    expect(await fleet.values()).toEqual({ a: "ü", b: "ü", c: undefined, d: "1" });
+  });
+
+  it("applies the sample with the sample's rights", async () => {
+    const samples = join(import.meta.dirname, "../../config/samples");
+    const text = readFileSync(join(samples, "sensor-fleet-source.yaml"), "utf8");
+    await fleet.bind("cluster-admin", fleet.deployer, true);
+    // The controller that gathers the role `edit` does not run here.
+    expect(await save({ "source.yaml": text.replace("name: edit", "name: 'system:aggregate-to-edit'") })).toMatch(
+      /^Synced/,
+    );
+    await fleet.bind("system:aggregate-to-view", { ...fleet.deployer, name: "sensor-fleet-source" });
+    await fleet.addSource({ folder: join(samples, "sensor-fleet"), serviceAccountName: "sensor-fleet-source" }, "b");
+    expect(await fleet.round("b")).toMatch(/^Synced/);
+  });
+});
+
+describe("pruning", () => {
+  beforeEach(() => save({ "a.yaml": configMap("a"), "b.yaml": configMap("b") }));
+
+  it("deletes what has left, but no claim, no namespace and nothing of others", async () => {
+    await fleet.bind("cluster-admin", fleet.deployer, true);
+    await fleet.create(`${core}/configmaps`, { metadata: { name: "by-hand" } });
+    await save({ "data.yaml": `${claim}---\n${object("Namespace", "shop")}`, "c.yaml": configMap("c") });
+    await fleet.api.send("DELETE", `${core}/configmaps/c`);
+    await fleet.create(`${core}/configmaps`, { metadata: { name: "c" } });
+    await fleet.changeLeader();
+    expect(await save({ "b.yaml": null, "c.yaml": null, "data.yaml": null })).toMatch(/1 object$/);
+    expect(Object.keys(await fleet.values())).toEqual(["a", "by-hand", "c"]);
+    for (const path of [`${core}/persistentvolumeclaims/data`, "/api/v1/namespaces/shop"])
+      expect((await fleet.api.get(path)).body.metadata).not.toHaveProperty("deletionTimestamp");
+    await expect.poll(async () => (await fleet.events()).join()).toContain("PersistentVolumeClaim data has left");
+  });
+
+  it("can be switched off", async () => {
+    await fleet.change({ spec: { prune: false } });
+    await save({ "b.yaml": null });
+    expect(await fleet.values()).toEqual({ a: "1", b: "1" });
+  });
+
+  it("keeps an object that only has another API version", async () => {
+    const old = deployment("image: web:1").replace("apps/v1", "extensions/v1beta1");
+    expect(await save({ "web.yaml": old })).toMatch(/^Synced/);
+    const { uid } = (await fleet.api.get(web)).body.metadata;
+    expect(await save({ "web.yaml": deployment("image: web:1") })).toMatch(/3 objects$/);
+    expect((await fleet.api.get(web)).body.metadata.uid).toBe(uid);
+  });
+
+  it("waits until a folder has been copied", async () => {
+    fleet.state.whileSettling = () => changeFiles(fleet.home, { "b.yaml": configMap("b", "2") });
+    await save({ "b.yaml": null });
+    expect(await fleet.values()).toEqual({ a: "1", b: "2" });
+  });
+
+  it("needs a person's consent when nothing is left", async () => {
+    const said = await save({ "a.yaml": null, "b.yaml": null });
+    expect(said).toMatch(/^Empty: .* has no objects/);
+    expect(await fleet.values()).toEqual({ a: "1", b: "1" });
+    await accept(said);
+    expect(await fleet.round()).toMatch(/0 objects$/);
+    expect(await fleet.values()).toEqual({});
+  });
+
+  it("does not follow the older folder of another leader", async () => {
+    const later = new Date(Date.now() + 60_000).toISOString();
+    await fleet.api.send("PATCH", `${sourcesPath}/fleet/status`, { status: { appliedTime: later } }, mergePatch);
+    await fleet.changeLeader("b2");
+    expect(await save({ "b.yaml": null })).toMatch(/^Outdated: b2:\S+ is older than .* from b1:/);
+    expect(await fleet.values()).toEqual({ a: "1", b: "1" });
+  });
+
+  const two = (text: string) => `${configMap("c")}---\n${text}`;
+  it.each<[string, FileChanges[string], string]>([
+    ["broken YAML", two("a: b\n  c: d\n"), "InvalidManifest: x.yaml:8: "],
+    ["no object", two("colour: red\n"), "x.yaml:8 is no Kubernetes object: apiVersion is missing"],
+    ["a name with a slash", two(object("ConfigMap", "a/status")), "x.yaml:10: metadata.name may not contain"],
+    ["an empty file", "", "x.yaml is empty"],
+    ["Latin-1", Buffer.from(configMap("c", "ü"), "latin1"), "x.yaml:6: a character is not UTF-8"],
+    ["a link that leads outside", { link: "../other.yaml" }, "the link x.yaml leads outside the folder"],
+    ["an absolute link", { link: import.meta.filename }, "the link x.yaml leads outside the folder"],
+    ["a link to itself", { link: "x.yaml" }, "leads in a circle"],
+    ["a link to nothing", { link: "y.yaml" }, "leads nowhere"],
+    ["a large file", "#".repeat(1_000_001), "TooLarge: x.yaml is larger than 1 MB"],
+    ["too many objects", `${configMap("c")}---\n`.repeat(501), "TooLarge: there are more than 500 objects"],
+    ["an unknown field", two(deployment("imag: web")), 'x.yaml:19: Deployment web: unknown field "spec.template'],
+    ["an invalid value", two(deployment("image: web", -1)), "x.yaml:12: Deployment web: spec.replicas: Invalid value"],
+    ["an unknown kind", two(object("Konfig", "d")), "x.yaml:8: Konfig d: the fleet does not serve Konfig of v1"],
+    ["an object twice", configMap("a", "2"), "x.yaml:1: ConfigMap a: a.yaml:1 has it, too"],
+    ["a missing right", object("Namespace", "shop"), "bind a role with that right to the ServiceAccount deployer"],
+  ])("does not happen after %s, until that is mended", async (_, content, words) => {
+    expect(await save({ "b.yaml": null, "x.yaml": content })).toContain(words);
+    expect(await fleet.values()).toMatchObject({ a: "1", b: "1" });
+    const { transactions } = fleet.api.store;
+    await fleet.round();
+    expect(fleet.api.store.transactions).toBe(transactions);
+    expect(await save({ "x.yaml": null })).toMatch(/^Synced/);
+    expect(await fleet.values()).toEqual({ a: "1" });
+  });
+});
+
+describe("a version that the fleet has undone", () => {
+  const good = "image: web:1\n          args: [old]";
+  const undone = async () => (await fleet.api.get(web)).body.metadata.annotations[undoneAnnotation];
+
+  beforeEach(async () => {
+    await save({ "web.yaml": deployment(good) });
+    const { template } = (await fleet.api.get(web)).body.spec;
+    await save({ "web.yaml": deployment("image: web:2") });
+    const { metadata, spec, ...rest } = (await fleet.api.get(web)).body;
+    const annotations = { ...metadata.annotations, [undoneAnnotation]: "web:2 crashed on b1." };
+    const restored = { ...rest, metadata: { ...metadata, annotations }, spec: { ...spec, template } };
+    await fleet.api.send("PUT", `${web}?fieldManager=bramble-rollback`, restored);
+  });
+
+  it("is not applied again, whatever else changes", async () => {
+    expect(await fleet.round()).toMatch(
+      /^Undone: .* Deployment web, which was undone \(web:2 crashed on b1\)\. Push a fix/,
+    );
+    await fleet.changeLeader();
+    expect(await save({ "a.yaml": configMap("a"), "web.yaml": deployment("image: web:2", 2) })).toMatch(/^Undone/);
+    expect(await fleet.values()).toEqual({ a: "1" });
+    expect(await container()).toMatchObject({ image: "web:1", args: ["old"] });
+  });
+
+  it("gives way to a fix, with nothing left of the version that the fleet went back to", async () => {
+    expect(await save({ "web.yaml": deployment("image: web:3") })).toMatch(/^Synced/);
+    expect(await container()).toMatchObject({ image: "web:3" });
+    expect(await container()).not.toHaveProperty("args");
+    expect(await undone()).toBeUndefined();
+  });
+
+  it("is forgotten when its commit is reverted", async () => {
+    const { spec } = (await fleet.api.get(web)).body;
+    await save({ "web.yaml": deployment(good) });
+    expect(await fleet.round()).toMatch(/^Synced/);
+    expect((await fleet.api.get(web)).body.spec).toEqual(spec);
+  });
+});
+
+describe("the author of a source", () => {
+  const git = { url: "https://git.example/fleet.git" };
+  const send = async (method: "POST" | "PATCH", body: object) => {
+    const request =
+      method === "POST" ? { path: sourcesPath } : { path: `${sourcesPath}/fleet`, contentType: mergePatch };
+    const author = accountTransport(fleet.api.api, { namespace: "default", name: "author" });
+    const reply = await author.request({ method, ...request, body });
+    return reply.status < 400 ? "allowed" : JSON.stringify(reply.body);
+  };
+  const create = (spec: object) =>
+    send("POST", { metadata: { generateName: "a-" }, spec: { serviceAccountName: "deployer", ...spec } });
+  const grant = (role: string) => fleet.bind(role, { ...fleet.deployer, name: "author" });
+
+  it("needs the rights that the leader uses for it", async () => {
+    await grant("bramble:manifest-source-writer");
+    expect(await create({ git })).toContain("needs the right to impersonate serviceaccounts");
+    expect(await send("PATCH", { spec: { folder: null, git } })).toContain("needs the right to impersonate");
+    expect(await send("PATCH", { metadata: { labels: { a: "b" } } })).toBe("allowed");
+    const rules = [{ apiGroups: [""], resources: ["serviceaccounts"], verbs: ["impersonate"] }];
+    await fleet.create("/apis/rbac.authorization.k8s.io/v1/clusterroles", { metadata: { name: "actor" }, rules });
+    await grant("actor");
+    expect(await create({ git })).toBe("allowed");
+    expect(await create({ git: { ...git, secretName: "key" } })).toContain("needs the right to get secrets");
+    await grant("cluster-admin");
+    expect(await create({ git: { ...git, secretName: "key" } })).toBe("allowed");
+    expect(await create({ folder: "/srv/fleet" })).toContain("needs the right to get folders.bramble.io");
+  });
+
+  it.each([
+    ...["http://git.example/a", "file:///srv/a", "/srv/a", "ext::true", "git://git.example/a", "-u@host:a"],
+    ...["ssh://-oX=y/a", "git@host:-a", "https://git.example/a b", "https://git.example/a?b", "https://a:99999/b"],
+  ])("cannot name the repository %s", async (url) => {
+    const { body } = await fleet.change({ spec: { folder: null, git: { url, secretName: "key" } } });
+    expect(body.message).toContain("spec.git.url: Invalid value");
+  });
+
+  it.each([
+    [{ url: "https://anna:hunter2@git.example/a" }, "must not contain a user or password"],
+    [{ url: "git@git.example:farm/a.git" }, "SSH needs a Secret"],
+    [{ branch: "--upload-pack=x" }, "spec.git.branch"],
+    [{ tag: "a:b" }, "spec.git.tag"],
+    [{ path: "a/../.." }, "spec.git.path"],
+  ])("is told what is wrong with %j", async (fields, words) => {
+    const { body } = await fleet.change({ spec: { folder: null, git: { ...git, ...fields } } });
+    expect(body.message).toContain(words);
+    expect(JSON.stringify(body)).not.toContain("hunter2");
+  });
+});

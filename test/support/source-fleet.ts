@@ -1,0 +1,105 @@
+/** An API server with one ManifestSource, whose rounds the test starts. Reader, rights and store are the real ones. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect } from "vitest";
+import { manifestSourceResource } from "../../src/api/kinds/bramble/manifest-source.ts";
+import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
+import { administrator, type Loose, TestApi } from "../../src/apiserver/testing/test-api.ts";
+import { ApiClient } from "../../src/client/api-client.ts";
+import { SharedInformers } from "../../src/client/shared-informers.ts";
+import type { SourcePorts } from "../../src/controllers/manifest-source/ports.ts";
+import { SourceSync } from "../../src/controllers/manifest-source/source-sync.ts";
+import { silentLogger } from "../../src/lib/logger.ts";
+import { seededRandom } from "../../src/lib/random.ts";
+import { sourceReader } from "../../src/platform/manifests/sources/source-reader.ts";
+
+export const sourcesPath = "/apis/bramble.io/v1/namespaces/default/manifestsources";
+export const mergePatch = "application/merge-patch+json";
+
+export const configMap = (name: string, value = "1") =>
+  `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${name}\ndata:\n  value: "${value}"\n`;
+
+export type SourceFleet = Awaited<ReturnType<typeof openSourceFleet>>;
+
+/** The ServiceAccount `deployer` may do everything in the namespace `default`. */
+export async function openSourceFleet() {
+  const api = await TestApi.open();
+  const home = mkdtempSync(join(tmpdir(), "bramble-source-"));
+  const directory = mkdtempSync(join(tmpdir(), "bramble-source-run-"));
+  const ending = new AbortController();
+  const { signal } = ending;
+  const client = new ApiClient(api.api.asTransport(administrator));
+  const environment = { clock: api.clock, random: seededRandom(1), log: silentLogger };
+  const informers = new SharedInformers(client, environment);
+  const sources = informers.for(manifestSourceResource);
+  void informers.run(signal);
+  const state = { board: "b1", whileSettling: () => {} };
+  const clock = {
+    nowMs: Date.now,
+    monotonicMs: () => 0,
+    after(_delayMs: number, action: () => void) {
+      state.whileSettling();
+      setImmediate(action);
+      return () => {};
+    },
+  };
+  const ports: SourcePorts = {
+    actAs: (account) => accountTransport(api.api, account),
+    openReader: async (uid) => sourceReader({ directory, uid, board: state.board, clock }),
+  };
+  const syncs = new Map<string, SourceSync>();
+  const create = async (path: string, object: object) => {
+    const { status, body } = await api.send("POST", path, object);
+    expect(status, body.message).toBe(201);
+  };
+  /** A RoleBinding in `default`, or else a ClusterRoleBinding. */
+  const bind = (role: string, subject: object, isEverywhere = false) =>
+    create(`/apis/rbac.authorization.k8s.io/v1/${isEverywhere ? "cluster" : "namespaces/default/"}rolebindings`, {
+      metadata: { generateName: "binding-" },
+      roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: role },
+      subjects: [subject],
+    });
+  const deployer = { kind: "ServiceAccount", name: "deployer", namespace: "default" };
+  await create("/api/v1/namespaces/default/serviceaccounts", { metadata: { name: "deployer" } });
+  await bind("cluster-admin", deployer);
+  const items = async (path: string): Promise<Loose[]> => (await api.get(path)).body.items;
+
+  return {
+    ...{ api, home, directory, state, create, bind, deployer },
+    addSource: (spec: object, name = "fleet") =>
+      create(sourcesPath, { metadata: { name }, spec: { serviceAccountName: "deployer", ...spec } }),
+    change: (patch: object) => api.send("PATCH", `${sourcesPath}/fleet`, patch, mergePatch),
+    /** Returns the reason and the message of the source's condition afterwards. */
+    async round(name = "fleet"): Promise<string> {
+      const source = await client.get(manifestSourceResource, { namespace: "default", name });
+      await sources.caughtUp(source.metadata.resourceVersion, signal);
+      const context = { ...environment, client, informers };
+      const sync = syncs.get(name) ?? (await SourceSync.open(context, ports, source, signal));
+      syncs.set(name, sync);
+      await sync.run(source, signal);
+      const [{ reason, message }] = (await api.get(`${sourcesPath}/${name}`)).body.status.conditions;
+      return `${reason}: ${message}`;
+    },
+    /** The next leader has only what is stored. */
+    async changeLeader(board = "b1") {
+      for (const sync of syncs.values()) await sync.close();
+      syncs.clear();
+      state.board = board;
+    },
+    /** The value of each ConfigMap. */
+    values: async () =>
+      Object.fromEntries(
+        (await items("/api/v1/namespaces/default/configmaps")).map(({ metadata, data }) => [
+          metadata.name,
+          data?.value,
+        ]),
+      ),
+    events: async () =>
+      (await items("/api/v1/namespaces/default/events")).map(({ reason, message }) => `${reason}: ${message}`),
+    [Symbol.dispose]() {
+      ending.abort();
+      for (const each of [home, directory]) rmSync(each, { recursive: true, force: true, maxRetries: 3 });
+    },
+  };
+}
