@@ -12,9 +12,9 @@ kind: RoleBinding
 metadata:
   name: sensor-fleet-source
   namespace: default
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: edit}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: edit }
 subjects:
-  - {kind: ServiceAccount, name: sensor-fleet-source, namespace: default}
+  - { kind: ServiceAccount, name: sensor-fleet-source, namespace: default }
 ---
 # The folder also has a RolloutPolicy, which is in no namespace.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -30,9 +30,9 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: sensor-fleet-source
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: sensor-fleet-source}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: sensor-fleet-source }
 subjects:
-  - {kind: ServiceAccount, name: sensor-fleet-source, namespace: default}
+  - { kind: ServiceAccount, name: sensor-fleet-source, namespace: default }
 ---
 apiVersion: bramble.io/v1
 kind: ManifestSource

@@ -185,6 +185,14 @@ describe("pruning", () => {
     await accept(said);
     expect(await fleet.round()).toMatch(/0 objects$/);
     expect(await fleet.values()).toEqual({});
+    await save({ "a.yaml": configMap("a") });
+    expect(await save({ "a.yaml": null })).toMatch(/^Empty/);
+  });
+
+  it("removes a key that has left a Secret", async () => {
+    await save({ "key.yaml": object("Secret", "key", "stringData: {a: b, c: d}") });
+    await save({ "key.yaml": object("Secret", "key", "stringData: {a: b}") });
+    expect((await fleet.api.get(`${core}/secrets/key`)).body.data).toEqual({ a: btoa("b") });
   });
 
   it("does not follow the older folder of another leader", async () => {
@@ -207,6 +215,7 @@ describe("pruning", () => {
     ["a link to itself", { link: "x.yaml" }, "leads in a circle"],
     ["a link to nothing", { link: "y.yaml" }, "leads nowhere"],
     ["a large file", "#".repeat(1_000_001), "TooLarge: x.yaml is larger than 1 MB"],
+    ["a huge document", two("- a\n".repeat(10_000)), "x.yaml:7: this document has more than 25000 words"],
     ["too many objects", `${configMap("c")}---\n`.repeat(501), "TooLarge: there are more than 500 objects"],
     ["an unknown field", two(deployment("imag: web")), 'x.yaml:19: Deployment web: unknown field "spec.template'],
     ["an invalid value", two(deployment("image: web", -1)), "x.yaml:12: Deployment web: spec.replicas: Invalid value"],

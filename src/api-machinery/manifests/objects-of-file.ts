@@ -51,7 +51,8 @@ function placed(file: ManifestFile, line: number, prefix: string, object: PlainO
   const refuse = (field: string, why: string) => new UsageError(`${placeOf(field)}: ${field} ${why}`);
   if (name === "") throw refuse("metadata.name", "is missing: name the object");
   for (const [field, value] of Object.entries({ name, namespace })) {
-    const fault = value && (value.length > 253 ? "must be no more than 253 characters" : pathSegment(value));
+    const isText = value?.isWellFormed() && value.length <= 253;
+    const fault = value && (isText ? pathSegment(value) : "must be text of no more than 253 characters");
     if (fault) throw refuse(`metadata.${field}`, fault);
   }
   if (!/^([a-z\d][a-z\d.-]{0,252}\/)?[a-z\d-]{1,63}$/i.test(object.apiVersion))

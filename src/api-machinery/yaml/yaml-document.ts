@@ -2,8 +2,10 @@
 import {
   type Alias,
   Composer,
+  CST,
   type Document,
   isScalar,
+  Lexer,
   LineCounter,
   type Node,
   Parser,
@@ -27,9 +29,12 @@ export function parseYaml(text: string, { keepsLast = false }: { readonly keepsL
   return refusingDepth(() => [...parsedDocuments(text, keepsLast)]);
 }
 
-/** As `parseYaml`, one document at a time, so that the caller can do other work in between. */
+/** As the API server allows in one request. Each costs kilobytes and dozens of microseconds. */
+const tokensMax = 25_000;
+
+/** As `parseYaml`, but one document of limited size at a time, so that the caller can do other work in between. */
 export function* eachYamlDocument(text: string): Generator<YamlDocument> {
-  const documents = parsedDocuments(text, false);
+  const documents = parsedDocuments(text, false, limitedTokens);
   const next = () => refusingDepth(() => documents.next());
   for (let step = next(); step.done !== true; step = next()) yield step.value;
 }
@@ -44,7 +49,29 @@ export function refusingDepth<Result>(read: () => Result): Result {
   }
 }
 
-function* parsedDocuments(source: string, keepsLast: boolean): Generator<YamlDocument> {
+function allTokens(text: string, lines: LineCounter): Iterable<CST.Token> {
+  return new Parser(lines.addNewLine).parse(text);
+}
+
+function* limitedTokens(text: string, lines: LineCounter): Iterable<CST.Token> {
+  const parser = new Parser(lines.addNewLine);
+  lines.addNewLine(0);
+  let [count, line] = [0, 1];
+  for (const lexeme of new Lexer().lex(text)) {
+    if (++count > tokensMax)
+      throw new UnreadableTextError(
+        `this document has more than ${tokensMax} words and signs: divide it, or apply it with kubectl`,
+        line,
+      );
+    for (const token of parser.next(lexeme)) {
+      if (token.type === "document" && CST.isCollection(token.value)) [count, line] = [0, lines.lineStarts.length];
+      yield token;
+    }
+  }
+  yield* parser.end();
+}
+
+function* parsedDocuments(source: string, keepsLast: boolean, tokensOf = allTokens): Generator<YamlDocument> {
   const lines = new LineCounter();
   const text = source.replace(/^\uFEFF/, "").replaceAll(/\r\n?/g, "\n");
   const composer = new Composer({
@@ -53,7 +80,7 @@ function* parsedDocuments(source: string, keepsLast: boolean): Generator<YamlDoc
     schema: "failsafe",
     uniqueKeys: !keepsLast,
   });
-  for (const parsed of composer.compose(new Parser(lines.addNewLine).parse(text))) {
+  for (const parsed of composer.compose(tokensOf(text, lines))) {
     if (!holdsSomething(parsed)) continue;
     const [error] = parsed.errors;
     if (error !== undefined) {

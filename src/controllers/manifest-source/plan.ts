@@ -7,6 +7,7 @@ import {
   syncedCondition,
   undoneReason,
 } from "../../api/kinds/bramble/manifest-source.ts";
+import { base64OfText } from "../../api/meta/base64.ts";
 import { withCondition } from "../../api/meta/condition.ts";
 import { isPlainObject } from "../../api/meta/schema.ts";
 import { formatTime, parseTime } from "../../api/meta/time.ts";
@@ -21,13 +22,23 @@ export function revisionName({ spec }: ManifestSource, revision: string): string
   return `${spec.git === undefined ? "revision" : "commit"} ${shortRevision(revision)}`;
 }
 
+function isAccepted({ metadata }: ManifestSource, revision: string): boolean {
+  const accepted = metadata.annotations?.[acceptAnnotation] ?? "";
+  return accepted.length >= 7 && revision.startsWith(accepted);
+}
+
+/** A consent is used once: an empty folder has the same revision every time. Undefined if there is none to remove. */
+export function withoutConsent(source: ManifestSource, revision: string): ManifestSource["metadata"] | undefined {
+  const { [acceptAnnotation]: _, ...annotations } = source.metadata.annotations ?? {};
+  return isAccepted(source, revision) ? { ...source.metadata, annotations } : undefined;
+}
+
 /** Why a person must look at this revision first; undefined if it may be applied. */
 export function objectionTo(snapshot: Snapshot, source: ManifestSource): SourceError | undefined {
   const { metadata, spec, status } = source;
   const { revision, origin, objects, isRewritten, changedMs } = snapshot;
-  const accepted = metadata.annotations?.[acceptAnnotation] ?? "";
   if (revision === status.revision && (objects.length > 0 || status.objects === undefined)) return undefined;
-  if (accepted.length >= 7 && revision.startsWith(accepted)) return undefined;
+  if (isAccepted(source, revision)) return undefined;
   const shown = revisionName(source, revision);
   const accept = `bramble annotate -n ${metadata.namespace} manifestsource ${metadata.name} --overwrite ${acceptAnnotation}=${shortRevision(revision)}`;
   if (objects.length === 0) {
@@ -66,7 +77,22 @@ export function configurationOf(manifest: PlainObject, namespace: string | undef
     [sourceAnnotation]: sourceKey,
     ...(template !== undefined && { [templateAnnotation]: contentVersion(template) }),
   };
-  return { ...manifest, metadata: { ...own, ...(namespace !== undefined && { namespace }), annotations } };
+  return {
+    ...withSecretData(manifest),
+    metadata: { ...own, ...(namespace !== undefined && { namespace }), annotations },
+  };
+}
+
+/** The applier of `stringData` does not own the keys of `data`, so a key that leaves the manifest would stay. */
+function withSecretData(manifest: PlainObject): PlainObject {
+  const { stringData, ...rest } = manifest;
+  const data = manifest["data"] ?? {};
+  if (manifest.apiVersion !== "v1" || manifest.kind !== "Secret" || !isPlainObject(stringData)) return manifest;
+  const entries = Object.entries(stringData);
+  const encoded = entries.flatMap(([key, value]) => (typeof value === "string" ? [[key, base64OfText(value)]] : []));
+  // The server explains other values.
+  if (encoded.length < entries.length || !isPlainObject(data)) return manifest;
+  return { ...rest, data: { ...data, ...Object.fromEntries(encoded) } };
 }
 
 /** Why the fleet undid the template of `configuration`; undefined if it did not, or if that was another template. */

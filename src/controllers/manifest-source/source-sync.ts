@@ -12,7 +12,7 @@ import { delay } from "../../lib/clock.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { applyRound } from "./apply-round.ts";
-import { objectionTo, type Round, revisionName, statusOf, type Verdict, verdictOf } from "./plan.ts";
+import { objectionTo, type Round, revisionName, statusOf, type Verdict, verdictOf, withoutConsent } from "./plan.ts";
 import { type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
 import { SourceObjects } from "./source-objects.ts";
 
@@ -130,8 +130,11 @@ export class SourceSync {
     const isChanged = !sameJson(status, source.status);
     const current = this.#current(source);
     if (current === undefined) return done;
-    if (isChanged) {
-      const written = await client.updateStatus(manifestSourceResource, { ...current, status }, signal);
+    const metadata =
+      applied?.round.failures.length === 0 ? withoutConsent(current, applied.snapshot.revision) : undefined;
+    if (isChanged || metadata !== undefined) {
+      const next = { ...current, ...(metadata && { metadata }), status };
+      const written = await client.updateStatus(manifestSourceResource, next, signal);
       await informers.for(manifestSourceResource).caughtUp(written.metadata.resourceVersion, signal);
       const { reason, message } = verdict;
       const type = verdict.status === "False" ? "Warning" : "Normal";

@@ -119,12 +119,14 @@ function lasting(thrown: unknown): SourceError {
 async function parse(files: readonly ManifestFile[]): Promise<PlacedObject[]> {
   const objects: PlacedObject[] = [];
   try {
-    for (const file of files)
+    for (const file of files) {
+      await otherWork();
       for (const object of objectsOfFile(file)) {
         if (objects.push(object) > limits.objects) throw tooLarge(`there are more than ${limits.objects} objects`);
         // The leader's heartbeats must not wait for all of it.
         await otherWork();
       }
+    }
   } catch (thrown) {
     throw thrown instanceof UsageError ? new SourceError("InvalidManifest", thrown.message) : thrown;
   }
