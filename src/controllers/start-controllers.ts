@@ -35,6 +35,7 @@ import { replicaSetController, replicationControllerController } from "./replica
 import { resourceQuotaController } from "./resource-quota/reconcile.ts";
 import { RolloutGates } from "./rollout/gates.ts";
 import { type LastLines, rolloutControllers } from "./rollout/reconcile.ts";
+import { restartHolds } from "./rollout/restart-holds.ts";
 import { serviceAccountController } from "./service-account/reconcile.ts";
 import { serviceLoadBalancerController } from "./service-load-balancer/reconcile.ts";
 import { statefulSetController } from "./stateful-set/reconcile.ts";
@@ -121,7 +122,7 @@ export function makeControllers(context: ControllerContext, facts: FleetFacts): 
     loadedImageController(context),
     imagePinController(context),
     variantController(context),
-    valuesRestartController(context, facts.sha256),
+    valuesRestartController(context, facts.sha256, restartHolds(context, gates)),
   ];
 }
 

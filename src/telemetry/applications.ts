@@ -8,6 +8,7 @@ import {
 } from "../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
 import { cronJobResource } from "../api/kinds/batch/cron-job.ts";
 import { jobResource } from "../api/kinds/batch/job.ts";
+import { type RolloutStatus, rolloutStateName, rolloutStateResource } from "../api/kinds/bramble/rollout-state.ts";
 import { ingressResource } from "../api/kinds/networking/ingress.ts";
 import type { Node } from "../api/kinds/node.ts";
 import { type Pod, podResource } from "../api/kinds/pod.ts";
@@ -16,6 +17,7 @@ import type { ApiObject } from "../api/meta/object-meta.ts";
 import { controllerOf } from "../api/meta/owner.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { podOwner } from "../api/rules/pod-owner.ts";
+import { undoneWarnings } from "../api/rules/rollout/annotations.ts";
 import { stoppedLabel } from "../api/rules/stopped-workload.ts";
 import { hasEarlierRevision } from "../api/rules/workload-revisions.ts";
 import type { Informer } from "../client/informer.ts";
@@ -26,7 +28,13 @@ import { applicationAddresses } from "./topics/addresses.ts";
 import { autoscalerTelemetry } from "./topics/autoscaler.ts";
 import { daemonSetTelemetry } from "./topics/daemon-set.ts";
 import { type FleetView, isOfflineIn } from "./topics/fleet-view.ts";
-import { cronJobTelemetry, deploymentTelemetry, jobTelemetry, statefulSetTelemetry } from "./topics/workload.ts";
+import {
+  cronJobTelemetry,
+  deploymentTelemetry,
+  jobTelemetry,
+  stagingTelemetry,
+  statefulSetTelemetry,
+} from "./topics/workload.ts";
 import { type Application, selects } from "./verdicts/application.ts";
 import { failedRun } from "./verdicts/failed-run.ts";
 import { isKnownToRun, type JudgedWorkload, judge } from "./verdicts/judge.ts";
@@ -73,6 +81,7 @@ export class Applications {
       autoscalers: informers.for(autoscalerResource),
       services: informers.for(serviceResource),
       ingresses: informers.for(ingressResource),
+      rolloutStates: informers.for(rolloutStateResource),
     };
     this.#podsOf = informers.for(podResource).cache.indexBy(byOwner);
     this.#jobsOf = this.informers.jobs.cache.indexBy(byController);
@@ -97,13 +106,17 @@ export class Applications {
     const { resource, namespace, name } = place;
     const described = this.#describe(resource, `${namespace}/${name}`, view);
     if (described === undefined) return undefined;
-    const { object, template, rollout, pods } = described;
+    const { object, template, pods } = described;
+    const staging = this.#stagingOf(object);
+    const rollout = { ...described.rollout, ...(staging && { staging: stagingTelemetry(object, staging) }) };
     return {
       ...{ resource, namespace, name, kind: object.kind, rollout, pods, failedRun: described.failedRun },
-      ...judge({ ...described, resource }, isOfflineIn(view), view.nowMs),
+      ...judge({ ...described, rollout, resource }, isOfflineIn(view), view.nowMs),
       podLabels: template.metadata?.labels ?? {},
       conditions: ("conditions" in object.status && object.status.conditions) || [],
       canUndo: hasEarlierRevision(resource, object.metadata),
+      // Removing the annotation says that the news has been heard.
+      staging: staging?.phase === "Undone" && undoneWarnings(object).length === 0 ? undefined : staging,
     };
   }
 
@@ -132,6 +145,12 @@ export class Applications {
     });
   }
 
+  #stagingOf({ kind, metadata: { name, namespace, uid } }: ApiObject): RolloutStatus | undefined {
+    const { cache } = this.informers.rolloutStates;
+    const state = cache.get(objectKey({ metadata: { name: rolloutStateName(kind, name), namespace } }));
+    return state && controllerOf(state)?.uid === uid ? state.status : undefined;
+  }
+
   #describe(resource: string, key: string, view: FleetView): Described | undefined {
     const { daemonsets, deployments, statefulsets, jobs, cronjobs } = this.informers;
     const pods = this.#podsOf.get(`${resource} ${key}`);
@@ -142,7 +161,19 @@ export class Applications {
         const { template } = object.spec;
         const isAway = ({ metadata }: Node) => isOfflineIn(view)(metadata.name);
         const isStopped = template.spec.nodeSelector?.[stoppedLabel] !== undefined;
-        return { object, template, pods, isStopped, rollout: daemonSetTelemetry(object, view.nodes, pods, isAway) };
+        return {
+          object,
+          template,
+          pods,
+          isStopped,
+          rollout: daemonSetTelemetry({
+            set: object,
+            nodes: view.nodes,
+            pods,
+            isAway,
+            status: this.#stagingOf(object),
+          }),
+        };
       }
       case "deployments": {
         const object = deployments.cache.get(key);

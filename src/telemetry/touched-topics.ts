@@ -1,5 +1,6 @@
 /** Which topics a change of an object concerns. */
 import type { ApiObject } from "../api/meta/object-meta.ts";
+import { controllerOf } from "../api/meta/owner.ts";
 import { podOwner } from "../api/rules/pod-owner.ts";
 import type { Change, Informer } from "../client/informer.ts";
 import type { TelemetryTopic } from "../protocol/telemetry/topics.ts";
@@ -33,6 +34,10 @@ export function followObjects(topics: FleetTopics, touch: (touched: Iterable<Tel
     return resource === undefined
       ? []
       : [{ about: "workload", resource, ...place({ ...metadata, name: target.name }) }];
+  });
+  follow(informers.rolloutStates, (state) => {
+    const { kind = "", name = "" } = controllerOf(state) ?? {};
+    return [{ about: "workload", resource: `${kind.toLowerCase()}s`, ...place({ ...state.metadata, name }) }];
   });
   follow(informers.services, workloadsBeside);
   follow(informers.ingresses, workloadsBeside);

@@ -116,7 +116,7 @@ describe("a person who signs in with what `bramble dashboard` prints", () => {
       .waitFor({ timeout: 30_000 });
     await page.getByText("complete").first().waitFor({ timeout: 120_000 });
     await waitUntil("every board is updated", 10_000, async () => {
-      return (await steps.getByText("updated", { exact: true }).count()) === boards.length;
+      return (await steps.getByText("done", { exact: true }).count()) === boards.length;
     });
   });
 

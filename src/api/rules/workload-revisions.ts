@@ -1,11 +1,14 @@
 /** The earlier revisions of a Deployment, DaemonSet or StatefulSet, each with the patch that restores it. */
 import { z } from "zod";
 import { changeCauseKey, revisionKey, templateHashLabel } from "./deployment/names.ts";
+import { failureAnnotation } from "./rollout/annotations.ts";
 
 export interface WorkloadRevision {
   readonly revision: number;
   /** The change that made it, as its author described it. */
   readonly cause?: string;
+  /** Where and why it failed, then its log, if the fleet has undone it. */
+  readonly failure?: string;
   readonly images: readonly string[];
   /** A strategic merge patch of the workload. */
   readonly data: unknown;
@@ -83,6 +86,10 @@ function revisionOfReplicaSet(item: unknown): WorkloadRevision {
 }
 
 function described(annotations: Readonly<Record<string, string>>, { spec }: z.infer<typeof templateSchema>) {
-  const { [changeCauseKey]: cause } = annotations;
-  return { ...(cause !== undefined && { cause }), images: spec.containers.map(({ image = "" }) => image) };
+  const { [changeCauseKey]: cause, [failureAnnotation]: failure } = annotations;
+  return {
+    ...(cause !== undefined && { cause }),
+    ...(failure !== undefined && { failure }),
+    images: spec.containers.map(({ image = "" }) => image),
+  };
 }

@@ -14,7 +14,8 @@ import {
   selectorOption,
 } from "./object-options.ts";
 import { naturalValue, optionalDuration } from "./object-values.ts";
-import { restartRollout, rolloutHistory, rolloutStatus, setPaused, undoRollout } from "./rollout-commands.ts";
+import { approveStage, restartRollout, rolloutHistory, setPaused, undoRollout } from "./rollout-commands.ts";
+import { rolloutStatus } from "./rollout-status.ts";
 
 export function addChangingCommands(program: Command, open: Open): void {
   namespacedCommand(program.command("apply").description("create or update objects from manifests"))
@@ -79,8 +80,12 @@ function serverDryRun<T extends { readonly dryRun: unknown }>(flags: T): T & { r
 }
 
 export function addRolloutCommands(program: Command, open: Open): void {
-  const rollout = program.command("rollout").description("follow, restart or undo a workload's rollout");
-  namespacedCommand(rollout.command("status").description("wait until a rollout is complete on every reachable board"))
+  const rollout = program.command("rollout").description("follow, steer or undo a workload's rollout");
+  namespacedCommand(
+    rollout
+      .command("status")
+      .description("follow a rollout board by board, until it is complete on every reachable one"),
+  )
     .argument("<object...>", "as in daemonset/web")
     .addOption(
       new Option("-w, --watch <bool>", "wait until the rollout is complete")
@@ -111,9 +116,12 @@ export function addRolloutCommands(program: Command, open: Open): void {
     .action(async (words: string[], flags: Flags & { readonly toRevision: number }) =>
       undoRollout(await open(flags), words, flags.toRevision),
     );
+  namespacedCommand(rollout.command("approve").description("let the stage begin that waits for a person"))
+    .argument("<object...>", "as in daemonset/web")
+    .action(async (words: string[], flags: Flags) => approveStage(await open(flags), words));
   for (const [word, description] of [
-    ["pause", "keep a Deployment's pods as they are while its template changes"],
-    ["resume", "let a paused Deployment roll out its changes"],
+    ["pause", "keep a workload's pods as they are while its template changes"],
+    ["resume", "let a paused workload roll out its changes"],
   ] as const) {
     namespacedCommand(rollout.command(word).description(description))
       .argument("<object...>", "as in deployment/web")

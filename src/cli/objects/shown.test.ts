@@ -1,7 +1,7 @@
 /** What commands show, from objects alone. */
 import { describe, expect, it } from "vitest";
 import { describeObject } from "./describe-command.ts";
-import { rolloutProgress } from "./rollout-commands.ts";
+import { rolloutProgress } from "./rollout-progress.ts";
 import { ServedKinds } from "./served-kinds.ts";
 import { parseTable, tableText } from "./table-text.ts";
 import { parseTarget, parseTargets } from "./targets.ts";

@@ -9,7 +9,6 @@ import { revisionKey } from "../../api/rules/deployment/names.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController } from "../../client/define-controller.ts";
-import { objectKey } from "../../client/object-cache.ts";
 import { isAlreadyExists } from "../../client/refusal.ts";
 import { boardsAway } from "../away-boards.ts";
 import { carryOutClaims } from "../claim-writer.ts";
@@ -84,10 +83,7 @@ export function deploymentController(context: ControllerContext, gates: RolloutG
       .filter((set) => versionOf(set) !== templateVersion(spec.template))
       .flatMap(({ metadata }) => podsByController.get(metadata.uid ?? ""))
       .filter((pod) => !isTerminating(pod) && !isPodFinished(pod))
-      .some(
-        ({ spec: { nodeName: name = "" } }) =>
-          closedFor(nodes.cache.get(objectKey({ metadata: { name } }))) !== undefined,
-      );
+      .some(({ spec: { nodeName: name = "" } }) => closedFor(nodes.cache.get(name)) !== undefined);
   }
 
   /** Returns the outcome if the API refuses the ReplicaSet. */

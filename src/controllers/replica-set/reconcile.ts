@@ -12,7 +12,6 @@ import { type Controller, done, type Outcome } from "../../client/controller.ts"
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController } from "../../client/define-controller.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
-import { objectKey } from "../../client/object-cache.ts";
 import { assert } from "../../lib/assert.ts";
 import { boardsAway } from "../away-boards.ts";
 import { carryOutClaims } from "../claim-writer.ts";
@@ -139,8 +138,7 @@ function replicaController<T extends Replicated>(
         if (nodeName !== undefined && isActive(pod)) siblings.set(nodeName, (siblings.get(nodeName) ?? 0) + 1);
       }
     const staged = gates?.stageOf(set)?.nodes;
-    const isStaged = (board: string) =>
-      matchesLabelSelector(staged, nodes.cache.get(objectKey({ metadata: { name: board } }))?.metadata.labels);
+    const isStaged = (board: string) => matchesLabelSelector(staged, nodes.cache.get(board)?.metadata.labels);
     return { away: boardsAway(nodes.cache.values()), siblings, isStaged };
   }
 

@@ -58,7 +58,7 @@ export class RolloutGates {
   }
 
   termsOf(workload: Workload): Terms {
-    return termsOf(workload, (name) => this.#policies.cache.get(objectKey({ metadata: { name } })));
+    return termsOf(workload, (name) => this.#policies.cache.get(name));
   }
 
   closedFor({ hours }: Terms): ClosedFor {

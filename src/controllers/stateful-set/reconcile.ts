@@ -125,7 +125,7 @@ export function statefulSetController(context: ControllerContext, gates: Rollout
       ...{ gate, update },
       revisionOf: (version) => (version === versions.get(update.name) ? update : revisionKeeper.find(set, version)),
       versionOf: ({ metadata }) => versions.get(metadata.labels?.[revisionLabel] ?? "") ?? "",
-      nodeOf: ({ spec }) => nodes.cache.get(objectKey({ metadata: { name: spec.nodeName ?? "" } })),
+      nodeOf: ({ spec }) => nodes.cache.get(spec.nodeName ?? ""),
     });
   }
 

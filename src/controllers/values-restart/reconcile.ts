@@ -46,8 +46,6 @@ export interface RestartHolds {
   onChange(listener: () => void): void;
 }
 
-const noHolds: RestartHolds = { of: () => ({ held: new Map() }), onChange: () => {} };
-
 /** One `apply` often changes several objects of a pod, or its template, too. */
 const settleMs = 1_000;
 const gatherMs = 20;
@@ -61,7 +59,7 @@ const keyOf = (workload: Workload) => `${workload.kind.toLowerCase()}s/${objectK
 export function valuesRestartController(
   context: ControllerContext,
   sha256: (text: string) => string,
-  holds: RestartHolds = noHolds,
+  holds: RestartHolds,
 ): Controller {
   const { client, informers, clock } = context;
   const workloads = new Map<string, Informer<Workload>>([

@@ -1,6 +1,7 @@
 /** The Kubernetes API, with the signed-in user's token. Errors have the server's message. */
 import { z } from "zod";
 import { manualJob } from "../../api/rules/cron-job/manual-job.ts";
+import { approvalPatch, pausePatch } from "../../api/rules/rollout/patches.ts";
 import { revisionResource, revisionsOf, type WorkloadRevision } from "../../api/rules/workload-revisions.ts";
 import type { ObjectPlace } from "../routes.ts";
 
@@ -105,6 +106,14 @@ export class KubeApi {
   async setSuspended(workload: ObjectPlace, isSuspended: boolean): Promise<void> {
     const spec = workload.resource === "deployments" ? { paused: isSuspended } : { suspend: isSuspended };
     await this.merge(objectPath(workload), { spec });
+  }
+
+  async setPaused(workload: ObjectPlace, isPaused: boolean): Promise<void> {
+    await this.merge(objectPath(workload), pausePatch(workload.resource, isPaused));
+  }
+
+  async approve(workload: ObjectPlace, approval: string): Promise<void> {
+    await this.merge(objectPath(workload), approvalPatch(approval));
   }
 
   /** Like `kubectl create job --from=cronjob/<name>`. */

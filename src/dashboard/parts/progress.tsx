@@ -14,29 +14,27 @@ export function ProgressBar({ progress: { share, words, tone } }: { readonly pro
   );
 }
 
-const stepTones: Readonly<Record<BoardStep["state"], Tone>> = {
-  updated: "good",
-  updating: "busy",
-  outdated: "quiet",
-  offline: "warning",
-  failed: "bad",
-};
-
-const stepWords: Readonly<Record<BoardStep["state"], string>> = {
-  updated: "updated",
-  updating: "updating",
-  outdated: "waiting",
-  offline: "offline, updated when back",
-  failed: "failed",
+const stepTones: Readonly<Record<NonNullable<BoardStep["step"]>, Tone>> = {
+  done: "good",
+  switching: "busy",
+  fetching: "busy",
+  waiting: "quiet",
+  owed: "warning",
+  "gone back": "bad",
 };
 
 export function BoardSteps({ steps }: { readonly steps: readonly BoardStep[] }) {
   return (
     <ul class="steps" aria-label="Nodes">
-      {steps.map(({ node, state }) => (
-        <li key={node} class={`step tone-${stepTones[state]}`}>
+      {steps.map(({ node, state, step = "waiting", why }) => (
+        <li key={node} class={`step tone-${state === "failed" ? "bad" : stepTones[step]}`}>
           <a href={hrefOf({ view: "board", node })}>{node}</a>
-          <span class="step-state">{stepWords[state]}</span>
+          <span class="step-state">{state === "failed" ? "failed" : step}</span>
+          {why !== undefined && (
+            <span class="step-why" title={why}>
+              {why}
+            </span>
+          )}
         </li>
       ))}
     </ul>

@@ -56,11 +56,11 @@ function rolloutProgress(workload: WorkloadState): Omit<Progress, "tone"> {
 
 const order: readonly BoardStep["state"][] = ["failed", "updating", "outdated", "offline", "updated"];
 
+const rank = ({ state, step }: BoardStep): number => (step === "gone back" ? 0 : order.indexOf(state));
+
 /** Nodes with problems first, then by name. */
 export function boardSteps({ boards = [] }: WorkloadState): readonly BoardStep[] {
-  return boards.toSorted(
-    (one, other) => order.indexOf(one.state) - order.indexOf(other.state) || byName(one.node, other.node),
-  );
+  return boards.toSorted((one, other) => rank(one) - rank(other) || byName(one.node, other.node));
 }
 
 /** The order of the pods is kept. */

@@ -51,7 +51,7 @@ function TroubledPods() {
 }
 
 function Item({ item }: { readonly item: AttentionState }) {
-  const { severity, title, advice, impact, command, since } = item;
+  const { severity, title, advice, impact, command, log, since } = item;
   const place = placeOf(item);
   const words = command === undefined ? advice : advice.slice(0, advice.lastIndexOf(command));
   return (
@@ -66,6 +66,7 @@ function Item({ item }: { readonly item: AttentionState }) {
       {impact !== undefined && <p class="is-toned">{impact}</p>}
       <p>{words}</p>
       {command !== undefined && <Command text={command} />}
+      {log !== undefined && <pre class="last-lines">{log}</pre>}
       {place !== undefined && (
         <p>
           <a href={hrefOf(place.to)}>{place.words}</a>

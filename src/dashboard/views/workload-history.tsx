@@ -20,7 +20,7 @@ export function WorkloadHistory({ workload }: { readonly workload: WorkloadState
     return () => {
       isCurrent = false;
     };
-  }, [uid, updated, complete]);
+  }, [uid, updated, complete, workload.staging?.phase]);
 
   const current = revisions.at(-1);
   if (current === undefined || revisions.length < 2) return null;
@@ -30,8 +30,16 @@ export function WorkloadHistory({ workload }: { readonly workload: WorkloadState
       <ul class="events" aria-label={`Revisions of ${name}`}>
         {revisions.toReversed().map((each) => (
           <li key={each.revision} class="event">
-            <Badge tone={each === current ? "good" : "quiet"}>{`Revision ${each.revision}`}</Badge>
-            <span class="event-message">{each.cause ?? each.images.join(", ")}</span>
+            <Badge
+              tone={each.failure !== undefined ? "bad" : each === current ? "good" : "quiet"}
+            >{`Revision ${each.revision}`}</Badge>
+            <span class="event-message">
+              {each.failure === undefined ? (
+                (each.cause ?? each.images.join(", "))
+              ) : (
+                <pre class="last-lines">{each.failure}</pre>
+              )}
+            </span>
             {each === current ? <span class="quiet">current</span> : <RollBack workload={workload} revision={each} />}
           </li>
         ))}

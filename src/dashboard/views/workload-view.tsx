@@ -16,6 +16,7 @@ import { Owner } from "./pod-view.tsx";
 import { PodTable } from "./pods-view.tsx";
 import { WorkloadActions } from "./workload-actions.tsx";
 import { WorkloadHistory } from "./workload-history.tsx";
+import { WorkloadStaging } from "./workload-staging.tsx";
 import { singular } from "./workloads-view.tsx";
 
 export function WorkloadView({ namespace, resource, name }: ObjectPlace) {
@@ -46,6 +47,7 @@ export function WorkloadView({ namespace, resource, name }: ObjectPlace) {
         <div class="rollout">
           <ProgressBar progress={progress} />
         </div>
+        <WorkloadStaging workload={workload} />
         {steps.length > 0 && <BoardSteps steps={steps} />}
         <Facts
           facts={[

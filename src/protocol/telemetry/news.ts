@@ -20,6 +20,7 @@ export const attentionSchema = z.object({
   title: z.string().meta({ description: "The problem, in a few words." }),
   advice: z.string().meta({ description: "How to solve it." }),
   command: z.string().optional().meta({ description: "The command to run, if `advice` ends with one." }),
+  log: z.string().optional().meta({ description: "The last lines of the log of a version that has failed." }),
   node: z.string().optional(),
   namespace: z.string().optional().meta({ description: "With `kind` and `name`, the object concerned." }),
   kind: z.string().optional(),

@@ -1,5 +1,6 @@
 /** The topics of pods, of workloads with their rollouts, and of persistent volume claims. */
 import { z } from "zod";
+import { boardStepNames } from "../../api/rules/rollout/step-names.ts";
 import { verdictSchema } from "./verdict.ts";
 
 export const downloadSchema = z.object({
@@ -39,8 +40,20 @@ const boardProgressSchema = z.object({
   state: z.enum(["updated", "updating", "outdated", "offline", "failed"]).meta({
     description: "`offline`: the board is away. It is updated when it returns, and does not delay the rollout.",
   }),
+  step: z.enum(boardStepNames).optional().meta({ description: "What the board does for the rollout." }),
+  why: z.string().optional().meta({ description: "What the board waits for, or why it has gone back." }),
 });
 export type BoardProgress = z.infer<typeof boardProgressSchema>;
+
+const stagingSchema = z.object({
+  phase: z.enum(["Progressing", "Complete", "Stopped", "Undone"]),
+  stage: z.string().optional().meta({ description: "The name of the current stage." }),
+  message: z.string().optional().meta({ description: "What the rollout waits for, or why it has failed." }),
+  approval: z.string().optional().meta({
+    description: "While a stage waits for a person: the value for the annotation `bramble.io/rollout-approved`.",
+  }),
+  paused: z.boolean().optional(),
+});
 
 const scheduleSchema = z.object({
   cron: z.string().meta({ description: "The schedule as in the CronJob, such as `*/5 * * * *`." }),
@@ -75,6 +88,9 @@ export const workloadTelemetrySchema = z.object({
     description: "Where it answers outside the fleet, such as `http://192.168.1.240` or `tcp://192.168.1.11:31883`.",
   }),
   boards: z.array(boardProgressSchema).optional().meta({ description: "The progress on each board, for DaemonSets." }),
+  staging: stagingSchema
+    .optional()
+    .meta({ description: "For workloads with a RolloutPolicy or `bramble.io/auto-rollback`, and paused ones." }),
   suspended: z.boolean().optional().meta({
     description: "Whether a Job or CronJob is suspended, or a Deployment paused. Absent for other workloads.",
   }),

@@ -1,6 +1,7 @@
 /** Follows how long problems last. All entries of `attention` about one application are one problem, and an application
  * that only misses an offline board belongs to the problem of that board. Pure. */
 import type { Alert, AlertSubject } from "../../api/kinds/bramble/alert-receiver.ts";
+import { withLog } from "../../api/rules/rollout/failure-text.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import type { Attention } from "../../protocol/telemetry/news.ts";
 import type { Attentions } from "../attention/attention-watch.ts";
@@ -64,7 +65,14 @@ export function trackProblems(
       namespaces: [first, ...concerned].flatMap(({ namespace }) => namespace ?? []),
       severity: all.some(({ severity }) => severity === "critical") ? "critical" : "warning",
       title: oneLine(first.title, 300) + (all.length > 1 ? ` (and ${all.length - 1} more of this application)` : ""),
-      advice: oneLine(first.advice, 600),
+      advice: withLog(
+        oneLine(first.advice, 600),
+        first.log
+          ?.split("\n")
+          .slice(-10)
+          .map((line) => oneLine(line, 200))
+          .join("\n"),
+      ),
       ...(first.impact !== undefined && { impact: oneLine(first.impact, 600) }),
       ...(first.namespace !== undefined && { namespace: first.namespace }),
       ...(nodes.length === 1 && { node: nodes[0] }),
@@ -75,8 +83,9 @@ export function trackProblems(
   return problems;
 }
 
+/** The failure of a version is news, even after an alert about its crashing pods. */
 function keyOf(id: string, { namespace, application }: Attention): string {
-  return application === undefined ? id : applicationKey(namespace, application);
+  return application === undefined || id.startsWith("version.") ? id : applicationKey(namespace, application);
 }
 
 function applicationKey(

@@ -12,6 +12,7 @@ import { boardTroubles, type HeardMetrics } from "./board-troubles.ts";
 import { emptyServices } from "./empty-services.ts";
 import { fullClaim, type MeasuredClaim } from "./full-claims.ts";
 import { type Outlet, outletTrouble } from "./outlet-troubles.ts";
+import { stagingTrouble } from "./staging-trouble.ts";
 import type { Trouble } from "./trouble.ts";
 import { unclaimedVolume } from "./unclaimed-volumes.ts";
 import { waitingPods } from "./waiting-pods.ts";
@@ -59,7 +60,10 @@ export function planAttention(view: TroubleView, before: ReadonlyMap<string, Att
     const own = workload && applications.get(placeOf(namespace, workload));
     return own?.rollout.owner === undefined ? own : applications.get(placeOf(namespace, own.rollout.owner));
   };
-  const explained = new Set(Array.from(found.troubles.values(), applicationOf));
+  // A version that was undone days ago does not explain why its application fails now.
+  const explained = new Set(
+    Array.from(found.troubles, ([id, trouble]) => (id.startsWith("version.") ? undefined : applicationOf(trouble))),
+  );
   const failing = view.applications.filter((each) => isOwnApplication(each) && isFailingVerdict(each.verdict));
   for (const each of failing.filter((each) => !explained.has(each) && each.offline.length === 0))
     found.troubles.set(`application.${placeOf(each.namespace, each)}`, verdictTrouble(each));
@@ -111,6 +115,7 @@ function findInWorkloads(view: TroubleView, found: Findings): void {
   for (const application of view.applications) {
     const { namespace, name, untilMs } = application;
     note(found, `rollout.${placeOf(namespace, application)}`, rolloutTrouble(application, isOfflineIn(view)));
+    note(found, `version.${placeOf(namespace, application)}`, stagingTrouble(application));
     note(found, `schedule.${namespace}.${name}`, scheduleTrouble(application));
     recheck(found, untilMs && untilMs - view.nowMs);
   }

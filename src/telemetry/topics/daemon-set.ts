@@ -1,25 +1,17 @@
-/** A DaemonSet's rollout, board by board. */
-import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
-import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady } from "../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { rolloutWait } from "../../api/rules/daemon-set/boards-reached.ts";
-import { placementOn } from "../../api/rules/daemon-set/placement.ts";
 import { hashLabel, templateHash } from "../../api/rules/daemon-set/template-hash.ts";
+import { boardSteps, type Steps } from "../../api/rules/rollout/board-steps.ts";
 import type { BoardProgress, RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import { isFailing } from "./pod-trouble.ts";
 import { imagesOf } from "./workload.ts";
 
-/** `pods` are those that the set controls, `isAway` whether a board cannot be reached now. */
-export function daemonSetTelemetry(
-  set: DaemonSet,
-  nodes: Iterable<Node>,
-  pods: readonly Pod[],
-  isAway: (node: Node) => boolean,
-): RolloutTelemetry {
-  const boards = boardProgress(set, nodes, pods, isAway);
+export function daemonSetTelemetry(steps: Steps): RolloutTelemetry {
+  const { set } = steps;
+  const boards = boardProgress(steps);
   const { status, metadata, spec } = set;
   const reachable = boards.filter(({ state }) => state !== "offline");
   return {
@@ -30,7 +22,7 @@ export function daemonSetTelemetry(
     available: status.numberAvailable ?? 0,
     complete:
       (status.observedGeneration ?? 0) >= (metadata.generation ?? 0) &&
-      reachable.every(({ state }) => state === "updated"),
+      reachable.every(({ state, step }) => state === "updated" || step === "gone back"),
     images: imagesOf(spec.template.spec),
     boards,
     created: metadata.creationTimestamp ?? formatTime(0),
@@ -38,22 +30,17 @@ export function daemonSetTelemetry(
 }
 
 /** The boards that are to run the pod, sorted by name. */
-function boardProgress(
-  set: DaemonSet,
-  nodes: Iterable<Node>,
-  pods: readonly Pod[],
-  isAway: (node: Node) => boolean,
-): BoardProgress[] {
+function boardProgress(steps: Steps): BoardProgress[] {
+  const { set, pods, isAway } = steps;
+  const nodes = Array.from(steps.nodes);
   const hash = templateHash(set);
   const byBoard = Map.groupBy(pods, ({ spec }) => spec.nodeName);
+  const away = new Set(nodes.filter(isAway).map(({ metadata }) => metadata.name));
   const isAwaited = rolloutWait(set.status.conditions) !== undefined;
-  return Array.from(nodes)
-    .filter((node) => placementOn(set, node) === "run")
-    .map((node) => {
-      const { name } = node.metadata;
-      return { node: name, state: progressOf(byBoard.get(name) ?? [], hash, isAway(node), isAwaited) };
-    })
-    .sort((one, other) => (one.node < other.node ? -1 : 1));
+  return boardSteps({ ...steps, nodes }).map((step) => ({
+    ...step,
+    state: progressOf(byBoard.get(step.node) ?? [], hash, away.has(step.node), isAwaited),
+  }));
 }
 
 /** A board that went away during its update has failed for as long as others wait for it (`isAwaited`). */

@@ -1,9 +1,11 @@
 /** The topics of Deployments, StatefulSets, Jobs and CronJobs, from the figures in their status. */
+
 import type { Deployment } from "../../api/kinds/apps/deployment.ts";
 import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
 import type { CronJob } from "../../api/kinds/batch/cron-job.ts";
 import { parseCronSchedule } from "../../api/kinds/batch/cron-schedule.ts";
 import type { Job } from "../../api/kinds/batch/job.ts";
+import type { RolloutStatus } from "../../api/kinds/bramble/rollout-state.ts";
 import type { PodSpec } from "../../api/kinds/pod-spec.ts";
 import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
@@ -11,6 +13,7 @@ import { controllerOf } from "../../api/meta/owner.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { nextTime } from "../../api/rules/cron-job/schedule-times.ts";
 import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
+import { flagOf, pausedAnnotation } from "../../api/rules/rollout/annotations.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 
 type Figures = Pick<RolloutTelemetry, "desired" | "updated" | "ready" | "available">;
@@ -29,6 +32,14 @@ export function deploymentTelemetry({ metadata, spec, status }: Deployment): Rol
     ...(reason !== undefined && { reason }),
     suspended: spec.paused === true,
   };
+}
+
+export function stagingTelemetry(
+  workload: ApiObject,
+  { phase, stages, message, approval }: RolloutStatus,
+): RolloutTelemetry["staging"] {
+  const paused = flagOf(workload, pausedAnnotation) || undefined;
+  return { phase, stage: stages?.at(-1)?.name, message, approval, paused };
 }
 
 function stuckReason(conditions: Deployment["status"]["conditions"]): string | undefined {

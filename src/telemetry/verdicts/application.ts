@@ -1,5 +1,6 @@
 /** A workload with its verdict, and with what explains that. */
 
+import type { RolloutStatus } from "../../api/kinds/bramble/rollout-state.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
@@ -24,6 +25,7 @@ export interface Application extends Judgement {
     readonly status: string;
     readonly reason?: string | undefined;
   }[];
+  readonly staging?: RolloutStatus | undefined;
   readonly failedRun?: FailedRun | undefined;
 }
 

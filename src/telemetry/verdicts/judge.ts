@@ -81,7 +81,9 @@ function serviceVerdict({ rollout, isStopped }: JudgedWorkload, running: number,
   if (running === 0) return { state: "Updating", reason: "starting" };
   if (running < desired) return { state: "Updating", reason: `${running} of ${desired} ready` };
   if (rollout.complete) return { state: "Running" };
-  if (rollout.suspended === true) return { state: "Running", reason: "its rollout is paused" };
+  if (rollout.suspended === true || rollout.staging?.paused)
+    return { state: "Running", reason: "its rollout is paused" };
+  if (rollout.staging?.approval !== undefined) return { state: "Running", reason: "its rollout waits for approval" };
   return { state: "Updating", reason: `${Math.min(rollout.updated, desired)} of ${desired} updated` };
 }
 

@@ -1,6 +1,9 @@
 /** The annotations by which a workload asks for a careful rollout, and those that the fleet sets for it. */
 import { oneLine } from "../../../lib/one-line.ts";
-import type { ApiObject } from "../../meta/object-meta.ts";
+
+interface Annotated {
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
+}
 
 /** The name of a RolloutPolicy. */
 const policyAnnotation = "bramble.io/rollout-policy";
@@ -16,29 +19,29 @@ export const approvedAnnotation = "bramble.io/rollout-approved";
 export const failureAnnotation = "bramble.io/failure";
 
 /** Reads an annotation that is `"true"` or `"false"`, in any case. Undefined for other texts. */
-export function flagOf({ metadata }: Pick<ApiObject, "metadata">, key: string): boolean | undefined {
+export function flagOf({ metadata }: Annotated, key: string): boolean | undefined {
   const text = (metadata.annotations?.[key] ?? "").trim().toLowerCase();
   return text === "true" || (text === "false" || text === "" ? false : undefined);
 }
 
-export function policyNameOf({ metadata }: Pick<ApiObject, "metadata">): string | undefined {
+export function policyNameOf({ metadata }: Annotated): string | undefined {
   return metadata.annotations?.[policyAnnotation]?.trim() || undefined;
 }
 
 /** Whether the fleet keeps a RolloutState for this workload. */
-export function wantsRollout(workload: Pick<ApiObject, "metadata">): boolean {
+export function wantsRollout(workload: Annotated): boolean {
   const flags = [autoRollbackAnnotation, pausedAnnotation];
   return policyNameOf(workload) !== undefined || flags.some((key) => flagOf(workload, key) === true);
 }
 
-export function flagWarnings(workload: Pick<ApiObject, "metadata">): readonly string[] {
+export function flagWarnings(workload: Annotated): readonly string[] {
   return [autoRollbackAnnotation, pausedAnnotation]
     .filter((key) => flagOf(workload, key) === undefined)
     .map((key) => `metadata.annotations[${key}]: has no effect, because it is neither "true" nor "false"`);
 }
 
 /** For `kubectl rollout status`, which would report the success of the version that the workload returned to. */
-export function undoneWarnings({ metadata }: Pick<ApiObject, "metadata">): readonly string[] {
+export function undoneWarnings({ metadata }: Annotated): readonly string[] {
   const text = metadata.annotations?.[undoneAnnotation];
   return text ? [oneLine(text, 300)] : [];
 }

@@ -1,4 +1,5 @@
 /** Hours of the week in which a rollout may fetch or switch, written as `Mon-Fri 22:00-05:00`. */
+import { remembered } from "../../../lib/remembered.ts";
 import type { TimeZone } from "../cron-job/time-zone.ts";
 
 export interface RolloutHours {
@@ -70,8 +71,10 @@ export function changeInMs(windows: readonly string[] | undefined, zone: TimeZon
   return Math.min(...edges.map((edge) => (inWeek(edge - minute - 1) + 1) * minuteMs - (atMs % minuteMs)));
 }
 
+const windowOf = remembered(parseWindow, { keptMax: 200 });
+
 function openings(windows: readonly string[]) {
-  return windows.map(parseWindow).flatMap((window) => {
+  return windows.map(windowOf).flatMap((window) => {
     if (typeof window === "string") return [];
     return Array.from(window.days, (day) => ({ start: day * dayMinutes + window.fromMinute, minutes: window.minutes }));
   });

@@ -1,0 +1,14 @@
+/** The merge patches of a workload by which people steer its rollout. */
+import { approvedAnnotation, pausedAnnotation } from "./annotations.ts";
+
+/** `resource` is a plural. */
+export function pausePatch(resource: string, isPaused: boolean): object {
+  const metadata = { annotations: { [pausedAnnotation]: isPaused ? "true" : null } };
+  if (resource !== "deployments") return { metadata };
+  return { spec: { paused: isPaused }, ...(!isPaused && { metadata }) };
+}
+
+/** `approval` is that of the workload's RolloutState, and names one stage of one version. */
+export function approvalPatch(approval: string): object {
+  return { metadata: { annotations: { [approvedAnnotation]: approval } } };
+}

@@ -1,0 +1,53 @@
+/** Reads what a rollout's progress is made of, beside the workload itself. */
+
+import { ApiError } from "../../api/api-error.ts";
+import { daemonSetResource } from "../../api/kinds/apps/daemon-set.ts";
+import { type RolloutStatus, rolloutStateName, rolloutStateResource } from "../../api/kinds/bramble/rollout-state.ts";
+import { isNodeReady, nodeResource } from "../../api/kinds/node.ts";
+import { podResource } from "../../api/kinds/pod.ts";
+import { controllerOf } from "../../api/meta/owner.ts";
+import { wantsRollout } from "../../api/rules/rollout/annotations.ts";
+import { boardSteps, type NodeStep } from "../../api/rules/rollout/board-steps.ts";
+import { labelSelectorText } from "../../api/selectors/label-selector.ts";
+import { ApiClient } from "../../client/api-client.ts";
+import type { ObjectSession } from "./object-session.ts";
+import type { PlainObject } from "./plain-object.ts";
+
+/** Undefined if the workload has no RolloutState, or the user may not read it. */
+export async function readRolloutStatus(
+  session: ObjectSession,
+  { kind, metadata }: PlainObject,
+): Promise<RolloutStatus | undefined> {
+  if (!wantsRollout({ metadata })) return undefined;
+  const name = { name: rolloutStateName(kind, metadata.name ?? ""), namespace: metadata.namespace };
+  const state = await unlessForbidden(new ApiClient(session.api).find(rolloutStateResource, name));
+  return state && controllerOf(state)?.uid === metadata.uid ? state.status : undefined;
+}
+
+/** None for other kinds than DaemonSets, and for users who may not list boards. */
+export async function readBoardSteps(
+  session: ObjectSession,
+  workload: PlainObject,
+  status: RolloutStatus | undefined,
+): Promise<readonly NodeStep[]> {
+  const set = daemonSetResource.schema.safeParse(workload).data;
+  if (set === undefined) return [];
+  const { namespace = "", uid } = set.metadata;
+  const client = new ApiClient(session.api);
+  const [nodes, pods] = await Promise.all([
+    unlessForbidden(client.list(nodeResource)),
+    unlessForbidden(client.list(podResource, { namespace, labelSelector: labelSelectorText(set.spec.selector) })),
+  ]);
+  if (nodes === undefined || pods === undefined) return [];
+  const own = pods.items.filter((pod) => controllerOf(pod)?.uid === uid);
+  return boardSteps({ set, nodes: nodes.items, pods: own, status, isAway: (node) => !isNodeReady(node) });
+}
+
+async function unlessForbidden<T>(answer: Promise<T>): Promise<T | undefined> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (error instanceof ApiError && error.code === 403) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,69 @@
+/** How far a rollout is by the figures of its workload, in the words of `kubectl rollout status`. */
+import { z } from "zod";
+import { rolloutWait } from "../../api/rules/daemon-set/boards-reached.ts";
+import { hasEarlierRevision } from "../../api/rules/workload-revisions.ts";
+import { UsageError } from "../../lib/errors.ts";
+import type { PlainObject } from "./plain-object.ts";
+
+const workloadSchema = z.object({
+  metadata: z.looseObject({ generation: z.number().default(0) }),
+  spec: z.looseObject({
+    replicas: z.number().optional(),
+    updateStrategy: z
+      .looseObject({
+        rollingUpdate: z.looseObject({ partition: z.number().optional() }).optional(),
+      })
+      .optional(),
+  }),
+  status: z
+    .looseObject({
+      observedGeneration: z.number().default(0),
+      desiredNumberScheduled: z.number().default(0),
+      updatedNumberScheduled: z.number().default(0),
+      numberAvailable: z.number().default(0),
+      replicas: z.number().default(0),
+      updatedReplicas: z.number().default(0),
+      availableReplicas: z.number().default(0),
+      readyReplicas: z.number().default(0),
+      conditions: z.array(z.looseObject({ reason: z.string().optional(), message: z.string().optional() })).default([]),
+    })
+    .prefault({}),
+});
+
+/** Whether the workload's controller has seen its last change. */
+export function isObserved(object: PlainObject): boolean {
+  const { metadata, status } = workloadSchema.parse(object);
+  return status.observedGeneration >= metadata.generation;
+}
+
+/** How far a rollout is: a line to show, and whether it is at its end. Throws `UsageError` where it got stuck. */
+export function rolloutProgress(kind: string, name: string, object: PlainObject): { done: boolean; line: string } {
+  const { spec, status } = workloadSchema.parse(object);
+  if (!isObserved(object)) return { done: false, line: `Waiting for ${kind} spec update to be observed...` };
+  const isDaemonSet = kind === "daemonset";
+  const wanted = isDaemonSet ? status.desiredNumberScheduled : (spec.replicas ?? 1);
+  // A StatefulSet leaves the pods below its partition as they are.
+  const partition = Math.min(spec.updateStrategy?.rollingUpdate?.partition ?? 0, wanted);
+  const updated = isDaemonSet ? status.updatedNumberScheduled : status.updatedReplicas;
+  const available = isDaemonSet ? status.numberAvailable : (status.availableReplicas ?? status.readyReplicas);
+  const stuck = status.conditions.find(({ reason }) => reason === "ProgressDeadlineExceeded");
+  if (stuck !== undefined) {
+    const advice = hasEarlierRevision(`${kind}s`, object.metadata)
+      ? `Undo it with \`bramble rollout undo ${kind} ${name}\``
+      : `See why with \`bramble describe ${kind} ${name}\``;
+    throw new UsageError(`${stuck.message ?? "The rollout is stuck."} ${advice}`);
+  }
+  const waiting = `Waiting for ${kind} "${name}" rollout to finish:`;
+  const wait = rolloutWait(status.conditions);
+  const why = wait === undefined ? "" : ` (${wait})`;
+  if (updated < wanted - partition)
+    return {
+      done: false,
+      line: `${waiting} ${updated} out of ${wanted - partition} new pods have been updated...${why}`,
+    };
+  if (kind === "deployment" && status.replicas > updated)
+    return { done: false, line: `${waiting} ${status.replicas - updated} old replicas are pending termination...` };
+  if (available < wanted)
+    return { done: false, line: `${waiting} ${available} of ${wanted} updated pods are available...` };
+  return { done: true, line: `${kind} "${name}" successfully rolled out` };
+}

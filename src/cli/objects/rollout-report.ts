@@ -1,0 +1,43 @@
+/** What `bramble rollout status` prints about stages and boards. Pure. */
+import type { RolloutStatus } from "../../api/kinds/bramble/rollout-state.ts";
+import type { NodeStep } from "../../api/rules/rollout/board-steps.ts";
+import { decisiveFailure } from "../../api/rules/rollout/failure-text.ts";
+import { oneLine } from "../../lib/one-line.ts";
+import { textTable } from "../output.ts";
+
+/** The first time a table, unless all boards are done. Then a line for each board whose step has changed. */
+export function stepsText(steps: readonly NodeStep[], before: readonly NodeStep[] | undefined): string {
+  const cells = ({ node, step, why = "" }: NodeStep) => [node, step, oneLine(why)];
+  if (before === undefined)
+    return steps.every(({ step }) => step === "done") ? "" : textTable([["NODE", "STEP", "WHY"], ...steps.map(cells)]);
+  const known = new Set(before.map((step) => `${cells(step)}`));
+  const changed = steps.map(cells).filter((row) => !known.has(`${row}`));
+  return changed.map(([node, step, why]) => `${node}: ${step}${why && ` (${why})`}\n`).join("");
+}
+
+export function waitText({ phase, message }: RolloutStatus): string | undefined {
+  return phase === "Progressing" && message
+    ? `${message.charAt(0).toUpperCase()}${oneLine(message.slice(1))}.`
+    : undefined;
+}
+
+/** Undefined unless the version has failed. */
+export function failedText(status: RolloutStatus): string | undefined {
+  const { phase, good, message = "" } = status;
+  if (phase !== "Stopped" && phase !== "Undone") return undefined;
+  const what =
+    phase === "Undone"
+      ? "the update was undone"
+      : good === undefined
+        ? "there is no good version to return to"
+        : "the rollout was stopped";
+  const log = decisiveFailure(status)?.log;
+  return `${what}: ${oneLine(message)}${log ? `\nIts last log lines:\n${logText(log).trimEnd()}` : ""}`;
+}
+
+export function logText(log: string): string {
+  return log
+    .split("\n")
+    .map((line) => `  ${oneLine(line)}\n`)
+    .join("");
+}

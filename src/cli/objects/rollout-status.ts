@@ -1,0 +1,99 @@
+/** `bramble rollout status`: follows a rollout to its end, with its stages and each board's step. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { undoneWarnings } from "../../api/rules/rollout/annotations.ts";
+import type { NodeStep } from "../../api/rules/rollout/board-steps.ts";
+import { successBody } from "../../client/reply.ts";
+import { UsageError } from "../../lib/errors.ts";
+import { type ObjectSession, shownName } from "./object-session.ts";
+import { type PlainObject, plainObject } from "./plain-object.ts";
+import { requireRollout } from "./rollout-commands.ts";
+import { readBoardSteps, readRolloutStatus } from "./rollout-objects.ts";
+import { isObserved, rolloutProgress } from "./rollout-progress.ts";
+import { failedText, stepsText, waitText } from "./rollout-report.ts";
+import { parseTarget, type Target } from "./targets.ts";
+
+export async function rolloutStatus(
+  session: ObjectSession,
+  words: readonly string[],
+  { watch, timeoutMs }: { readonly watch: boolean; readonly timeoutMs: number },
+): Promise<void> {
+  const target = parseTarget(session.kinds, words);
+  requireRollout(target);
+  const { kind, name } = target;
+  const show = reporter(session, kind.singular, name);
+  let workload = plainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
+  const timeout = timeoutMs === 0 ? undefined : AbortSignal.timeout(timeoutMs);
+  const signal = timeout === undefined ? session.io.signal : AbortSignal.any([session.io.signal, timeout]);
+  while (!(await show(workload)) && watch) {
+    workload = await nextState(session, target, workload, signal);
+    if (timeout?.aborted === true)
+      throw new UsageError(`the rollout is not complete yet: see \`bramble describe ${kind.singular} ${name}\``);
+    if (signal.aborted) return;
+  }
+}
+
+/** Stages and downloads go on without a change of the workload. */
+const checkEveryMs = 2_000;
+
+/** The workload after its next change, or as it is if none comes soon. */
+async function nextState(
+  session: ObjectSession,
+  { kind, name }: Target & { readonly name: string },
+  workload: PlainObject,
+  signal: AbortSignal,
+): Promise<PlainObject> {
+  const { resourceVersion = "0" } = workload.metadata;
+  const query = { watch: "true", resourceVersion, fieldSelector: `metadata.name=${name}` };
+  const path = session.pathOf({ kind, name: undefined });
+  const over = new AbortController();
+  const timer = setTimeout(() => over.abort(), checkEveryMs);
+  const ended = AbortSignal.any([signal, over.signal]);
+  try {
+    for await (const { type } of session.api.watch({ method: "GET", path, query }, ended)) {
+      // An ERROR says that the version is too old to watch from.
+      if (type === "ERROR") await sleep(checkEveryMs, undefined, { signal: ended });
+      if (type !== "BOOKMARK") break;
+    }
+  } catch (error) {
+    if (!ended.aborted) throw error;
+  } finally {
+    clearTimeout(timer);
+    over.abort();
+  }
+  const reply = await session.api.request({ method: "GET", path: session.pathOf({ kind, name }) });
+  if (reply.status === 404) throw new UsageError(`${shownName(kind, name)} was deleted`);
+  return plainObject(successBody(reply));
+}
+
+/** Returns a function that prints what is new, and tells whether the rollout has ended. It throws `UsageError` for one that has failed. */
+function reporter(session: ObjectSession, kind: string, name: string): (workload: PlainObject) => Promise<boolean> {
+  const { out } = session.io;
+  let shownSteps: readonly NodeStep[] | undefined;
+  let shownWait: string | undefined;
+  let shownLine: string | undefined;
+  return async (workload) => {
+    const { metadata } = workload;
+    const status = await readRolloutStatus(session, workload);
+    const steps = await readBoardSteps(session, workload, status);
+    out(stepsText(steps, shownSteps));
+    shownSteps = steps;
+    const progress = rolloutProgress(kind, name, workload);
+    // Until the workload's controller has seen a change, the state may be that of the version before.
+    const known = isObserved(workload) ? status : undefined;
+    const isHeard = known?.phase === "Undone" && undoneWarnings({ metadata }).length === 0;
+    const failed = known === undefined || isHeard ? undefined : failedText(known);
+    if (failed !== undefined) throw new UsageError(failed);
+    const wait = known && waitText(known);
+    if (wait !== undefined && wait !== shownWait) out(`${wait}\n`);
+    shownWait = wait;
+    // Boards that have gone back never count as updated.
+    const isSettled =
+      known?.phase === "Complete" &&
+      steps.some(({ step }) => step === "gone back") &&
+      steps.every(({ step }) => ["done", "gone back", "owed"].includes(step));
+    const line = isSettled ? `${kind} "${name}" rolled out, except on boards that have gone back` : progress.line;
+    if (line !== shownLine) out(`${line}\n`);
+    shownLine = line;
+    return isSettled || progress.done;
+  };
+}

@@ -1,0 +1,102 @@
+/** The leader in the simulation of rollouts: the real planners, whose plans are applied to objects in memory. */
+import type { ControllerRevision } from "../../../src/api/kinds/apps/controller-revision.ts";
+import type { DaemonSet } from "../../../src/api/kinds/apps/daemon-set.ts";
+import type { RolloutPolicy } from "../../../src/api/kinds/bramble/rollout-policy.ts";
+import type { RolloutStatus } from "../../../src/api/kinds/bramble/rollout-state.ts";
+import type { Node } from "../../../src/api/kinds/node.ts";
+import type { Pod } from "../../../src/api/kinds/pod.ts";
+import { formatTime } from "../../../src/api/meta/time.ts";
+import type { TimeZones } from "../../../src/api/rules/cron-job/time-zone.ts";
+import { hashLabel, templateHash, versionOfPod } from "../../../src/api/rules/daemon-set/template-hash.ts";
+import { AwayBoards } from "../../../src/controllers/away-boards.ts";
+import { trialText } from "../../../src/controllers/daemon-set/fetch-first.ts";
+import { planDaemonSet } from "../../../src/controllers/daemon-set/plan.ts";
+import { podForBoard } from "../../../src/controllers/daemon-set/pod-for-board.ts";
+import { gateOf } from "../../../src/controllers/rollout/gate.ts";
+import { RolloutJudge } from "../../../src/controllers/rollout/judge.ts";
+import { closedBy } from "../../../src/controllers/rollout/switch-hours.ts";
+import { termsOf } from "../../../src/controllers/rollout/terms.ts";
+import { undone } from "../../../src/controllers/rollout/undo.ts";
+import { daemonSetView } from "../../../src/controllers/rollout/views.ts";
+import { planRevisions } from "../../../src/controllers/template-revisions.ts";
+
+/** What outlives a leader. */
+export interface Stored {
+  set: DaemonSet;
+  status: RolloutStatus | undefined;
+  revisions: readonly ControllerRevision[];
+  readonly policy: RolloutPolicy;
+  readonly nodes: Map<string, Node>;
+  /** By board. */
+  readonly pods: Map<string, Pod>;
+  podsMade: number;
+}
+
+export class ModelLeader {
+  readonly #judge = new RolloutJudge();
+  readonly #away = new AwayBoards();
+  readonly #stored: Stored;
+  readonly #zones: TimeZones;
+
+  constructor(stored: Stored, zones: TimeZones) {
+    this.#stored = stored;
+    this.#zones = zones;
+  }
+
+  /** `dies` is asked between two writes. */
+  tick(nowMs: number, dies: () => boolean): void {
+    const stored = this.#stored;
+    const { set, nodes } = stored;
+    const pods = Array.from(stored.pods.values());
+    const terms = termsOf(set, () => stored.policy);
+    const closedFor = closedBy(terms.hours, nowMs, this.#zones);
+    const view = daemonSetView(set, stored.revisions, { nodes, podsOf: () => pods });
+    const { status } = this.#judge.plan(
+      { previous: stored.status, view, terms, closedFor },
+      { monotonicMs: nowMs, nowMs },
+    );
+    stored.status = status;
+    if (dies()) return;
+    const find = (version: string | undefined) => view.revisions.find((revision) => revision.version === version);
+    const good = find(status.good);
+    if (status.phase === "Stopped" && good !== undefined) stored.set = undone(set, good, status);
+
+    for (const [name, node] of nodes) this.#away.note(name, node, nowMs);
+    const gate = { ...gateOf(status, terms), closedFor };
+    const plan = planDaemonSet({
+      ...{ set, pods, nowMs, nodes: Array.from(nodes.values()), awayMs: this.#away.awayMs(nowMs) },
+      failedPodsWaitMs: new Map(),
+      staging: { gate, templateOf: (version) => find(version)?.template() },
+    });
+    for (const { pod, annotations } of plan.annotate) {
+      const merged = Object.entries({ ...pod.metadata.annotations, ...annotations });
+      this.#change(pod, {
+        annotations: Object.fromEntries(merged.flatMap(([key, value]) => (value === null ? [] : [[key, value]]))),
+      });
+    }
+    for (const pod of plan.remove)
+      this.#change(pod, { deletionTimestamp: formatTime(nowMs + 30_000), deletionGracePeriodSeconds: 30 });
+    if (dies()) return;
+    for (const board of plan.create) {
+      const target = plan.targets.get(board) ?? { set, hash: plan.hash };
+      const uid = `web-${stored.podsMade++}`;
+      const { metadata, spec, ...pod } = podForBoard(target.set, board, target.hash, uid, trialText(gate, target.hash));
+      stored.pods.set(board, {
+        ...pod,
+        metadata: { ...metadata, uid, creationTimestamp: formatTime(nowMs) },
+        spec: { ...spec, nodeName: board },
+      });
+    }
+    const needed = new Set([...pods.map(versionOfPod), ...gate.versions]);
+    const { create = [], remove } = planRevisions({
+      ...{ workload: set, hash: templateHash(set), hashLabel, owned: stored.revisions },
+      isInUse: (revision) => needed.has(versionOfPod(revision)),
+      isTaken: () => false,
+    });
+    stored.revisions = [stored.revisions.filter((revision) => !remove.includes(revision)), create].flat();
+  }
+
+  #change(pod: Pod, metadata: Partial<Pod["metadata"]>): void {
+    this.#stored.pods.set(pod.spec.nodeName ?? "", { ...pod, metadata: { ...pod.metadata, ...metadata } });
+  }
+}
