@@ -1,6 +1,7 @@
 /** The services and settings that all pod workers of a board share. */
 import type { Pod } from "../api/kinds/pod.ts";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
+import type { readinessCondition } from "../api/rules/rollout/next-version.ts";
 import type { BoardService } from "../api/services/board-service.ts";
 import type { FetchImage } from "../images/ports.ts";
 import type { Clock } from "../lib/clock.ts";
@@ -14,6 +15,7 @@ import type { EventRecorder } from "./events/event-recorder.ts";
 import type { Downloads } from "./images/downloads.ts";
 import type { VoterQuestions } from "./link/voter-questions.ts";
 import type { AddressBook } from "./pod/address-book.ts";
+import type { Problem } from "./pod/container-status.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
 import type { Archiver, CloneRepository, Mounts, PodNetwork, Runtime } from "./ports.ts";
 import type { SliceView } from "./slice/slice-view.ts";
@@ -58,8 +60,14 @@ export interface AgentContext {
   readonly services: () => Iterable<BoardService>;
   /** Resolves once other boards send no new connections to a pod of this board; undefined if it is no endpoint. */
   readonly leavesServices: (uid: string) => Promise<void> | undefined;
-  /** Whether a pod with another uid and the same name is still ending. */
-  readonly isNameTaken: (uid: string, namespace: string, name: string) => boolean;
+  /** Whether the pod must not start yet: another one of its name is still ending, or a stand-in is concerned. */
+  readonly waitsForOther: (uid: string) => boolean;
+  /** Why the images of a pod that waits for a stand-in's end are not there yet. */
+  readonly problemAhead: (uid: string) => Problem | undefined;
+  /** The board's answer to the announcement on this pod. */
+  readonly nextVersionAnswer: (uid: string) => ReturnType<typeof readinessCondition> | undefined;
+  /** Only for a stand-in: the image that the last good pod ran. */
+  readonly keptImage?: (reference: string) => { readonly id: string; readonly digest?: string } | undefined;
   /** Whether a pod other than this one uses the PersistentVolume, and has not ended. */
   readonly isVolumeUsed: (volume: string, exceptPod: string) => boolean;
   /** Whether another board may run a pod of this name by now, since no voter has been heard yet. */

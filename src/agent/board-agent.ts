@@ -2,9 +2,11 @@
 import type { Node } from "../api/kinds/node.ts";
 import type { Pod } from "../api/kinds/pod.ts";
 import { isPodFinished } from "../api/kinds/pod-state.ts";
+import type { PodStatus } from "../api/kinds/pod-status.ts";
 import { type ImageUse, imageUsesOf } from "../api/rules/images/pod-images.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
 import type { Latest } from "../lib/feed.ts";
+import type { HealthWriter } from "../lib/parts/health-table.ts";
 import { planResize, type Refusal } from "./admission/plan.ts";
 import { PodAdmission } from "./admission/pod-admission.ts";
 import type { AgentContext } from "./agent-context.ts";
@@ -19,6 +21,10 @@ import type { NameResolution } from "./pod/pod-files.ts";
 import { PodWorker } from "./pod/pod-worker.ts";
 import type { PolicyPublisher } from "./policies/policy-publisher.ts";
 import type { BoardFacts, ContainerChange, RuntimeContainer } from "./ports.ts";
+import { GoingBack } from "./rollout/going-back.ts";
+import { isStandIn } from "./rollout/good-pod.ts";
+import type { KeptSets } from "./rollout/kept-sets.ts";
+import { type LocalTime, NextVersions } from "./rollout/next-versions.ts";
 import type { ServicePublisher } from "./services/service-publisher.ts";
 import type { SliceView } from "./slice/slice-view.ts";
 import { type MirrorPods, withStaticPods } from "./static-pods/mirror-pods.ts";
@@ -47,6 +53,11 @@ export interface BoardAgentOptions {
   readonly mirrors: MirrorPods;
   /** The uids of pods that had files on the board when the agent started. */
   readonly uidsWithFiles: readonly string[];
+  readonly keptSets: KeptSets;
+  readonly localTime: LocalTime;
+  /** The board is a voter that knows no leader. Its link to itself then leads nowhere. */
+  readonly lacksLeader: () => boolean;
+  readonly health: HealthWriter;
 }
 
 type SharedContext = Omit<
@@ -55,7 +66,9 @@ type SharedContext = Omit<
   | "board"
   | "services"
   | "leavesServices"
-  | "isNameTaken"
+  | "waitsForOther"
+  | "problemAhead"
+  | "nextVersionAnswer"
   | "isVolumeUsed"
   | "mayBeReplaced"
   | "isEngineStopping"
@@ -72,6 +85,8 @@ export class BoardAgent {
   readonly #reclaimer: VolumeReclaimer;
   readonly #workers = new Map<string, PodWorker>();
   readonly #engineStop: EngineStop;
+  readonly #nextVersions: NextVersions;
+  readonly #goingBack: GoingBack;
   #view: SliceView;
   #adopted = false;
   /** Pods that the engine had when the agent connected to it, until each has a worker. */
@@ -87,7 +102,6 @@ export class BoardAgent {
   constructor(options: BoardAgentOptions, shared: SharedContext) {
     this.#options = options;
     this.#uidsWithFiles = options.uidsWithFiles;
-    this.#view = this.#readSlice();
     this.#engineStop = new EngineStop({
       ...shared,
       graceMsMax: () => this.graceMsMax,
@@ -108,22 +122,35 @@ export class BoardAgent {
       }),
       services: () => options.services.services,
       leavesServices: (uid) => options.services.leavesServices(uid),
-      isNameTaken: (uid, namespace, name) => this.#isNameTaken(uid, namespace, name),
+      waitsForOther: (uid) => this.#waitsForOther(uid),
+      problemAhead: (uid) => this.#goingBack.problemAhead(uid),
+      nextVersionAnswer: (uid) => this.#nextVersions.answerOf(uid),
       isVolumeUsed: (volume, exceptPod) => this.isVolumeUsed(volume, exceptPod),
       mayBeReplaced: ({ metadata }) => !this.#isSliceConfirmed && metadata.labels?.[exclusiveNameLabel] !== undefined,
       isEngineStopping: () => this.#engineStop.isUnderWay,
       resizeRefusal: (pod) => this.#resizeRefusal(pod),
       onPodGone: (uid) => this.#onPodGone(uid),
-      onPodSeen: (uid, status) => options.services.podSeen(uid, status),
+      onPodSeen: (uid, status) => this.#onPodSeen(uid, status),
       onPodAddressed: () => options.policies.podsChanged(),
     };
     this.#admission = new PodAdmission(shared, options.facts, () => this.#ensureWorkers());
     this.#reclaimer = new VolumeReclaimer(this.#context);
+    const { desired, lacksLeader } = options;
+    const [wake, readAgain] = [(uid: string) => this.#workers.get(uid)?.wake(), () => this.sliceChanged()];
+    this.#nextVersions = new NextVersions(this.#context, { ...options, onAnswer: wake, onTime: readAgain });
+    this.#goingBack = new GoingBack(this.#context, {
+      ...{ ...options, onDecision: readAgain, onProblemAhead: wake },
+      slice: () => desired.slice.value,
+      isLinked: () => desired.isInStep.value && !lacksLeader(),
+      isOnBoard: (uid) => this.#workers.get(uid)?.isGone === false,
+    });
+    this.#view = this.#readSlice();
   }
 
   #readSlice(): SliceView {
     const { desired, staticPods } = this.#options;
-    return withStaticPods(desired.slice.value.view, staticPods.pods);
+    const view = this.#nextVersions.withOverduePods(withStaticPods(desired.slice.value.view, staticPods.pods));
+    return this.#goingBack.withStandIns(view);
   }
 
   get #isSliceKnown(): boolean {
@@ -134,13 +161,15 @@ export class BoardAgent {
     return this.#view;
   }
 
-  /** The slice or the static pods were loaded or have changed. */
+  /** The slice or the static pods were loaded or have changed, or what rollouts make of them. */
   sliceChanged(): void {
     if (this.#ended) return;
     this.#view = this.#readSlice();
     this.#options.services.podsWanted(this.#view.pods);
     this.#options.policies.sliceChanged(this.#view);
     if (!this.#adopted) return;
+    this.#nextVersions.update(this.#view);
+    this.#goingBack.wake();
     this.#ensureWorkers();
     for (const [uid, worker] of this.#workers) {
       if (worker.isGone && !this.#view.pods.has(uid)) this.#workers.delete(uid);
@@ -150,8 +179,10 @@ export class BoardAgent {
     this.#reclaimVolumes();
   }
 
-  /** A voter has confirmed that the slice is current. */
-  sliceConfirmed(): void {
+  /** `isInStep`: a voter has confirmed that the slice is current. */
+  linkChanged(isInStep: boolean): void {
+    this.#goingBack.wake();
+    if (!isInStep) return;
     this.#reclaimVolumes();
     this.#startWaitingPods();
   }
@@ -173,7 +204,9 @@ export class BoardAgent {
     this.#found = observePods(containers);
     for (const pod of this.#found.values()) this.#context.addresses.note(pod);
     this.#options.policies.engineWasRead();
+    this.#nextVersions.update(this.#view);
     this.#ensureWorkers();
+    this.#goingBack.begin();
     this.#beginServices(containers.some(({ state }) => state === "running"));
     this.#engineStop.engineIsBack();
     this.#compareAll();
@@ -231,7 +264,7 @@ export class BoardAgent {
       .flatMap((pod) => imageUsesOf(pod).map(({ image }) => image));
   }
 
-  /** The names under which the engine may have the builds that these pods are to run. */
+  /** The names under which the engine may have the builds that these pods are to run, and what rollouts keep. */
   get neededBuilds(): readonly string[] {
     const ofUse = (pod: Pod, use: ImageUse) => {
       const build = buildInSlice(pod, use, this.#view);
@@ -239,7 +272,8 @@ export class BoardAgent {
     };
     return Array.from(this.#view.pods.values())
       .filter((pod) => !isPodFinished(pod))
-      .flatMap((pod) => imageUsesOf(pod).flatMap((use) => ofUse(pod, use)));
+      .flatMap((pod) => imageUsesOf(pod).flatMap((use) => ofUse(pod, use)))
+      .concat(this.#nextVersions.neededImages, this.#goingBack.neededImages);
   }
 
   /** Retries the tokens that pods still need. */
@@ -272,6 +306,8 @@ export class BoardAgent {
   /** Ends all pods as if they were deleted, but keeps their containers: they start again with the board. */
   async shutDown(): Promise<void> {
     this.#ended = true;
+    this.#nextVersions.end();
+    await this.#goingBack.end();
     await Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.shutDown()));
   }
 
@@ -288,7 +324,8 @@ export class BoardAgent {
     this.#cancelConfirmation();
     this.#engineStop.cancel();
     this.#admission.end();
-    await Promise.all(Array.from(this.#workers.values(), (worker) => worker.end()));
+    this.#nextVersions.end();
+    await Promise.all([this.#goingBack.end(), ...Array.from(this.#workers.values(), (worker) => worker.end())]);
     await this.#reclaimer.settled();
   }
 
@@ -296,7 +333,9 @@ export class BoardAgent {
   #ensureWorkers(): void {
     const isOnBoard = (uid: string) =>
       this.#workers.has(uid) || this.#found.has(uid) || this.#uidsWithFiles.includes(uid);
-    this.#admission.consider(this.#view.pods, this.#ownNode(), isOnBoard);
+    // A stand-in has fitted before, and leaves its ports and its memory to the next pod.
+    const ofFleet = new Map(Array.from(this.#view.pods).filter(([uid]) => !isStandIn(uid)));
+    this.#admission.consider(ofFleet, this.#ownNode(), isOnBoard);
     // Without a slice it is unknown which pods may be removed.
     if (this.#isSliceKnown) {
       for (const pod of this.#found.values()) this.#ensureWorker(pod.uid, pod);
@@ -305,12 +344,13 @@ export class BoardAgent {
       for (const uid of this.#uidsWithFiles) this.#ensureWorker(uid);
       this.#uidsWithFiles = [];
     }
-    for (const uid of this.#view.pods.keys()) if (this.#admission.isTaken(uid)) this.#ensureWorker(uid);
+    for (const uid of this.#view.pods.keys())
+      if (!ofFleet.has(uid) || this.#admission.isTaken(uid)) this.#ensureWorker(uid);
   }
 
   #ensureWorker(uid: string, observed?: ObservedPod): void {
     if (this.#workers.has(uid)) return;
-    const worker = new PodWorker(uid, this.#context, observed);
+    const worker = new PodWorker(uid, this.#goingBack.contextFor(uid), observed);
     this.#workers.set(uid, worker);
     worker.sliceChanged();
   }
@@ -329,12 +369,20 @@ export class BoardAgent {
     });
   }
 
-  #isNameTaken(uid: string, namespace: string, name: string): boolean {
-    for (const worker of this.#workers.values()) {
-      if (worker.uid === uid || worker.isGone || !worker.isEnding) continue;
-      if (worker.namespace === namespace && worker.name === name) return true;
-    }
-    return false;
+  /** A stand-in starts after the pods of its DaemonSet have ended, and the next of them after the stand-in. */
+  #waitsForOther(uid: string): boolean {
+    const own = this.#workers.get(uid);
+    return this.#workers.values().some((other) => {
+      if (own === undefined || other === own || other.isGone || other.namespace !== own.namespace) return false;
+      if (other.isEnding && other.name === own.name) return true;
+      return (isStandIn(uid) ? other.isEnding : isStandIn(other.uid)) && other.workload === own.workload;
+    });
+  }
+
+  #onPodSeen(uid: string, status: PodStatus | undefined): void {
+    this.#options.services.podSeen(uid, status);
+    const pod = this.#view.pods.get(uid);
+    if (pod !== undefined) this.#goingBack.podSeen(pod, status);
   }
 
   #resizeRefusal(pod: Pod): Refusal | undefined {
@@ -354,6 +402,7 @@ export class BoardAgent {
     this.#options.policies.podGone(uid);
     if (!this.#view.pods.has(uid)) this.#workers.delete(uid);
     this.#reclaimer.podGone(uid);
+    this.#goingBack.podGone(uid);
     for (const worker of this.#workers.values())
       if (worker.isWaitingForName || worker.isWaitingForResources) worker.wake();
     this.#compareMirrors();

@@ -13,7 +13,7 @@ import { FleetHolder } from "./link/fleet-holder.ts";
 import { FleetSession } from "./link/fleet-session.ts";
 import { SliceHolder } from "./link/slice-holder.ts";
 import type { NodeReporterOptions } from "./node/node-reporter.ts";
-import type { SliceStore } from "./ports.ts";
+import type { KeptStore, SliceStore } from "./ports.ts";
 import { viewSlice } from "./slice/slice-view.ts";
 
 export interface BoardContext<Link extends AgentLink = AgentLink> extends Environment, BoardDescription {
@@ -21,6 +21,7 @@ export interface BoardContext<Link extends AgentLink = AgentLink> extends Enviro
   readonly reporter: BoardReporter;
   readonly health: HealthTable;
   readonly link: Link;
+  readonly sliceStore: KeptStore;
   /** Whether the board has a connection to a voter. */
   readonly isConnected: Latest<boolean>;
   /** For what subscribers of a feed throw. */

@@ -486,8 +486,15 @@ export interface FleetStore {
   writeFleet(): Promise<void>;
 }
 
+/** What the board itself keeps beside its slice: the last good pods of DaemonSets. It may contain Secrets. */
+export interface KeptStore {
+  loadKept(): Promise<readonly SliceObject[]>;
+  /** Like `SliceStore.change`. */
+  changeKept(upserts: readonly SliceObject[], removes: readonly string[]): Promise<void>;
+}
+
 /** The slice on the board's disk, from which the board runs while no voter is reachable. */
-export interface SliceStore extends FleetStore {
+export interface SliceStore extends FleetStore, KeptStore {
   /** Undefined if the board has never received a slice: then nothing may be removed. */
   load(): Promise<readonly SliceObject[] | undefined>;
   /** Applies the change completely or not at all; durable once it resolves. `removes` are `sliceKey`s. */

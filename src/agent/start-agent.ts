@@ -1,5 +1,6 @@
 /** The part of a board that runs its pods, with the parts that only it needs: the engine, the disks and the pods' links. */
 import { join } from "node:path";
+import { timeZoneAnnotation } from "../api/rules/rollout/next-version.ts";
 import type { FetchImage } from "../images/ports.ts";
 import type { Latest } from "../lib/feed.ts";
 import { type Part, runPart } from "../lib/parts/part-loop.ts";
@@ -32,6 +33,8 @@ import type {
   Runtime,
 } from "./ports.ts";
 import { pressurePart } from "./pressure/relieve-pressure.ts";
+import { KeptSets } from "./rollout/kept-sets.ts";
+import type { LocalTime } from "./rollout/next-versions.ts";
 import { ServicePublisher } from "./services/service-publisher.ts";
 import { MirrorPods } from "./static-pods/mirror-pods.ts";
 import { StaticPods } from "./static-pods/static-pods.ts";
@@ -75,6 +78,9 @@ export interface AgentOptions {
   readonly nameResolution: Latest<NameResolution>;
   /** Nodes that this board cannot reach. Services do not use their endpoints while there are others. */
   readonly unreachable: Latest<ReadonlySet<string>>;
+  readonly localTime: LocalTime;
+  /** See `BoardAgentOptions`. */
+  readonly lacksLeader: () => boolean;
 }
 
 /** Disposing of it leaves the pods running, and resolves when no step is in progress any more. */
@@ -148,6 +154,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
       staticPods,
       mirrors,
       uidsWithFiles,
+      keptSets: await KeptSets.load(context.sliceStore),
     },
     {
       ...{ ...all, podsDirectory, addresses, imageHistory, arch: facts.arch, events: reporter.events },
@@ -210,8 +217,9 @@ function openPublishers({ node, desired }: BoardContext, { unreachable }: AgentO
 }
 
 function subscribe({ desired, reporter, isConnected }: BoardContext, options: AgentOptions, agent: BoardAgent): void {
+  desired.slice.follow(() => reporter.node.annotate({ [timeZoneAnnotation]: options.localTime.zoneName() }));
   desired.slice.follow(() => agent.sliceChanged());
-  desired.isInStep.subscribe((isInStep) => isInStep && agent.sliceConfirmed());
+  desired.isInStep.subscribe((isInStep) => agent.linkChanged(isInStep));
   isConnected.subscribe((connected) => connected && agent.voterIsBack());
   reporter.overwritten.subscribe(() => agent.reportAgain());
   options.nameResolution.subscribe(() => agent.namesChanged());

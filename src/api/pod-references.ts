@@ -2,6 +2,7 @@
 import type { Pod } from "./kinds/pod.ts";
 import { containersOf } from "./kinds/pod-state.ts";
 import { claimOfVolume } from "./pod-claims.ts";
+import { withNextPod } from "./rules/rollout/next-version.ts";
 
 export type ReferencedKind = "ConfigMap" | "Secret" | "PersistentVolumeClaim";
 
@@ -10,7 +11,10 @@ export interface Reference {
   readonly name: string;
 }
 
-/** ConfigMaps, Secrets and claims of the pod's namespace that its volumes, variables and image pulls name, once each. */
+/**
+ * ConfigMaps, Secrets and claims of the pod's namespace that its volumes, variables and image pulls name, once each. The
+ * pulls include those of its announced next version.
+ */
 export function referencesOf(pod: Pod): readonly Reference[] {
   const found = new Map<string, Reference>();
   const add = (kind: ReferencedKind, name: string | undefined) => {
@@ -35,6 +39,6 @@ export function referencesOf(pod: Pod): readonly Reference[] {
       add("Secret", secretRef?.name);
     }
   }
-  for (const { name } of pod.spec.imagePullSecrets ?? []) add("Secret", name);
+  for (const { spec } of withNextPod(pod)) for (const { name } of spec.imagePullSecrets ?? []) add("Secret", name);
   return Array.from(found.values());
 }

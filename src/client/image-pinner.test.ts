@@ -4,6 +4,7 @@ import { imagePinResource } from "../api/kinds/bramble/image-pin.ts";
 import { nodeResource } from "../api/kinds/node.ts";
 import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { parseOrRefuse } from "../api/parse-object.ts";
+import { nextPodOf, nextVersionAnnotation } from "../api/rules/rollout/next-version.ts";
 import { administrator, TestApi } from "../apiserver/testing/test-api.ts";
 import { imagePinController } from "../controllers/image-pin/reconcile.ts";
 import { runControllers } from "../controllers/start-controllers.ts";
@@ -99,6 +100,38 @@ it("a rollout keeps its build while one of its pods stays, and the next one take
   expect([await buildFor("b", "one", "Always", 1), await buildFor("c", "two"), registry.asked]).toEqual([1, 2, 2]);
   await Promise.all([remove("a"), remove("b")]);
   expect(await buildFor("d", "one")).toBe(2);
+});
+
+it("a build that is fetched ahead holds until the next pod has started with it, and then as any other", async () => {
+  const use = { image: "shop:1", policy: "Always" };
+  const next = JSON.stringify({ version: "", images: [use], pullSecrets: [] });
+  const old = await createPod("old", "one", "Never", { nodeName: "b1" }, { [nextVersionAnnotation]: next });
+  await voters[0]?.pin(nextPodOf(old) ?? old, use, end.signal, true);
+  registry.build = 2;
+  const pins = async () => {
+    server.clock.advance(30_000);
+    return (await client.list(imagePinResource)).items.map(({ spec }) => spec.podUID);
+  };
+  expect([await pins(), await pins(), await pins()]).toEqual([[undefined], [undefined], [undefined]]);
+  await remove("old");
+  expect(await buildFor("a", "one")).toBe(1);
+  const pod = await client.get(podResource, { namespace: "default", name: "a" });
+  const started = {
+    name: "main",
+    containerID: "docker://a",
+    image: "",
+    imageID: "",
+    ready: true,
+    restartCount: 0,
+    state: {},
+  };
+  await client.updateStatus(
+    podResource,
+    parseOrRefuse(podResource, { ...pod, status: { containerStatuses: [started] } }),
+  );
+  await expect.poll(pins).toEqual([pod.metadata.uid]);
+  await remove("a");
+  expect(await buildFor("b", "one")).toBe(2);
 });
 
 it("voters that decide at the same time agree", async () => {

@@ -65,15 +65,18 @@ export class ImagePinner {
     return pinHolds(pin, neighbours, nodes.cache.values()) ? pin : undefined;
   }
 
-  /** The pin that holds, or a new one. Rejects with the reason if there can be none now. */
-  pin(pod: Pod, use: ImageUse, signal: AbortSignal): Promise<ImagePin> {
+  /**
+   * The pin that holds, or a new one. Rejects with the reason if there can be none now. `isAhead`: the pod is only
+   * announced (`nextPodOf`).
+   */
+  pin(pod: Pod, use: ImageUse, signal: AbortSignal, isAhead = false): Promise<ImagePin> {
     const key = this.#keyOf(pod, use);
     return this.#turns.run(key, async () => {
       const known = this.find(pod, use);
       if (known !== undefined) return known;
       if (this.#failures.has(key)) throw this.#failures.get(key);
       try {
-        return await this.#write(key, pod, use, signal);
+        return await this.#write(key, pod, use, isAhead, signal);
       } catch (thrown) {
         this.#failures.set(key, thrown);
         this.#options.clock.after(failureMs, () => this.#failures.delete(key));
@@ -88,7 +91,7 @@ export class ImagePinner {
   }
 
   /** Of voters that decide at the same time, the first to write wins. */
-  async #write(key: string, pod: Pod, use: ImageUse, signal: AbortSignal): Promise<ImagePin> {
+  async #write(key: string, pod: Pod, use: ImageUse, isAhead: boolean, signal: AbortSignal): Promise<ImagePin> {
     const { client } = this.#options;
     const { pins } = this.#informers;
     const [namespace = "", name = ""] = key.split("/");
@@ -96,7 +99,7 @@ export class ImagePinner {
     const spec = {
       image: fullImageName(use.image),
       ...(await this.#choose(pod, use, signal)),
-      podUID: pod.metadata.uid,
+      ...(!isAhead && { podUID: pod.metadata.uid }),
     };
     const writing =
       outdated === undefined

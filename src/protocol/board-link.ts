@@ -122,6 +122,8 @@ export const imageQuestionSchema = z.object({
   ...podRef,
   image: z.string(),
   policy: z.string(),
+  /** The image is one of this version, which is announced on the pod. */
+  nextVersion: z.string().optional(),
 });
 export type ImageQuestion = z.infer<typeof imageQuestionSchema>;
 

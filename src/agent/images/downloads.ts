@@ -30,6 +30,11 @@ export class Downloads {
     this.#options = options;
   }
 
+  /** Whether an image of the pod is on its way. */
+  isUnderWay({ metadata: { namespace, name } }: Pod): boolean {
+    return this.#current.values().some((download) => download.namespace === namespace && download.pod === name);
+  }
+
   /** Tells nothing before the first progress. */
   begin(pod: Pod, container: string, image: string): Download {
     const { clock, events } = this.#options;

@@ -9,22 +9,36 @@ const exitCodes: ReadonlySet<number> = new Set([255, 137, 143]);
 
 /** `bootId` is that of the board now. */
 function endedWithBoard(container: PodContainer, bootId: string): boolean {
-  const isEarlier = container.bootId !== "" && container.bootId !== bootId;
-  return isEarlier && container.state === "exited" && exitCodes.has(container.exitCode) && !container.outOfMemory;
+  return isOfEarlierBoot(container, bootId) && exitCodes.has(container.exitCode) && !container.outOfMemory;
 }
 
-/** How many of the restarts up to the successor of `ended` are due to the board. */
-export function boardRestartsAfter(ended: PodContainer | undefined, bootId: string): number {
-  return ended === undefined ? 0 : ended.boardRestarts + (endedWithBoard(ended, bootId) ? 1 : 0);
+function isOfEarlierBoot(container: PodContainer, bootId: string): boolean {
+  return container.bootId !== "" && container.bootId !== bootId && container.state === "exited";
 }
 
-/** For Jobs, which count failures: whether the pod failed with its board, and how often the board restarted it. */
+/**
+ * How many of the restarts up to the successor of `ended` are due to the board. A server may end with 0 when its
+ * board shuts down, and the init containers of its pod run again.
+ */
+export function boardRestartsAfter({ spec }: Pod, ended: PodContainer | undefined, bootId: string): number {
+  if (ended === undefined) return 0;
+  const hasEndedWell = spec.restartPolicy === "Always" && ended.exitCode === 0 && isOfEarlierBoot(ended, bootId);
+  return ended.boardRestarts + (hasEndedWell || endedWithBoard(ended, bootId) ? 1 : 0);
+}
+
+/** For Jobs and rollouts, which count failures: whether the pod failed with its board, and how often the board restarted it. */
 export function boardRestartConditions(
-  { spec }: Pod,
+  pod: Pod,
   observed: ObservedPod,
   phase: PodPhase,
   bootId: string,
 ): PodCondition[] {
+  const { spec } = pod;
+  if (spec.restartPolicy === "Always") {
+    // That of one container, because a rollout counts the crashes of each.
+    const counts = observed.containers.map((container) => boardRestartsAfter(pod, container, bootId));
+    return [boardRestartsCondition(Math.max(0, ...counts))].filter((condition) => condition !== undefined);
+  }
   const containers = spec.containers.flatMap(({ name }) => latest(observed, "app", name) ?? []);
   if (spec.restartPolicy === "Never" && phase === "Failed") {
     const failed = containers.filter(({ exitCode }) => exitCode !== 0);

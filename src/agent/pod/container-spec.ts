@@ -3,7 +3,6 @@
 import type { Container } from "../../api/kinds/container.ts";
 import { runtimeHandlerAnnotation } from "../../api/kinds/node/runtime-class.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
-import { podOwner } from "../../api/rules/pod-owner.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import type { RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "../ports.ts";
@@ -11,7 +10,7 @@ import { containerLimits, cpuSharesMin, limitsText, sandboxOomScoreAdjust } from
 import { containerSecurity, podSysctls, userOf } from "./container-security.ts";
 import { expand } from "./expand.ts";
 import type { FoundImage } from "./image.ts";
-import { type ContainerRole, label, type PodContainer } from "./observed-pod.ts";
+import { type ContainerRole, label, type PodContainer, workloadOf } from "./observed-pod.ts";
 import { podHostname } from "./pod-files.ts";
 
 /**
@@ -169,12 +168,12 @@ export function containerSpec(
 }
 
 function podLabels(pod: Pod, role: ContainerRole): Record<string, string> {
-  const owner = podOwner(pod);
+  const workload = workloadOf(pod);
   return {
     [label.uid]: pod.metadata.uid ?? "",
     [label.namespace]: pod.metadata.namespace ?? "",
     [label.pod]: pod.metadata.name,
-    ...(owner !== undefined && { [label.workload]: `${owner.resource}/${owner.name}` }),
+    ...(workload !== undefined && { [label.workload]: workload }),
     [label.role]: role,
     [label.graceSeconds]: `${pod.spec.terminationGracePeriodSeconds}`,
   };

@@ -38,6 +38,8 @@ export interface PullOptions {
   readonly chooseBuild?: (named: EngineImage | undefined) => Promise<ImageBuild | undefined>;
   /** The agent's own pull. Without it, and where it gets no further, the engine pulls. */
   readonly fetch?: ((build: ImageBuild | undefined) => Promise<FetchedImage>) | undefined;
+  /** The pod is only announced. Called before a pull, which it prevents by throwing. */
+  readonly beforePullAhead?: (() => void) | undefined;
   /** Why the engine pulls instead. */
   readonly onFallback?: (why: string) => void;
 }
@@ -47,7 +49,8 @@ export interface PullOptions {
  * `InvalidImageName`).
  *
  * Differs from Kubernetes in that a local image is used if a pull fails: a board that starts without its network must be able
- * to run its pods. Only a new pod waits for a build that was loaded, because a person has just asked for that one.
+ * to run its pods. Only a new pod waits for a build that was loaded, because a person has just asked for that one. So
+ * does an announced pod for any build, because the old pod runs meanwhile.
  */
 export async function ensureImage(
   container: Pick<Container, "image" | "imagePullPolicy">,
@@ -67,13 +70,15 @@ export async function ensureImage(
   if (policy === "Never" && !isLoaded) {
     throw new StepError("ErrImageNeverPull", `Container image "${reference}" is not present with pull policy of Never`);
   }
+  options.beforePullAhead?.();
   try {
     const { sources, ...pulled } = await bring(reference, build, runtime, options);
     const image = await runtime.image(pulled.name);
     if (image === undefined) throw new Error("it is missing after its pull");
     return { ...image, ...pulled, isPulled: true, message: `Successfully pulled image "${reference}"${sources}` };
   } catch (thrown) {
-    if (local === undefined || signal.aborted || (isLoaded && !isRestart)) {
+    const waitsForBuild = (isLoaded && !isRestart) || (build !== undefined && options.beforePullAhead !== undefined);
+    if (local === undefined || signal.aborted || waitsForBuild) {
       throw new StepError("ErrImagePull", pullFailure(reference, thrown, options.arch, isLoaded), { cause: thrown });
     }
     return {

@@ -1,4 +1,6 @@
 /** The state of a pod in the engine, read from the labels that the agent has put on its containers. */
+import type { Pod } from "../../api/kinds/pod.ts";
+import { podOwner } from "../../api/rules/pod-owner.ts";
 import type { RuntimeContainer } from "../ports.ts";
 
 /** These labels are the agent's only record of what it has started. A restarted agent reads the state from them. */
@@ -23,6 +25,12 @@ export const label = {
   limits: "bramble.io/limits",
   group: "bramble.io/group",
 } as const;
+
+/** The value of `label.workload`. */
+export function workloadOf(pod: Pod): string | undefined {
+  const owner = podOwner(pod);
+  return owner && `${owner.resource}/${owner.name}`;
+}
 
 export type ContainerRole = "sandbox" | "init" | "app" | "ephemeral";
 
@@ -53,6 +61,7 @@ export interface ObservedPod {
   readonly uid: string;
   readonly namespace: string;
   readonly name: string;
+  readonly workload?: string | undefined;
   /** Newest first. */
   readonly sandboxes: readonly PodContainer[];
   /** The highest attempt of each name first. */
@@ -74,6 +83,7 @@ export function observePod(uid: string, containers: readonly RuntimeContainer[])
     uid,
     namespace: labels[label.namespace] ?? "",
     name: labels[label.pod] ?? "",
+    workload: labels[label.workload],
     sandboxes: members.filter(({ role }) => role === "sandbox").sort((a, b) => b.createdAtMs - a.createdAtMs),
     containers: members.filter(({ role }) => role !== "sandbox").sort((a, b) => b.attempt - a.attempt),
   };

@@ -40,7 +40,7 @@ export interface PodMemory {
   readonly resizes: ReadonlyMap<string, "inPlace" | "restart">;
   /** When a failed step may be repeated, by container name; the empty name stands for the pod. */
   readonly retryAtMs: ReadonlyMap<string, number>;
-  /** Whether another pod with the same name is still ending. It still uses the host name and the claims. */
+  /** Whether the pod waits for another: one of its name that still ends, or one of its DaemonSet (`rollout/`). */
   readonly nameTaken: boolean;
   /** Another board may run a pod of this name by now: one that runs here goes on, but none is started. */
   readonly mayBeReplaced: boolean;
@@ -276,7 +276,7 @@ function planContainer(
   }
   if (untilMs > nowMs) return { type: "wait", untilMs };
   const attempt = newest === undefined ? 0 : newest.attempt + 1;
-  const boardRestarts = boardRestartsAfter(newest, bootId);
+  const boardRestarts = boardRestartsAfter(pod, newest, bootId);
   return { type: "startContainer", container, role, sandbox, attempt, backoffLevel, boardRestarts };
 }
 

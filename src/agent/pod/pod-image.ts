@@ -5,7 +5,7 @@ import type { Secret } from "../../api/kinds/secret.ts";
 import { type ImageBuild, takesAnyArchitecture } from "../../api/rules/images/image-build.ts";
 import { fullImageName } from "../../api/rules/images/image-name.ts";
 import type { ImageUse } from "../../api/rules/images/pod-images.ts";
-import type { ImageRequest } from "../../images/ports.ts";
+import type { FetchProgress, ImageRequest } from "../../images/ports.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { asksVoter, buildInSlice } from "../images/choose-build.ts";
 import type { EngineImage } from "../ports.ts";
@@ -14,16 +14,34 @@ import { imageHolderSpec } from "./container-spec.ts";
 import { ensureImage, findBuild, type LocalImage } from "./image.ts";
 import { pullCredentials } from "./pull-credentials.ts";
 
-/** `isRestart`: the container has run in this pod before. Throws `StepError` as `ensureImage` does. */
+export interface ImageOccasion {
+  /** The container has run in this pod before. */
+  readonly isRestart: boolean;
+  /** The pod has not begun, and its images are fetched ahead. */
+  readonly ahead?: {
+    /** Of a pod that is only announced. */
+    readonly nextVersion: string | undefined;
+    /** May throw to prevent the pull. */
+    beforePull(): void;
+    onProgress(progress: FetchProgress): void;
+  };
+}
+
+/** Throws `StepError` as `ensureImage` does. */
 export async function ensurePodImage(
   pod: Pod,
   container: Pick<Container, "name" | "image" | "imagePullPolicy">,
-  isRestart: boolean,
+  occasion: ImageOccasion,
   context: AgentContext,
   signal: AbortSignal,
 ): Promise<LocalImage> {
   const { runtime, arch, makeSpace, fetchImage, log } = context;
   const { image: reference = "", imagePullPolicy: policy = "IfNotPresent" } = container;
+  const { isRestart, ahead } = occasion;
+  const kept = context.keptImage?.(reference);
+  const found = kept && (await runtime.image(kept.id));
+  if (found)
+    return { ...found, ...kept, name: found.id, message: `Container image "${reference}" already present on machine` };
   let secrets: readonly Secret[] | undefined;
   const credentials = (name: string) => {
     secrets ??= pullSecretsOf(pod, context);
@@ -31,7 +49,11 @@ export async function ensurePodImage(
   };
   using download = context.downloads.begin(pod, container.name, reference);
   const requestFor = (build: ImageBuild | undefined): ImageRequest => ({
-    ...{ reference, build, credentials, makeSpace, onProgress: download.progress },
+    ...{ reference, build, credentials, makeSpace },
+    onProgress(progress) {
+      download.progress(progress);
+      ahead?.onProgress(progress);
+    },
     takesAnyArchitecture: takesAnyArchitecture(pod),
     holders() {
       const builds = context.slice().loadedImages.get(fullImageName(reference))?.builds ?? [];
@@ -40,7 +62,8 @@ export async function ensurePodImage(
   });
   const local = await ensureImage(container, runtime, {
     ...{ signal, credentials, arch, isRestart, makeSpace: () => makeSpace(0) },
-    chooseBuild: (named) => chooseBuild(pod, { image: reference, policy }, { named, isRestart }, context),
+    chooseBuild: (named) => chooseBuild(pod, { image: reference, policy }, { named, ...occasion }, context),
+    beforePullAhead: ahead?.beforePull,
     fetch: fetchImage && ((build) => fetchImage(requestFor(build), signal)),
     onFallback: (why) => log.debug("the engine pulls this image", { image: reference, why }),
   });
@@ -52,7 +75,7 @@ export async function ensurePodImage(
 async function chooseBuild(
   pod: Pod,
   use: ImageUse,
-  { named, isRestart }: { readonly named: EngineImage | undefined; readonly isRestart: boolean },
+  { named, isRestart, ahead }: ImageOccasion & { readonly named: EngineImage | undefined },
   { slice, runtime, imageHistory, imageQuestions }: AgentContext,
 ): Promise<ImageBuild | undefined> {
   const known = buildInSlice(pod, use, slice());
@@ -63,8 +86,9 @@ async function chooseBuild(
   if (!asksVoter(pod, use, slice(), { named: named && (isPulled ? "pulled" : "other"), hasBuild, isRestart }))
     return known;
   const { namespace = "", name, uid = "" } = pod.metadata;
+  const announced = ahead?.nextVersion !== undefined && { nextVersion: ahead.nextVersion };
   // Without an answer, the board goes by its slice or asks the registry itself.
-  const answer = await imageQuestions.ask({ namespace, name, uid, ...use }).catch(() => undefined);
+  const answer = await imageQuestions.ask({ namespace, name, uid, ...use, ...announced }).catch(() => undefined);
   return answer?.build ?? buildInSlice(pod, use, slice());
 }
 
@@ -91,7 +115,7 @@ export function podImages(pod: Pod, context: AgentContext, signal: AbortSignal):
     has: async (imageId) => (await runtime.image(imageId)) !== undefined,
     async ensure({ reference, pullPolicy }) {
       const wanted = { name: "", image: reference, imagePullPolicy: pullPolicy };
-      const { id, message } = await ensurePodImage(pod, wanted, false, context, signal);
+      const { id, message } = await ensurePodImage(pod, wanted, { isRestart: false }, context, signal);
       events.record(pod, "Normal", "Pulled", message);
       return id;
     },

@@ -3,6 +3,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { boardRestarted, endedByBoard } from "../../api/kinds/pod-disruption.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import { type PodCondition, type PodStatus, resizeConditions } from "../../api/kinds/pod-status.ts";
+import { nextVersionCondition } from "../../api/rules/rollout/next-version.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { ContainerFacts } from "./container-status.ts";
@@ -48,6 +49,7 @@ export class PodReporter {
       ...found,
       hostAddress,
       bootId,
+      nextVersion: this.#context.nextVersionAnswer(pod.metadata.uid ?? ""),
       podAddress: pod.spec.hostNetwork === true ? hostAddress : live?.address,
       firstSeenMs: Math.min(this.#firstSeenMs, ...sandboxes.map(({ createdAtMs }) => createdAtMs)),
       nowMs: clock.nowMs(),
@@ -91,7 +93,14 @@ function all({ initContainerStatuses = [], containerStatuses = [] }: PodStatus) 
   return [...initContainerStatuses, ...containerStatuses];
 }
 
-const ownTypes = new Set([...resizeConditions, "PodReadyToStartContainers", "Initialized", "ContainersReady", "Ready"]);
+const ownTypes = new Set([
+  ...resizeConditions,
+  nextVersionCondition,
+  "PodReadyToStartContainers",
+  "Initialized",
+  "ContainersReady",
+  "Ready",
+]);
 const ownReasons: ReadonlySet<string | undefined> = new Set([boardRestarted, endedByBoard]);
 const isOwn = ({ type, reason }: PodCondition) => ownTypes.has(type) || ownReasons.has(reason);
 

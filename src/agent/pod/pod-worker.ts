@@ -1,6 +1,6 @@
 /** Runs one pod step by step according to the slice, and reports its status. */
 import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
+import { containersOf, isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import { assert } from "../../lib/assert.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Refusal } from "../admission/plan.ts";
@@ -11,7 +11,7 @@ import { runProbeAction } from "../probes/probe-action.ts";
 import { containerLimits } from "./container-limits.ts";
 import { ContainerResizes, type Resize } from "./container-resizes.ts";
 import type { Eviction } from "./eviction.ts";
-import { label, type ObservedPod, observePod } from "./observed-pod.ts";
+import { label, type ObservedPod, observePod, workloadOf } from "./observed-pod.ts";
 import { type PodPlan, type PodStep, type PodView, planPod } from "./plan.ts";
 import { PodContainers } from "./pod-containers.ts";
 import { PodReporter } from "./pod-reporter.ts";
@@ -42,6 +42,8 @@ const beforeEngineStop = "before the engine's stop";
 /** A pod that exceeds its own limits would otherwise fill its part of the card again and again while the board is offline. */
 const evictionMsMin = 300_000;
 
+type PodName = Pick<ObservedPod, "namespace" | "name" | "workload">;
+
 export class PodWorker {
   readonly uid: string;
   readonly #context: AgentContext;
@@ -53,7 +55,7 @@ export class PodWorker {
   readonly #resizes = new ContainerResizes();
   /** The pod as it last was in the slice. Its hooks and events need it after it has been removed from there. */
   #lastPod: Pod | undefined;
-  #observedName: { readonly namespace: string; readonly name: string } = { namespace: "", name: "" };
+  #observedName: PodName = { namespace: "", name: "" };
   #isWaitingForName = false;
   #isWaitingForFleet = false;
   #resizeRefusal: Refusal | undefined;
@@ -76,7 +78,7 @@ export class PodWorker {
   #pull = new AbortController();
 
   /** `observed`: the pod's name from the engine, in case the slice no longer contains it. */
-  constructor(uid: string, context: AgentContext, observed?: { readonly namespace: string; readonly name: string }) {
+  constructor(uid: string, context: AgentContext, observed?: PodName) {
     this.uid = uid;
     if (observed !== undefined) this.#observedName = observed;
     this.#context = context;
@@ -107,11 +109,17 @@ export class PodWorker {
   }
 
   get namespace(): string {
-    return this.#lastPod?.metadata.namespace ?? this.#observedName.namespace;
+    return (this.#lastPod ?? this.pod)?.metadata.namespace ?? this.#observedName.namespace;
   }
 
   get name(): string {
-    return this.#lastPod?.metadata.name ?? this.#observedName.name;
+    return (this.#lastPod ?? this.pod)?.metadata.name ?? this.#observedName.name;
+  }
+
+  /** `daemonsets/sensor` */
+  get workload(): string | undefined {
+    const pod = this.pod ?? this.#lastPod;
+    return pod === undefined ? this.#observedName.workload : workloadOf(pod);
   }
 
   /** The slice has not contained the pod since this worker started. */
@@ -119,7 +127,7 @@ export class PodWorker {
     return this.#lastPod === undefined && this.pod === undefined;
   }
 
-  /** Whether an older pod with the same name was still ending at the last plan. */
+  /** Whether the pod waited for the end of another at the last plan. */
   get isWaitingForName(): boolean {
     return this.#isWaitingForName;
   }
@@ -313,7 +321,9 @@ export class PodWorker {
     if (undecided.size > 0) return;
     if (isWorthReporting(plan, observed)) {
       const { byContainer: terminationMessages } = this.#terminationMessages;
-      const { problems } = this.#retries;
+      const ahead = this.#context.problemAhead(this.uid);
+      const names = ahead === undefined ? [] : containersOf(pod).map(({ name }) => [name, ahead] as const);
+      const problems = ahead === undefined ? this.#retries.problems : new Map(names);
       const resize = {
         waiting: new Set(resizes.map(({ container }) => container.name)),
         refusal: this.#resizeRefusal,
@@ -327,9 +337,8 @@ export class PodWorker {
   }
 
   #view(pod: Pod | undefined, observed: ObservedPod, resizes: readonly Resize[]): PodView {
-    const { clock, isNameTaken, mayBeReplaced } = this.#context;
-    const { namespace = "", name = "" } = pod?.metadata ?? {};
-    this.#isWaitingForName = pod !== undefined && isNameTaken(this.uid, namespace, name);
+    const { clock, waitsForOther, mayBeReplaced } = this.#context;
+    this.#isWaitingForName = pod !== undefined && waitsForOther(this.uid);
     this.#isWaitingForFleet = pod !== undefined && mayBeReplaced(pod);
     return {
       pod,

@@ -3,25 +3,21 @@ import { splitImageName } from "../../api/rules/images/image-name.ts";
 import { FetchError } from "../../images/ports.ts";
 import { messageOf } from "../../lib/errors.ts";
 
+const noBuild = /no matching manifest|no match for platform|does not match the specified platform/i;
+const missing = /manifest unknown|manifest for .* not found|name unknown|failed to resolve .*: not found/i;
+/** After a refusal, engines ask an "insecure" registry once more without TLS, and pass on only what came of that. */
+const refused =
+  /unauthorized|authentication required|no basic auth credentials|denied|403 Forbidden|HTTP request to an HTTPS server/i;
+
 /**
  * A pull fails behind a status of 200, with nothing but a sentence. That is always passed on, and only chooses the advice.
  * The first that matches applies.
  */
 const explanations: readonly (readonly [answer: RegExp, explain: (host: string, arch: string) => string])[] = [
-  [
-    /no matching manifest|no match for platform|does not match the specified platform/i,
-    (_, arch) => `the image has no build for this board's architecture, ${arch}`,
-  ],
+  [noBuild, (_, arch) => `the image has no build for this board's architecture, ${arch}`],
   [/no space left on device/i, () => "the board's disk has no space for it"],
-  [
-    /manifest unknown|manifest for .* not found|name unknown|failed to resolve .*: not found/i,
-    () => "the registry has no such image, tag or digest",
-  ],
-  [
-    // After a refusal, engines ask an "insecure" registry once more without TLS, and pass on only what came of that.
-    /unauthorized|authentication required|no basic auth credentials|denied|403 Forbidden|HTTP request to an HTTPS server/i,
-    (host) => `${host} refuses access: check the pod's imagePullSecrets, and that the image exists`,
-  ],
+  [missing, () => "the registry has no such image, tag or digest"],
+  [refused, (host) => `${host} refuses access: check the pod's imagePullSecrets, and that the image exists`],
   [
     /signed by unknown authority/i,
     (host) => `this board does not trust the registry: copy its CA to /etc/docker/certs.d/${host}/ca.crt`,
@@ -45,6 +41,13 @@ export function pullFailure(image: string, answer: unknown, arch: string, isLoad
   const explain = isExplained ? undefined : explanations.find(([pattern]) => pattern.test(text))?.[1];
   const reason = explain === undefined ? "" : ` (${explain(registry, arch)})`;
   return `Failed to pull image "${image}"${isLoaded ? " from the boards that keep it" : ""}: ${text}${reason}`;
+}
+
+/** Whether the image itself or its credentials are at fault, and not this board or its link. */
+export function isFaultOfImage(answer: unknown): boolean {
+  const text = messageOf(answer);
+  if (answer instanceof FetchError) return /has no build for/.test(text);
+  return [noBuild, missing, refused].some((pattern) => pattern.test(text));
 }
 
 export function isOutOfSpace(answer: string): boolean {

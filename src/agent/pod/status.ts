@@ -10,6 +10,7 @@ import { sidecarsOf } from "../../api/kinds/pod-state.ts";
 import type { PodCondition, PodPhase, PodStatus } from "../../api/kinds/pod-status.ts";
 import { findCondition, withCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
+import { nextVersionCondition } from "../../api/rules/rollout/next-version.ts";
 import { boardRestartConditions } from "./board-restart.ts";
 import { withResizeConditions, withResources } from "./container-resizes.ts";
 import { type ContainerFacts, containerStatus } from "./container-status.ts";
@@ -29,6 +30,8 @@ export interface PodFacts extends ContainerFacts {
   /** The board's current boot. */
   readonly bootId: string;
   readonly eviction?: Eviction | undefined;
+  /** The answer to the announcement of the pod's next version. */
+  readonly nextVersion?: PodCondition | undefined;
 }
 
 /** The status to report. `previous` provides the transition times of unchanged conditions. */
@@ -147,8 +150,10 @@ function conditionsOf(pod: Pod, facts: PodFacts, findings: Findings, previous: P
   const gatesOpen = (pod.spec.readinessGates ?? []).every(
     ({ conditionType }) => findCondition(pod.status.conditions, conditionType)?.status === "True",
   );
-  const { eviction } = facts;
+  const { eviction, nextVersion } = facts;
+  if (nextVersion === undefined) conditions = conditions.filter(({ type }) => type !== nextVersionCondition);
   for (const next of [
+    ...(nextVersion === undefined ? [] : [nextVersion]),
     ...(eviction === undefined ? [] : [disruption(endedByBoard, eviction.message)]),
     ...boardRestartConditions(pod, facts.observed, findings.phase, facts.bootId),
     { type: "PodReadyToStartContainers", status: hasSandbox ? "True" : "False" } as const,

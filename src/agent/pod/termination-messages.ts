@@ -8,7 +8,7 @@ import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { containersOf } from "../../api/kinds/pod-state.ts";
 import type { AgentContext } from "../agent-context.ts";
-import type { RuntimeMount } from "../ports.ts";
+import type { Runtime, RuntimeMount } from "../ports.ts";
 import { makeDirectory, makeFile } from "../volumes/make-path.ts";
 import type { ObservedPod, PodContainer } from "./observed-pod.ts";
 
@@ -70,17 +70,17 @@ export class TerminationMessages {
     const written = await readEnd(join(directory, `${container.attempt}`), bytesMax);
     if (written !== "" || container.exitCode === 0) return written;
     return spec?.terminationMessagePolicy === "FallbackToLogsOnError"
-      ? this.#readLog(container.id, Math.min(bytesMax, logBytesMax))
+      ? readLogEnd(this.#context.runtime, container.id, logLinesMax, Math.min(bytesMax, logBytesMax))
       : "";
   }
+}
 
-  async #readLog(id: string, bytesMax: number): Promise<string> {
-    const options = { follow: false, tailLines: logLinesMax, sinceMs: undefined, timestamps: false, isVerbatim: true };
-    let end = Buffer.alloc(0);
-    for await (const chunk of this.#context.runtime.logs(id, options, new AbortController().signal))
-      end = Buffer.concat([end, chunk]).subarray(-bytesMax);
-    return end.toString("utf8");
-  }
+export async function readLogEnd(runtime: Runtime, id: string, tailLines: number, bytesMax: number): Promise<string> {
+  const options = { follow: false, tailLines, sinceMs: undefined, timestamps: false, isVerbatim: true };
+  let end = Buffer.alloc(0);
+  for await (const chunk of runtime.logs(id, options, new AbortController().signal))
+    end = Buffer.concat([end, chunk]).subarray(-bytesMax);
+  return end.toString("utf8");
 }
 
 /** Empty if there is no such file. */

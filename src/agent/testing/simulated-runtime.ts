@@ -177,7 +177,8 @@ export class SimulatedRuntime implements Runtime {
   async create(spec: RuntimeContainerSpec): Promise<string> {
     this.#check();
     for (const [id, known] of this.#containers) if (known.spec.name === spec.name) return id;
-    if (!this.#images.has(spec.image)) throw new Error(`No such image: ${spec.image}`);
+    const image = spec.image.replace(/^sha256:/, "");
+    if (!this.#images.has(image)) throw new Error(`No such image: ${spec.image}`);
     this.#count += 1;
     const id = this.#count.toString(16).padStart(64, "0");
     const seen: RuntimeContainer = {
@@ -188,7 +189,7 @@ export class SimulatedRuntime implements Runtime {
       exitCode: 0,
       outOfMemory: false,
       error: "",
-      imageId: `sha256:${spec.image}`,
+      imageId: `sha256:${image}`,
       createdAtMs: this.#options.clock.nowMs(),
       startedAtMs: undefined,
       finishedAtMs: undefined,

@@ -1,4 +1,5 @@
 /** A board's context and its agent, with defaults for all that a test does not care about. */
+import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import { Latest } from "../../lib/feed.ts";
 import { silentLogger } from "../../lib/logger.ts";
@@ -36,7 +37,7 @@ export async function startTestAgent(
   };
 }
 
-function defaults({ facts }: TestAgentOptions): Omit<AllOptions, Needed> {
+function defaults({ facts, clock }: TestAgentOptions): Omit<AllOptions, Needed> {
   const fail = (error: unknown) => void Promise.reject(error);
   return {
     version: "v1.32.0+bramble.test",
@@ -57,6 +58,8 @@ function defaults({ facts }: TestAgentOptions): Omit<AllOptions, Needed> {
     boardCapacity: undefined,
     directoryUse: async () => ({ bytes: 0, inodes: 0 }),
     apiAddress: undefined,
+    localTime: { trustedMs: () => clock.nowMs(), zoneName: () => "UTC", zones: runtimeTimeZone },
+    lacksLeader: () => false,
     nameResolution: new Latest<NameResolution>({ clusterDns: undefined, boardResolvConf: "" }, fail),
     unreachable: new Latest<ReadonlySet<string>>(new Set(), fail),
   };

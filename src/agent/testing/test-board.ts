@@ -6,6 +6,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { HostPort } from "../../api/kinds/host-ports.ts";
+import type { BoardPolicyChange } from "../../api/rules/network-policy/board-policies.ts";
 import type { BoardServiceChange } from "../../api/services/board-service.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
@@ -37,7 +38,24 @@ export class TestSliceStore implements SliceStore {
   #objects: Map<string, SliceObject> | undefined;
   readonly #fleet = new Map<string, SliceObject>();
   readonly #kept: FleetChange[] = [];
+  readonly #own = new Map<string, SliceObject>();
   writes = 0;
+  /** Those of `writes` that went to `changeKept`. */
+  keptWrites = 0;
+  /** Called before each of these; may throw. */
+  beforeKeeping = () => {};
+
+  async loadKept(): Promise<readonly SliceObject[]> {
+    return [...this.#own.values()];
+  }
+
+  async changeKept(upserts: readonly SliceObject[], removes: readonly string[]): Promise<void> {
+    this.beforeKeeping();
+    this.#write();
+    this.keptWrites += 1;
+    for (const key of removes) this.#own.delete(key);
+    for (const object of upserts) this.#own.set(sliceKey(object), JSON.parse(JSON.stringify(object)));
+  }
 
   async load(): Promise<readonly SliceObject[] | undefined> {
     return this.#objects && [...this.#objects.values()];
@@ -153,6 +171,7 @@ export class TestBoard {
   readonly mounts: Mounts;
   /** All reported changes of Services. */
   readonly services: BoardServiceChange[] = [];
+  readonly policies: BoardPolicyChange[] = [];
   readonly dataDir: string;
   facts = testFacts;
   /** For agents that start from now on. */
@@ -180,6 +199,7 @@ export class TestBoard {
       (context) => {
         context.reporter.node.annotate({ "bramble.io/wireguard-public-key": "key" });
         context.desired.services.subscribe((change) => this.services.push(change));
+        context.desired.policies.subscribe((change) => this.policies.push(change));
       },
     );
   }

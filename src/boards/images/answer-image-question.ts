@@ -1,6 +1,7 @@
 /** Tells a board which build of an image one of its pods runs. A board never decides that for others. */
 import type { Pod } from "../../api/kinds/pod.ts";
 import { imageUsesOf } from "../../api/rules/images/pod-images.ts";
+import { nextPodOf, nextVersionOf } from "../../api/rules/rollout/next-version.ts";
 import type { ImagePinner } from "../../client/image-pinner.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
@@ -17,16 +18,19 @@ export interface ImageAnswerOptions {
 export async function answerImageQuestion(
   { pinner, links, cachedPod, log }: ImageAnswerOptions,
   board: string,
-  { id, namespace, name, uid, image, policy }: ImageQuestion,
+  { id, namespace, name, uid, image, policy, nextVersion }: ImageQuestion,
   signal: AbortSignal,
 ): Promise<void> {
   let answer: ImageAnswer = { id };
   try {
     const pod = cachedPod(namespace, name);
     if (pod?.metadata.uid !== uid || pod.spec.nodeName !== board) throw new Error("the pod is not on this board");
-    const use = imageUsesOf(pod).find((each) => each.image === image && each.policy === policy);
+    const isAhead = nextVersion !== undefined;
+    if (isAhead && nextVersionOf(pod)?.version !== nextVersion) throw new Error("this version is not announced");
+    const user = (isAhead ? nextPodOf(pod) : undefined) ?? pod;
+    const use = imageUsesOf(user).find((each) => each.image === image && each.policy === policy);
     if (use === undefined) throw new Error("the pod does not name this image");
-    const { origin, digest, size } = (await pinner.pin(pod, use, signal)).spec;
+    const { origin, digest, size } = (await pinner.pin(user, use, signal, isAhead)).spec;
     answer = { id, build: { origin, digest, size } };
   } catch (error) {
     log.debug("cannot pin an image", { board, pod: `${namespace}/${name}`, image, why: messageOf(error) });

@@ -4,6 +4,7 @@ import { type LoadedImage, loadedImageResource } from "../../api/kinds/bramble/l
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { pinKeysOf } from "../../api/rules/images/image-pins.ts";
 import { imageUsesOf, loadedImageName } from "../../api/rules/images/pod-images.ts";
+import { withNextPod } from "../../api/rules/rollout/next-version.ts";
 import { versionsOf } from "../../client/define-controller.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
 import { contentVersion } from "../../lib/content-version.ts";
@@ -11,7 +12,11 @@ import { memoize } from "../../lib/memoize.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
 import type { SliceImage } from "../../protocol/slice-images.ts";
 
-const loadedNamesOf = memoize((pod: Pod) => imageUsesOf(pod).map(({ image }) => loadedImageName(image)));
+const loadedNamesOf = memoize((pod: Pod) =>
+  withNextPod(pod)
+    .flatMap(imageUsesOf)
+    .map(({ image }) => loadedImageName(image)),
+);
 
 /** The board that has received a build keeps it from the first moment, before the leader has chosen any. */
 function keepersOf({ spec, status }: LoadedImage): readonly string[] {

@@ -9,6 +9,7 @@ import { type Pod, podSchema } from "../../api/kinds/pod.ts";
 import { type PodStatus, podStatusSchema, resizeConditions } from "../../api/kinds/pod-status.ts";
 import { publicKeyAnnotation } from "../../api/mesh-annotations.ts";
 import { referencesOf } from "../../api/pod-references.ts";
+import { nextVersionCondition } from "../../api/rules/rollout/next-version.ts";
 import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
 import { boardLabel } from "../../api/volume-names.ts";
 import { sameJson } from "../../lib/same-json.ts";
@@ -217,6 +218,9 @@ export function planEventReport(board: string, reported: unknown): EventDecision
   };
 }
 
+/** Conditions that a board removes by not reporting them. */
+const passingConditions = [...resizeConditions, nextVersionCondition];
+
 /** The reported conditions, and conditions of other types that others have set. */
 function mergedConditions<C extends { type: string }>(
   current: readonly C[] | undefined,
@@ -225,7 +229,7 @@ function mergedConditions<C extends { type: string }>(
   if (reported === undefined) return current === undefined ? undefined : [...current];
   const types = new Map(reported.map((condition) => [condition.type, condition]));
   const kept = (current ?? [])
-    .filter(({ type }) => types.has(type) || !resizeConditions.includes(type))
+    .filter(({ type }) => types.has(type) || !passingConditions.includes(type))
     .map((condition) => types.get(condition.type) ?? condition);
   const known = new Set(kept.map(({ type }) => type));
   return [...kept, ...reported.filter(({ type }) => !known.has(type))];

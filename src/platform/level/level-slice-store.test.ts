@@ -59,6 +59,22 @@ describe("LevelSliceStore", () => {
     await again.close();
   });
 
+  it("keeps the board's own records encrypted, and apart from the slice", async () => {
+    const directory = await makeDirectory();
+    const store = await LevelSliceStore.open(directory, cipher, silentLogger);
+    await store.changeKept([pod("a"), pod("b")], []);
+    expect(await journalBytes(directory)).toBeGreaterThan(1_000);
+    for (const file of await readdir(directory))
+      expect(await readFile(join(directory, file), "latin1")).not.toContain("x".repeat(50));
+    expect(await store.load()).toBeUndefined();
+    await store.changeKept([], [sliceKey(pod("a"))]);
+    await store.replace([pod("c")]);
+    await store.close();
+    const again = await LevelSliceStore.open(directory, cipher, silentLogger);
+    expect([await again.loadKept(), await again.load()]).toEqual([[pod("b")], [pod("c")]]);
+    await again.close();
+  });
+
   it("keeps what was told of the fleet apart from the slice, and writes it with whatever comes next", async () => {
     const directory = await makeDirectory();
     const store = await LevelSliceStore.open(directory, cipher, silentLogger);

@@ -66,6 +66,16 @@ export class LevelSliceStore implements SliceStore {
     return this.#decode(await this.#records("fleet"));
   }
 
+  async loadKept(): Promise<readonly SliceObject[]> {
+    return this.#decode(await this.#records("kept"));
+  }
+
+  changeKept(upserts: readonly SliceObject[], removes: readonly string[]): Promise<void> {
+    const keyOf = (key: string) => recordKey("kept", key);
+    const entries = upserts.map((object) => [keyOf(sliceKey(object)), this.#encode("kept", object)] as const);
+    return this.#writing(async () => void (await this.#write([...removed(removes.map(keyOf)), ...entries])));
+  }
+
   change(upserts: readonly SliceObject[], removes: readonly string[]): Promise<void> {
     return this.#writing(async () => {
       await this.#write([...removed(removes.map(keyInSlice)), ...this.#entriesOf(upserts)]);
@@ -174,6 +184,7 @@ export class LevelSliceStore implements SliceStore {
   /** A crash before the next write leaves a board that was never told its slice, and so removes nothing. */
   async #startAnew(): Promise<void> {
     const fleet = this.#decode(await this.#records("fleet"));
+    const own = await this.#records("kept");
     const newer = Array.from(this.#kept);
     this.keepFleet({ upserts: fleet, removes: [] });
     for (const [key, object] of newer) this.#kept.set(key, object);
@@ -181,6 +192,7 @@ export class LevelSliceStore implements SliceStore {
     await rm(this.#directory, { recursive: true });
     this.#level = await openLevel(this.#directory, settings);
     this.#unreadable = false;
+    await this.#write(own);
   }
 }
 

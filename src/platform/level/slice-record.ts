@@ -2,8 +2,8 @@
 import { crc32 } from "node:zlib";
 import { apiObject, type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 
-/** The board's slice, or what it was told of the fleet beside it: two parts of one database, read one by one. */
-export type SlicePart = "object" | "fleet";
+/** The board's slice, what it was told of the fleet, or what it keeps by itself: three parts of one database, read one by one. */
+export type SlicePart = "object" | "fleet" | "kept";
 
 export function recordRange(part: SlicePart): { readonly gte: string; readonly lt: string } {
   return { gte: `${part}/`, lt: `${part}0` };
@@ -25,7 +25,8 @@ const secretPrefix = "encrypted ";
 
 export function encodeRecord(part: SlicePart, object: SliceObject, cipher: SecretCipher): string {
   const text = JSON.stringify(object);
-  const json = object.kind === "Secret" ? `${secretPrefix}${cipher.encrypt(sliceKey(object), text)}` : text;
+  const json =
+    object.kind === "Secret" || part === "kept" ? `${secretPrefix}${cipher.encrypt(sliceKey(object), text)}` : text;
   return `${checksum(recordKey(part, sliceKey(object)), json)} ${json}`;
 }
 

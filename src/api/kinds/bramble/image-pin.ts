@@ -35,7 +35,7 @@ const imagePinSchema = define(
         digest: "Of the image's manifest, or of the index of its manifests.",
         size: "Of that document, in bytes.",
         architectures: "Those for which there is a build; absent if they are unknown.",
-        podUID: "The first pod that needed the image.",
+        podUID: "The first pod that needed the image; absent while boards only fetch it ahead of a rollout.",
       },
     ),
   },

@@ -5,15 +5,29 @@ import type { ImagePin } from "../../kinds/bramble/image-pin.ts";
 import type { Node } from "../../kinds/node.ts";
 import type { Pod } from "../../kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../kinds/pod-state.ts";
-import { fullImageName, type ImageOrigin, imageOrigins } from "./image-name.ts";
+import { nextPodOf, withNextPod } from "../rollout/next-version.ts";
+import { fullImageName, imageOrigins } from "./image-name.ts";
 import { imagePinName, imageUsesOf, namespacePinName } from "./pod-images.ts";
 
-/** `<namespace>/<name>` of every pin that may concern the pod. */
+/** `<namespace>/<name>` of every pin that may concern the pod or its announced next version. */
 export const pinKeysOf = memoize((pod: Pod): readonly string[] => {
-  const keyOf = (origin: ImageOrigin) =>
-    imageUsesOf(pod).map((use) => `${pod.metadata.namespace ?? ""}/${imagePinName(pod, use, origin)}`);
-  return [...new Set(imageOrigins.flatMap(keyOf))];
+  const names = new Set(withNextPod(pod).flatMap(pinNamesOf));
+  return Array.from(names, (name) => `${pod.metadata.namespace ?? ""}/${name}`);
 });
+
+const pinNamesOf = memoize((pod: Pod): readonly string[] =>
+  imageOrigins.flatMap((origin) => imageUsesOf(pod).map((use) => imagePinName(pod, use, origin))),
+);
+
+/** A pin that was made for an announced version names no pod, until one has started with it. */
+export function isAhead({ spec }: ImagePin): boolean {
+  return spec.podUID === undefined;
+}
+
+/** One of `pods` that has started with the pin's build. */
+export function startedWith({ metadata }: ImagePin, pods: readonly Pod[]): Pod | undefined {
+  return pods.find((pod) => isStaying(pod) && hasStarted(pod) && pinNamesOf(pod).includes(metadata.name));
+}
 
 /** The full names of the images that a board's engine has. */
 export const imagesOfNode = memoize(
@@ -23,13 +37,20 @@ export const imagesOfNode = memoize(
 /**
  * A pin holds while one of its `pods` runs the build, or is the one for which it was made. So deleting all pods of a rollout
  * takes the newest build, and replacing some does not. The pin of a whole namespace also holds while a board has the build.
+ * A build that boards fetch ahead holds from the announcement until the next pod has started.
  */
-export function pinHolds({ metadata, spec }: ImagePin, pods: readonly Pod[], nodes: Iterable<Node>): boolean {
-  const staying = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod));
-  if (staying.some((pod) => pod.metadata.uid === spec.podUID || hasStarted(pod))) return true;
+export function pinHolds(pin: ImagePin, pods: readonly Pod[], nodes: Iterable<Node>): boolean {
+  const { metadata, spec } = pin;
+  if (pods.filter(isStaying).some((pod) => isAhead(pin) || pod.metadata.uid === spec.podUID || hasStarted(pod)))
+    return true;
+  if (pods.flatMap((pod) => nextPodOf(pod) ?? []).some((next) => pinNamesOf(next).includes(metadata.name))) return true;
   if (metadata.name !== namespacePinName(spec.image)) return false;
   const build = fullImageName(`${spec.image.replace(/@.*/, "")}@${spec.digest}`);
   return Iterator.from(nodes).some((node) => imagesOfNode(node).has(build));
+}
+
+function isStaying(pod: Pod): boolean {
+  return !isTerminating(pod) && !isPodFinished(pod);
 }
 
 function hasStarted({ status: { initContainerStatuses = [], containerStatuses = [] } }: Pod): boolean {

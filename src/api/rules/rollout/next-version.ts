@@ -3,6 +3,8 @@
  * fetches the images, and answers with a condition of that pod. Only when it is true does the leader delete the pod.
  */
 import { z } from "zod";
+import { memoize } from "../../../lib/memoize.ts";
+import { containerSchema } from "../../kinds/container.ts";
 import type { Node } from "../../kinds/node.ts";
 import type { Pod } from "../../kinds/pod.ts";
 import { findCondition } from "../../meta/condition.ts";
@@ -29,6 +31,33 @@ export type NextVersion = z.infer<typeof nextVersionSchema>;
 
 export function nextVersionOf(pod: Pod): NextVersion | undefined {
   return jsonAnnotation(pod, nextVersionAnnotation, nextVersionSchema);
+}
+
+/**
+ * The announced pod, as far as its images go: it has the same pins and pull Secrets as the real one will. Its name and uid
+ * are those of `pod`.
+ */
+export const nextPodOf = memoize((pod: Pod): Pod | undefined => {
+  const next = nextVersionOf(pod);
+  if (next === undefined) return undefined;
+  const { metadata } = pod;
+  const { [nextVersionAnnotation]: _, ...annotations } = metadata.annotations ?? {};
+  const containers = next.images.flatMap(
+    ({ image, policy }) => containerSchema.safeParse({ name: "next", image, imagePullPolicy: policy }).data ?? [],
+  );
+  const { initContainers: _init, ephemeralContainers: _ephemeral, volumes: _volumes, ...spec } = pod.spec;
+  return {
+    ...pod,
+    metadata: { ...metadata, annotations, labels: { ...metadata.labels, "controller-revision-hash": next.version } },
+    spec: { ...spec, containers, imagePullSecrets: next.pullSecrets.map((name) => ({ name })) },
+    status: {},
+  };
+});
+
+/** The pod, and the next one if that is announced. */
+export function withNextPod(pod: Pod): readonly Pod[] {
+  const next = nextPodOf(pod);
+  return next === undefined ? [pod] : [pod, next];
 }
 
 export function answersAnnouncements({ metadata }: Node): boolean {

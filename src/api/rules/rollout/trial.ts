@@ -4,6 +4,7 @@
  */
 import { z } from "zod";
 import type { Pod } from "../../kinds/pod.ts";
+import { boardRestartsOf } from "../../kinds/pod-disruption.ts";
 import { jsonAnnotation } from "./json-annotation.ts";
 
 /**
@@ -29,14 +30,16 @@ export const wentBackInVainReason = "WentBackInVain";
 
 export const crashesMax = 3;
 
-/** The container that has ended `crashesMax` times, with its last exit code. */
-export function crashedContainer({ status }: Pod): { readonly name: string; readonly exitCode: number } | undefined {
+/** The container that has ended `crashesMax` times, with its last exit code. Ends with its board do not count. */
+export function crashedContainer({
+  status,
+}: Pick<Pod, "status">): { readonly name: string; readonly exitCode: number } | undefined {
   const { initContainerStatuses = [], containerStatuses = [] } = status;
   for (const container of [...initContainerStatuses, ...containerStatuses]) {
     const { name, restartCount, state, lastState } = container;
     const last = state?.terminated ?? lastState?.terminated;
     const isDone = initContainerStatuses.includes(container) && state?.terminated?.exitCode === 0;
-    const ends = restartCount + (state?.running === undefined ? 1 : 0);
+    const ends = restartCount + (state?.running === undefined ? 1 : 0) - boardRestartsOf({ status });
     if (last !== undefined && !isDone && ends >= crashesMax) return { name, exitCode: last.exitCode };
   }
   return undefined;

@@ -15,6 +15,7 @@ import { defaultStaticPodPath } from "../../../cli/cli-actions.ts";
 import { assert } from "../../../lib/assert.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { dockerRuntime, dockerSocketPath, keptLogsDirectory } from "../../../platform/docker/docker-runtime.ts";
+import { boardTimeZones } from "../../../platform/host/board-time-zones.ts";
 import { serveLocalCommands } from "../../../platform/host/local-commands.ts";
 import { readBoardCapacity } from "../../../platform/host/measurements/board-capacity.ts";
 import { boardGauge } from "../../../platform/host/measurements/board-gauge.ts";
@@ -23,6 +24,7 @@ import { boardMetrics } from "../../../platform/host/measurements/board-metrics.
 import { readDiskSpace, readLocalDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
 import { hardwareReader } from "../../../platform/host/measurements/hardware-reader.ts";
 import { podDialler } from "../../../platform/host/network/pod-dialler.ts";
+import { ownTimeZone } from "../../../platform/host/own-time-zone.ts";
 import { boardMounts } from "../../../platform/host/volumes/board-mounts.ts";
 import { cloneRepository, removeInterruptedClones } from "../../../platform/host/volumes/clone-repository.ts";
 import { directoryUse } from "../../../platform/host/volumes/directory-use.ts";
@@ -73,6 +75,8 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
       dataSpace: () => readDiskSpace(dataDir),
       boardCapacity: async () => readBoardCapacity(),
       apiAddress: serviceRangeOf(board.identity.serviceCidr).apiAddress,
+      localTime: { trustedMs: () => board.time.certainMs, zoneName: ownTimeZone, zones: boardTimeZones() },
+      lacksLeader: () => context.membership.lacksLeader,
     },
   );
   found.pods.send(agent);
