@@ -17,6 +17,8 @@ export interface ImageLab extends AsyncDisposable {
   readonly lab: Lab;
   readonly uplink: LabUplink;
   readonly registry: DockerRegistry;
+  /** With the credentials for the registry. */
+  readonly dockerConfig: string;
   /** `docker pull` on the board. */
   pullByEngine(board: string, image: string, secondsMax?: number): Promise<unknown>;
   /** Resolves when a pod of the image is ready on each of these boards. */
@@ -38,7 +40,7 @@ export async function upImageLab(boards: number, systems: readonly string[], bra
   const secret = ["--type=kubernetes.io/dockerconfigjson", `--from-literal=.dockerconfigjson=${config}`];
   if (bramble) await lab.kubectl(["create", "secret", "generic", "farm", ...secret]);
   return {
-    ...{ lab, uplink, registry },
+    ...{ lab, uplink, registry, dockerConfig: config },
     pullByEngine: (board, image, secondsMax = 1_200) =>
       runLongCommand([
         "env",
@@ -90,14 +92,18 @@ const kubectlProgram = new URL("../../.tools/kubectl", import.meta.url).pathname
 const layerShares = [0.35, 0.3, 0.2, 0.1, 0.05];
 const fileBytes = 100_000;
 
-/** Of files that no compression shortens, so that unpacking costs an engine the least. */
-export function imageOf(seed: string, bytes: number): Promise<MadeImage> {
+/**
+ * Of files that no compression shortens, so that unpacking costs an engine the least. Its versions share the lowest layer,
+ * and have their number in `/version`.
+ */
+export function imageOf(seed: string, bytes: number, version = 1): Promise<MadeImage> {
   const layers = layerShares.map((share, layer) => {
-    const content = noise(`${seed} ${layer}`, bytes * share);
+    const content = noise(`${seed} ${layer} ${layer === 0 ? "" : version}`, bytes * share);
     return Array.from({ length: Math.ceil(content.length / fileBytes) }, (_, at) =>
       file(`${layer}-${at}`, content.subarray(at * fileBytes, (at + 1) * fileBytes)),
     );
   });
+  layers.at(-1)?.push(file("version", `${version}\n`));
   const [lowest = [], ...others] = layers;
   return makeImage([[...shellLayer(), ...lowest], ...others], undefined, 0);
 }

@@ -27,6 +27,7 @@ import { podStart } from "./pod-start.ts";
 import { pods } from "./pods.ts";
 import { drawProfiles, keepProfile, profileInto } from "./profile/profiles.ts";
 import { rest } from "./rest.ts";
+import { rollout } from "./rollout.ts";
 import { scheduler } from "./scheduler.ts";
 import { serviceChanges } from "./service-changes.ts";
 import { services } from "./services.ts";
@@ -52,6 +53,7 @@ const benches: Readonly<Record<string, (run: BenchRun) => Promise<void>>> = {
   failover,
   hostile,
   images,
+  rollout,
   scheduler,
   "service-changes": serviceChanges,
   services,
@@ -91,7 +93,8 @@ if (values.help || bench === undefined || positionals.length !== 1 || !(seconds 
   ](`usage: npm run bench -- ${Object.keys(benches).join("|")} [--quick] [--out FILE] [--dir DIRECTORY]
   --seconds N   how long memory, idle and idle-writes last, each input of hostile lasts, and engines may pull in images
   --only NAME   only this one of hostile's inputs, of api-server's rows, of failover's losses, or of network's parts:
-                boards, ingress, policies; or of images': site, fast, memory, difference; of all, the rows that begin so: ${goalRowNames.join(",")}
+                boards, ingress, policies; or of images': site, fast, memory, difference; of rollout's: bramble, swarm;
+                of all, the rows that begin so: ${goalRowNames.join(",")}
   --boards N    how many boards join in boards (200), or are there in scheduler (100) and images (10)
   --kubernetes D  folder or kubeconfig of a Kubernetes API server, for api-server and all to measure beside; if there is a
                 program kube-scheduler in the folder, schedulers are compared, too

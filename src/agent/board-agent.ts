@@ -5,8 +5,9 @@ import { isPodFinished } from "../api/kinds/pod-state.ts";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
 import { type ImageUse, imageUsesOf } from "../api/rules/images/pod-images.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
+import { nextVersionAnnotation } from "../api/rules/rollout/next-version.ts";
+import { trialAnnotation } from "../api/rules/rollout/trial.ts";
 import type { Latest } from "../lib/feed.ts";
-import type { HealthWriter } from "../lib/parts/health-table.ts";
 import { planResize, type Refusal } from "./admission/plan.ts";
 import { PodAdmission } from "./admission/pod-admission.ts";
 import type { AgentContext } from "./agent-context.ts";
@@ -21,10 +22,8 @@ import type { NameResolution } from "./pod/pod-files.ts";
 import { PodWorker } from "./pod/pod-worker.ts";
 import type { PolicyPublisher } from "./policies/policy-publisher.ts";
 import type { BoardFacts, ContainerChange, RuntimeContainer } from "./ports.ts";
-import { GoingBack } from "./rollout/going-back.ts";
-import { isStandIn } from "./rollout/good-pod.ts";
-import type { KeptSets } from "./rollout/kept-sets.ts";
-import { type LocalTime, NextVersions } from "./rollout/next-versions.ts";
+import type { BoardRollouts, BoardRolloutsOptions } from "./rollout/board-rollouts.ts";
+import { isStandIn } from "./rollout/stand-in-uid.ts";
 import type { ServicePublisher } from "./services/service-publisher.ts";
 import type { SliceView } from "./slice/slice-view.ts";
 import { type MirrorPods, withStaticPods } from "./static-pods/mirror-pods.ts";
@@ -38,7 +37,8 @@ const fleetTimeoutMs = 15_000;
 /** On pods of StatefulSets: the name that no other pod may have at the same time. */
 const exclusiveNameLabel = "statefulset.kubernetes.io/pod-name";
 
-export interface BoardAgentOptions {
+export interface BoardAgentOptions
+  extends Pick<BoardRolloutsOptions, "sliceStore" | "keptRecords" | "localTime" | "health"> {
   readonly desired: Pick<DesiredState, "slice" | "isInStep">;
   readonly ownNode: Pick<NodeReporter, "reported">;
   readonly facts: BoardFacts;
@@ -53,11 +53,8 @@ export interface BoardAgentOptions {
   readonly mirrors: MirrorPods;
   /** The uids of pods that had files on the board when the agent started. */
   readonly uidsWithFiles: readonly string[];
-  readonly keptSets: KeptSets;
-  readonly localTime: LocalTime;
   /** The board is a voter that knows no leader. Its link to itself then leads nowhere. */
   readonly lacksLeader: () => boolean;
-  readonly health: HealthWriter;
 }
 
 type SharedContext = Omit<
@@ -78,6 +75,10 @@ type SharedContext = Omit<
   | "onPodAddressed"
 >;
 
+function isInRollout({ metadata: { annotations = {} } }: Pod): boolean {
+  return nextVersionAnnotation in annotations || trialAnnotation in annotations;
+}
+
 export class BoardAgent {
   readonly #options: BoardAgentOptions;
   readonly #context: AgentContext;
@@ -85,8 +86,8 @@ export class BoardAgent {
   readonly #reclaimer: VolumeReclaimer;
   readonly #workers = new Map<string, PodWorker>();
   readonly #engineStop: EngineStop;
-  readonly #nextVersions: NextVersions;
-  readonly #goingBack: GoingBack;
+  #rollouts: BoardRollouts | undefined;
+  #hasLoadedRollouts = false;
   #view: SliceView;
   #adopted = false;
   /** Pods that the engine had when the agent connected to it, until each has a worker. */
@@ -123,8 +124,8 @@ export class BoardAgent {
       services: () => options.services.services,
       leavesServices: (uid) => options.services.leavesServices(uid),
       waitsForOther: (uid) => this.#waitsForOther(uid),
-      problemAhead: (uid) => this.#goingBack.problemAhead(uid),
-      nextVersionAnswer: (uid) => this.#nextVersions.answerOf(uid),
+      problemAhead: (uid) => this.#rollouts?.goingBack.problemAhead(uid),
+      nextVersionAnswer: (uid) => this.#rollouts?.nextVersions.answerOf(uid),
       isVolumeUsed: (volume, exceptPod) => this.isVolumeUsed(volume, exceptPod),
       mayBeReplaced: ({ metadata }) => !this.#isSliceConfirmed && metadata.labels?.[exclusiveNameLabel] !== undefined,
       isEngineStopping: () => this.#engineStop.isUnderWay,
@@ -135,22 +136,32 @@ export class BoardAgent {
     };
     this.#admission = new PodAdmission(shared, options.facts, () => this.#ensureWorkers());
     this.#reclaimer = new VolumeReclaimer(this.#context);
-    const { desired, lacksLeader } = options;
+    this.#view = this.#readSlice();
+  }
+
+  /** Loads the code for rollouts if the board needs it. At the agent's start, this must come before the engine. */
+  async openRollouts(): Promise<void> {
+    const { desired, lacksLeader, keptRecords } = this.#options;
+    if (this.#hasLoadedRollouts || (keptRecords.length === 0 && !this.#view.pods.values().some(isInRollout))) return;
+    this.#hasLoadedRollouts = true;
+    const { openRollouts } = await import("./rollout/board-rollouts.ts");
+    if (this.#ended) return;
     const [wake, readAgain] = [(uid: string) => this.#workers.get(uid)?.wake(), () => this.sliceChanged()];
-    this.#nextVersions = new NextVersions(this.#context, { ...options, onAnswer: wake, onTime: readAgain });
-    this.#goingBack = new GoingBack(this.#context, {
-      ...{ ...options, onDecision: readAgain, onProblemAhead: wake },
+    this.#rollouts = openRollouts(this.#context, {
+      ...{ ...this.#options, onAnswer: wake, onProblemAhead: wake, onTime: readAgain, onDecision: readAgain },
       slice: () => desired.slice.value,
       isLinked: () => desired.isInStep.value && !lacksLeader(),
       isOnBoard: (uid) => this.#workers.get(uid)?.isGone === false,
     });
-    this.#view = this.#readSlice();
+    this.sliceChanged();
+    if (this.#adopted) this.#rollouts.goingBack.begin();
+    for (const worker of this.#workers.values()) if (worker.pod && isInRollout(worker.pod)) worker.wake();
   }
 
   #readSlice(): SliceView {
     const { desired, staticPods } = this.#options;
-    const view = this.#nextVersions.withOverduePods(withStaticPods(desired.slice.value.view, staticPods.pods));
-    return this.#goingBack.withStandIns(view);
+    const view = withStaticPods(desired.slice.value.view, staticPods.pods);
+    return this.#rollouts?.goingBack.withStandIns(this.#rollouts.nextVersions.withOverduePods(view)) ?? view;
   }
 
   get #isSliceKnown(): boolean {
@@ -165,11 +176,15 @@ export class BoardAgent {
   sliceChanged(): void {
     if (this.#ended) return;
     this.#view = this.#readSlice();
+    this.openRollouts().catch((err: unknown) => {
+      this.#hasLoadedRollouts = false;
+      this.#context.log.error("cannot load the code for rollouts", { err });
+    });
     this.#options.services.podsWanted(this.#view.pods);
     this.#options.policies.sliceChanged(this.#view);
     if (!this.#adopted) return;
-    this.#nextVersions.update(this.#view);
-    this.#goingBack.wake();
+    this.#rollouts?.nextVersions.update(this.#view);
+    this.#rollouts?.goingBack.wake();
     this.#ensureWorkers();
     for (const [uid, worker] of this.#workers) {
       if (worker.isGone && !this.#view.pods.has(uid)) this.#workers.delete(uid);
@@ -181,7 +196,7 @@ export class BoardAgent {
 
   /** `isInStep`: a voter has confirmed that the slice is current. */
   linkChanged(isInStep: boolean): void {
-    this.#goingBack.wake();
+    this.#rollouts?.goingBack.wake();
     if (!isInStep) return;
     this.#reclaimVolumes();
     this.#startWaitingPods();
@@ -204,9 +219,9 @@ export class BoardAgent {
     this.#found = observePods(containers);
     for (const pod of this.#found.values()) this.#context.addresses.note(pod);
     this.#options.policies.engineWasRead();
-    this.#nextVersions.update(this.#view);
+    this.#rollouts?.nextVersions.update(this.#view);
     this.#ensureWorkers();
-    this.#goingBack.begin();
+    this.#rollouts?.goingBack.begin();
     this.#beginServices(containers.some(({ state }) => state === "running"));
     this.#engineStop.engineIsBack();
     this.#compareAll();
@@ -273,7 +288,7 @@ export class BoardAgent {
     return Array.from(this.#view.pods.values())
       .filter((pod) => !isPodFinished(pod))
       .flatMap((pod) => imageUsesOf(pod).flatMap((use) => ofUse(pod, use)))
-      .concat(this.#nextVersions.neededImages, this.#goingBack.neededImages);
+      .concat(this.#rollouts?.nextVersions.neededImages ?? [], this.#rollouts?.goingBack.neededImages ?? []);
   }
 
   /** Retries the tokens that pods still need. */
@@ -306,8 +321,8 @@ export class BoardAgent {
   /** Ends all pods as if they were deleted, but keeps their containers: they start again with the board. */
   async shutDown(): Promise<void> {
     this.#ended = true;
-    this.#nextVersions.end();
-    await this.#goingBack.end();
+    this.#rollouts?.nextVersions.end();
+    await this.#rollouts?.goingBack.end();
     await Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.shutDown()));
   }
 
@@ -324,8 +339,11 @@ export class BoardAgent {
     this.#cancelConfirmation();
     this.#engineStop.cancel();
     this.#admission.end();
-    this.#nextVersions.end();
-    await Promise.all([this.#goingBack.end(), ...Array.from(this.#workers.values(), (worker) => worker.end())]);
+    this.#rollouts?.nextVersions.end();
+    await Promise.all([
+      this.#rollouts?.goingBack.end(),
+      ...Array.from(this.#workers.values(), (worker) => worker.end()),
+    ]);
     await this.#reclaimer.settled();
   }
 
@@ -350,7 +368,7 @@ export class BoardAgent {
 
   #ensureWorker(uid: string, observed?: ObservedPod): void {
     if (this.#workers.has(uid)) return;
-    const worker = new PodWorker(uid, this.#goingBack.contextFor(uid), observed);
+    const worker = new PodWorker(uid, this.#rollouts?.goingBack.contextFor(uid) ?? this.#context, observed);
     this.#workers.set(uid, worker);
     worker.sliceChanged();
   }
@@ -382,7 +400,7 @@ export class BoardAgent {
   #onPodSeen(uid: string, status: PodStatus | undefined): void {
     this.#options.services.podSeen(uid, status);
     const pod = this.#view.pods.get(uid);
-    if (pod !== undefined) this.#goingBack.podSeen(pod, status);
+    if (pod !== undefined) this.#rollouts?.goingBack.podSeen(pod, status);
   }
 
   #resizeRefusal(pod: Pod): Refusal | undefined {
@@ -402,7 +420,7 @@ export class BoardAgent {
     this.#options.policies.podGone(uid);
     if (!this.#view.pods.has(uid)) this.#workers.delete(uid);
     this.#reclaimer.podGone(uid);
-    this.#goingBack.podGone(uid);
+    this.#rollouts?.goingBack.podGone(uid);
     for (const worker of this.#workers.values())
       if (worker.isWaitingForName || worker.isWaitingForResources) worker.wake();
     this.#compareMirrors();

@@ -33,7 +33,6 @@ import type {
   Runtime,
 } from "./ports.ts";
 import { pressurePart } from "./pressure/relieve-pressure.ts";
-import { KeptSets } from "./rollout/kept-sets.ts";
 import type { LocalTime } from "./rollout/next-versions.ts";
 import { ServicePublisher } from "./services/service-publisher.ts";
 import { MirrorPods } from "./static-pods/mirror-pods.ts";
@@ -100,6 +99,7 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
   const { signal } = stopping;
   const built = await buildAgent(context, options, signal);
   const { agent, staticPods, images, disk } = built;
+  await agent.openRollouts();
   subscribe(context, options, agent);
   const closeStreams = options.streams && openStreams({ ...context, ...options, ...options.streams }, agent);
   const engine = startEngine(context, options, built);
@@ -154,7 +154,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
       staticPods,
       mirrors,
       uidsWithFiles,
-      keptSets: await KeptSets.load(context.sliceStore),
+      keptRecords: await context.sliceStore.loadKept(),
     },
     {
       ...{ ...all, podsDirectory, addresses, imageHistory, arch: facts.arch, events: reporter.events },

@@ -1,7 +1,6 @@
 /** The part that keeps the last good pods of DaemonSets, and runs them as stand-ins when `planStanding` says so. */
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { PodStatus } from "../../api/kinds/pod-status.ts";
-import { formatTime } from "../../api/meta/time.ts";
 import { imageUsesOf } from "../../api/rules/images/pod-images.ts";
 import { trialOf } from "../../api/rules/rollout/trial.ts";
 import { pulseMs, untilNext } from "../../lib/clock.ts";
@@ -15,11 +14,13 @@ import type { Problem } from "../pod/container-status.ts";
 import { label, observePod } from "../pod/observed-pod.ts";
 import { readLogEnd } from "../pod/termination-messages.ts";
 import type { SliceView } from "../slice/slice-view.ts";
-import { daemonSetOf, standInUid, withKeptValues, withStandIn } from "./good-pod.ts";
+import { daemonSetOf, withKeptValues, withStandIn } from "./good-pod.ts";
 import { ImagesAhead } from "./images-ahead.ts";
 import type { KeptSet, KeptSets, Sets } from "./kept-sets.ts";
 import { firstStanding, isOnTrial, livePods, planStanding, type SetFacts, type Verdict } from "./plan.ts";
 import { PodCourses } from "./pod-courses.ts";
+import { standInUid } from "./stand-in-uid.ts";
+import { imagesProblem, verdictStatus } from "./statuses.ts";
 
 export interface GoingBackOptions extends Pick<PartContext, "health"> {
   readonly keptSets: KeptSets;
@@ -70,14 +71,15 @@ export class GoingBack {
     for (const { good, standing } of this.#sets.values()) {
       const { verdict, hasStandIn, standIns } = standing;
       if (verdict) shown = { ...shown, pods: new Map(Array.from(shown.pods).filter(([uid]) => uid !== verdict.uid)) };
-      if (hasStandIn) shown = withStandIn(shown, good, standInUid(good, standIns));
+      if (hasStandIn) shown = withStandIn(shown, good, standInUid(good.pod.metadata.uid, standIns));
     }
     return shown;
   }
 
   /** The context for a pod's worker: a stand-in has its own values and images. */
   contextFor(uid: string): AgentContext {
-    const { good } = this.#sets.values().find((set) => standInUid(set.good, set.standing.standIns) === uid) ?? {};
+    const { good } =
+      this.#sets.values().find((set) => standInUid(set.good.pod.metadata.uid, set.standing.standIns) === uid) ?? {};
     if (good === undefined) return this.#context;
     return {
       ...this.#context,
@@ -114,9 +116,7 @@ export class GoingBack {
 
   problemAhead(uid: string): Problem | undefined {
     const state = this.#ahead.get(uid)?.state;
-    if (state === undefined) return undefined;
-    if (typeof state !== "string" && state.reason !== "Fetching") return { ...state, reason: "ErrImagePull" };
-    return { reason: "ContainerCreating", message: "the last good pod runs until this one's images are on the board" };
+    return state && imagesProblem(state);
   }
 
   /** Ids and names. */
@@ -246,18 +246,15 @@ export class GoingBack {
     const reported = new Set<string>();
     for (const { verdict } of sets.map(({ standing }) => standing)) {
       if (verdict?.reason === undefined || this.#options.isOnBoard(verdict.uid)) continue;
-      const { uid, reason, cause, log = "" } = verdict;
+      const { uid, reason } = verdict;
       const pod = this.#options.slice().view.pods.get(uid);
       const isDone = reported.has(uid) || this.#reported.has(uid);
       reported.add(uid);
       if (pod === undefined || isDone) continue;
       const { namespace = "default", name } = pod.metadata;
-      const lastTransitionTime = formatTime(clock.nowMs());
-      const notReady = (type: string) => ({ type, status: "False" as const, reason: "PodFailed", lastTransitionTime });
-      const conditions = ["ContainersReady", "Ready"].map(notReady);
-      const message = `${cause}\n${log}`.trimEnd();
-      report({ type: "podStatus", namespace, name, uid, status: { phase: "Failed", reason, message, conditions } });
-      events.record(pod, "Warning", reason, `The board went back to the last good pod by itself: ${message}`);
+      const status = verdictStatus(verdict, clock.nowMs());
+      report({ type: "podStatus", namespace, name, uid, status });
+      events.record(pod, "Warning", reason, `The board went back to the last good pod by itself: ${status.message}`);
     }
     this.#reported = reported;
   }

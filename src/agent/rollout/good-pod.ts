@@ -12,6 +12,7 @@ import { memoize } from "../../lib/memoize.ts";
 import { apiObject, type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 import type { BoardSlice } from "../desired-state.ts";
 import { type SliceView, viewSlice } from "../slice/slice-view.ts";
+import { isStandIn } from "./stand-in-uid.ts";
 
 export const goodPodSchema = z.object({
   pod: podSchema,
@@ -68,14 +69,6 @@ export const versionOf = memoize(({ pod, values, policies, images }: GoodPod): s
   const objects = [...values, ...policies].map((object) => `${sliceKey(object)} ${object.metadata.resourceVersion}`);
   return contentVersion([pod.metadata.uid, objects.toSorted(), images.map(({ id }) => id).toSorted()]);
 });
-
-export function standInUid({ pod }: GoodPod, count: number): string {
-  return `${pod.metadata.uid}-standin${count}`;
-}
-
-export function isStandIn(uid: string): boolean {
-  return /-standin\d+$/.test(uid);
-}
 
 const keptView = memoize(({ values, policies }: GoodPod) =>
   viewSlice(new Map([...values, ...policies].map((object) => [sliceKey(object), object])), "", () => {}),

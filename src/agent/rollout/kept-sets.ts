@@ -17,14 +17,8 @@ export class KeptSets {
   readonly #store: KeptStore;
   #stored: Sets;
 
-  private constructor(store: KeptStore, stored: Sets) {
-    this.#store = store;
-    this.#stored = stored;
-  }
-
   /** Records that cannot be read are passed over, and replaced when the DaemonSet has a good pod again. */
-  static async load(store: KeptStore): Promise<KeptSets> {
-    const records = await store.loadKept();
+  constructor(store: KeptStore, records: readonly SliceObject[]) {
     const sets = new Map<string, KeptSet>();
     for (const { kind, metadata, spec } of records) {
       const good = kind === "GoodPod" ? goodPodSchema.safeParse(spec).data : undefined;
@@ -32,7 +26,8 @@ export class KeptSets {
       const standing = standingSchema.safeParse(decided?.["spec"]).data ?? firstStanding;
       if (good !== undefined) sets.set(metadata.name, { good, standing });
     }
-    return new KeptSets(store, sets);
+    this.#store = store;
+    this.#stored = sets;
   }
 
   get stored(): Sets {

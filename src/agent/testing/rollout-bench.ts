@@ -1,5 +1,6 @@
 /** One board with the pods of the DaemonSet `sensor`, whose images behave as their tags say. The test plays the leader. */
 import { setTimeout as pause } from "node:timers/promises";
+import { vi } from "vitest";
 import { type Pod, podSchema } from "../../api/kinds/pod.ts";
 import { nextVersionAnnotation } from "../../api/rules/rollout/next-version.ts";
 import { trialAnnotation } from "../../api/rules/rollout/trial.ts";
@@ -109,7 +110,8 @@ export async function rolloutBench() {
       if (isConnected) board.voter.connect();
       else board.voter.disconnect();
     }
-    // Virtual time stands still while the agent waits for real files.
+    // Virtual time stands still while the agent waits for real files, or for its code.
+    await vi.dynamicImportSettled();
     for (let rounds = 0; rounds === 0 || (rounds < 1_000 && isUsingFiles()); rounds += 1) await pause(0);
     clock.advance(stepMs);
   }
