@@ -41,7 +41,10 @@ export default defineConfig({
     passWithNoTests: false,
     sequence: { sequencer: LongestFirst, setupFiles: "list" },
     // For files where a second try could hide a fault, such as a lost write or a packet that a policy forbids.
-    tags: [{ name: "first-try", description: "must pass at the first try", retry: 0 }],
+    tags: [
+      { name: "first-try", description: "must pass at the first try", retry: 0 },
+      { name: "long", description: "only in scripts/test --long", skip: process.env["BRAMBLE_TEST_LONG"] !== "1" },
+    ],
     projects: withOtherSystems([
       project(
         "unit",

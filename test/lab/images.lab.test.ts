@@ -221,6 +221,11 @@ describe("from a registry", () => {
     });
     expect(await versionsOf("tool")).toEqual(["second", "second", "second"]);
     expect(bytes).toBeLessThan(100_000);
+    // Each board has fetched the build while its old pod ran.
+    for (const pod of await perPod("tool", "metadata.name"))
+      await expect
+        .poll(() => kubectl(`get events --field-selector reason=Pulled,involvedObject.name=${pod}`), patiently)
+        .toContain("already present on machine");
   });
 
   it("a private image goes from board to board only for a pod with its credentials", async () => {

@@ -121,9 +121,9 @@ async function startInit(lab: LabRecord, board: LabBoard): Promise<void> {
 async function startEngine(lab: LabRecord, board: LabBoard): Promise<void> {
   const { engineData, engineSocket, logs } = boardPaths(lab.name, board.name);
   await startService(lab, board, "dockerd", [
-    // No registry answers here: a Swarm beside the fleet is not to wait for one before it runs an image that is there.
+    // Where no registry answers, a Swarm beside the fleet is not to wait for one before it runs an image that is there.
     "env",
-    "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1",
+    `DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=${lab.hasRegistry === true ? 0 : 1}`,
     "dockerd",
     `--data-root=${engineData}`,
     "--exec-root=/run/docker",

@@ -23,6 +23,7 @@ const labSchema = z.object({
   subnet: z.int().nonnegative(),
   /** Whether the boards run bramble; without, they are engines on a LAN. */
   bramble: z.boolean(),
+  hasRegistry: z.boolean().optional(),
   boards: z.array(boardSchema),
 });
 export type LabRecord = z.infer<typeof labSchema>;

@@ -29,6 +29,8 @@ export interface LabRequest {
   readonly voters: number;
   /** Without, boards are engines on a LAN. */
   readonly bramble: boolean;
+  /** The caller adds a registry, from which a Swarm on these engines pulls. */
+  readonly hasRegistry?: boolean;
   /** Further options of the founder's `bramble init`. */
   readonly initOptions?: readonly string[];
   /** Options of single boards' `bramble run`, by name. */
@@ -80,6 +82,7 @@ export async function upLab(request: LabRequest): Promise<Lab> {
     name,
     subnet,
     bramble,
+    hasRegistry: request.hasRegistry,
     boards: [...systems].map(([board, system], index) => ({
       name: board,
       system,

@@ -3,6 +3,7 @@ import { z } from "zod";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import type { PodStatus } from "../../api/kinds/pod-status.ts";
+import { isConditionTrue } from "../../api/meta/condition.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
 import { nextVersionOf } from "../../api/rules/rollout/next-version.ts";
 import {
@@ -111,7 +112,7 @@ function isStaying(pod: Pod): boolean {
 function judge(pod: Pod, { link, courseOf }: SetFacts): Verdict | undefined {
   const { uid = "" } = pod.metadata;
   const { status, begunMs, unreadyMs } = courseOf(pod);
-  const crashed = crashedContainer({ status });
+  const crashed = isConditionTrue(status.conditions, "ContainersReady") ? undefined : crashedContainer({ status });
   if (crashed !== undefined) {
     const cause = `container ${crashed.name} crashed ${crashesMax} times, last with exit code ${crashed.exitCode}`;
     return { uid, cause, container: crashed.name, reason: wentBackReason };

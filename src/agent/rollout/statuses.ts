@@ -12,8 +12,7 @@ export function verdictStatus({ reason, cause, log = "" }: Verdict, nowMs: numbe
   return { phase: "Failed", reason, message: `${cause}\n${log}`.trimEnd(), conditions };
 }
 
-/** Why the containers of the next pod wait. */
-export function imagesProblem(state: FetchState): Problem {
-  if (typeof state !== "string" && state.reason !== "Fetching") return { ...state, reason: "ErrImagePull" };
-  return { reason: "ContainerCreating", message: "the last good pod runs until this one's images are on the board" };
+/** Why the next pod's images do not come; undefined while they do, because the leader takes any message for an obstacle. */
+export function imagesProblem(state: FetchState): Problem | undefined {
+  return typeof state === "string" || state.reason === "Fetching" ? undefined : { ...state, reason: "ErrImagePull" };
 }
