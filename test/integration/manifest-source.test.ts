@@ -242,15 +242,14 @@ describe("a version that the fleet has undone", () => {
     const { template } = (await fleet.api.get(web)).body.spec;
     await save({ "web.yaml": deployment("image: web:2") });
     const { metadata, spec, ...rest } = (await fleet.api.get(web)).body;
-    const annotations = { ...metadata.annotations, [undoneAnnotation]: "web:2 crashed on b1." };
+    const annotations = { ...metadata.annotations, [undoneAnnotation]: "the last update was undone." };
     const restored = { ...rest, metadata: { ...metadata, annotations }, spec: { ...spec, template } };
-    await fleet.api.send("PUT", `${web}?fieldManager=bramble-rollback`, restored);
+    const leader = { user: "system:bramble-controller", groups: ["system:masters"] };
+    await fleet.api.api.request({ method: "PUT", path: web, body: restored }, leader);
   });
 
   it("is not applied again, whatever else changes", async () => {
-    expect(await fleet.round()).toMatch(
-      /^Undone: .* Deployment web, which was undone \(web:2 crashed on b1\)\. Push a fix/,
-    );
+    expect(await fleet.round()).toMatch(/^Undone: .* Deployment web: the last update was undone\. Push a fix/);
     await fleet.changeLeader();
     expect(await save({ "a.yaml": configMap("a"), "web.yaml": deployment("image: web:2", 2) })).toMatch(/^Undone/);
     expect(await fleet.values()).toEqual({ a: "1" });

@@ -77,7 +77,7 @@ async function applyObject(options: RoundOptions, manifest: PlacedObject, locate
     const why = undoneBecause(configuration, live);
     try {
       const object = why === undefined ? await write(options, manifest, located, configuration, live) : live;
-      if (why !== undefined) progress.undone.push(`${shownName(ref)}, which was undone (${why.replace(/\.$/, "")})`);
+      if (why !== undefined) progress.undone.push(`${shownName(ref)}: ${why.replace(/\.$/, "")}`);
       progress.kept.set(keyOf(ref), ref);
       progress.uids.add(object?.metadata.uid);
       return;

@@ -12,8 +12,8 @@ type Managers = NonNullable<PlainObject["metadata"]["managedFields"]>;
 /** `fieldsV1`: a tree whose leaves are empty. */
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Other managers are programs that mean what they add. */
-const overruled = /^(kubectl(-.*)?|bramble|bramble-rollback)$/;
+/** People, and the leader, which writes templates only to go back. Other managers are programs that mean what they add. */
+const overruled = /^(kubectl(-.*)?|bramble(-controller|-rollback)?)$/;
 const template = ["f:spec", "f:template"];
 /** Removing it would restart the pods a second time. */
 const restartMark = [...template, "f:metadata", "f:annotations", "f:kubectl.kubernetes.io/restartedAt"];
