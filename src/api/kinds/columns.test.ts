@@ -71,7 +71,7 @@ describe("columns", () => {
     ResourceQuota: "Name Request Limit Age",
     AlertReceiver: "Name Type Address/wide Open Silenced until Age Delivery",
     ImagePin: "Name Image Build Origin Architectures Age",
-    ManifestSource: "Name From Revision State Age Message",
+    ManifestSource: "Name From/wide Revision State Age Message",
     LoadedImage: "Name Image Build Size Kept on Age Copies",
     RolloutPolicy: "Name Stages Switch hours Age",
     RolloutState: "Name Phase Stage Age Message",
