@@ -10,6 +10,7 @@ const sessions = [
   "serve-web-sites.md",
   "restrict-traffic.md",
   "values-for-each-board.md",
+  "safe-rollouts.md",
   "keep-data.md",
   "coming-from-k3s.md",
   "run-a-database.md",

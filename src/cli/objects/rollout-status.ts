@@ -88,9 +88,10 @@ function reporter(session: ObjectSession, kind: string, name: string): (workload
     shownWait = wait;
     // Boards that have gone back never count as updated.
     const isSettled =
-      known?.phase === "Complete" &&
+      known?.phase !== "Stopped" &&
       steps.some(({ step }) => step === "gone back") &&
-      steps.every(({ step }) => ["done", "gone back", "owed"].includes(step));
+      steps.every(({ step }) => ["done", "gone back", "owed"].includes(step)) &&
+      !progress.done;
     const line = isSettled ? `${kind} "${name}" rolled out, except on boards that have gone back` : progress.line;
     if (line !== shownLine) out(`${line}\n`);
     shownLine = line;

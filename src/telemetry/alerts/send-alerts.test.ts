@@ -149,6 +149,23 @@ async function open(spec: object = {}) {
 const titles = (messages: readonly { readonly title: string }[]) => messages.map(({ title }) => title);
 
 describe("an alert", () => {
+  it("tells of a version that was undone, with its log, also after one about its crashes", async () => {
+    const { set, pass, messages } = await open();
+    set(crash("web-1"));
+    await pass(40);
+    const undone = {
+      ...crash("web-1")[1],
+      title: "An update of shop/web was undone",
+      log: "starting\nno \u001b[31mprinter",
+    };
+    set(["version.shop.deployments.web", undone]);
+    await pass(40);
+    const alerts = messages().flatMap(({ alerts }) => alerts);
+    expect(alerts.filter(({ title }) => title === undone.title)).toMatchObject([
+      { advice: "Look at it.\nIts last log lines:\nstarting\nno  [31mprinter" },
+    ]);
+  });
+
   it("is sent once when a problem has lasted, and once when it has ended; in between nothing is written", async () => {
     const { set, pass, messages, receiver } = await open();
     set(offline("hall"));

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import type { RolloutStatus } from "../../api/kinds/bramble/rollout-state.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { persistentVolumeSchema } from "../../api/kinds/persistent-volume.ts";
@@ -297,6 +298,20 @@ describe("what a person should look at", () => {
   ])("is to be undone only if there is an earlier revision (%s)", (canUndo, command) => {
     const { attentions } = look(rollout({}, "ProgressDeadlineExceeded", canUndo));
     expect(Array.from(attentions.values())).toMatchObject([{ command, advice: expect.stringContaining(command) }]);
+  });
+
+  it.each<[Partial<RolloutStatus>, string | undefined]>([
+    [{ phase: "Undone", version: "good" }, "An update of shop/till was undone"],
+    [{ phase: "Stopped" }, "The rollout of shop/till was stopped"],
+    [{ phase: "Stopped", good: undefined }, "shop/till has failed, and has no good version to return to"],
+    [{ phase: "Complete", good: "bad" }, "shop/till has kept its earlier version on b1"],
+    [{ needsAttention: true }, "The rollout of shop/till cannot go on"],
+    [{ failures: [] }, undefined],
+  ])("is a staged rollout with %j", (rest, title) => {
+    const failures = [{ version: "bad", revision: 2, member: "b1", node: "b1", cause: "it crashed", log: "oh" }];
+    const staging = { version: "bad", good: "good", attempt: 2, phase: "Progressing", failures, ...rest } as const;
+    const [found] = look({ applications: [application({ staging })] }).attentions.values();
+    expect([found?.title, found?.log]).toEqual([title, title && !rest.needsAttention ? "oh" : undefined]);
   });
 
   it("is a board that is off, and not the rollout alone that waits for it", () => {

@@ -15,7 +15,7 @@ it.each(Array.from({ length: Math.ceil(seeds / seedsATest) }, (_, test) => test 
     expect(
       reports.flatMap(({ seed, violations }) => violations.slice(0, 3).map((text) => `seed ${seed}: ${text}`)),
     ).toEqual([]);
-    for (const what of ["undone", "proved", "leaders", "switches"] as const)
+    for (const what of ["undone", "proved", "leaders", "overdue", "switches"] as const)
       expect(
         reports.some(({ seen }) => seen[what] > 0),
         what,

@@ -1,0 +1,65 @@
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { administrator } from "../../apiserver/testing/test-api.ts";
+import { RolloutFleet } from "../../controllers/rollout/testing/rollout-fleet.ts";
+import { brambleCommand, connectionTo } from "../testing/bramble-command.ts";
+
+let fleet: RolloutFleet;
+beforeEach(async () => {
+  fleet = await RolloutFleet.start("DaemonSet");
+});
+afterEach(() => fleet.small.stop());
+
+async function rollout(verb: string) {
+  const connect = async () => connectionTo(fleet.small.test.api.asTransport(administrator));
+  const result = await brambleCommand(`rollout ${verb} ds/web`, { actions: { connect } });
+  await fleet.small.pass(500);
+  return result;
+}
+
+it("shows each board's step, and steers the stages", async () => {
+  await fleet.setPolicy({
+    stages: [
+      { name: "first", count: 2, maxFailures: 1, waitSeconds: 1 },
+      { name: "rest", approval: true },
+    ],
+  });
+  await fleet.create({ "bramble.io/rollout-policy": "careful" });
+  expect((await rollout("approve")).err).toContain("no stage of daemonset.apps/web waits for approval");
+  fleet.small.boards.get("b4")?.cable.unplug();
+  await fleet.setImage("crashes@b1");
+  await fleet.says("waits for `bramble rollout approve`");
+  await fleet.small.pass(20_000);
+  expect(
+    (await rollout("status --watch=false")).out.split("\n").map((line) => line.replace(/ +/g, " ").trim()),
+  ).toEqual([
+    "NODE STEP WHY",
+    "b1 gone back the container main crashed 3 times, last with exit code 3",
+    "b2 done",
+    "b3 waiting its stage has not begun",
+    "b4 owed",
+    "The stage rest waits for `bramble rollout approve`.",
+    'Waiting for daemonset "web" rollout to finish: 1 out of 3 new pods have been updated...',
+    "",
+  ]);
+  await rollout("pause");
+  await fleet.says("paused");
+  await rollout("resume");
+  expect((await rollout("approve")).out).toBe("daemonset.apps/web: stage rest approved\n");
+  expect((await rollout("status")).out).toContain('daemonset "web" rolled out, except on boards that have gone back');
+});
+
+it("fails for a version that was undone, and does not go back to that one", async () => {
+  await fleet.create({ "bramble.io/auto-rollback": "true" });
+  await fleet.setImage("v2");
+  await fleet.runs(["v2", "v2", "v2", "v2"]);
+  await fleet.small.pass(500);
+  await fleet.setImage("crashes");
+  await fleet.is("Undone");
+  await fleet.small.pass(500);
+  expect(await rollout("status")).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("the update was undone: revision 3 failed on b1"),
+  });
+  await rollout("undo");
+  await fleet.runs(["v1", "v1", "v1", "v1"]);
+});
