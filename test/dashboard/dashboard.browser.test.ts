@@ -182,6 +182,33 @@ describe("once signed in, the page", () => {
     await page.getByText("complete, 1 offline, updated when back").first().waitFor();
   });
 
+  it("shows what a staged rollout waits for, and each board's step", async () => {
+    await go("#/workloads/default/daemonsets/sensor");
+    fixture.say(
+      { about: "workload", namespace: "default", resource: "daemonsets", name: "sensor" },
+      sampleWorkload({
+        ...{ desired: 3, updated: 1, complete: false },
+        staging: {
+          phase: "Progressing",
+          message: "the stage shops waits for `bramble rollout approve`",
+          approval: "a.2/shops",
+        },
+        boards: [
+          { node: "pi-1", state: "updated", step: "done" },
+          { node: "pi-2", state: "outdated", step: "gone back", why: "the container <b>main</b> crashed 3 times" },
+          { node: "pi-3", state: "offline", step: "owed" },
+        ],
+      }),
+    );
+    await page.getByText("The stage shops waits for bramble rollout approve").waitFor();
+    expect(await page.getByRole("list", { name: "Nodes" }).getByRole("listitem").allTextContents()).toEqual([
+      "pi-2gone backthe container <b>main</b> crashed 3 times",
+      "pi-3owed",
+      "pi-1done",
+    ]);
+    for (const name of ["Approve", "Pause"]) await page.getByRole("button", { name }).waitFor();
+  });
+
   it("follows a log, whose markup stays text (hostile input 44)", async () => {
     await go("#/pods/default/talker/log");
     const log = page.getByRole("log");

@@ -1,7 +1,6 @@
 /** What `bramble rollout status` prints about stages and boards. Pure. */
 import type { RolloutStatus } from "../../api/kinds/bramble/rollout-state.ts";
 import type { NodeStep } from "../../api/rules/rollout/board-steps.ts";
-import { decisiveFailure } from "../../api/rules/rollout/failure-text.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import { textTable } from "../output.ts";
 
@@ -31,8 +30,7 @@ export function failedText(status: RolloutStatus): string | undefined {
       : good === undefined
         ? "there is no good version to return to"
         : "the rollout was stopped";
-  const log = decisiveFailure(status)?.log;
-  return `${what}: ${oneLine(message)}${log ? `\nIts last log lines:\n${logText(log).trimEnd()}` : ""}`;
+  return `${what}: ${oneLine(message)}`;
 }
 
 export function logText(log: string): string {

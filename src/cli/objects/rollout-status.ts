@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { undoneWarnings } from "../../api/rules/rollout/annotations.ts";
 import type { NodeStep } from "../../api/rules/rollout/board-steps.ts";
+import { decisiveFailure } from "../../api/rules/rollout/failure-text.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { type ObjectSession, shownName } from "./object-session.ts";
@@ -9,7 +10,7 @@ import { type PlainObject, plainObject } from "./plain-object.ts";
 import { requireRollout } from "./rollout-commands.ts";
 import { readBoardSteps, readRolloutStatus } from "./rollout-objects.ts";
 import { isObserved, rolloutProgress } from "./rollout-progress.ts";
-import { failedText, stepsText, waitText } from "./rollout-report.ts";
+import { failedText, logText, stepsText, waitText } from "./rollout-report.ts";
 import { parseTarget, type Target } from "./targets.ts";
 
 export async function rolloutStatus(
@@ -82,7 +83,11 @@ function reporter(session: ObjectSession, kind: string, name: string): (workload
     const known = isObserved(workload) ? status : undefined;
     const isHeard = known?.phase === "Undone" && undoneWarnings({ metadata }).length === 0;
     const failed = known === undefined || isHeard ? undefined : failedText(known);
-    if (failed !== undefined) throw new UsageError(failed);
+    if (known !== undefined && failed !== undefined) {
+      const log = decisiveFailure(known)?.log;
+      if (log) out(`The last log lines of the version that failed:\n${logText(log)}`);
+      throw new UsageError(failed);
+    }
     const wait = known && waitText(known);
     if (wait !== undefined && wait !== shownWait) out(`${wait}\n`);
     shownWait = wait;

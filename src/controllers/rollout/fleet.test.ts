@@ -1,6 +1,8 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { controllerRevisionResource } from "../../api/kinds/apps/controller-revision.ts";
 import { replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
+import { rolloutPolicyResource } from "../../api/kinds/bramble/rollout-policy.ts";
+import { configMapResource } from "../../api/kinds/config-map.ts";
 import { isNodeReady, nodeResource } from "../../api/kinds/node.ts";
 import { podResource } from "../../api/kinds/pod.ts";
 import type { AnyResource } from "../../api/resource.ts";
@@ -130,6 +132,14 @@ describe.each(["DaemonSet", "Deployment", "StatefulSet"] as const)("a %s", (kind
   });
 });
 
+it("a Deployment without replicas needs no attention, whatever its deadline", async () => {
+  fleet = await RolloutFleet.start("Deployment");
+  await fleet.create(goesBack, "v1", { progressDeadlineSeconds: 2 ** 31 - 1 });
+  await fleet.patch({ spec: { replicas: 0 } });
+  await fleet.says("has no pods");
+  expect((await fleet.status())?.needsAttention).toBeUndefined();
+});
+
 describe("the boards of a DaemonSet", () => {
   const start = async (policy: object) => {
     fleet = await RolloutFleet.start("DaemonSet");
@@ -169,6 +179,30 @@ describe("the boards of a DaemonSet", () => {
       "b2",
     ]);
     expect(await fleet.events("VersionFailed")).toEqual([expect.stringContaining("revision 2 failed on b2")]);
+  });
+
+  it("restart for new values only in their hours, also where one has gone back", async () => {
+    fleet = await RolloutFleet.start("DaemonSet");
+    const { client } = fleet.small;
+    await fleet.setPolicy({ deadlineSeconds: 10, stages: [{ name: "all", maxFailures: 1 }] });
+    await client.create(configMapResource, { apiVersion: "v1", kind: "ConfigMap", metadata: web, data: { A: "1" } });
+    await fleet.create({ ...careful, "bramble.io/restart-on-change": "true" });
+    const containers = [{ name: "main", image: "crashes@b2", envFrom: [{ configMapRef: { name: web.name } }] }];
+    await fleet.patch({ spec: { template: { spec: { containers } } } });
+    await fleet.small.pass(200);
+    await fleet.is("Complete");
+    const starts = () => fleet.small.boards.get("b1")?.started.length;
+    const before = starts();
+    const hours = (windows: readonly string[]) =>
+      client.mergePatch(rolloutPolicyResource, { name: "careful" }, { spec: { hours: { switch: windows } } });
+    const later = (minutes: number) =>
+      new Date(fleet.small.test.clock.nowMs() + minutes * 60_000).toISOString().slice(11, 16);
+    await hours([`${later(60)}-${later(61)}`]);
+    await client.mergePatch(configMapResource, web, { data: { A: "2" } });
+    await fleet.small.pass(5_000);
+    expect(starts()).toBe(before);
+    await hours([]);
+    await fleet.small.until("b1 has restarted its pod", () => starts() !== before);
   });
 
   it("keep a failed pod for inspection if the policy does not go back", async () => {

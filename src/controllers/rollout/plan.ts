@@ -1,31 +1,11 @@
-/**
- * Decides how far a workload's current version may go, and whether it has failed. The workloads' own controllers replace
- * the pods, within what the resulting state allows. Pure: the same snapshot always yields the same plan.
- */
-import type { RolloutStage } from "../../api/kinds/bramble/rollout-policy.ts";
-import type { RolloutFailure, RolloutStatus, StageStatus } from "../../api/kinds/bramble/rollout-state.ts";
+import type { RolloutFailure, RolloutStatus } from "../../api/kinds/bramble/rollout-state.ts";
 import { failureText } from "../../api/rules/rollout/failure-text.ts";
 import { wentBackReason } from "../../api/rules/rollout/trial.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import { earliest } from "../earliest.ts";
 import { type Cause, failureOf, type Member, obstacleOf } from "./member.ts";
-import type { Times } from "./member-times.ts";
-import { bears, hostsIn, membersOf, progressOf, replicasOf, waitSecondsOf } from "./stages.ts";
-import { oneStage, type Terms } from "./terms.ts";
-import { leftOut, noProof, pendingWait, placesOf, type Wait, waits } from "./waits.ts";
-import type { Layout } from "./workload.ts";
-
-export interface RolloutSnapshot {
-  /** Its `version` is the workload's current one. */
-  readonly status: RolloutStatus;
-  readonly revision: number | undefined;
-  readonly terms: Terms;
-  readonly members: readonly Member[];
-  readonly times: ReadonlyMap<string, Times>;
-  readonly layout: Layout;
-  /** Why the member's old pod must not be replaced at this hour. */
-  closedFor(member: Member): string | undefined;
-}
+import { oneStage } from "./terms.ts";
+import { type RolloutSnapshot, walkStages } from "./walk-stages.ts";
 
 export interface RolloutPlan {
   readonly status: RolloutStatus;
@@ -114,79 +94,4 @@ function newFailures(snapshot: RolloutSnapshot, returnsTo: (member: string) => s
     };
     return { failure, member, container: cause.container };
   });
-}
-
-type Walk = { readonly stages: StageStatus[] } & (
-  | { readonly type: "passed" }
-  | { readonly type: "failed"; readonly failed: ReadonlySet<string> }
-  | { readonly type: "waits"; readonly wait: Wait; readonly recheckMs?: number | undefined }
-);
-
-/** Goes through the stages up to the first that has not passed. */
-function walkStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>): Walk {
-  const { status, terms, members, times, layout } = snapshot;
-  const begun = new Map(status.stages?.map((stage) => [stage.name, stage]));
-  const isFirstVersion = status.good === undefined;
-  if (terms.missingPolicy !== undefined && !isFirstVersion)
-    return { type: "waits", stages: status.stages ?? [], wait: waits.policy(terms.missingPolicy) };
-  const stages: StageStatus[] = [];
-  let free = members;
-  let hasProof = false;
-  for (const stage of terms.stages) {
-    const { name, nodeSelector } = stage;
-    const before = begun.get(name);
-    const hasPassed = before?.passed === true;
-    const choice = { free, total: members.length, chosen: new Set(before?.members), hasPassed };
-    const own = layout.type === "replicas" ? replicasOf(stage, choice, layout.hosts) : membersOf(stage, choice);
-    if (own.length === 0 && members.length > 0) {
-      const away = layout.type === "replicas" ? hostsIn(stage, layout.hosts) : [];
-      if (!hasProof && away.length > 0)
-        return {
-          type: "waits",
-          stages,
-          wait: noProof(
-            name,
-            away.map(({ metadata }) => metadata.name),
-          ),
-        };
-      if (hasProof || layout.type !== "boards") continue;
-    }
-    const wait = before === undefined && !isFirstVersion ? entryWait(stage, snapshot) : undefined;
-    if (wait !== undefined) return { type: "waits", stages, wait };
-    const taken = new Set(own.map((member) => member.name));
-    free = free.filter((member) => !taken.has(member.name));
-    const entry = { name, members: [...taken], ...(layout.type === "replicas" && { nodeSelector }) };
-    const working = own.filter((member) => !failed.has(member.name));
-    if (!bears(stage, own.length - working.length, own.length))
-      return { type: "failed", stages: [...stages, entry], failed: taken };
-    if (!hasPassed || free.length === 0) {
-      // The last stage is watched until the deadline: a version that has passed it is no longer undone.
-      const seconds =
-        free.length > 0
-          ? waitSecondsOf(stage)
-          : terms.goesBack
-            ? Math.max(terms.deadlineSeconds, stage.waitSeconds ?? 0)
-            : 0;
-      const progress = progressOf({
-        members: working,
-        times,
-        steadyMs: seconds * 1000,
-        deadlineMs: terms.deadlineSeconds * 1000,
-      });
-      const unmet =
-        pendingWait(name, progress, seconds, snapshot) ??
-        (hasProof || progress.proved > 0 ? undefined : noProof(name, placesOf(working.filter(({ isAway }) => isAway))));
-      if (unmet !== undefined)
-        return { type: "waits", stages: [...stages, entry], wait: unmet, recheckMs: progress.recheckMs };
-    }
-    stages.push({ ...entry, passed: true });
-    hasProof = true;
-  }
-  return free.length === 0 ? { type: "passed", stages } : { type: "waits", stages, wait: leftOut(free) };
-}
-
-function entryWait({ name, approval }: RolloutStage, { status, terms }: RolloutSnapshot): Wait | undefined {
-  if (terms.isPaused) return waits.paused;
-  const token = `${status.version}.${status.attempt}/${name}`;
-  return approval === true && terms.approved !== token ? waits.approval(name, token) : undefined;
 }

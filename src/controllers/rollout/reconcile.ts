@@ -32,6 +32,8 @@ export type LastLines = (pod: Pod, container: string, signal: AbortSignal) => Pr
 
 /** Delay after changes of pods: each reconcile looks at all of them. */
 const gatherMs = 100;
+/** Deadlines may be longer than a timer can wait. */
+const recheckMsMax = 3_600_000;
 /** Of failures that are found together, so many get their logs. */
 const logsMax = 3;
 
@@ -100,7 +102,7 @@ function rolloutController<T extends Workload>(
       plan.recheckMs,
       status.phase === "Progressing" ? gates.hoursRecheckMs(terms) : undefined,
     ]);
-    return delayMs === undefined ? done : { kind: "after", delayMs };
+    return delayMs === undefined ? done : { kind: "after", delayMs: Math.min(delayMs, recheckMsMax) };
   }
 
   /** The logs are read while the failed pods still exist. */
@@ -124,7 +126,12 @@ function rolloutController<T extends Workload>(
     const good = view.revisions.find(({ version }) => version === status.good);
     if (good !== undefined && terms.goesBack) {
       await change(undone(workload, good, status), signal);
-      writer.record(workload, "Warning", "RolledBack", `back at revision ${good.number}, because ${status.message}`);
+      writer.record(
+        workload,
+        "Warning",
+        "RolledBack",
+        `back at the template of revision ${good.number}, because ${status.message}`,
+      );
     } else if (isNew) {
       const remedy =
         good === undefined

@@ -24,6 +24,10 @@ export function restartHolds({ informers }: ControllerContext, gates: RolloutGat
       }
       return { held, recheckMs: gates.hoursRecheckMs(terms) };
     },
+    goneBack(workload) {
+      const { version, failures = [] } = gates.stateOf(workload)?.status ?? {};
+      return new Set(failures.filter((each) => each.version === version && each.returnsTo).map(({ member }) => member));
+    },
     onChange: (listener) => void policies.onChange(listener),
   };
 }

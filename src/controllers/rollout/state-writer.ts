@@ -12,6 +12,7 @@ import { EventRecorder } from "../../client/event-recorder.ts";
 import { canonicalJson } from "../../lib/canonical-json.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { controllerReference } from "../pod-from-template.ts";
+import { oneStage } from "./terms.ts";
 import type { Workload } from "./workload.ts";
 
 export class StateWriter {
@@ -75,7 +76,7 @@ export class StateWriter {
     for (const failure of failures.filter(({ member, version }) => !known.has(`${member} ${version}`)))
       this.record(workload, "Warning", "VersionFailed", withLog(failureText(failure), failure.log));
     const stage = stages.at(-1)?.name;
-    if (status.good !== undefined && stage !== undefined && stage !== same?.stages?.at(-1)?.name)
+    if (stage !== undefined && stage !== oneStage[0]?.name && stage !== same?.stages?.at(-1)?.name)
       this.record(workload, "Normal", "StageBegun", `the stage ${stage} has begun`);
     if (phase === "Complete" && same?.phase === "Progressing")
       this.record(workload, "Normal", "VersionProved", "the current version has proved itself");

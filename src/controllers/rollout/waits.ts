@@ -10,6 +10,7 @@ export type Wait = Pick<RolloutStatus, "message" | "needsAttention" | "approval"
 
 export const waits = {
   paused: { message: "paused, until `bramble rollout resume`" },
+  pods: { message: "the workload has no pods with which its version could prove itself" },
   approval: (stage: string, approval: string) => ({
     message: `the stage ${stage} waits for \`bramble rollout approve\``,
     approval,
@@ -20,9 +21,9 @@ export const waits = {
   }),
 };
 
-/** Undefined if nothing is left to wait for in this stage. */
+/** Undefined if nothing is left to wait for. `subject` names the stage. */
 export function pendingWait(
-  stage: string,
+  subject: string,
   { pending, awaited, recheckMs }: StageProgress,
   steadySeconds: number,
   { terms, closedFor }: { readonly terms: Terms; closedFor(member: Member): string | undefined },
@@ -31,25 +32,25 @@ export function pendingWait(
   if (unbegun.length > 0 && terms.isPaused) return waits.paused;
   const closed = pending.map((member) => (member.pod === undefined ? closedFor(member) : undefined));
   if (pending.length > 0)
-    return { message: `the stage ${stage} ${closed.includes(undefined) ? "is being updated" : `waits: ${closed[0]}`}` };
+    return { message: `${subject} ${closed.includes(undefined) ? "is being updated" : `waits: ${closed[0]}`}` };
   if (awaited.length > 0) {
     const limit = shortDuration(terms.deadlineSeconds * 1000);
     return {
-      message: `the stage ${stage} waits up to ${limit} for boards that went away with this version: ${namesOf(placesOf(awaited))}`,
+      message: `${subject} waits up to ${limit} for boards that went away with this version: ${namesOf(placesOf(awaited))}`,
     };
   }
   if (recheckMs === undefined) return undefined;
   return {
-    message: `the stage ${stage} is watched until its pods have been Ready for ${shortDuration(steadySeconds * 1000)}`,
+    message: `${subject} is watched until its pods have been Ready for ${shortDuration(steadySeconds * 1000)}`,
   };
 }
 
-export function noProof(stage: string, away: readonly string[]): Wait {
+export function noProof(subject: string, away: readonly string[]): Wait {
   const why =
     away.length > 0
-      ? `its boards are away (${namesOf(away)}); bring one back, or give the stage another`
+      ? `its boards are away (${namesOf(away)}); bring one back, or choose others`
       : "none of its boards runs this version; check the boards' labels against the policy and the template";
-  return { message: `the stage ${stage} has proved nothing, because ${why}`, needsAttention: true };
+  return { message: `${subject} has proved nothing, because ${why}`, needsAttention: true };
 }
 
 export function leftOut(members: readonly Member[]): Wait {

@@ -42,6 +42,8 @@ export interface RestartHolds {
     workload: Workload,
     pods: readonly Pod[],
   ): { readonly held: ReadonlyMap<string, string>; readonly recheckMs?: number | undefined };
+  /** The boards of a DaemonSet, or the pods of a StatefulSet, that keep an earlier template because the current one failed there. */
+  goneBack(workload: Workload): ReadonlySet<string>;
   /** Calls `listener` when the result of `of` may have changed for any workload. */
   onChange(listener: () => void): void;
 }
@@ -97,7 +99,7 @@ export function valuesRestartController(
       return done;
     }
     const own = podsOf(workload);
-    const rules = restartRules(workload, own.pods, Array.from(nodes.cache.values()));
+    const rules = restartRules(workload, own.pods, Array.from(nodes.cache.values()), holds.goneBack(workload));
     const { held, recheckMs: holdMs } = holds.of(workload, own.pods);
     // StatefulSets begin with their highest number.
     const direction = workload.kind === "StatefulSet" ? -1 : 1;

@@ -45,17 +45,23 @@ export function asksForRestarts({ metadata }: Pick<Workload, "metadata">): boole
   return text === "true" || text === "false" ? text === "true" : undefined;
 }
 
-export function restartRules(workload: Workload, pods: readonly Pod[], nodes: readonly Node[]): RestartRules {
+/** `goneBack` are boards or pods whose earlier template stays, also over a restart. */
+export function restartRules(
+  workload: Workload,
+  pods: readonly Pod[],
+  nodes: readonly Node[],
+  goneBack: ReadonlySet<string> = new Set(),
+): RestartRules {
   const ready = new Set(nodes.filter(isNodeReady).map(({ metadata }) => metadata.name));
   const isReachable = ({ spec }: Pod) => spec.nodeName === undefined || ready.has(spec.nodeName);
   const live = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod));
   const present = live.filter(isReachable);
   const own =
     workload.kind === "DaemonSet"
-      ? daemonSetRules(workload, present, nodes)
+      ? daemonSetRules(workload, present, nodes, goneBack)
       : workload.kind === "Deployment"
         ? deploymentRules(workload, live)
-        : statefulSetRules(workload, present, pods.filter((pod) => !isReachable(pod)).length);
+        : statefulSetRules(workload, present, pods.filter((pod) => !isReachable(pod)).length, goneBack);
   const isSeen = (workload.status.observedGeneration ?? 0) >= (workload.metadata.generation ?? 0);
   return {
     ...own,
@@ -66,13 +72,19 @@ export function restartRules(workload: Workload, pods: readonly Pod[], nodes: re
   };
 }
 
-function daemonSetRules(set: DaemonSet, present: readonly Pod[], nodes: readonly Node[]): KindRules {
+function daemonSetRules(
+  set: DaemonSet,
+  present: readonly Pod[],
+  nodes: readonly Node[],
+  goneBack: ReadonlySet<string>,
+): KindRules {
   const { type, rollingUpdate } = set.spec.updateStrategy;
   const hash = templateHash(set);
   const running = nodes.filter((node) => isNodeReady(node) && placementOn(set, node) === "run");
   const boards = new Set(running.map(({ metadata }) => metadata.name));
   const isPlaced = ({ spec }: Pod) => spec.nodeName === undefined || boards.has(spec.nodeName);
-  const isOlder = ({ metadata }: Pod) => metadata.labels?.[hashLabel] !== hash;
+  const isOlder = ({ metadata, spec }: Pod) =>
+    metadata.labels?.[hashLabel] !== hash && !goneBack.has(spec.nodeName ?? "");
   const placed = present.filter(isPlaced);
   const untolerated = "a taint would keep a new pod off its board";
   return {
@@ -101,10 +113,16 @@ function deploymentRules(deployment: Deployment, live: readonly Pod[]): KindRule
   };
 }
 
-function statefulSetRules(set: StatefulSet, present: readonly Pod[], absent: number): KindRules {
+function statefulSetRules(
+  set: StatefulSet,
+  present: readonly Pod[],
+  absent: number,
+  goneBack: ReadonlySet<string>,
+): KindRules {
   const { replicas, ordinals, updateStrategy } = set.spec;
   const { maxUnavailable = 1, partition = 0 } = updateStrategy.rollingUpdate ?? {};
   const isOlder = ({ metadata: { name, labels } }: Pod) => {
+    if (goneBack.has(name)) return false;
     const isBelowPartition = Number(name.slice(name.lastIndexOf("-") + 1)) < (ordinals?.start ?? 0) + partition;
     return labels?.[hashLabel] !== (isBelowPartition ? set.status.currentRevision : set.status.updateRevision);
   };
