@@ -1,5 +1,4 @@
 /** `bramble rollout status`: follows a rollout to its end, with its stages and each board's step. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { undoneWarnings } from "../../api/rules/rollout/annotations.ts";
 import type { NodeStep } from "../../api/rules/rollout/board-steps.ts";
 import { decisiveFailure } from "../../api/rules/rollout/failure-text.ts";
@@ -52,7 +51,7 @@ async function nextState(
   try {
     for await (const { type } of session.api.watch({ method: "GET", path, query }, ended)) {
       // An ERROR says that the version is too old to watch from.
-      if (type === "ERROR") await sleep(checkEveryMs, undefined, { signal: ended });
+      if (type === "ERROR") await session.io.pause(checkEveryMs);
       if (type !== "BOOKMARK") break;
     }
   } catch (error) {

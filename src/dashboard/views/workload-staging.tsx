@@ -13,7 +13,7 @@ export function WorkloadStaging({ workload }: { readonly workload: WorkloadState
   return (
     <>
       {message !== undefined && (
-        <p class={`notice tone-${hasFailed ? "bad" : "quiet"}`} role="status">
+        <p class={`notice rollout tone-${hasFailed ? "bad" : "quiet"}`} role="status">
           {hasFailed
             ? `${phase}: ${message}`
             : `${message.charAt(0).toUpperCase()}${message.slice(1).replaceAll("`", "")}`}

@@ -18,7 +18,7 @@ export const nextVersionCondition = "bramble.io/NextVersionReady";
 export const timeZoneAnnotation = "bramble.io/time-zone";
 
 const windows = z.array(z.string()).readonly().optional();
-export const hoursSchema = z.object({ fetch: windows, switch: windows, timeZone: z.string().optional() });
+const hoursSchema = z.object({ fetch: windows, switch: windows, timeZone: z.string().optional() });
 
 const nextVersionSchema = z.object({
   /** The `controller-revision-hash` of the next pod. */
