@@ -1,7 +1,7 @@
 /** `bramble rollout status`: follows a rollout to its end, with its stages and each board's step. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { undoneWarnings } from "../../api/rules/rollout/annotations.ts";
 import type { NodeStep } from "../../api/rules/rollout/board-steps.ts";
+import { decisiveFailure } from "../../api/rules/rollout/failure-text.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { type ObjectSession, shownName } from "./object-session.ts";
@@ -9,7 +9,7 @@ import { type PlainObject, plainObject } from "./plain-object.ts";
 import { requireRollout } from "./rollout-commands.ts";
 import { readBoardSteps, readRolloutStatus } from "./rollout-objects.ts";
 import { isObserved, rolloutProgress } from "./rollout-progress.ts";
-import { failedText, stepsText, waitText } from "./rollout-report.ts";
+import { failedText, logText, stepsText, waitText } from "./rollout-report.ts";
 import { parseTarget, type Target } from "./targets.ts";
 
 export async function rolloutStatus(
@@ -51,7 +51,7 @@ async function nextState(
   try {
     for await (const { type } of session.api.watch({ method: "GET", path, query }, ended)) {
       // An ERROR says that the version is too old to watch from.
-      if (type === "ERROR") await sleep(checkEveryMs, undefined, { signal: ended });
+      if (type === "ERROR") await session.io.pause(checkEveryMs);
       if (type !== "BOOKMARK") break;
     }
   } catch (error) {
@@ -82,15 +82,20 @@ function reporter(session: ObjectSession, kind: string, name: string): (workload
     const known = isObserved(workload) ? status : undefined;
     const isHeard = known?.phase === "Undone" && undoneWarnings({ metadata }).length === 0;
     const failed = known === undefined || isHeard ? undefined : failedText(known);
-    if (failed !== undefined) throw new UsageError(failed);
+    if (known !== undefined && failed !== undefined) {
+      const log = decisiveFailure(known)?.log;
+      if (log) out(`The last log lines of the version that failed:\n${logText(log)}`);
+      throw new UsageError(failed);
+    }
     const wait = known && waitText(known);
     if (wait !== undefined && wait !== shownWait) out(`${wait}\n`);
     shownWait = wait;
     // Boards that have gone back never count as updated.
     const isSettled =
-      known?.phase === "Complete" &&
+      known?.phase !== "Stopped" &&
       steps.some(({ step }) => step === "gone back") &&
-      steps.every(({ step }) => ["done", "gone back", "owed"].includes(step));
+      steps.every(({ step }) => ["done", "gone back", "owed"].includes(step)) &&
+      !progress.done;
     const line = isSettled ? `${kind} "${name}" rolled out, except on boards that have gone back` : progress.line;
     if (line !== shownLine) out(`${line}\n`);
     shownLine = line;
