@@ -1,6 +1,7 @@
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { FetchError, type ImageRequest } from "../images/ports.ts";
 import { eventually } from "../lib/testing/eventually.ts";
 import type { VirtualClock } from "../lib/testing/virtual-clock.ts";
 import { type AgentBench, agentBench } from "./testing/agent-bench.ts";
@@ -18,6 +19,25 @@ describe("a board's agent", () => {
     ({ clock, engine, board } = bench);
   });
   afterEach(() => board.remove());
+
+  it("no longer calls a download failed once new bytes arrive", async () => {
+    const attempts: ImageRequest[] = [];
+    const fetchImage = (request: ImageRequest, signal: AbortSignal) =>
+      new Promise<never>((_, reject) => {
+        signal.addEventListener("abort", () => reject(signal.reason));
+        if (attempts.push(request) === 1) reject(new FetchError("final", "the connection was lost"));
+      });
+    board.voter.put(nodeObject, podObject("pull", { containers: [{ name: "main", image: "large:1" }] }));
+    board.options = { fetchImage };
+    await board.startAgent();
+    board.voter.connect();
+    const reason = () => Object(board.voter.status("pull")?.["containerStatuses"])[0]?.state.waiting?.reason;
+    await eventually("the pull has failed", () => reason() === "ErrImagePull");
+    clock.advance(10_000);
+    await eventually("it is tried again", () => attempts.length === 2);
+    for (const bytes of [500, 600]) attempts[1]?.onProgress({ bytes, totalBytes: 1_000, source: "registry.example" });
+    await eventually("it is a download again", () => reason() === "ContainerCreating");
+  });
 
   it("says what a container waits for, and goes on when the slice brings it", async () => {
     const env = [{ name: "COLOUR", valueFrom: { configMapKeyRef: { name: "settings", key: "colour" } } }];

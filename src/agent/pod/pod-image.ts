@@ -5,7 +5,7 @@ import type { Secret } from "../../api/kinds/secret.ts";
 import { type ImageBuild, takesAnyArchitecture } from "../../api/rules/images/image-build.ts";
 import { fullImageName } from "../../api/rules/images/image-name.ts";
 import type { ImageUse } from "../../api/rules/images/pod-images.ts";
-import type { FetchProgress, ImageRequest } from "../../images/ports.ts";
+import type { ImageRequest } from "../../images/ports.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { asksVoter, buildInSlice } from "../images/choose-build.ts";
 import type { EngineImage } from "../ports.ts";
@@ -17,13 +17,14 @@ import { pullCredentials } from "./pull-credentials.ts";
 export interface ImageOccasion {
   /** The container has run in this pod before. */
   readonly isRestart: boolean;
+  /** Called whenever new bytes have arrived. */
+  readonly onBytes?: () => void;
   /** The pod has not begun, and its images are fetched ahead. */
   readonly ahead?: {
     /** Of a pod that is only announced. */
     readonly nextVersion: string | undefined;
     /** May throw to prevent the pull. */
     beforePull(): void;
-    onProgress(progress: FetchProgress): void;
   };
 }
 
@@ -48,11 +49,14 @@ export async function ensurePodImage(
     return pullCredentials(name, secrets);
   };
   using download = context.downloads.begin(pod, container.name, reference);
+  let firstBytes: number | undefined;
   const requestFor = (build: ImageBuild | undefined): ImageRequest => ({
     ...{ reference, build, credentials, makeSpace },
     onProgress(progress) {
       download.progress(progress);
-      ahead?.onProgress(progress);
+      // The first report counts what earlier attempts have left.
+      firstBytes ??= progress.bytes;
+      if (progress.bytes > firstBytes) occasion.onBytes?.();
     },
     takesAnyArchitecture: takesAnyArchitecture(pod),
     holders() {

@@ -103,10 +103,11 @@ export async function startContainer(
   step: Step<"startContainer">,
   context: AgentContext,
   signal: AbortSignal,
+  onBytes: () => void,
 ): Promise<string> {
   const { runtime, events } = context;
   const { container } = step;
-  const image = await ensurePodImage(pod, container, { isRestart: step.attempt > 0 }, context, signal);
+  const image = await ensurePodImage(pod, container, { isRestart: step.attempt > 0, onBytes }, context, signal);
   events.record(pod, "Normal", "Pulled", image.message, container.name);
   const variables = environment(pod, container, context.slice(), podPlace(pod, context), context.services());
   // Not with the sandbox, which an earlier release may have started without this file.

@@ -294,7 +294,7 @@ export class PodWorker {
     const plan = planPod(this.#view(pod, observed, resizes));
     if (pod !== undefined) {
       await this.#terminationMessages.update(pod, observed);
-      this.#reportStatus(pod, plan, observed, resizes);
+      this.#reportStatus(pod, isWorthReporting(plan, observed), observed, resizes);
     }
     if (plan.type === "gone") {
       this.#finish(pod);
@@ -316,10 +316,10 @@ export class PodWorker {
     return { ...observed, containers };
   }
 
-  #reportStatus(pod: Pod, plan: PodPlan, observed: ObservedPod, resizes: readonly Resize[]): void {
+  #reportStatus(pod: Pod, isWorthIt: boolean, observed: ObservedPod, resizes: readonly Resize[]): void {
     const { starting, unready, undecided } = this.#probes;
     if (undecided.size > 0) return;
-    if (isWorthReporting(plan, observed)) {
+    if (isWorthIt) {
       const { byContainer: terminationMessages } = this.#terminationMessages;
       const ahead = this.#context.problemAhead(this.uid);
       const names = ahead === undefined ? [] : containersOf(pod).map(({ name }) => [name, ahead] as const);
@@ -436,8 +436,13 @@ export class PodWorker {
         await attachNetwork(inSlice(pod), step.sandbox, context);
         this.#attachedSandbox = step.sandbox.id;
         return;
-      case "startContainer":
-        return this.#containers.changed(await startContainer(inSlice(pod), step, context, this.#pull.signal));
+      case "startContainer": {
+        // A download that goes on is no failure any more, and a rollout's deadline does not count it.
+        const onBytes = () => {
+          if (this.#retries.resumed(step.container.name)) this.#reportStatus(inSlice(pod), true, observed, []);
+        };
+        return this.#containers.changed(await startContainer(inSlice(pod), step, context, this.#pull.signal, onBytes));
+      }
     }
   }
 

@@ -1,6 +1,5 @@
 /** Explains why an image could not be pulled: the registry's own words, and what a person can do. Pure. */
 import { splitImageName } from "../../api/rules/images/image-name.ts";
-import { cannotBeReached, hasNoSpace } from "../../api/rules/images/pull-obstacles.ts";
 import { FetchError } from "../../images/ports.ts";
 import { messageOf } from "../../lib/errors.ts";
 
@@ -16,7 +15,7 @@ const refused =
  */
 const explanations: readonly (readonly [answer: RegExp, explain: (host: string, arch: string) => string])[] = [
   [noBuild, (_, arch) => `the image has no build for this board's architecture, ${arch}`],
-  [/no space left on device/i, () => hasNoSpace],
+  [/no space left on device/i, () => "the board's disk has no space for it"],
   [missing, () => "the registry has no such image, tag or digest"],
   [refused, (host) => `${host} refuses access: check the pod's imagePullSecrets, and that the image exists`],
   [
@@ -30,7 +29,7 @@ const explanations: readonly (readonly [answer: RegExp, explain: (host: string, 
   [/not yet valid|has expired/i, () => "check the board's clock, and the registry's certificate"],
   [
     /no such host|connection refused|no route to host|network is unreachable|connection was lost|timeout|timed out|deadline exceeded/i,
-    (host) => `${host} ${cannotBeReached}`,
+    (host) => `${host} cannot be reached from this board`,
   ],
 ];
 

@@ -52,6 +52,11 @@ export class StepRetries {
     return withinSeconds;
   }
 
+  /** The step that is being repeated makes progress. Returns whether it had a problem until now. */
+  resumed(name: string): boolean {
+    return this.#problems.delete(name);
+  }
+
   succeeded(name: string): void {
     this.#attempts.delete(name);
     this.#problems.delete(name);

@@ -90,7 +90,6 @@ export class ImagesAhead {
 
   async #fetch(pod: Pod, { image, policy }: ImageUse, mayFetch: boolean, signal: AbortSignal): Promise<void> {
     const fetching: Readiness = { reason: "Fetching", message: `fetching ${image}` };
-    let firstBytes: number | undefined;
     const ahead = {
       nextVersion: this.#nextVersion,
       beforePull: () => {
@@ -98,17 +97,16 @@ export class ImagesAhead {
         // After a failure only new bytes are news, because each change of the answer is a write on the voters.
         if (this.#failures === 0 && !signal.aborted) this.#show(fetching);
       },
-      onProgress: ({ bytes }: { readonly bytes: number }) => {
-        firstBytes ??= bytes;
-        if (bytes > firstBytes && !signal.aborted) this.#show(fetching);
-      },
+    };
+    const onBytes = () => {
+      if (!signal.aborted) this.#show(fetching);
     };
     const wanted = {
       name: "",
       image,
       imagePullPolicy: policy === "Always" || policy === "Never" ? policy : undefined,
     } as const;
-    const local = await ensurePodImage(pod, wanted, { isRestart: false, ahead }, this.#context, signal);
+    const local = await ensurePodImage(pod, wanted, { isRestart: false, ahead, onBytes }, this.#context, signal);
     this.imageIds.add(local.id);
     if (local.isPulled === true) this.#context.events.record(pod, "Normal", "Pulled", local.message);
   }

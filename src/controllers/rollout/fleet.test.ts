@@ -56,11 +56,12 @@ describe.each(["DaemonSet", "Deployment", "StatefulSet"] as const)("a %s", (kind
     fleet = await RolloutFleet.start(kind);
     await fleet.setPolicy({ deadlineSeconds: 10 });
     await fleet.create(careful);
-    for (const image of ["large", "unreachable"]) {
-      await fleet.setImage(image);
-      await fleet.small.pass(15_000);
-      expect(await fleet.status()).toMatchObject({ phase: "Progressing" });
-    }
+    await fleet.setImage("large");
+    await fleet.small.pass(15_000);
+    expect(await fleet.status()).toMatchObject({ phase: "Progressing" });
+    await fleet.setImage("unreachable");
+    await fleet.says("not Ready after 10 s: registry.example cannot be reached");
+    await fleet.runs(all("v1"));
     await fleet.setImage("unready");
     await fleet.small.pass(8_000);
     expect(await fleet.status()).toMatchObject({ phase: "Progressing" });

@@ -3,7 +3,6 @@ import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady } from "../../api/kinds/pod-state.ts";
 import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
-import { isPassingPullFailure } from "../../api/rules/images/pull-obstacles.ts";
 import { readinessOf } from "../../api/rules/rollout/next-version.ts";
 import { crashedContainer, crashesMax, wentBackReason } from "../../api/rules/rollout/trial.ts";
 
@@ -63,7 +62,7 @@ function podObstacle(pod: Pod): Cause | undefined {
   if (next === undefined) return containers.length === 0 ? undefined : { words: "its readiness gates are not met" };
   const { waiting } = next.state;
   if (waiting === undefined) return { words: `the container ${next.name} does not become ready`, container: next.name };
-  if (waiting.message === undefined || isPassingPullFailure(waiting.message)) return undefined;
+  if (waiting.message === undefined) return undefined;
   return { words: waiting.message, container: next.restartCount > 0 ? next.name : undefined };
 }
 
