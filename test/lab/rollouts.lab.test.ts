@@ -62,7 +62,8 @@ async function runsOnFirstStage(version: string, timeoutMs: number): Promise<voi
 }
 
 async function isSettled(): Promise<void> {
-  await expect.poll(() => perPod("metadata.annotations.bramble\\.io/trial"), patiently).toBe("{} {} {} {} {}");
+  const trials = () => perPod("metadata.annotations.bramble\\.io/trial");
+  await waitUntil("all pods are good", patiently.timeout, async () => (await trials()) === "{} {} {} {} {}", 1_000);
   await podsOn(lab, "sensor", boards);
 }
 
@@ -87,7 +88,9 @@ it("a crashing version reaches only the first stage, whose board runs the old on
   await isSettled();
   expect(await podsOfOthers()).toEqual(others);
   const told = /failed on b4: the container main crashed 3 times, last with exit code 3.*no sensor at \/dev\/i2c-9/s;
-  expect(await kubectl("get events --field-selector reason=VersionFailed")).toMatch(told);
+  expect(await kubectl("get events --field-selector reason=VersionFailed -o jsonpath={.items[*].message}")).toMatch(
+    told,
+  );
   expect(await bramble("rollout history daemonset/sensor")).toMatch(told);
 }, 300_000);
 
@@ -136,7 +139,8 @@ it("boards switch when the hours open in their own time zone", async () => {
   await expect
     .poll(() => perPod('status.conditions[?(@.type=="bramble.io/NextVersionReady")].reason'), patiently)
     .toContain("OutsideSwitchHours");
-  await kubectl("rollout status daemonset/sensor --timeout=200s");
+  const status = () => kubectl("rollout status daemonset/sensor --watch=false");
+  await expect.poll(status, { ...patiently, timeout: 200_000 }).toContain("successfully rolled out");
   const created = (await perPod("metadata.creationTimestamp")).split(" ").map((time) => Date.parse(time));
   expect(Math.min(...created)).toBeGreaterThanOrEqual(opensMs);
   await runsOnFirstStage("better", 10_000);
