@@ -38,6 +38,7 @@ import { cronJobResource, olderCronJobResource } from "./kinds/batch/cron-job.ts
 import { jobResource } from "./kinds/batch/job.ts";
 import { bindingResource } from "./kinds/binding.ts";
 import { alertReceiverResource } from "./kinds/bramble/alert-receiver.ts";
+import { deviceResource } from "./kinds/bramble/device.ts";
 import { imagePinResource } from "./kinds/bramble/image-pin.ts";
 import { loadedImageResource } from "./kinds/bramble/loaded-image.ts";
 import { telemetryExportResource } from "./kinds/bramble/telemetry-export.ts";
@@ -163,6 +164,7 @@ export const resources: readonly AnyResource[] = [
   flowSchemaResource,
   priorityLevelConfigurationResource,
   alertReceiverResource,
+  deviceResource,
   imagePinResource,
   loadedImageResource,
   telemetryExportResource,
