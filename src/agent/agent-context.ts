@@ -1,4 +1,5 @@
 /** The services and settings that all pod workers of a board share. */
+
 import type { Pod } from "../api/kinds/pod.ts";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
 import type { BoardService } from "../api/services/board-service.ts";
@@ -9,6 +10,7 @@ import type { Random } from "../lib/random.ts";
 import type { Semaphore } from "../lib/semaphore.ts";
 import type { ImageAnswer, ImageQuestion, ReportItem } from "../protocol/board-link.ts";
 import type { Refusal } from "./admission/plan.ts";
+import type { PodDevices } from "./devices/pod-devices.ts";
 import type { ImageHistory } from "./disk/image-history.ts";
 import type { EventRecorder } from "./events/event-recorder.ts";
 import type { Downloads } from "./images/downloads.ts";
@@ -51,6 +53,7 @@ export interface AgentContext {
   readonly downloads: Downloads;
   readonly onImagePulled: () => void;
   readonly tokens: PodTokens;
+  readonly devices: PodDevices;
   readonly report: (item: ReportItem) => void;
   readonly slice: () => SliceView;
   readonly board: () => BoardSettings;

@@ -259,6 +259,11 @@ export class BoardAgent {
     this.#workers.get(podUid)?.evict(eviction);
   }
 
+  /** Plans a pod again. */
+  wake(podUid: string): void {
+    this.#workers.get(podUid)?.wake();
+  }
+
   containerChanged(podUid: string, change: ContainerChange): void {
     this.#workers.get(podUid)?.containerChanged(change);
   }
@@ -354,6 +359,7 @@ export class BoardAgent {
     this.#options.policies.podGone(uid);
     if (!this.#view.pods.has(uid)) this.#workers.delete(uid);
     this.#reclaimer.podGone(uid);
+    this.#context.devices.forget(uid);
     for (const worker of this.#workers.values())
       if (worker.isWaitingForName || worker.isWaitingForResources) worker.wake();
     this.#compareMirrors();

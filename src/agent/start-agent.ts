@@ -1,4 +1,5 @@
 /** The part of a board that runs its pods, with the parts that only it needs: the engine, the disks and the pods' links. */
+
 import { join } from "node:path";
 import type { FetchImage } from "../images/ports.ts";
 import type { Latest } from "../lib/feed.ts";
@@ -7,6 +8,8 @@ import { Semaphore } from "../lib/semaphore.ts";
 import { imageAnswerSchema } from "../protocol/board-link.ts";
 import { BoardAgent } from "./board-agent.ts";
 import type { BoardContext } from "./board-context.ts";
+import { PodDevices } from "./devices/pod-devices.ts";
+import type { DeviceFiles } from "./devices/ports.ts";
 import { ImageHistory } from "./disk/image-history.ts";
 import { diskLimitsPart } from "./disk/keep-disk-limits.ts";
 import { type DiskSpaceOptions, diskSpacePart, makeSpace, withLessRoom } from "./disk/watch-disk-space.ts";
@@ -54,6 +57,8 @@ export interface AgentOptions {
   readonly cloneRepository: CloneRepository | undefined;
   /** Without it, neither the board's volumes nor the files of images can be copied. */
   readonly archiver: Archiver | undefined;
+  /** Called when the board first needs them. */
+  readonly deviceFiles: () => Promise<DeviceFiles>;
   /** Without them, the board offers no logs, commands or forwarded ports. */
   readonly streams: StreamPorts | undefined;
   readonly manifests: readonly ManifestSource[];
@@ -112,7 +117,7 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
       engine.stop();
       closeStreams?.();
       images.end();
-      await Promise.all([agent.end(), ...running]);
+      await Promise.all([agent.end(), built.devices.stop(), ...running]);
     },
   };
 }
@@ -120,6 +125,7 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
 interface BuiltAgent {
   readonly agent: BoardAgent;
   readonly staticPods: StaticPods;
+  readonly devices: PodDevices;
   readonly images: ImageList;
   readonly disk: DiskSpaceOptions;
 }
@@ -140,6 +146,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
   const uidsWithFiles = await podsWithFiles(podsDirectory);
   const mirrors = new MirrorPods({ clock, report: reporter.report, staticPods: () => staticPods.pods });
   const addresses = new AddressBook();
+  const devices = new PodDevices({ ...all, podsDirectory, wake: (uid) => agent.wake(uid) });
   const agent: BoardAgent = new BoardAgent(
     {
       ...all,
@@ -151,6 +158,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
     },
     {
       ...{ ...all, podsDirectory, addresses, imageHistory, arch: facts.arch, events: reporter.events },
+      devices,
       volumesDirectory: join(options.dataDir, "volumes"),
       seccompDirectory: join(options.dataDir, "seccomp"),
       starts: new Semaphore(startsAtOnce),
@@ -168,7 +176,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
     },
   );
   const { images, disk } = openImages(context, options, agent, imageHistory);
-  return { agent, staticPods, images, disk };
+  return { agent, staticPods, devices, images, disk };
 }
 
 /** The list of images on the Node, and when unused ones are removed. */

@@ -1,8 +1,10 @@
 /** The `bramble` command: registers all commands with their options. */
+
 import type { Command } from "commander";
 import { addBoardCommands } from "./board-commands.ts";
 import type { CliActions, CliContext } from "./cli-actions.ts";
 import { addConfigCommand } from "./config-command.ts";
+import { addDeviceCommands } from "./devices/device-commands.ts";
 import { addDoctorCommand } from "./doctor-command.ts";
 import {
   addAccessCommands,
@@ -46,6 +48,7 @@ export function buildProgram(actions: CliActions, io: CliContext): Command {
   program.commandsGroup("The fleet:");
   addTokenCommands(program, actions, io);
   addImageCommands(program, actions, io);
+  addDeviceCommands(program, actions, io);
   addUplinkCommand(program, actions, io);
   addTelemetryCommands(program, actions, io);
   addAlertCommands(program, actions, io);

@@ -12,6 +12,7 @@ import { cronJobController } from "./cron-job/reconcile.ts";
 import { customResourceDefinitionController } from "./custom-resource-definition/reconcile.ts";
 import { daemonSetController } from "./daemon-set/reconcile.ts";
 import { deploymentController } from "./deployment/reconcile.ts";
+import { deviceController } from "./device/reconcile.ts";
 import { disruptionController } from "./disruption/reconcile.ts";
 import { endpointSliceController } from "./endpoint-slice/reconcile.ts";
 import { endpointSliceMirroringController } from "./endpoint-slice-mirroring/reconcile.ts";
@@ -85,6 +86,7 @@ export function makeControllers(context: ControllerContext, facts: FleetFacts): 
     nodeIpamController(context, podCidr),
     nodeLifecycleController(context, presence),
     taintEvictionController(context),
+    deviceController(context),
     podGcController(context),
     disruptionController(context),
     garbageCollectorController(context),

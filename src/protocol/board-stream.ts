@@ -62,6 +62,8 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("metrics") }),
   /** JSON on channel 1; see `board-hardware.ts`. */
   z.object({ type: z.literal("hardware") }),
+  /** JSON on channel 1; see `board-devices.ts`. */
+  z.object({ type: z.literal("devices") }),
   /** JSON on channel 1; see `uplinkUseSchema`. */
   z.object({ type: z.literal("uplink") }),
   /** Requests on channel 0, and answers on channel 1; see `image-upload.ts`. */

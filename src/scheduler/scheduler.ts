@@ -1,5 +1,6 @@
 /** Binds pods to boards. Decisions are made one at a time, and many bindings are written at the same time. */
 
+import { deviceResource } from "../api/kinds/bramble/device.ts";
 import { imagePinResource } from "../api/kinds/bramble/image-pin.ts";
 import { loadedImageResource } from "../api/kinds/bramble/loaded-image.ts";
 import { eventResource } from "../api/kinds/event.ts";
@@ -33,6 +34,7 @@ import { sameJson } from "../lib/same-json.ts";
 import { AssumedPods } from "./assumed-pods.ts";
 import type { Candidate, NewVolume, Placement } from "./candidate.ts";
 import { type ClaimLookup, claimsOf } from "./claims.ts";
+import { refusedDevice, withDeviceAdvice } from "./devices.ts";
 import { imagesToLookUp, knownImages } from "./known-images.ts";
 import { Nominations } from "./nominations.ts";
 import {
@@ -77,6 +79,7 @@ export function schedulerController(context: ControllerContext, lookUpImage: Loo
   const classes = informers.for(storageClassResource);
   const namespaces = informers.for(namespaceResource);
   const budgets = informers.for(podDisruptionBudgetResource);
+  const devices = informers.for(deviceResource);
   const podsByBoard = pods.cache.indexBy(byBoard);
   const pendingPods = pods.cache.indexBy(pending);
   const podsByClaim = pods.cache.indexBy(byClaim);
@@ -122,6 +125,8 @@ export function schedulerController(context: ControllerContext, lookUpImage: Loo
   async function place(key: string, signal: AbortSignal): Promise<Outcome> {
     const pod = pods.cache.get(key);
     if (pod === undefined || !isPending(pod)) return done;
+    const refusal = refusedDevice(pod, devices.cache);
+    if (refusal !== undefined) return report(pod, refusal, signal);
     const claimed = claimsOf(pod, lookup);
     if (claimed.kind === "wait") return report(pod, claimed.message, signal);
     // No `await` from here to `assumed.add`: otherwise another decision could see the board without this pod.
@@ -131,7 +136,7 @@ export function schedulerController(context: ControllerContext, lookUpImage: Loo
     const decision = planPlacement(placement, fleet);
     if (decision.kind === "unschedulable") {
       const promised = await preempt(placement, fleet, signal);
-      return report(pod, decision.message, signal, promised);
+      return report(pod, withDeviceAdvice(decision.message, pod, devices.cache, fleet), signal, promised);
     }
     nominations.forget(pod);
     assumed.add(pod, decision.nodeName);
@@ -251,6 +256,7 @@ export function schedulerController(context: ControllerContext, lookUpImage: Loo
       watch(volumes, anyWaiting),
       watch(classes, anyWaiting),
       watch(namespaces, anyWaiting),
+      watch(devices, anyWaiting),
       watch(informers.for(loadedImageResource), anyWaiting),
       watch(informers.for(imagePinResource), anyWaiting),
     ],

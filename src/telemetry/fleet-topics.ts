@@ -1,5 +1,7 @@
 /** The current payload of each topic of the fleet, from informers and from boards' measurements. */
+
 import { alertReceiverResource } from "../api/kinds/bramble/alert-receiver.ts";
+import { deviceResource } from "../api/kinds/bramble/device.ts";
 import { telemetryExportResource } from "../api/kinds/bramble/telemetry-export.ts";
 import { nodeResource } from "../api/kinds/node.ts";
 import { persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
@@ -58,6 +60,7 @@ export class FleetTopics {
       claims: informers.for(persistentVolumeClaimResource),
       volumes: informers.for(persistentVolumeResource),
       storageClasses: informers.for(storageClassResource),
+      devices: informers.for(deviceResource),
       receivers: informers.for(alertReceiverResource),
       exports: informers.for(telemetryExportResource),
     };
@@ -93,6 +96,7 @@ export class FleetTopics {
         const use = uses.get(claim.spec.volumeName ?? "");
         return use === undefined ? [] : [{ ...this.#claim(claim), ...place(claim.metadata), ...use }];
       }),
+      devices: Array.from(this.informers.devices.cache.values()),
       outlets: [...receivers.cache.values(), ...exports.cache.values()],
     };
   }

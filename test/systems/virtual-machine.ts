@@ -66,7 +66,12 @@ export interface MachineFiles extends PreparedSystem {
 }
 
 /** Switches a machine on, and returns the function that switches it off. Its disk's changes last until then. */
-export async function startMachine(lan: string, system: System, files: MachineFiles): Promise<() => Promise<void>> {
+export async function startMachine(
+  lan: string,
+  system: System,
+  files: MachineFiles,
+  qemuOptions: readonly string[] = [],
+): Promise<() => Promise<void>> {
   const { program, type, emulatedCpu, console } = machines[system.architecture];
   const processor = (await hasKvm(system, files)) ? "-accel kvm -cpu host" : `-accel tcg -cpu ${emulatedCpu}`;
   const kernelLine = `console=${console} ${kernelOptions}${system.hasMemoryCgroup ? "" : " cgroup_disable=memory"}`;
@@ -82,6 +87,7 @@ export async function startMachine(lan: string, system: System, files: MachineFi
       ...["-netdev", `tap,id=lan,ifname=port${system.host},script=no,downscript=no`],
       ...["-device", `virtio-net-pci,netdev=lan,romfile=,mac=02:b0:00:00:fd:${system.host}`],
       ...["-device", "virtio-rng-pci"],
+      ...qemuOptions,
     ],
     { stdio: ["ignore", log, log] },
   );
@@ -94,7 +100,7 @@ export async function startMachine(lan: string, system: System, files: MachineFi
 }
 
 /** Some machines have /dev/kvm and cannot run a guest with it. A kernel without a disk soon ends QEMU, if it runs at all. */
-async function hasKvm({ architecture }: System, { kernel }: PreparedSystem): Promise<boolean> {
+export async function hasKvm({ architecture }: System, { kernel }: PreparedSystem): Promise<boolean> {
   if (architecture !== ownArchitecture) return false;
   const { program, type } = machines[architecture];
   const trial = `${program} -machine ${type} -accel kvm -cpu host -m 512 -nodefaults -display none -no-reboot`;

@@ -4,11 +4,13 @@
  * The scheduler binds only pods that fit. Pods that do not fit were bound by a person (`spec.nodeName`) or by another
  * scheduler.
  */
+
 import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { containersOf } from "../../api/kinds/pod-state.ts";
 import { foreignSysctls } from "../../api/kinds/pod-sysctls.ts";
 import { parseTime } from "../../api/meta/time.ts";
+import { isDeviceResource } from "../../api/rules/devices/pod-devices.ts";
 import { hasHostPortConflict } from "../../api/rules/scheduling/host-port-conflict.ts";
 import { matchesNodeSelectorAndAffinity } from "../../api/rules/scheduling/node-affinity.ts";
 import { type Shortage, shortages } from "../../api/rules/scheduling/shortages.ts";
@@ -64,7 +66,10 @@ function refusalOf(pod: Pod, node: Node, others: readonly Pod[], { hasAppArmor }
       reason: "AppArmor",
       message: `Cannot enforce AppArmor: AppArmor is not enabled on the host, and a container needs the profile ${profile}`,
     };
-  const shortage = shortages(pod, node, others).find(({ name }) => !isUnknownDevice(name, node));
+  // A pod waits for its Devices: its successor would only be refused again.
+  const shortage = shortages(pod, node, others).find(
+    ({ name }) => !isUnknownDevice(name, node) && !isDeviceResource(name),
+  );
   if (shortage !== undefined) return { reason: `OutOf${shortage.name}`, message: shortageText(shortage) };
   if (!matchesNodeSelectorAndAffinity(pod.spec, node))
     return failed("NodeAffinity", "node(s) didn't match Pod's node affinity/selector");
@@ -78,7 +83,7 @@ function refusalOf(pod: Pod, node: Node, others: readonly Pod[], { hasAppArmor }
  * (`Deferred`).
  */
 export function planResize(node: Node, others: readonly Pod[], pod: Pod): Refusal | undefined {
-  const [shortage] = shortages(pod, node, others);
+  const shortage = shortages(pod, node, others).find(({ name }) => !isDeviceResource(name));
   if (shortage === undefined) return undefined;
   const isHopeless = shortages(pod, node, []).length > 0;
   return { reason: isHopeless ? "Infeasible" : "Deferred", message: shortageText(shortage) };

@@ -1,8 +1,10 @@
 /** Reports the board's Node whenever it has changed. */
+
 import type { Node } from "../../api/kinds/node.ts";
 import type { NodeCondition } from "../../api/kinds/node-status.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import { healthAnnotation, healthText } from "../../api/rules/board-health.ts";
+import { deviceAmounts } from "../../api/rules/devices/pod-devices.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { FaultCondition } from "../../lib/parts/fault.ts";
 import type { HealthTable } from "../../lib/parts/health-table.ts";
@@ -27,6 +29,7 @@ export class NodeReporter {
   #annotations: Readonly<Record<string, string>> = {};
   #engine: string | undefined;
   #images: NodeImages | undefined;
+  #devices: BoardState["devices"];
 
   constructor(options: NodeReporterOptions) {
     this.#options = options;
@@ -66,6 +69,12 @@ export class NodeReporter {
     this.update();
   }
 
+  setDevices(devices: NonNullable<BoardState["devices"]>): void {
+    if (sameJson(devices, this.#devices)) return;
+    this.#devices = devices;
+    this.update();
+  }
+
   /** Reports the Node although it has not changed, because another machine has overwritten it. */
   repeat(): void {
     const { firstLabels, report } = this.#options;
@@ -88,6 +97,7 @@ export class NodeReporter {
       engine: this.#engine ?? status?.nodeInfo.containerRuntimeVersion,
       health: rows,
       images: this.#images ?? status?.images,
+      devices: this.#devices ?? deviceAmounts(status?.capacity),
     };
     const next = boardNode(state, this.#conditions, clock.nowMs());
     if (sameJson(next, this.#reported)) return;

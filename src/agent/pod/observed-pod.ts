@@ -22,6 +22,8 @@ export const label = {
   boardRestarts: "bramble.io/board-restarts",
   limits: "bramble.io/limits",
   group: "bramble.io/group",
+  /** The files that it got for its Devices, as JSON. */
+  devices: "bramble.io/devices",
 } as const;
 
 export type ContainerRole = "sandbox" | "init" | "app" | "ephemeral";

@@ -2,9 +2,11 @@
  * Decides the next step for a pod by comparing its specification with the state in the engine. The same view always
  * gives the same step, whatever happened before, and a repeated step does no harm.
  */
+
 import type { Container, EphemeralContainer } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isSidecar } from "../../api/kinds/pod-state.ts";
+import type { DeviceStopReason, DeviceVerdicts } from "../devices/verdicts.ts";
 import { boardRestartsAfter } from "./board-restart.ts";
 import type { Eviction } from "./eviction.ts";
 import type { ContainerRole, ObservedPod, PodContainer } from "./observed-pod.ts";
@@ -45,6 +47,7 @@ export interface PodMemory {
   /** Another board may run a pod of this name by now: one that runs here goes on, but none is started. */
   readonly mayBeReplaced: boolean;
   readonly filesGone: boolean;
+  readonly devices?: DeviceVerdicts;
 }
 
 export type PodStep =
@@ -80,6 +83,7 @@ export type StopReason =
   | "unhealthy"
   | "imageChanged"
   | "resized"
+  | DeviceStopReason
   | "sandboxLost"
   | "boardStops"
   | "engineStops"
@@ -245,7 +249,10 @@ function planContainer(
 ): PodPlan {
   const { observed, memory, nowMs, bootId } = view;
   const newest = latest(observed, role, container.name);
+  const verdict = memory.devices?.get(container.name);
+  if (verdict?.type === "wait") return settled;
   if (newest?.state === "running") {
+    if (verdict?.type === "stop") return { ...verdict, containers: [newest] };
     const graceSeconds = pod.spec.terminationGracePeriodSeconds;
     if (memory.unhealthy.has(newest.id)) {
       const isStarting = memory.starting.has(newest.id);
@@ -269,8 +276,9 @@ function planContainer(
     // The back-off starts again with a new image.
     const isSame = newest.image === (container.image ?? "");
     if (isSame && !restarts(policyOf(pod, container, role), newest)) return settled;
-    if (isSame) untilMs = Math.max(untilMs, restartAtMs(newest, nowMs));
-    backoffLevel = isSame ? nextBackoffLevel(newest) : 0;
+    const backsOff = isSame && verdict?.type !== "startAtOnce";
+    if (backsOff) untilMs = Math.max(untilMs, restartAtMs(newest, nowMs));
+    backoffLevel = backsOff ? nextBackoffLevel(newest) : 0;
   } else if (newest !== undefined && role === "app" && !restarts(pod.spec.restartPolicy, newest)) {
     return settled;
   }

@@ -6,8 +6,10 @@ import { join, relative } from "node:path";
 import type { Container } from "../../api/kinds/container.ts";
 import { hostPortsOf } from "../../api/kinds/host-ports.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
+import { hostPathDeviceWarnings } from "../../api/rules/devices/host-path-devices.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
+import { withGrant } from "../devices/pod-devices.ts";
 import { ensurePauseImage } from "../pause-image/pause-image.ts";
 import { type Runtime, type RuntimeContainerSpec, RuntimeUnavailableError } from "../ports.ts";
 import { makeDirectories } from "../volumes/make-path.ts";
@@ -113,6 +115,9 @@ export async function startContainer(
   if (hasOwnHostname(pod))
     await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${podHostname(pod)}\n`);
   const mounts = await mountsOf(pod, step, variables, context);
+  const grant = await context.devices.grant(pod, container);
+  for (const message of hostPathDeviceWarnings(pod.spec, container))
+    events.record(pod, "Warning", "DeviceNotAccessible", message, container.name);
   const spec = containerSpec(pod, step, {
     variables,
     mounts,
@@ -126,7 +131,7 @@ export async function startContainer(
   });
   await reportIgnoredLimit(pod, container, context);
   // Before other pods' sandboxes, so that the first pods are Ready long before the last ones.
-  const id = await context.starts.run(() => createAndStart(spec, runtime), { isUrgent: true });
+  const id = await context.starts.run(() => createAndStart(withGrant(spec, grant), runtime), { isUrgent: true });
   events.record(pod, "Normal", "Created", `Created container ${container.name}`, container.name);
   await afterStart(pod, container, id, context, signal);
   events.record(pod, "Normal", "Started", `Started container ${container.name}`, container.name);

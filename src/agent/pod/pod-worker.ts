@@ -1,10 +1,13 @@
 /** Runs one pod step by step according to the slice, and reports its status. */
+
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import { assert } from "../../lib/assert.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Refusal } from "../admission/plan.ts";
 import type { AgentContext } from "../agent-context.ts";
+import { asksForDevices } from "../devices/pod-devices.ts";
+import { noVerdicts, withDeviceProblems } from "../devices/verdicts.ts";
 import { type ContainerChange, RuntimeUnavailableError } from "../ports.ts";
 import { PodProbes } from "../probes/pod-probes.ts";
 import { runProbeAction } from "../probes/probe-action.ts";
@@ -57,6 +60,7 @@ export class PodWorker {
   #isWaitingForName = false;
   #isWaitingForFleet = false;
   #resizeRefusal: Refusal | undefined;
+  #deviceVerdicts = noVerdicts;
   #filesReady = false;
   #filesGone = false;
   #attachedSandbox: string | undefined;
@@ -275,9 +279,11 @@ export class PodWorker {
 
   /** Compares once and takes one step. Returns false if nothing more can be done for now. */
   async #advance(): Promise<boolean> {
-    const { clock, addresses } = this.#context;
+    const { clock, addresses, devices } = this.#context;
     const observed = this.#withInterruptions(observePod(this.uid, await this.#containers.read()));
     addresses.note(observed);
+    const asking = this.isEnding ? undefined : this.pod;
+    this.#deviceVerdicts = asking && asksForDevices(asking) ? await devices.judge(asking, observed) : noVerdicts;
     const { pod } = this;
     if (pod !== undefined) this.#lastPod = pod;
     this.#probes.update(pod, observed);
@@ -313,7 +319,7 @@ export class PodWorker {
     if (undecided.size > 0) return;
     if (isWorthReporting(plan, observed)) {
       const { byContainer: terminationMessages } = this.#terminationMessages;
-      const { problems } = this.#retries;
+      const problems = withDeviceProblems(this.#retries.problems, this.#deviceVerdicts);
       const resize = {
         waiting: new Set(resizes.map(({ container }) => container.name)),
         refusal: this.#resizeRefusal,
@@ -348,6 +354,7 @@ export class PodWorker {
         retryAtMs: this.#retries.retryAtMs,
         nameTaken: this.#isWaitingForName,
         mayBeReplaced: this.#isWaitingForFleet,
+        devices: this.#deviceVerdicts,
       },
     };
   }

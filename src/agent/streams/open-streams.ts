@@ -13,7 +13,8 @@ import { serveStreams } from "./serve-streams.ts";
 import { StreamAcceptor } from "./stream-acceptor.ts";
 import type { StreamContext } from "./stream-context.ts";
 
-export interface StreamPorts extends Pick<StreamContext, "hardware" | "uplink" | "receiveImage" | "keptLogs"> {
+export interface StreamPorts
+  extends Pick<StreamContext, "hardware" | "devices" | "uplink" | "receiveImage" | "keptLogs"> {
   readonly carrier: HomeStreamCarrier;
   readonly dialler: PodDialler;
   readonly meter: BoardMeter;

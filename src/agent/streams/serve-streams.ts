@@ -35,6 +35,7 @@ async function serve(
       return answer(stream, JSON.stringify(await context.usage.measure()));
     case "metrics":
     case "uplink":
+    case "devices":
     case "hardware": {
       const read = context[request.type];
       if (read === undefined) throw new StreamRefusal("NotFound", `this board has no ${request.type}`);

@@ -15,6 +15,8 @@ export interface StreamContext {
   readonly metrics?: () => Promise<string>;
   /** The board's hardware, as JSON; undefined if it does not tell. */
   readonly hardware?: () => Promise<string>;
+  /** What is plugged into the board, as JSON; undefined if it does not tell. */
+  readonly devices?: () => Promise<string>;
   /** The board's use of its uplink, as JSON; undefined if it does not count. */
   readonly uplink?: () => Promise<string>;
   /** Serves `bramble image load`; undefined if the board takes no images. */

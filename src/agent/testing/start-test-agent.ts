@@ -1,4 +1,5 @@
 /** A board's context and its agent, with defaults for all that a test does not care about. */
+
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import { Latest } from "../../lib/feed.ts";
 import { silentLogger } from "../../lib/logger.ts";
@@ -6,6 +7,7 @@ import { seededRandom } from "../../lib/random.ts";
 import { type BoardContext, type BoardContextOptions, openBoardContext } from "../board-context.ts";
 import type { NameResolution } from "../pod/pod-files.ts";
 import { type Agent, type AgentOptions, startAgent } from "../start-agent.ts";
+import { SimulatedDevices } from "./simulated-devices.ts";
 
 type Needed = "node" | "facts" | "link" | "sliceStore" | "clock" | "dataDir" | "runtime" | "mounts";
 type AllOptions = BoardContextOptions & AgentOptions;
@@ -51,6 +53,7 @@ function defaults({ facts }: TestAgentOptions): Omit<AllOptions, Needed> {
     cloneRepository: undefined,
     archiver: undefined,
     fetchImage: undefined,
+    deviceFiles: async () => new SimulatedDevices(),
     streams: undefined,
     manifests: [],
     dataSpace: undefined,

@@ -5,6 +5,7 @@ import type { Container } from "../kinds/container.ts";
 import type { PodSpec } from "../kinds/pod-spec.ts";
 import { appArmorAnnotation } from "../kinds/security-context.ts";
 import type { Volume } from "../kinds/volume.ts";
+import { hostPathDeviceWarnings } from "../rules/devices/host-path-devices.ts";
 import { causesText } from "../validation/cause.ts";
 import { validateUnique } from "../validation/checks.ts";
 import { placementWarnings } from "./selector-warnings.ts";
@@ -49,7 +50,10 @@ export function podWarnings(
   }
   for (const field of ["initContainers", "containers"] as const)
     for (const [index, container] of (spec[field] ?? []).entries())
-      found.push(...containerWarnings(container, `${path}.${field}[${index}]`));
+      found.push(
+        ...containerWarnings(container, `${path}.${field}[${index}]`),
+        ...hostPathDeviceWarnings(spec, container).map((text) => `${path}.${field}[${index}]: ${text}`),
+      );
   for (const [index, volume] of (spec.volumes ?? []).entries())
     found.push(...volumeWarnings(volume, `${path}.volumes[${index}]`));
   if (spec.terminationGracePeriodSeconds < 0)

@@ -70,6 +70,7 @@ describe("columns", () => {
     LimitRange: "Name Created At",
     ResourceQuota: "Name Request Limit Age",
     AlertReceiver: "Name Type Address/wide Open Silenced until Age Delivery",
+    Device: "Name Nodes Shared Namespaces Age Match Message/wide",
     ImagePin: "Name Image Build Origin Architectures Age",
     LoadedImage: "Name Image Build Size Kept on Age Copies",
     TelemetryExport: "Name Address Age Delivery",

@@ -15,6 +15,7 @@ export const endedByBoard = "TerminationByKubelet";
 type DisruptionReason =
   | typeof boardRestarted
   | typeof endedByBoard
+  | "DeletionByDeviceController"
   | "DeletionByPodGC"
   | "DeletionByTaintManager"
   | "EvictionByEvictionAPI"

@@ -34,6 +34,7 @@ import { chargeQuotas } from "./resource-quota.ts";
 import { runtimeOfPod } from "./runtime-class.ts";
 import { firstServiceAccount, serviceAccountOfPod } from "./service-account.ts";
 import { allocateToService } from "./service-allocation.ts";
+import { warnOfDevices } from "./warn-of-devices.ts";
 import { warnOfEffects } from "./warn-of-effects.ts";
 import { warnOfIngresses } from "./warn-of-ingresses.ts";
 import { warnOfMissingNames } from "./warn-of-missing-names.ts";
@@ -43,6 +44,7 @@ const mutatingSteps: readonly MutatingStep[] = [
   classOfIngress,
   warnOfEffects,
   warnOfIngresses,
+  warnOfDevices,
   warnOfMissingNames,
   nameRequester,
   contentFinalizer,

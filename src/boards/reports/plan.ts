@@ -9,6 +9,7 @@ import { type Pod, podSchema } from "../../api/kinds/pod.ts";
 import { type PodStatus, podStatusSchema, resizeConditions } from "../../api/kinds/pod-status.ts";
 import { publicKeyAnnotation } from "../../api/mesh-annotations.ts";
 import { referencesOf } from "../../api/pod-references.ts";
+import { isDeviceResource } from "../../api/rules/devices/pod-devices.ts";
 import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
 import { boardLabel } from "../../api/volume-names.ts";
 import { sameJson } from "../../lib/same-json.ts";
@@ -75,9 +76,11 @@ export function planNodeReport(
 
 /**
  * Keeps resources that people advertise on the board, such as `example.com/camera`, and makes all of them allocatable.
+ * The board itself reports its Devices.
  */
 function withAdvertised(reported: Node["status"], known: Node["status"]["capacity"]): Node["status"] {
-  const advertised = Object.fromEntries(Object.entries(known ?? {}).filter(([name]) => name.includes("/")));
+  const isAdvertised = (name: string) => name.includes("/") && !isDeviceResource(name);
+  const advertised = Object.fromEntries(Object.entries(known ?? {}).filter(([name]) => isAdvertised(name)));
   if (Object.keys(advertised).length === 0) return reported;
   const { capacity, allocatable } = reported;
   return { ...reported, capacity: { ...capacity, ...advertised }, allocatable: { ...allocatable, ...advertised } };

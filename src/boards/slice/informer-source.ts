@@ -20,6 +20,7 @@ import type { Change, Informer } from "../../client/informer.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
 import { sameJson } from "../../lib/same-json.ts";
+import { deviceSource } from "../devices/device-source.ts";
 import { imageSource } from "../images/image-source.ts";
 import { Peers } from "./peers.ts";
 import { mapsOfAllBoards, type SliceSource } from "./plan.ts";
@@ -134,6 +135,7 @@ export function informerSource(
     },
     voters,
     imagesFor: imageSource(informers, touch),
+    devicesFor: deviceSource(informers, touchAll),
     namespace: (name) => namespaces.cache.get(name),
     policiesIn: (namespace) => policiesByNamespace.get(namespace),
   };

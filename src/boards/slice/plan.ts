@@ -44,6 +44,7 @@ export interface SliceSource {
   policiesIn(namespace: string): readonly NetworkPolicy[];
   /** LoadedImages and ImagePins, reduced. */
   imagesFor(board: string, pods: readonly Pod[]): readonly SliceObject[];
+  devicesFor?(board: string): readonly SliceObject[];
 }
 
 export const mapsOfAllBoards = [fleetNamesMap, imageSettingsMap];
@@ -68,6 +69,7 @@ export function planSlice(board: string, source: SliceSource): Slice {
     if (settings !== undefined) add(whole(settings));
   }
   for (const object of source.imagesFor(board, source.podsOn(board))) add(object);
+  for (const object of source.devicesFor?.(board) ?? []) add(object);
   for (const pod of source.podsOn(board)) {
     add(podForBoard(pod));
     const namespace = pod.metadata.namespace ?? "";

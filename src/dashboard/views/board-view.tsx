@@ -1,4 +1,5 @@
 /** One node: its history, hardware, pods and network links. */
+
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import type { HealthRow } from "../../lib/parts/fault.ts";
@@ -10,6 +11,7 @@ import { boardStatusOf, isCurrent, lastMessageAtMs } from "../state/board-status
 import type { BoardState } from "../state/fleet-state.ts";
 import { counted, formatAge, formatBytes } from "../state/format-values.ts";
 import { boards, moment, podsByName, session } from "../store.ts";
+import { BoardDevices } from "./board-devices.tsx";
 import { BoardDrain, isDraining } from "./board-drain.tsx";
 import { Hardware } from "./board-hardware.tsx";
 import { Peers } from "./mesh-view.tsx";
@@ -69,6 +71,7 @@ export function BoardView({ node }: { readonly node: string }) {
           <BoardFacts board={board} />
         </section>
       </div>
+      {status?.state === "online" && <BoardDevices node={node} />}
       {status?.state === "online" && <Hardware node={node} />}
       <section class="card" aria-labelledby="board-pods">
         <h2 id="board-pods">{counted(own.length, "pod")}</h2>

@@ -16,14 +16,14 @@ export function DevicesView() {
     devices.length === 0 ? (
       <Nothing>No browser stays signed in. Tick “Remember this device” when you sign in.</Nothing>
     ) : (
-      <ul class="card events" aria-label="Remembered devices">
+      <ul class="card events" aria-label="Remembered browsers">
         {devices.map((device) => (
           <Device key={device.name} device={device} onRevoked={() => (changes.value += 1)} />
         ))}
       </ul>
     );
   return (
-    <Page title="Devices">
+    <Page title="Signed-in browsers">
       <p class="quiet">Signed in as {session.value?.user}</p>
       <Answered answer={answer}>{list}</Answered>
     </Page>

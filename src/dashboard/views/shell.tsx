@@ -38,7 +38,7 @@ export function Shell({ session }: { readonly session: Session }) {
         <a class="button icon-button" href={hrefOf({ view: "devices" })} title={`Signed in as ${session.user}`}>
           <Icon name="person" />
           <span class="user">{shortUser(session.user)}</span>
-          <span class="unseen">Devices</span>
+          <span class="unseen">Signed-in browsers</span>
         </a>
         <ThemeButton />
         <button type="button" class="button icon-button" onClick={() => signOut()}>

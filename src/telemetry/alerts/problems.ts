@@ -26,6 +26,7 @@ export const endMs = 10_000;
 
 const subjects: ReadonlyMap<string | undefined, AlertSubject> = new Map([
   ["node", "boards"],
+  ["device", "boards"],
   ["claim", "storage"],
   ["volume", "storage"],
   ["receiver", "monitoring"],

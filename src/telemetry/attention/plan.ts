@@ -1,4 +1,5 @@
 /** Computes all current problems that need a person's attention, anew after each change. */
+import type { Device } from "../../api/kinds/bramble/device.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
@@ -11,6 +12,7 @@ import { containerFailure } from "../verdicts/container-failure.ts";
 import { boardTroubles, type HeardMetrics } from "./board-troubles.ts";
 import { emptyServices } from "./empty-services.ts";
 import { fullClaim, type MeasuredClaim } from "./full-claims.ts";
+import { missingDevice } from "./missing-devices.ts";
 import { type Outlet, outletTrouble } from "./outlet-troubles.ts";
 import type { Trouble } from "./trouble.ts";
 import { unclaimedVolume } from "./unclaimed-volumes.ts";
@@ -27,6 +29,7 @@ export interface TroubleView {
   readonly services: readonly Service[];
   readonly volumes: readonly PersistentVolume[];
   readonly claims: readonly MeasuredClaim[];
+  readonly devices?: readonly Device[];
   readonly outlets: readonly Outlet[];
   readonly nowMs: number;
 }
@@ -126,6 +129,7 @@ function findInOtherObjects(view: TroubleView, found: Findings): void {
     const id = `claim.${claim.namespace}.${claim.name}`;
     note(found, id, fullClaim(claim, found.before.has(id)));
   }
+  for (const device of view.devices ?? []) note(found, `device.${device.metadata.name}`, missingDevice(device));
   for (const outlet of view.outlets) {
     const [id, trouble] = outletTrouble(outlet);
     note(found, id, trouble);

@@ -19,6 +19,8 @@ export const usbFileTypes = ["serial", "video", "sound", "gpio", "i2c", "spi", "
 
 /** False while no board offers the device; its message says why. */
 export const pluggedCondition = "Plugged";
+/** Its reason if no board has the device. */
+export const missingReason = "NotFound";
 
 const usbSchema = define(
   `${prefix}.UsbMatch`,

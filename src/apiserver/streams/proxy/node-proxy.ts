@@ -2,11 +2,13 @@
  * Answers requests to a node's proxy path. Boards open no port, so there is no agent to forward to: the answer comes
  * from the fleet's own data, or names a command that has it.
  */
+
 import { ApiError } from "../../../api/api-error.ts";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { metricsContentType } from "../../../lib/render-metrics.ts";
+import { boardDevicesSchema } from "../../../protocol/board-devices.ts";
 import { boardHardwareSchema } from "../../../protocol/board-hardware.ts";
 import type { BoardStreams } from "../../../protocol/board-stream.ts";
 import { uplinkUseSchema } from "../../../protocol/telemetry/node-telemetry.ts";
@@ -19,6 +21,7 @@ import { parseProxyName } from "./proxy-name.ts";
 const agentPort = "10250";
 /** A small board starts a process for it, and that starts a dozen more. */
 const hardwareMsMax = 30_000;
+const devicesMsMax = 15_000;
 
 /** Throws `ApiError`: 404 without the node, 501 for paths that are not served. */
 export async function replyOfNode(
@@ -47,6 +50,10 @@ export async function replyOfNode(
       const answer = await readAnswer(boards, name, { type: "hardware" }, { signal, answerMsMax: hardwareMsMax });
       return apiReply(200, boardHardwareSchema.parse(JSON.parse(answer.toString())));
     }
+    case "/devices": {
+      const answer = await readAnswer(boards, name, { type: "devices" }, { signal, answerMsMax: devicesMsMax });
+      return apiReply(200, boardDevicesSchema.parse(JSON.parse(answer.toString())));
+    }
     case "/uplink": {
       const answer = await readAnswer(boards, name, { type: "uplink" }, { signal });
       return apiReply(200, uplinkUseSchema.parse(JSON.parse(answer.toString())));
@@ -60,6 +67,6 @@ function notServed(node: string, path: string): ApiError {
   return refusal(
     501,
     "NotImplemented",
-    `boards serve no HTTP: of node "${node}" there are /hardware, /healthz, /metrics, /pods and /uplink, not ${path}. Use kubectl logs, exec and top, or proxy to a pod of it`,
+    `boards serve no HTTP: of node "${node}" there are /devices, /hardware, /healthz, /metrics, /pods and /uplink, not ${path}. Use kubectl logs, exec and top, or proxy to a pod of it`,
   );
 }

@@ -38,6 +38,8 @@ import { meshGauge } from "../read-slice.ts";
 /** A pod waits no longer for names: it may need none. */
 const namesMsMax = 5_000;
 
+const deviceFiles = async () => (await import("../../../platform/host/devices/device-files.ts")).boardDeviceFiles();
+
 export async function startPods(context: BoardPartContext): Promise<RunningPart> {
   const { board, found, health, isConnected, clock, log } = context;
   const dataDir = board.directory.path;
@@ -65,7 +67,9 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
       network: networkAfterNames(context),
       ...{ fetchImage: images.fetch, dropCachedBlobs: images.dropCache },
       downloadTelemetry: downloadTelemetry(board, carrier),
+      deviceFiles,
       streams: {
+        devices: async () => JSON.stringify({ devices: await (await deviceFiles()).scan() }),
         ...{ carrier, dialler: podDialler(clock), meter: boardMeter, metrics, hardware, keptLogs },
         ...{ receiveImage: images.receive, uplink: async () => JSON.stringify(await uplink.current()) },
       },

@@ -1,0 +1,90 @@
+/**
+ * Decides what a change of a device means for the container that has it. Pure.
+ *
+ * The engine gives a container device numbers, and cannot change them later. So a device that returns under another
+ * number needs a new container, and a container must not keep a number that has gone to another device.
+ */
+import type { GivenFile } from "./match.ts";
+
+/** A container outlives its device by so long, in case the device only resets itself. */
+export const absenceMsMax = 15_000;
+/** A device that is back within this time may have reset itself. Its board goes on offering it meanwhile. */
+export const resetMsMax = 8_000;
+/** A device that leaves so soon after a container's start may have been reset by that container. */
+const startingMs = 60_000;
+/** So many resets in a row get a new container at once. */
+export const resetsMax = 3;
+
+/** The last time that a device left or changed. */
+export interface Departure {
+  /** Wall time. */
+  readonly atMs: number;
+  /** How long it was away, or has been so far. */
+  readonly absentMs: number;
+}
+
+export interface DeviceUse {
+  /** What the container got at its start. */
+  readonly given: readonly GivenFile[];
+  /** What a new container would get; nothing while the board does not offer the device. */
+  readonly current: readonly GivenFile[];
+  /** Undefined if this process has seen none. */
+  readonly departure: Departure | undefined;
+  readonly startedAtMs: number;
+  /** How many containers in a row before this one were replaced after a reset. */
+  readonly resets: number;
+}
+
+export interface RunningUse extends DeviceUse {
+  /** The given files are still there, although the board no longer offers the device, as when its twin was plugged in. */
+  readonly isIntact: boolean;
+  /** A given number now belongs to another device. */
+  readonly isNumberTaken: boolean;
+  /** Whether the container is started again after any end. */
+  readonly isRestarted: boolean;
+}
+
+/** `giveUp`: the container runs on without its device, because another one would only cause another reset. */
+export type RunningDecision = "keep" | "giveUp" | "replaced" | "unplugged" | "replugged";
+
+export function planRunning(use: RunningUse): RunningDecision {
+  const { given, current, departure } = use;
+  if (use.isIntact) return "keep";
+  if (use.isNumberTaken) return "replaced";
+  if (current.length === 0) return (departure?.absentMs ?? 0) >= absenceMsMax ? "unplugged" : "keep";
+  if (!isReplugged(use)) return "keep";
+  const canOpen = current.every(({ target, number }) =>
+    given.some((old) => old.target === target && old.number === number),
+  );
+  // A program that has not reset the device itself may never open it again.
+  if (canOpen) return use.isRestarted && departure !== undefined && !leftAtStart(use) ? "replugged" : "keep";
+  const resets = departure === undefined ? use.resets + 1 : resetsAfter(use);
+  return resets > resetsMax ? "giveUp" : "replugged";
+}
+
+export interface Successor {
+  /** The last container has probably ended because its device left, so there is no back-off. */
+  readonly isAtOnce: boolean;
+  readonly resets: number;
+}
+
+/** For a container that has ended, and whose devices are all there. */
+export function planSuccessor(uses: readonly DeviceUse[]): Successor {
+  const replugged = uses.filter(isReplugged);
+  const resets = Math.max(0, ...replugged.map(resetsAfter));
+  return { isAtOnce: replugged.length > 0 && resets <= resetsMax, resets };
+}
+
+function isReplugged({ given, current }: DeviceUse): boolean {
+  const isSame = (one: GivenFile, other: GivenFile) =>
+    one.target === other.target && one.number === other.number && one.instance === other.instance;
+  return !current.every((file) => given.some((old) => isSame(old, file)));
+}
+
+function leftAtStart({ departure, startedAtMs }: DeviceUse): boolean {
+  return departure !== undefined && departure.atMs - startedAtMs < startingMs;
+}
+
+function resetsAfter(use: DeviceUse): number {
+  return leftAtStart(use) && (use.departure?.absentMs ?? 0) < resetMsMax ? use.resets + 1 : 0;
+}
