@@ -39,6 +39,7 @@ export function followObjects(topics: FleetTopics, touch: (touched: Iterable<Tel
   for (const resource of workloadResources)
     follow<ApiObject>(informers[resource], ({ metadata }) => [{ about: "workload", resource, ...place(metadata) }]);
   // They concern only `attention`, which every touch renews.
+  follow(informers.devices, () => []);
   follow(informers.receivers, () => []);
   follow(informers.exports, () => []);
 }

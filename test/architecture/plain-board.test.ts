@@ -10,6 +10,8 @@ const latePackages =
   /^node_modules\/(@marcbachmann\/cel-js|@peculiar\/x509|aedes|jose|re2js|reflect-metadata|tar-stream|yaml)\//;
 /** Loaded when the board has an image to fetch or to serve. */
 const imageWork = /^src\/(images\/(?!ports)|platform\/images\/)/;
+/** Loaded when the board has a Device, or is asked for its devices. */
+const deviceWork = /^src\/(agent\/devices\/(?!pod-devices|verdicts)|platform\/host\/devices\/)/;
 /** `bramble run` needs one of the commands. */
 const otherCommands = /^src\/cli\/(objects\/.*-commands?|program|configuration)\.ts$/;
 /** What `scripts/lean-packages.ts` leaves out. */
@@ -25,7 +27,7 @@ it("a plain board loads no voter's code", async () => {
   expect(files).toContain("src/agent/start-agent.ts");
   expect(
     files.filter((file) =>
-      [voterFiles, latePackages, imageWork, otherCommands, unusedCode].some((kind) => kind.test(file)),
+      [voterFiles, latePackages, imageWork, deviceWork, otherCommands, unusedCode].some((kind) => kind.test(file)),
     ),
   ).toEqual([]);
   const bytes = loaded.reduce((sum, { text }) => sum + text.length, 0);
