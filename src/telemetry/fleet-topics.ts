@@ -2,6 +2,7 @@
 
 import { alertReceiverResource } from "../api/kinds/bramble/alert-receiver.ts";
 import { deviceResource } from "../api/kinds/bramble/device.ts";
+import { manifestSourceResource } from "../api/kinds/bramble/manifest-source.ts";
 import { telemetryExportResource } from "../api/kinds/bramble/telemetry-export.ts";
 import { nodeResource } from "../api/kinds/node.ts";
 import { persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
@@ -61,6 +62,7 @@ export class FleetTopics {
       volumes: informers.for(persistentVolumeResource),
       storageClasses: informers.for(storageClassResource),
       devices: informers.for(deviceResource),
+      sources: informers.for(manifestSourceResource),
       receivers: informers.for(alertReceiverResource),
       exports: informers.for(telemetryExportResource),
     };
@@ -97,6 +99,7 @@ export class FleetTopics {
         return use === undefined ? [] : [{ ...this.#claim(claim), ...place(claim.metadata), ...use }];
       }),
       devices: Array.from(this.informers.devices.cache.values()),
+      sources: Array.from(this.informers.sources.cache.values()),
       outlets: [...receivers.cache.values(), ...exports.cache.values()],
     };
   }

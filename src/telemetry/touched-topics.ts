@@ -1,5 +1,6 @@
 /** Which topics a change of an object concerns. */
 import type { ApiObject } from "../api/meta/object-meta.ts";
+import { controllerOf } from "../api/meta/owner.ts";
 import { podOwner } from "../api/rules/pod-owner.ts";
 import type { Change, Informer } from "../client/informer.ts";
 import type { TelemetryTopic } from "../protocol/telemetry/topics.ts";
@@ -34,12 +35,17 @@ export function followObjects(topics: FleetTopics, touch: (touched: Iterable<Tel
       ? []
       : [{ about: "workload", resource, ...place({ ...metadata, name: target.name }) }];
   });
+  follow(informers.rolloutStates, (state) => {
+    const { kind = "", name = "" } = controllerOf(state) ?? {};
+    return [{ about: "workload", resource: `${kind.toLowerCase()}s`, ...place({ ...state.metadata, name }) }];
+  });
   follow(informers.services, workloadsBeside);
   follow(informers.ingresses, workloadsBeside);
   for (const resource of workloadResources)
     follow<ApiObject>(informers[resource], ({ metadata }) => [{ about: "workload", resource, ...place(metadata) }]);
   // They concern only `attention`, which every touch renews.
   follow(informers.devices, () => []);
+  follow(informers.sources, () => []);
   follow(informers.receivers, () => []);
   follow(informers.exports, () => []);
 }

@@ -41,10 +41,13 @@ export const minimalObjects: Readonly<Record<string, object>> = {
   "bramble.io/v1/AlertReceiver": { metadata: fleet, spec: { type: "ntfy", url: "https://ntfy.example/home" } },
   "bramble.io/v1/Device": { metadata: fleet, spec: { path: "/dev/ttyUSB0" } },
   "bramble.io/v1/ImagePin": { metadata, spec: { ...imageBuild, origin: "pulled" } },
+  "bramble.io/v1/ManifestSource": { metadata, spec: { folder: "/srv/fleet", serviceAccountName: "deployer" } },
   "bramble.io/v1/LoadedImage": {
     metadata: { name: loadedImageName(imageBuild.image) },
     spec: { ...imageBuild, receivedBy: "b1" },
   },
+  "bramble.io/v1/RolloutPolicy": { metadata: fleet, spec: { stages: [{ name: "all" }] } },
+  "bramble.io/v1/RolloutState": { metadata, status: { version: "5d8f", phase: "Complete" } },
   "bramble.io/v1/TelemetryExport": { metadata: fleet, spec: { url: "mqtt://192.168.1.5" } },
   "networking.k8s.io/v1/IPAddress": {
     metadata: { name: "10.43.0.7" },

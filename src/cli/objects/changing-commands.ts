@@ -2,6 +2,8 @@
 import { type Command, Option } from "commander";
 import { applyObjects } from "./apply-command.ts";
 import { deleteObjects } from "./delete-command.ts";
+import { diffFailed, diffObjects, withDiffStatus } from "./diff-command.ts";
+import { ExitCode } from "./exit-code.ts";
 import { readManifests } from "./manifests.ts";
 import { type Mark, markObjects } from "./mark-commands.ts";
 import {
@@ -14,19 +16,24 @@ import {
   selectorOption,
 } from "./object-options.ts";
 import { naturalValue, optionalDuration } from "./object-values.ts";
-import { restartRollout, rolloutHistory, rolloutStatus, setPaused, undoRollout } from "./rollout-commands.ts";
+import { approveStage, restartRollout, rolloutHistory, setPaused, undoRollout } from "./rollout-commands.ts";
+import { rolloutStatus } from "./rollout-status.ts";
 
 export function addChangingCommands(program: Command, open: Open): void {
-  namespacedCommand(program.command("apply").description("create or update objects from manifests"))
-    .requiredOption("-f, --filename <files...>", "manifests: files, directories, or - for standard input")
-    .option("-R, --recursive", "include subdirectories", false)
+  manifestsCommand(program.command("apply").description("create or update objects from manifests"))
     .addOption(dryRunOption())
-    .option("--server-side", "always on; accepted as in kubectl", true)
-    .option("--force-conflicts", "take over fields that other managers have set", false)
-    .option("--field-manager <name>", "name of the manager that sets the fields", "bramble")
     .addOption(outputOption())
     .action(async (flags: Flags & ManifestFlags & Parameters<typeof applyObjects>[2]) =>
       applyObjects(await open(flags), readManifests(flags.filename ?? [], flags.recursive), serverDryRun(flags)),
+    );
+  manifestsCommand(program.command("diff").description("show what apply would change; exit with 1 if anything would"))
+    .exitOverride((error) => {
+      throw error.exitCode === 0 ? error : new ExitCode(diffFailed, "");
+    })
+    .action((flags: Flags & ManifestFlags & Parameters<typeof diffObjects>[2]) =>
+      withDiffStatus(async () =>
+        diffObjects(await open(flags), readManifests(flags.filename ?? [], flags.recursive), flags),
+      ),
     );
   namespacedCommand(program.command("delete").description("delete objects, and wait until they are gone"), true)
     .argument("[objects...]", "a kind and names, or KIND/NAME")
@@ -68,6 +75,19 @@ export function addChangingCommands(program: Command, open: Open): void {
   }
 }
 
+/** `diff` takes the options of `apply`, so that one command line serves both. */
+function manifestsCommand(command: Command): Command {
+  return namespacedCommand(command)
+    .requiredOption("-f, --filename <files...>", "manifests: files, directories, or - for standard input")
+    .option("-R, --recursive", "include subdirectories", false)
+    .option("--server-side", "always on; accepted as in kubectl", true)
+    .option("--force-conflicts", "take over fields that other managers have set", false)
+    .option("--field-manager <name>", "name of the manager that sets the fields", "bramble")
+    .addOption(selectorOption())
+    .option("--prune", "delete objects that were applied earlier and have left the manifests; needs -l or --all", false)
+    .option("--all", "with --prune: whatever their labels, in the namespaces of the manifests", false);
+}
+
 interface ManifestFlags {
   readonly filename?: readonly string[];
   readonly recursive: boolean;
@@ -79,8 +99,12 @@ function serverDryRun<T extends { readonly dryRun: unknown }>(flags: T): T & { r
 }
 
 export function addRolloutCommands(program: Command, open: Open): void {
-  const rollout = program.command("rollout").description("follow, restart or undo a workload's rollout");
-  namespacedCommand(rollout.command("status").description("wait until a rollout is complete on every reachable board"))
+  const rollout = program.command("rollout").description("follow, steer or undo a workload's rollout");
+  namespacedCommand(
+    rollout
+      .command("status")
+      .description("follow a rollout board by board, until it is complete on every reachable one"),
+  )
     .argument("<object...>", "as in daemonset/web")
     .addOption(
       new Option("-w, --watch <bool>", "wait until the rollout is complete")
@@ -111,9 +135,12 @@ export function addRolloutCommands(program: Command, open: Open): void {
     .action(async (words: string[], flags: Flags & { readonly toRevision: number }) =>
       undoRollout(await open(flags), words, flags.toRevision),
     );
+  namespacedCommand(rollout.command("approve").description("let the stage begin that waits for a person"))
+    .argument("<object...>", "as in daemonset/web")
+    .action(async (words: string[], flags: Flags) => approveStage(await open(flags), words));
   for (const [word, description] of [
-    ["pause", "keep a Deployment's pods as they are while its template changes"],
-    ["resume", "let a paused Deployment roll out its changes"],
+    ["pause", "keep a workload's pods as they are while its template changes"],
+    ["resume", "let a paused workload roll out its changes"],
   ] as const) {
     namespacedCommand(rollout.command(word).description(description))
       .argument("<object...>", "as in deployment/web")

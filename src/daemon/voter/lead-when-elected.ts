@@ -1,5 +1,6 @@
 /** The work of the leader: initial objects, controllers and the scheduler. Its term fences every write. */
 
+import { hash } from "node:crypto";
 import { keptPortsOf } from "../../api/services/kept-ports.ts";
 import { serviceRangeOf } from "../../api/services/service-range.ts";
 import type { ApiServer } from "../../apiserver/api-server.ts";
@@ -12,6 +13,7 @@ import { ApiClient } from "../../client/api-client.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
 import { certificateSignerController } from "../../controllers/certificate-signer/reconcile.ts";
 import type { ApiServersSource } from "../../controllers/kubernetes-service/reconcile.ts";
+import { manifestSourceController } from "../../controllers/manifest-source/reconcile.ts";
 import { makeControllers, runControllers } from "../../controllers/start-controllers.ts";
 import { backoffMs } from "../../lib/backoff.ts";
 import { delay } from "../../lib/clock.ts";
@@ -21,17 +23,21 @@ import type { MetricRegistry } from "../../lib/metrics.ts";
 import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
 import { acmeAuthority } from "../../platform/ingress/acme-authority.ts";
 import { certificateFault } from "../../platform/ingress/certificates.ts";
+import type { BoardStreams } from "../../protocol/board-stream.ts";
 import type { ReplicatedStore } from "../../replication/ports.ts";
 import { schedulerController } from "../../scheduler/scheduler.ts";
 import type { Board } from "../board/board.ts";
 import { clientSigner, handOverFleetKey, recordOwnKey } from "./fleet-key.ts";
+import { lastLines } from "./last-lines.ts";
 import { lookUpImage } from "./look-up-image.ts";
+import { manifestSourcePorts } from "./manifest-source-ports.ts";
 
 export interface LeaderOptions {
   readonly board: Board;
   readonly store: ReplicatedStore;
   readonly keyring: Keyring;
   readonly apiServer: ApiServer;
+  readonly boardStreams: BoardStreams;
   readonly presence: FleetPresence;
   readonly metrics: MetricRegistry;
   readonly fail: (error: unknown) => void;
@@ -91,11 +97,14 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
       serviceRange: serviceRangeOf(board.identity.serviceCidr),
       caPem: board.credentials.current.caPem,
       apiServers: apiServersOf(options, signal),
+      lastLines: (pod, container, ended) => lastLines(options.boardStreams, pod, container, ended),
       timeMs: () => board.time.scheduleMs,
+      sha256: (text) => hash("sha256", text),
       certificateFault: ({ data = {} }, hosts) => certificateFault(data, hosts, context.clock.nowMs()),
       certificateAuthority: acmeAuthority({ ...environment, directory: "/run/bramble/acme" }),
     }),
     certificateSignerController(context, clientSigner(options.store, board.credentials.current.caPem, context.clock)),
+    manifestSourceController(context, manifestSourcePorts(board, apiServer, term)),
     schedulerController(context, lookUpImage),
   ];
   await runControllers(context, controllers, signal);

@@ -14,6 +14,7 @@ import { boards, moment, podsByName, session } from "../store.ts";
 import { BoardDevices } from "./board-devices.tsx";
 import { BoardDrain, isDraining } from "./board-drain.tsx";
 import { Hardware } from "./board-hardware.tsx";
+import { BoardVariants } from "./board-variants.tsx";
 import { Peers } from "./mesh-view.tsx";
 import { PodTable } from "./pods-view.tsx";
 
@@ -77,6 +78,7 @@ export function BoardView({ node }: { readonly node: string }) {
         <h2 id="board-pods">{counted(own.length, "pod")}</h2>
         <PodTable pods={own} label={`Pods on ${node}`} />
       </section>
+      <BoardVariants board={{ name: node, labels: status?.labels }} />
       {board.mesh !== undefined && (
         <section class="card" aria-labelledby="board-mesh">
           <h2 id="board-mesh">Network links</h2>

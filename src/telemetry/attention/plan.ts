@@ -1,5 +1,6 @@
 /** Computes all current problems that need a person's attention, anew after each change. */
 import type { Device } from "../../api/kinds/bramble/device.ts";
+import type { ManifestSource } from "../../api/kinds/bramble/manifest-source.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
@@ -14,6 +15,8 @@ import { emptyServices } from "./empty-services.ts";
 import { fullClaim, type MeasuredClaim } from "./full-claims.ts";
 import { missingDevice } from "./missing-devices.ts";
 import { type Outlet, outletTrouble } from "./outlet-troubles.ts";
+import { sourceTrouble } from "./source-troubles.ts";
+import { stagingTrouble } from "./staging-trouble.ts";
 import type { Trouble } from "./trouble.ts";
 import { unclaimedVolume } from "./unclaimed-volumes.ts";
 import { waitingPods } from "./waiting-pods.ts";
@@ -30,6 +33,7 @@ export interface TroubleView {
   readonly volumes: readonly PersistentVolume[];
   readonly claims: readonly MeasuredClaim[];
   readonly devices?: readonly Device[];
+  readonly sources: readonly ManifestSource[];
   readonly outlets: readonly Outlet[];
   readonly nowMs: number;
 }
@@ -62,7 +66,10 @@ export function planAttention(view: TroubleView, before: ReadonlyMap<string, Att
     const own = workload && applications.get(placeOf(namespace, workload));
     return own?.rollout.owner === undefined ? own : applications.get(placeOf(namespace, own.rollout.owner));
   };
-  const explained = new Set(Array.from(found.troubles.values(), applicationOf));
+  // A version that was undone days ago does not explain why its application fails now.
+  const explained = new Set(
+    Array.from(found.troubles, ([id, trouble]) => (id.startsWith("version.") ? undefined : applicationOf(trouble))),
+  );
   const failing = view.applications.filter((each) => isOwnApplication(each) && isFailingVerdict(each.verdict));
   for (const each of failing.filter((each) => !explained.has(each) && each.offline.length === 0))
     found.troubles.set(`application.${placeOf(each.namespace, each)}`, verdictTrouble(each));
@@ -114,6 +121,7 @@ function findInWorkloads(view: TroubleView, found: Findings): void {
   for (const application of view.applications) {
     const { namespace, name, untilMs } = application;
     note(found, `rollout.${placeOf(namespace, application)}`, rolloutTrouble(application, isOfflineIn(view)));
+    note(found, `version.${placeOf(namespace, application)}`, stagingTrouble(application));
     note(found, `schedule.${namespace}.${name}`, scheduleTrouble(application));
     recheck(found, untilMs && untilMs - view.nowMs);
   }
@@ -130,6 +138,8 @@ function findInOtherObjects(view: TroubleView, found: Findings): void {
     note(found, id, fullClaim(claim, found.before.has(id)));
   }
   for (const device of view.devices ?? []) note(found, `device.${device.metadata.name}`, missingDevice(device));
+  for (const source of view.sources)
+    note(found, `source.${source.metadata.namespace}.${source.metadata.name}`, sourceTrouble(source));
   for (const outlet of view.outlets) {
     const [id, trouble] = outletTrouble(outlet);
     note(found, id, trouble);
