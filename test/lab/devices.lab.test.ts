@@ -122,7 +122,5 @@ it("shows a board's devices in the dashboard", async () => {
   await page.getByRole("link", { name: "b1", exact: true }).first().click();
   // The machine that runs the lab may have none.
   await page.getByRole("table", { name: "Devices of b1" }).or(page.getByText("This node has no USB")).waitFor();
-  await page.screenshot({ path: "/tmp/devices-board.png", fullPage: true }); // TEMP
-  console.log(await shell("b1", "bramble devices; bramble get devices; bramble events")); // TEMP
   expect(complaints).toEqual([]);
 });

@@ -98,7 +98,8 @@ export class DeviceWork {
   async judge(pod: Pod, observed: ObservedPod): Promise<ReadonlyMap<string, DeviceVerdict>> {
     await this.#adopt();
     const verdicts = new Map<string, DeviceVerdict>();
-    if (isOver(pod, observed)) {
+    // Without a sandbox the pod may be waiting for the end of one that needs the device until then.
+    if (isOver(pod, observed) || observed.sandboxes.length === 0) {
       if (observed.containers.every(({ state }) => state !== "running")) this.forget(observed.uid);
       return verdicts;
     }

@@ -82,7 +82,8 @@ async function describe(directory: string): Promise<{ readonly description: stri
   if (bus < 0 || device < bus) {
     const driver = await readlink(join(directory, "device/driver")).catch(() => "");
     const name = (await attribute(directory, "name")) ?? (await attribute(dirname(directory), "id"));
-    return { description: name ?? basename(driver) };
+    // Newer kernels put a driver of this name between each serial port and its own.
+    return { description: name ?? basename(driver).replace(/^port$/, "") };
   }
   const own = parts.slice(0, device + 1).join("/");
   const [vendor = "", product = "", serial, maker, model] = await Promise.all(
@@ -92,7 +93,7 @@ async function describe(directory: string): Promise<{ readonly description: stri
   // Not the bus's number, which depends on the order in which drivers load.
   const port = `${parts[bus - 1]}/${parts[device]?.replace(/^\d+-/, "")}`;
   return {
-    description: [maker, model].filter(Boolean).join(" "),
+    description: maker !== undefined && model?.startsWith(maker) ? model : [maker, model].filter(Boolean).join(" "),
     usb: {
       ...{ vendor, product, port },
       ...(serial !== undefined && { serial }),
