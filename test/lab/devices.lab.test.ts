@@ -16,7 +16,7 @@ import { removeLab } from "./remove-lab.ts";
 const name = "test-devices";
 const folder = `/dev/${name}`;
 const stick = `${folder}/stick`;
-const patience = { timeout: 60_000, interval: 500 };
+const timeout = { timeout: 60_000, interval: 500 };
 const mayOpen = "No such device or address";
 
 let lab: Lab;
@@ -54,10 +54,10 @@ it("says why a pod waits, until its device has a name", async () => {
   });
   expect(warnings).toMatch(/there is no Device zigbee.*\n.*set spec.strategy.type to Recreate/);
   const described = () => lab.kubectl(["describe", "pods"]);
-  await expect.poll(described, patience).toContain("there is no Device zigbee");
+  await expect.poll(described, timeout).toContain("there is no Device zigbee");
   await shell("b1", `bramble devices name zigbee ${stick} --anywhere`);
-  await expect.poll(described, patience).toContain("No board offers the Device zigbee");
-  await expect.poll(() => shell("b1", "bramble status || true"), patience).toContain("The device zigbee is missing");
+  await expect.poll(described, timeout).toContain("No board offers the Device zigbee");
+  await expect.poll(() => shell("b1", "bramble status || true"), timeout).toContain("The device zigbee is missing");
   expect(await shell("b1", "bramble devices")).toMatch(/missing +zigbee +no board has/);
 });
 
@@ -65,7 +65,7 @@ it("runs it beside the device, which any user may open", async () => {
   await plug("b1", 0);
   await podsOn(lab, "zigbee", ["b1"]);
   expect(await inPod("cat /dev/ttyACM0")).toContain(mayOpen);
-  await expect.poll(() => shell("b1", "bramble status || true"), patience).not.toContain("is missing");
+  await expect.poll(() => shell("b1", "bramble status || true"), timeout).not.toContain("is missing");
 });
 
 it("keeps it from a pod of another namespace that names the board", async () => {
@@ -83,7 +83,7 @@ it("keeps it from a pod of another namespace that names the board", async () => 
     .poll(
       () =>
         lab.kubectl(["get", "pod", "-n", "guests", "guest", "-o", "yaml"]).then((text) => text.replace(/\s+/g, " ")),
-      patience,
+      timeout,
     )
     .toContain(refusal);
   await lab.kubectl(["delete", "pod", "-n", "guests", "guest"]);
@@ -109,7 +109,7 @@ it("gives it back under another number on a board without a link", async () => {
     const id = await lab.docker("b2", "ps", "--quiet", "--filter", "label=bramble.io/devices");
     return lab.docker("b2", "exec", id.trim(), "ls", "-l", "/dev/ttyACM0");
   };
-  await expect.poll(listed, patience).toMatch(/^crw-rw-rw- .* 60, +2 /);
+  await expect.poll(listed, timeout).toMatch(/^crw-rw-rw- .* 60, +2 /);
   await lab.plug("b2");
 });
 

@@ -18,8 +18,8 @@ const system = chosenFleets(process.env["BRAMBLE_SYSTEMS"])
 const lan = "bramble-systems-devices";
 const logs = join(cacheDirectory, "logs");
 const replugMsMax = 5_000;
-/** An emulated engine needs longer than that for any container's start. */
-const emulatedReplugMsMax = 30_000;
+/** An emulator on a busy machine may need longer than that for any container's start. */
+const emulatedReplugMsMax = 20_000;
 
 /** Answers each line of the stick, and ends with it. */
 const reader = `apiVersion: v1

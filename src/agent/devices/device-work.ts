@@ -185,6 +185,8 @@ export class DeviceWork {
     const problem = this.#startProblem(pod, container);
     const { resets, warnings } = this.#stateOf(pod.metadata.uid ?? "");
     if (problem !== undefined) {
+      // The board looks more often while a pod waits.
+      if (!warnings.has(container.name)) this.#loop.wake();
       this.#warn(pod, container, problem);
       return { type: "wait", problem };
     }

@@ -1,4 +1,5 @@
 /** Decides where a Device is, and which pods should follow it to another board. Pure. */
+
 import { type Device, matchText, missingReason, pluggedCondition } from "../../api/kinds/bramble/device.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
@@ -8,6 +9,7 @@ import { claimsOfPod } from "../../api/pod-claims.ts";
 import { healthOf } from "../../api/rules/board-health.ts";
 import { unusableReason, unusableText } from "../../api/rules/devices/device-access.ts";
 import { deviceResourceName } from "../../api/rules/devices/device-names.ts";
+import { devicesOfPod } from "../../api/rules/devices/pod-devices.ts";
 import { hasHostPortConflict } from "../../api/rules/scheduling/host-port-conflict.ts";
 import { matchesNodeSelectorAndAffinity } from "../../api/rules/scheduling/node-affinity.ts";
 import { otherAllocatable } from "../../api/rules/scheduling/resource-demand.ts";
@@ -52,7 +54,7 @@ function absence(device: Device, nodes: readonly Node[]): { readonly reason: str
 
 export interface MoveView {
   readonly nodes: readonly Node[];
-  /** Those that ask for the Device. */
+  /** At least those that ask for the Device. */
   readonly pods: readonly Pod[];
   readonly podsOn: (node: string) => readonly Pod[];
   /** Whether a controller replaces the pod by one that the scheduler places. */
@@ -66,7 +68,8 @@ export interface Move {
 
 /** The pods whose board has lost the device, and whose successor can run on a board that has it. */
 export function planMoves(device: Device, { nodes, pods, podsOn, isReplacedFreely }: MoveView): readonly Move[] {
-  const live = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod));
+  const asks = ({ spec }: Pod) => devicesOfPod(spec).includes(device.metadata.name);
+  const live = pods.filter((pod) => asks(pod) && !isTerminating(pod) && !isPodFinished(pod));
   // The scheduler is about to give the device to that one.
   if (!device.spec.shared && live.some((pod) => pod.spec.nodeName === undefined && fitsSomewhere(pod))) return [];
   function fitsSomewhere(pod: Pod): boolean {

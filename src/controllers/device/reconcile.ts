@@ -1,4 +1,5 @@
 /** Writes where each Device is, and deletes pods whose device has moved, so that their successors start beside it. */
+
 import { replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
 import { statefulSetResource } from "../../api/kinds/apps/stateful-set.ts";
 import { jobResource } from "../../api/kinds/batch/job.ts";
@@ -8,7 +9,9 @@ import { nodeResource } from "../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { disruption } from "../../api/kinds/pod-disruption.ts";
 import { formatTime } from "../../api/meta/time.ts";
+import { deviceResourceName } from "../../api/rules/devices/device-names.ts";
 import { devicesOfPod } from "../../api/rules/devices/pod-devices.ts";
+import { podDemand } from "../../api/rules/scheduling/resource-demand.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { controllerKey, defineController, watch } from "../../client/define-controller.ts";
@@ -53,7 +56,7 @@ export function deviceController(context: ControllerContext): Controller {
     if (status.nodes === undefined && delayMs > 0) return { kind: "after", delayMs };
     const moves = planMoves(device, {
       nodes: boards,
-      pods: Array.from(pods.cache.values()).filter(({ spec }) => devicesOfPod(spec).includes(name)),
+      pods: Array.from(pods.cache.values()).filter((pod) => podDemand(pod).others.has(deviceResourceName(name))),
       podsOn: (node) => podsByNode.get(node),
       isReplacedFreely,
     });

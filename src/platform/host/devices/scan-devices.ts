@@ -31,8 +31,10 @@ export async function scanDevices(root: string, fileAt: FileAt): Promise<readonl
   const folder = join(root, "sys/dev/char");
   const links = await linksByTarget(root, fileAt);
   const found: FoundDevice[] = [];
-  for (const number of await readdir(folder)) {
-    const directory = resolve(folder, await readlink(join(folder, number)).catch(() => "."));
+  const numbers = await readdir(folder);
+  const targets = await Promise.all(numbers.map((number) => readlink(join(folder, number)).catch(() => ".")));
+  for (const [index, number] of numbers.entries()) {
+    const directory = resolve(folder, targets[index] ?? ".");
     const type = types.find(([, path]) => path.test(directory))?.[0];
     if (type === undefined || (await isUseless(type, directory))) continue;
     const name = /^DEVNAME=(.+)$/m.exec((await attribute(directory, "uevent")) ?? "")?.[1];
