@@ -47,7 +47,7 @@ describe("a board with Devices", () => {
   const runsWith = (pod: string, files: string) => eventually(`${pod} has ${files}`, () => filesOf(pod) === files);
   const waitsFor = (pod: string, reason: string) => eventually(reason, () => waitingOf(pod)?.reason === reason);
 
-  async function start(...objects: Parameters<AgentBench["board"]["voter"]["put"]>): Promise<void> {
+  async function start(...objects: readonly object[]): Promise<void> {
     bench.board.voter.put(nodeObject, ...objects);
     await bench.board.startAgent();
     bench.board.voter.connect();
