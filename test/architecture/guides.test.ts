@@ -26,6 +26,8 @@ function lookUp(line: string): { command: Command; options: string[] } | undefin
     .split(/\s+/)
     .filter((word) => word !== "" && word !== "\\");
   while (command.commands.length > 0) {
+    const usual: unknown = Reflect.get(command, "_defaultCommandName");
+    if (typeof usual === "string" && !/^[a-z]/.test(words[0] ?? "")) words = [usual, ...words];
     const next = command.commands.find((each) => each.name() === words[0]);
     // A command with options of its own also works without one of its subcommands.
     if (next === undefined && command.parent && command.options.length > 0 && !/^[a-z]/.test(words[0] ?? "")) break;

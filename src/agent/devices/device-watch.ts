@@ -1,6 +1,6 @@
 /** Follows the hardware that the board's Devices name, and offers it on the Node. Without Devices it has no timer. */
 import { type DeviceSpec, deviceSpecSchema } from "../../api/kinds/bramble/device.ts";
-import { unusableReason, unusableText } from "../../api/rules/devices/device-access.ts";
+import { type unusableReason, unusableText } from "../../api/rules/devices/device-access.ts";
 import { deviceResourceName } from "../../api/rules/devices/device-names.ts";
 import { type Clock, pulseMs, untilNext } from "../../lib/clock.ts";
 import { KeyedMutex } from "../../lib/keyed-mutex.ts";
@@ -154,7 +154,7 @@ function instancesOf({ files }: Match): string {
 
 function unusableFault(causes: readonly string[]): Fault {
   return {
-    reason: unusableReason,
+    reason: "DeviceUnusable" satisfies typeof unusableReason,
     message: causes.join("; "),
     remedy: 'see "bramble devices", and name the device again with "bramble devices name --replace"',
     condition: "Degraded",

@@ -1,10 +1,9 @@
 /** Gives the board's Devices to its containers: checks each pod's right, keeps others from a device in use, and follows plugging. */
 import { join } from "node:path";
 import { z } from "zod";
-import { matchText } from "../../api/kinds/bramble/device.ts";
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
-import { deviceRefusal, unusableText } from "../../api/rules/devices/device-access.ts";
+import { deviceRefusal } from "../../api/rules/devices/device-access.ts";
 import { devicePath, devicePathAnnotation } from "../../api/rules/devices/device-names.ts";
 import { devicesOfContainer, devicesOfPod } from "../../api/rules/devices/pod-devices.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -19,8 +18,9 @@ import { StepError } from "../pod/step-error.ts";
 import type { Runtime, RuntimeContainer, RuntimeDevice } from "../ports.ts";
 import { DeviceWatch } from "./device-watch.ts";
 import { type GivenFile, givenFiles } from "./match.ts";
-import { type DeviceUse, planRunning, planSuccessor, resetsMax } from "./plan.ts";
+import { type DeviceUse, planRunning, planSuccessor } from "./plan.ts";
 import type { DeviceFiles } from "./ports.ts";
+import { eventReasonOf, inUse, keepsResetting, missing, refused, samePath } from "./problems.ts";
 import type { DeviceVerdict } from "./verdicts.ts";
 
 /** A program without its device has little to finish, and its successor is waiting. */
@@ -201,17 +201,17 @@ export class DeviceWork {
     const refusal = devicesOfPod(pod.spec)
       .map((name) => this.#refusal(pod, name))
       .find(Boolean);
-    if (refusal !== undefined) return { reason: "CreateContainerConfigError", message: refusal };
+    if (refusal !== undefined) return refused(refusal);
     const busy = this.#reserve(pod);
     if (busy !== undefined) return busy;
     const names = devicesOfContainer(container);
-    const missing = names.find((name) => this.#watch.get(name)?.match.files.size === 0);
-    if (missing !== undefined) return { reason: "DeviceMissing", message: this.#missingText(missing) };
+    for (const name of names) {
+      const device = this.#watch.get(name);
+      if (device?.match.files.size === 0) return missing(name, device.spec, device.match, this.#options.node);
+    }
     const targets = names.flatMap((name) => this.#current(pod, name).map(({ target }) => target));
     const twice = targets.find((target, index) => targets.indexOf(target) !== index);
-    if (twice === undefined) return undefined;
-    const message = `two Devices would appear as ${twice}: give one of them another path with the pod's annotation devices.bramble.io/NAME`;
-    return { reason: "CreateContainerConfigError", message };
+    return twice === undefined ? undefined : samePath(twice);
   }
 
   #refusal({ metadata: { namespace = "", annotations } }: Pod, name: string): string | undefined {
@@ -232,21 +232,9 @@ export class DeviceWork {
       !this.#watch.get(name)?.spec.shared &&
       this.#pods.values().some(({ held }) => held.has(name));
     const busy = names.find(isBusy);
-    if (busy !== undefined)
-      return {
-        reason: "DeviceInUse",
-        message: `another pod on ${this.#options.node} has the Device ${busy}: end that pod, or set spec.shared of the Device if several programs can use it at once`,
-      };
+    if (busy !== undefined) return inUse(busy, this.#options.node);
     for (const name of names) own.held.add(name);
     return undefined;
-  }
-
-  #missingText(name: string): string {
-    const device = this.#watch.get(name);
-    const cause = device?.match.unusable
-      ? `${unusableText(name)}: ${device.match.unusable}`
-      : `the Device ${name} (${device && matchText(device.spec)}) is not plugged into ${this.#options.node}`;
-    return `${cause}. The container starts when the device is there; "bramble devices" shows what is plugged in`;
   }
 
   #current({ metadata }: Pod, name: string): readonly GivenFile[] {
@@ -267,17 +255,12 @@ export class DeviceWork {
     };
   }
 
-  #warn(pod: Pod, { name }: Container, { reason, message }: Problem): void {
+  #warn(pod: Pod, { name }: Container, problem: Problem): void {
+    const { message } = problem;
     const { warnings } = this.#stateOf(pod.metadata.uid ?? "");
     if (warnings.get(name) === message) return;
     warnings.set(name, message);
-    this.#options.reporter.events.record(
-      pod,
-      "Warning",
-      reason.replace("CreateContainerConfigError", "Failed"),
-      message,
-      name,
-    );
+    this.#options.reporter.events.record(pod, "Warning", eventReasonOf(problem), message, name);
   }
 
   #stateOf(uid: string): PodState {
@@ -297,11 +280,4 @@ function recordOf({ labels }: RuntimeContainer): z.infer<typeof recordSchema> {
   } catch {
     return { resets: 0, given: [] };
   }
-}
-
-function keepsResetting(name: string): Problem {
-  return {
-    reason: "DeviceKeepsResetting",
-    message: `the Device ${name} came back under another number after more than ${resetsMax} starts in a row, so the container now runs without it. Switch off the program's reset of the device (Z-Wave JS: "soft reset") or check the power supply, and delete the pod`,
-  };
 }
