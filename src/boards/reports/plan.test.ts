@@ -184,6 +184,13 @@ describe("what a board may say", () => {
     });
   });
 
+  it("drops a Device that the board no longer offers", () => {
+    const advertised = { "example.com/camera": "2" };
+    const current = makeNode("b1", { status: { capacity: { ...advertised, "devices.bramble.io/zigbee": "1" } } });
+    const decision = planNodeReport("b1", makeNode("b1", { status: { capacity: {} } }), current);
+    expect(decision.kind === "update" && decision.status?.capacity).toEqual(advertised);
+  });
+
   it("keeps labels and taints that a person gave the node", () => {
     const current = makeNode("b1", { metadata: { labels: { disk: "ssd", "kubernetes.io/arch": "amd64" } } });
     const reported = makeNode("b1", {
