@@ -38,6 +38,7 @@ import { cronJobResource, olderCronJobResource } from "./kinds/batch/cron-job.ts
 import { jobResource } from "./kinds/batch/job.ts";
 import { bindingResource } from "./kinds/binding.ts";
 import { alertReceiverResource } from "./kinds/bramble/alert-receiver.ts";
+import { deviceResource } from "./kinds/bramble/device.ts";
 import { imagePinResource } from "./kinds/bramble/image-pin.ts";
 import { loadedImageResource } from "./kinds/bramble/loaded-image.ts";
 import { manifestSourceResource } from "./kinds/bramble/manifest-source.ts";
@@ -166,6 +167,7 @@ export const resources: readonly AnyResource[] = [
   flowSchemaResource,
   priorityLevelConfigurationResource,
   alertReceiverResource,
+  deviceResource,
   imagePinResource,
   loadedImageResource,
   manifestSourceResource,

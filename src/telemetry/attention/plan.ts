@@ -1,4 +1,5 @@
 /** Computes all current problems that need a person's attention, anew after each change. */
+import type { Device } from "../../api/kinds/bramble/device.ts";
 import type { ManifestSource } from "../../api/kinds/bramble/manifest-source.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
@@ -12,6 +13,7 @@ import { containerFailure } from "../verdicts/container-failure.ts";
 import { boardTroubles, type HeardMetrics } from "./board-troubles.ts";
 import { emptyServices } from "./empty-services.ts";
 import { fullClaim, type MeasuredClaim } from "./full-claims.ts";
+import { missingDevice } from "./missing-devices.ts";
 import { type Outlet, outletTrouble } from "./outlet-troubles.ts";
 import { sourceTrouble } from "./source-troubles.ts";
 import { stagingTrouble } from "./staging-trouble.ts";
@@ -30,6 +32,7 @@ export interface TroubleView {
   readonly services: readonly Service[];
   readonly volumes: readonly PersistentVolume[];
   readonly claims: readonly MeasuredClaim[];
+  readonly devices?: readonly Device[];
   readonly sources: readonly ManifestSource[];
   readonly outlets: readonly Outlet[];
   readonly nowMs: number;
@@ -134,6 +137,7 @@ function findInOtherObjects(view: TroubleView, found: Findings): void {
     const id = `claim.${claim.namespace}.${claim.name}`;
     note(found, id, fullClaim(claim, found.before.has(id)));
   }
+  for (const device of view.devices ?? []) note(found, `device.${device.metadata.name}`, missingDevice(device));
   for (const source of view.sources)
     note(found, `source.${source.metadata.namespace}.${source.metadata.name}`, sourceTrouble(source));
   for (const outlet of view.outlets) {
