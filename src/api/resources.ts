@@ -41,6 +41,9 @@ import { alertReceiverResource } from "./kinds/bramble/alert-receiver.ts";
 import { deviceResource } from "./kinds/bramble/device.ts";
 import { imagePinResource } from "./kinds/bramble/image-pin.ts";
 import { loadedImageResource } from "./kinds/bramble/loaded-image.ts";
+import { manifestSourceResource } from "./kinds/bramble/manifest-source.ts";
+import { rolloutPolicyResource } from "./kinds/bramble/rollout-policy.ts";
+import { rolloutStateResource } from "./kinds/bramble/rollout-state.ts";
 import { telemetryExportResource } from "./kinds/bramble/telemetry-export.ts";
 import { certificateSigningRequestResource } from "./kinds/certificates/certificate-signing-request.ts";
 import { componentStatusResource } from "./kinds/component-status.ts";
@@ -167,6 +170,9 @@ export const resources: readonly AnyResource[] = [
   deviceResource,
   imagePinResource,
   loadedImageResource,
+  manifestSourceResource,
+  rolloutPolicyResource,
+  rolloutStateResource,
   telemetryExportResource,
   ...olderVersions,
 ];

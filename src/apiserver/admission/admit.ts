@@ -7,6 +7,7 @@ import { ApiError } from "../../api/api-error.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { guardProviderSettings } from "../authentication/oidc/guard-provider-settings.ts";
 import { nameRequester, requireSignerRight } from "../authorization/certificates/certificate-steps.ts";
+import { requireSourceRights } from "../authorization/manifest-sources/require-source-rights.ts";
 import { restrictNode } from "../authorization/node/restrict-node.ts";
 import { preventEscalation } from "../authorization/rbac/prevent-escalation.ts";
 import {
@@ -22,6 +23,7 @@ import {
 import { checkFleetNames } from "./check-fleet-names.ts";
 import { checkImageSettings } from "./check-image-settings.ts";
 import { checkPolicyTypes } from "./check-policy-types.ts";
+import { checkVariantMarks, guardVariants } from "./check-variants.ts";
 import { claimExpansion } from "./claim-expansion.ts";
 import { classOfIngress } from "./class-of-ingress.ts";
 import { defaultStorageClass } from "./default-storage-class.ts";
@@ -53,12 +55,15 @@ const mutatingSteps: readonly MutatingStep[] = [
   limitDefaults,
   priorityOfPod,
   checkPolicyTypes,
+  checkVariantMarks,
 ];
 
 const validatingSteps: readonly ValidatingStep[] = [
   preventEscalation,
   guardProviderSettings,
+  guardVariants,
   requireSignerRight,
+  requireSourceRights,
   restrictNode,
   protectNamespaces,
   firstServiceAccount,
