@@ -14,6 +14,7 @@ export const rooms = {
   api: ["lib"],
   "api-machinery": ["lib", "api"],
   protocol: ["lib", "api"],
+  compose: ["lib", "api", "api-machinery"],
   raft: ["lib"],
   store: ["lib"],
   replication: ["lib", "raft", "store"],
@@ -29,8 +30,8 @@ export const rooms = {
   ingress: ["lib", "api", "protocol"],
   apiserver: ["lib", "api", "api-machinery", "protocol", "store", "replication"],
   doctor: ["lib"],
-  cli: ["lib", "api", "api-machinery", "protocol", "client", "doctor"],
-  dashboard: ["lib", "api", "api-machinery", "protocol"],
+  cli: ["lib", "api", "api-machinery", "protocol", "compose", "client", "doctor"],
+  dashboard: ["lib", "api", "api-machinery", "protocol", "compose"],
 };
 
 const reasons = {
@@ -38,6 +39,7 @@ const reasons = {
   api: "kinds are data and rules; who stores or runs them is not their business",
   "api-machinery": "patches, managed fields and encodings work on any kind, so that a new kind needs none of its own",
   protocol: "messages between boards and voters are data that both ends parse; neither end's logic belongs in them",
+  compose: "files become objects by a pure function, so that the command, the dashboard and ManifestSources agree",
   raft: "consensus is a pure function of messages and ticks, so that it can be simulated and read beside the dissertation",
   store: "the state machine is deterministic: it must not know how its log came to be",
   replication: "replication joins raft, log and store, and is used by the rooms above it, never the other way",
@@ -72,6 +74,7 @@ const packages = {
   api: "zod|re2js",
   "api-machinery": "zod|yaml|re2js|@marcbachmann/cel-js",
   protocol: "zod",
+  compose: "yaml",
   apiserver: "zod|yaml|jose|ws",
   images: "zod|tar-stream",
   agent: "zod|tar-stream",

@@ -72,6 +72,8 @@ export interface RuntimeMount {
   readonly image?: { readonly subPath: string };
 }
 
+export class NoSuchPathError extends Error {}
+
 /** A device of the board, and its path in the container. */
 export interface RuntimeDevice {
   readonly source: string;
@@ -233,8 +235,11 @@ export interface Runtime {
   pull(reference: string, signal: AbortSignal, credential?: RegistryCredential): Promise<void>;
   /** Whether containers can mount the files of other images. */
   mountsImages(): Promise<boolean>;
-  /** All files of a container, which need not run, as a tar archive. */
-  files(id: string, signal: AbortSignal): AsyncIterable<Uint8Array>;
+  /**
+   * All files of a container, which need not run, as a tar archive; with `directory`, only its contents. Throws
+   * `NoSuchPathError` if that is no directory.
+   */
+  files(id: string, signal: AbortSignal, directory?: string): AsyncIterable<Uint8Array>;
   /** All images of the engine. */
   images(): Promise<readonly StoredImage[]>;
   /** Does nothing if the image is gone, or if a container uses it meanwhile. */

@@ -358,6 +358,8 @@ export interface CliActions {
   ): Promise<readonly string[]>;
   /** Each source is an archive, `-` for standard input, or an image of this machine's engine. `name` replaces theirs. */
   openImages(sources: readonly string[], name: string | undefined, signal: AbortSignal): Promise<OpenedImages>;
+  /** Runs `docker build` or `podman build` with these arguments, and `input` on its standard input. */
+  buildImage(args: readonly string[], input: string | undefined, signal: AbortSignal): Promise<void>;
   kubeconfig(files: AdministratorFiles): Promise<{ readonly path: string; readonly text: string }>;
 }
 

@@ -1,7 +1,7 @@
 /** Error messages for unknown and incomplete commands, with a suggestion where there is one. */
 import type { Command } from "commander";
 import { UsageError } from "../lib/errors.ts";
-import { nearestWord } from "./nearest-word.ts";
+import { nearestWord } from "../lib/nearest-word.ts";
 
 /** They change the board itself, so a typing mistake must not suggest them. */
 const neverProposed = ["init", "join", "reset", "uninstall", "first-boot"];

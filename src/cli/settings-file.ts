@@ -8,8 +8,8 @@ import { elementSchema, fieldSchema, fieldsOf, type Unwrapped, unwrap } from "..
 import { parseYaml, type YamlDocument } from "../api-machinery/yaml/yaml-document.ts";
 import { settingsValue } from "../api-machinery/yaml/yaml-value.ts";
 import { messageOf } from "../lib/errors.ts";
+import { nearestWord } from "../lib/nearest-word.ts";
 import { textOfBytes, UnreadableTextError } from "../lib/text-of-bytes.ts";
-import { nearestWord } from "./nearest-word.ts";
 
 export interface SettingsMistake {
   readonly line: number;

@@ -57,6 +57,8 @@ const actions: CliActions = {
     (await import("./commands/copy-volume.ts")).copyVolume(files, request, progress, signal),
   openImages: async (sources, name, signal) =>
     (await import("./commands/open-images.ts")).openImages(sources, name, signal),
+  buildImage: async (args, input, signal) =>
+    (await import("./commands/build-image.ts")).buildImage(args, input, signal),
   exec: async (files, request) => (await import("./commands/administrator.ts")).executeAsAdministrator(files, request),
   kubeconfig: async (files) => (await import("./commands/administrator.ts")).administratorKubeconfig(files),
 };

@@ -34,3 +34,5 @@ declare class URL {
   readonly pathname: string;
   readonly searchParams: { keys(): Iterable<string>; getAll(name: string): string[] };
 }
+
+declare function btoa(latin1: string): string;

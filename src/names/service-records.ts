@@ -7,7 +7,20 @@ export type ZoneRecord = string;
 const labelLengthMax = 63;
 const nameLengthMax = 253;
 
+/** Each multiplies the Service's addresses. */
+const aliasesMax = 32;
+
 export function serviceRecords(service: BoardService, domain: string): readonly ZoneRecord[] {
+  const own = ownRecords(service, domain);
+  const suffix = `${service.namespace}.svc.${domain}`;
+  const start = `${service.name}.${suffix}. A `;
+  const aliases = (service.aliases ?? []).slice(0, aliasesMax).map((alias) => `${alias.toLowerCase()}.${suffix}`);
+  const addresses = (alias: string) =>
+    own.flatMap((record) => (record.startsWith(start) ? `${alias}. A ${record.slice(start.length)}` : []));
+  return [...own, ...aliases.filter(isDomainName).flatMap(addresses)];
+}
+
+function ownRecords(service: BoardService, domain: string): readonly ZoneRecord[] {
   const name = `${service.name}.${service.namespace}.svc.${domain}.`;
   const { type, clusterIP, externalName = "", ports } = service;
   if (type === "ExternalName") {

@@ -45,6 +45,7 @@ import {
 } from "./other-pods.ts";
 import { planPlacement } from "./plan.ts";
 import { planPreemption, priorityOf } from "./preemption.ts";
+import { awaitedApps, ownApp, whyPodWaits } from "./starts-after.ts";
 
 const schedulerName = "default-scheduler";
 /** Number of bindings at the same time: enough for the log to store many with one write to the disk. */
@@ -80,6 +81,8 @@ export function schedulerController(context: ControllerContext, lookUpImage: Loo
   const podsByBoard = pods.cache.indexBy(byBoard);
   const pendingPods = pods.cache.indexBy(pending);
   const podsByClaim = pods.cache.indexBy(byClaim);
+  const podsByApp = pods.cache.indexBy(ownApp);
+  const podsByAwaitedApp = pods.cache.indexBy((pod) => (isPending(pod) ? awaitedApps(pod) : []));
   const volumesByBoard = volumes.cache.indexBy(byDisk);
   const antiAffinityPods = pods.cache.indexBy(withAntiAffinity);
   const recorder = new EventRecorder(client, eventResource, schedulerName, context);
@@ -122,6 +125,8 @@ export function schedulerController(context: ControllerContext, lookUpImage: Loo
   async function place(key: string, signal: AbortSignal): Promise<Outcome> {
     const pod = pods.cache.get(key);
     if (pod === undefined || !isPending(pod)) return done;
+    const waits = whyPodWaits(pod, (app) => podsByApp.get(app));
+    if (waits !== undefined) return report(pod, waits, signal);
     const claimed = claimsOf(pod, lookup);
     if (claimed.kind === "wait") return report(pod, claimed.message, signal);
     // No `await` from here to `assumed.add`: otherwise another decision could see the board without this pod.
@@ -237,6 +242,8 @@ export function schedulerController(context: ControllerContext, lookUpImage: Loo
       if (freesSpace(change)) keys.push(...waitingPods("for anything"));
       else if (type === "updated" && isNewNeighbour(change.old, object)) keys.push(...waitingPods("for pods"));
     }
+    if (isBound || type === "deleted")
+      keys.push(...ownApp(object).flatMap((app) => podsByAwaitedApp.get(app).map(objectKey)));
     if (isPending(object) && isNews(change)) keys.push(key);
     return keys;
   };
@@ -261,7 +268,12 @@ export function schedulerController(context: ControllerContext, lookUpImage: Loo
 /** The condition that the scheduler writes itself is no reason to look at the pod again. */
 function isNews(change: Change<Pod>): boolean {
   if (change.type !== "updated") return change.type === "added";
-  return hasNewLabels(change) || !sameJson(change.old.spec, change.object.spec);
+  const { old, object } = change;
+  return (
+    hasNewLabels(change) ||
+    !sameJson(old.spec, object.spec) ||
+    !sameJson(old.metadata.annotations, object.metadata.annotations)
+  );
 }
 
 function isPending(pod: Pod): boolean {

@@ -1,14 +1,18 @@
 /** Computes the user and the privileges of a container. Pure. */
+
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { dottedSysctl } from "../../api/kinds/pod-sysctls.ts";
 import { appArmorAnnotation } from "../../api/kinds/security-context.ts";
+import { userAnnotation } from "../../api/rules/compose/annotations.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { RuntimeContainerSpec } from "../ports.ts";
 import { configError } from "./step-error.ts";
 
 /** Throws `StepError` if the container would run as root although `runAsNonRoot` forbids it. */
-export function userOf(pod: Pod, container: Container, imageUser: string): string | undefined {
+export function userOf(pod: Pod, container: Container, ofImage: string): string | undefined {
+  const named = ownValue(pod.metadata.annotations, userAnnotation(container.name));
+  const imageUser = named ?? ofImage;
   const own = container.securityContext;
   const ofPod = pod.spec.securityContext;
   const user = own?.runAsUser ?? ofPod.runAsUser;
@@ -18,13 +22,13 @@ export function userOf(pod: Pod, container: Container, imageUser: string): strin
       `container has runAsNonRoot, but ${user === undefined ? "its image runs as root" : "runAsUser is 0"}: set another runAsUser`,
     );
   }
-  if (group === undefined) return user === undefined ? undefined : `${user}`;
+  if (group === undefined) return user === undefined ? named : `${user}`;
   return `${user ?? (imageUser.split(":")[0] || "0")}:${group}`;
 }
 
 function isRoot(user: string | number): boolean {
   const [name] = `${user}`.split(":");
-  return name === "" || name === "0" || name === "root";
+  return /^([+-]?0*|root)$/.test(name ?? "");
 }
 
 /** `seccompProfile`: the text of the profile that `localSeccompProfile` names. */

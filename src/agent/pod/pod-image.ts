@@ -95,10 +95,10 @@ export function podImages(pod: Pod, context: AgentContext, signal: AbortSignal):
       events.record(pod, "Normal", "Pulled", message);
       return id;
     },
-    async *files(imageId, volume) {
+    async *files(imageId, volume, directory) {
       const id = await runtime.create(imageHolderSpec(pod, volume, imageId));
       try {
-        yield* runtime.files(id, signal);
+        yield* runtime.files(id, signal, directory);
       } finally {
         await runtime.remove(id);
       }

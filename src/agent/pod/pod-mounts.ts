@@ -1,12 +1,15 @@
 /** The paths of a pod's files on the board, and in its containers. */
+
 import { join } from "node:path";
 import type { Container, VolumeMount } from "../../api/kinds/container.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { claimOfVolume } from "../../api/pod-claims.ts";
+import { annotationItems, fillAnnotation } from "../../api/rules/compose/annotations.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { RuntimeDevice, RuntimeMount } from "../ports.ts";
 import type { CopyOrigins } from "../volumes/copied-volume.ts";
+import { fillVolume } from "../volumes/fill-volume.ts";
 import { imageMount } from "../volumes/image-volume.ts";
 import { boundVolume, findDevice, isDevice, ownDirectory } from "../volumes/persistent-volume.ts";
 import { prepareVolume, type VolumeContext } from "../volumes/prepare-volume.ts";
@@ -81,6 +84,25 @@ export async function mountsOf(
   }
   // A volume that the pod itself mounts there takes precedence.
   return [...new Map(mounts.map((mount) => [mount.target, mount])).values()];
+}
+
+/** Fills the empty claims that the pod's annotation names. Call it after `mountsOf`, which creates their directories. */
+export async function fillClaims(
+  pod: Pod,
+  container: Container,
+  imageId: string,
+  context: AgentContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const names = annotationItems(pod.metadata, fillAnnotation);
+  for (const { name, mountPath, subPath, subPathExpr } of container.volumeMounts ?? []) {
+    const volume = pod.spec.volumes?.find((one) => one.name === name && names.includes(name));
+    const claim = volume && claimOfVolume(pod, volume);
+    if (claim === undefined || claim.readOnly || subPath || subPathExpr || context.archiver === undefined) continue;
+    const directory = ownDirectory(boundVolume(pod, claim, context.slice()), context.volumesDirectory);
+    const files = () => podImages(pod, context, signal).files(imageId, name, mountPath);
+    if (directory !== undefined) await fillVolume(directory, files, context.archiver, signal);
+  }
 }
 
 /** The block volumes of a container. */

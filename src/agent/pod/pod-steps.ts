@@ -22,7 +22,7 @@ import { label, type PodContainer } from "./observed-pod.ts";
 import type { PodStep } from "./plan.ts";
 import { hasOwnHostname, hasOwnHosts, hostsFile, leftOutEntries, podHostname, resolvConf } from "./pod-files.ts";
 import { ensurePodImage } from "./pod-image.ts";
-import { devicesOf, mountsOf, podDirectory, podPlace, volumeContext } from "./pod-mounts.ts";
+import { devicesOf, fillClaims, mountsOf, podDirectory, podPlace, volumeContext } from "./pod-mounts.ts";
 import { runHook } from "./run-hook.ts";
 import { configError, StepError } from "./step-error.ts";
 
@@ -113,6 +113,7 @@ export async function startContainer(
   if (hasOwnHostname(pod))
     await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${podHostname(pod)}\n`);
   const mounts = await mountsOf(pod, step, variables, context);
+  await fillClaims(pod, container, image.id, context, signal);
   const spec = containerSpec(pod, step, {
     variables,
     mounts,

@@ -6,6 +6,7 @@
 import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
+import { aliasesAnnotation, annotationItems } from "../../api/rules/compose/annotations.ts";
 import { guardsOfService } from "../../api/rules/ingress/foreign-guards.ts";
 import type { BoardService, BoardServiceChange, BoardServiceEndpoint } from "../../api/services/board-service.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
@@ -212,6 +213,7 @@ function boardService(service: Service, endpoints: readonly BoardServiceEndpoint
   const { metadata, spec, status } = service;
   const lanAddress = lanAddressOf(service);
   const guards = guardsOfService(metadata.annotations);
+  const aliases = annotationItems(metadata, aliasesAnnotation);
   return {
     namespace: metadata.namespace ?? "",
     name: metadata.name,
@@ -234,6 +236,7 @@ function boardService(service: Service, endpoints: readonly BoardServiceEndpoint
     healthCheckNodePort: spec.healthCheckNodePort === 0 ? undefined : spec.healthCheckNodePort,
     sourceRanges: spec.loadBalancerSourceRanges ?? [],
     ...(guards.length > 0 && { guards }),
+    ...(aliases.length > 0 && { aliases }),
     endpoints,
   };
 }

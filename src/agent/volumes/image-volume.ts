@@ -20,7 +20,7 @@ export interface ImageSource {
   /** Whether the image is still on the board. */
   has(imageId: string): Promise<boolean>;
   /** The files of an image that is on the board, as a tar archive. `volume` is unique within the pod. */
-  files(imageId: string, volume: string): AsyncIterable<Uint8Array>;
+  files(imageId: string, volume: string, directory?: string): AsyncIterable<Uint8Array>;
   readonly archiver: Archiver | undefined;
 }
 

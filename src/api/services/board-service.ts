@@ -65,6 +65,8 @@ export interface BoardService {
   readonly sourceRanges: readonly string[];
   /** Keys of its annotations that ask a proxy to restrict access. Ingresses refuse its requests. */
   readonly guards?: readonly string[];
+  /** Further names in its namespace, as a person wrote them. */
+  readonly aliases?: readonly string[];
   /** Those that this board can reach, or all of them where it can reach none. */
   readonly endpoints: readonly BoardServiceEndpoint[];
 }

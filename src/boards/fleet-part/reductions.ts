@@ -2,11 +2,13 @@
  * Reduces Services, EndpointSlices and Ingresses to the fields from which boards derive rules, names and routes. Their versions depend
  * only on these fields.
  */
+
 import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
 import type { Ingress } from "../../api/kinds/networking/ingress.ts";
 import type { IngressClass } from "../../api/kinds/networking/ingress-class.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import type { ObjectMeta } from "../../api/meta/object-meta.ts";
+import { aliasesAnnotation } from "../../api/rules/compose/annotations.ts";
 import { guardsOfService } from "../../api/rules/ingress/foreign-guards.ts";
 import { olderClassAnnotation } from "../../api/rules/ingress/ingress-class.ts";
 import { affectsSettings } from "../../api/rules/ingress/ingress-settings.ts";
@@ -35,9 +37,10 @@ export function serviceForBoards(service: Service): SliceObject {
     ...(loadBalancer.ingress !== undefined && { status: { loadBalancer, ...(hasLanAddress && { conditions }) } }),
   };
   const guards = guardsOfService(metadata.annotations);
+  const annotations = annotationsOf(metadata, (key) => key === aliasesAnnotation || guards.includes(key));
   const kept = {
     ...(mayGetEvents(service) && { uid: metadata.uid }),
-    ...(guards.length > 0 && { annotations: annotationsOf(metadata, (key) => guards.includes(key)) }),
+    ...(Object.keys(annotations).length > 0 && { annotations }),
   };
   return reduced("v1", "Service", metadata, kept, content);
 }

@@ -22,6 +22,8 @@ import { ProgressBar } from "../progress-bar.ts";
 export interface LoadFlags extends AdministratorFiles {
   readonly copies?: number;
   readonly board?: string;
+  /** Whether the caller replaces the pods of an earlier build. */
+  readonly restartsPods?: boolean;
 }
 
 const askEveryMs = 200;
@@ -76,7 +78,7 @@ export async function loadImage(
     onWarning(`${boards}: build it with docker build --platform linux/${needed}`);
   }
   await reportCopies(client, written, io);
-  if (before !== undefined && before.spec.digest !== build.digest)
+  if (before !== undefined && before.spec.digest !== build.digest && flags.restartsPods !== true)
     io.out("Running pods keep the build that they have: restart their workloads with `bramble rollout restart`.\n");
 }
 

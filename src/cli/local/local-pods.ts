@@ -60,6 +60,8 @@ export interface LocalPods {
 
 /** This machine as a board of the fleet that a command has tried to reach. */
 export interface BoardOfFleet {
+  /** Absent if this user may not read it. */
+  readonly name?: string;
   /** The default namespace of that command. */
   readonly namespace: string;
   readonly isRoot: boolean;

@@ -1,10 +1,15 @@
 /** Registers the commands that change objects. */
+
 import { type Command, Option } from "commander";
+import { UsageError } from "../../lib/errors.ts";
+import type { CliActions } from "../cli-actions.ts";
+import { type ComposeFlags, composeOptions } from "../compose/compose-options.ts";
 import { applyObjects } from "./apply-command.ts";
 import { deleteObjects } from "./delete-command.ts";
 import { diffFailed, diffObjects, withDiffStatus } from "./diff-command.ts";
 import { ExitCode } from "./exit-code.ts";
-import { readManifests } from "./manifests.ts";
+import type { PruneFlags } from "./find-pruned.ts";
+import { readInput } from "./manifests.ts";
 import { type Mark, markObjects } from "./mark-commands.ts";
 import {
   dryRunOption,
@@ -15,26 +20,38 @@ import {
   outputOption,
   selectorOption,
 } from "./object-options.ts";
+import type { ObjectSession } from "./object-session.ts";
 import { naturalValue, optionalDuration } from "./object-values.ts";
+import type { PlainObject } from "./plain-object.ts";
 import { restartRollout, rolloutHistory, rolloutStatus, setPaused, undoRollout } from "./rollout-commands.ts";
 
-export function addChangingCommands(program: Command, open: Open): void {
-  manifestsCommand(program.command("apply").description("create or update objects from manifests"))
+export function addChangingCommands(program: Command, open: Open, actions: CliActions): void {
+  manifestsCommand(program.command("apply").description("create or update objects from manifests or Compose files"))
     .addOption(dryRunOption())
     .addOption(outputOption())
-    .action(async (flags: Flags & ManifestFlags & Parameters<typeof applyObjects>[2]) =>
-      applyObjects(await open(flags), readManifests(flags.filename ?? [], flags.recursive), serverDryRun(flags)),
-    );
+    .option("--no-build", "Compose: build no images, and use the loaded ones")
+    .action(async (given: Flags & ManifestFlags & Parameters<typeof applyObjects>[2]) => {
+      const [session, flags] = [await open(given), serverDryRun(given)];
+      const builds = given["build"] !== false && !flags.dryRun;
+      for (const { objects, pruning } of await batchesOf(session, { ...flags, builds }, actions))
+        await applyObjects(session, objects, { ...flags, ...pruning });
+    });
   manifestsCommand(program.command("diff").description("show what apply would change; exit with 1 if anything would"))
     .exitOverride((error) => {
       throw error.exitCode === 0 ? error : new ExitCode(diffFailed, "");
     })
     .action((flags: Flags & ManifestFlags & Parameters<typeof diffObjects>[2]) =>
-      withDiffStatus(async () =>
-        diffObjects(await open(flags), readManifests(flags.filename ?? [], flags.recursive), flags),
-      ),
+      withDiffStatus(async () => {
+        const session = await open(flags);
+        let differs = false;
+        for (const { objects, pruning } of await batchesOf(session, { ...flags, builds: false }, actions))
+          differs = (await diffObjects(session, objects, { ...flags, ...pruning })) || differs;
+        return differs;
+      }),
     );
-  namespacedCommand(program.command("delete").description("delete objects, and wait until they are gone"), true)
+  composeOptions(
+    namespacedCommand(program.command("delete").description("delete objects, and wait until they are gone"), true),
+  )
     .argument("[objects...]", "a kind and names, or KIND/NAME")
     .option("-f, --filename <files...>", "delete the objects in these manifests")
     .option("-R, --recursive", "include subdirectories", false)
@@ -55,8 +72,16 @@ export function addChangingCommands(program: Command, open: Open): void {
     .option("--ignore-not-found", "do not fail if an object does not exist", false)
     .addOption(dryRunOption())
     .action(async (words: string[], flags: Flags & ManifestFlags & Parameters<typeof deleteObjects>[3]) => {
-      const manifests = flags.filename === undefined ? [] : readManifests(flags.filename, flags.recursive);
-      await deleteObjects(await open(flags), words, manifests, serverDryRun(flags));
+      const { manifests, projects } =
+        flags.filename === undefined ? { manifests: [], projects: [] } : readInput(flags.filename, flags);
+      for (const project of projects) {
+        const { objectsToDelete } = await import("../compose/run-project.ts");
+        manifests.push(...(await objectsToDelete(project, flags, actions)));
+      }
+      await deleteObjects(await open(flags), words, manifests, {
+        ...serverDryRun(flags),
+        ...(projects.length > 0 && { ignoreNotFound: true }),
+      });
     });
   for (const [word, mark] of [
     ["label", "labels"],
@@ -76,8 +101,11 @@ export function addChangingCommands(program: Command, open: Open): void {
 
 /** `diff` takes the options of `apply`, so that one command line serves both. */
 function manifestsCommand(command: Command): Command {
-  return namespacedCommand(command)
-    .requiredOption("-f, --filename <files...>", "manifests: files, directories, or - for standard input")
+  return composeOptions(namespacedCommand(command))
+    .requiredOption(
+      "-f, --filename <files...>",
+      "manifests or Compose files: files, directories, or - for standard input",
+    )
     .option("-R, --recursive", "include subdirectories", false)
     .option("--server-side", "always on; accepted as in kubectl", true)
     .option("--force-conflicts", "take over fields that other managers have set", false)
@@ -87,7 +115,29 @@ function manifestsCommand(command: Command): Command {
     .option("--all", "with --prune: whatever their labels, in the namespaces of the manifests", false);
 }
 
-interface ManifestFlags {
+interface Batch {
+  readonly objects: readonly PlainObject[];
+  readonly pruning?: Partial<PruneFlags>;
+}
+
+/** The manifests, and then each Compose project, which prunes its own objects. */
+async function batchesOf(
+  session: ObjectSession,
+  flags: ManifestFlags & PruneFlags & { readonly forceConflicts: boolean; readonly builds: boolean },
+  actions: CliActions,
+): Promise<readonly Batch[]> {
+  const { manifests, projects } = readInput(flags.filename ?? [], flags);
+  if (flags.prune && manifests.length > 0 && projects.length > 0)
+    throw new UsageError("--prune cannot tell manifests from the objects of Compose files: apply them separately");
+  const batches: Batch[] = manifests.length > 0 ? [{ objects: manifests }] : [];
+  for (const project of projects) {
+    const { prepareProject } = await import("../compose/run-project.ts");
+    batches.push(await prepareProject(session, project, flags, actions));
+  }
+  return batches;
+}
+
+interface ManifestFlags extends ComposeFlags {
   readonly filename?: readonly string[];
   readonly recursive: boolean;
 }

@@ -1,4 +1,5 @@
 /** Finds the objects that `--prune` deletes: those that this field manager applied, and that the manifests no longer have. */
+import { projectKinds } from "../../api/rules/compose/is-compose.ts";
 import { planPrune, sourceAnnotation } from "../../api/rules/manifests/plan-prune.ts";
 import { successBody } from "../../client/reply.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
@@ -11,6 +12,8 @@ export interface PruneFlags {
   readonly all: boolean;
   readonly selector?: string;
   readonly fieldManager: string;
+  /** A Compose project has objects only of a few kinds, in its own namespace. */
+  readonly isProject?: boolean;
 }
 
 interface Candidate {
@@ -28,16 +31,16 @@ const listsAtOnce = 8;
 export async function findPruned(
   session: ObjectSession,
   applied: readonly PlainObject[],
-  { prune, selector, fieldManager, all }: PruneFlags,
+  { prune, selector, fieldManager, all, isProject }: PruneFlags,
 ): Promise<readonly Candidate[]> {
   if (!prune) return [];
   const namespaces = [...new Set(applied.flatMap(({ metadata }) => metadata.namespace ?? []))];
   // A selector also reaches a namespace whose last object has left the manifests, if the command names it.
-  if (!all && session.namespace !== undefined && !namespaces.includes(session.namespace))
+  if (!all && !isProject && session.namespace !== undefined && !namespaces.includes(session.namespace))
     namespaces.push(session.namespace);
   const places = session.kinds
     .preferred(["list", "delete"])
-    .filter(({ kind }) => kind !== "Event")
+    .filter(({ kind }) => (isProject ? projectKinds.has(kind) : kind !== "Event"))
     .flatMap((kind) =>
       (kind.namespaced ? namespaces : all ? [] : [undefined]).map((namespace) => ({ kind, namespace })),
     );

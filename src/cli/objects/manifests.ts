@@ -1,6 +1,8 @@
 /** Reads manifests: files, directories, and standard input; YAML with several documents, JSON, and lists of objects. */
+
 import { readdirSync, readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join, relative } from "node:path";
+import { composeFileNames, hasManifestKeys, isComposeFile } from "../../api/rules/compose/is-compose.ts";
 import { isManifestName, manifestObjects, type PlainObject } from "../../api/rules/manifests/manifest-object.ts";
 import { parseYaml } from "../../api-machinery/yaml/yaml-document.ts";
 import { yamlValue } from "../../api-machinery/yaml/yaml-value.ts";
@@ -9,17 +11,71 @@ import { textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
 
 const standardInput = 0;
 
-/** Every object in the order given. Throws `UsageError` that names the file. */
-export function readManifests(paths: readonly string[], recursive = false): PlainObject[] {
+export interface ProjectPaths {
+  /** A Compose file and its overrides; `-` is standard input. */
+  readonly paths: readonly [string, ...string[]];
+  readonly input?: Uint8Array | undefined;
+}
+
+export interface Input {
+  /** In the order given. */
+  readonly manifests: PlainObject[];
+  readonly projects: readonly ProjectPaths[];
+}
+
+/**
+ * Compose files that are named form one project. A folder's own Compose file is another one, and of the files beside and
+ * below it only manifests count. Throws `UsageError` that names the file.
+ */
+export function readInput(paths: readonly string[], { recursive = false, onlyCompose = false }): Input {
   if (paths.length === 0) throw new UsageError("give a manifest with -f FILE, or -f - for standard input");
-  const objects = paths.flatMap((path) => filesOf(path, recursive).flatMap(objectsIn));
-  if (objects.length === 0)
+  const manifests: PlainObject[] = [];
+  const projects: ProjectPaths[] = [];
+  const named: string[] = [];
+  let input: Uint8Array | undefined;
+  for (const path of paths) {
+    const files = filesOf(path, recursive);
+    const usual = [
+      ...Map.groupBy(
+        files.filter((file) => file !== path),
+        dirname,
+      ),
+    ]
+      .flatMap(
+        ([folder]) => composeFileNames.map((name) => join(folder, name)).find((file) => files.includes(file)) ?? [],
+      )
+      .filter((file) => isComposeFile(file, bytesOf(file)));
+    projects.push(...usual.map((file) => ({ paths: [file] as const })));
+    for (const file of files) {
+      const bytes = bytesOf(file);
+      if (file === "-") input = bytes;
+      const isOfProject = usual.some((each) => !relative(dirname(each), file).startsWith("../"));
+      if (onlyCompose && file === path && hasManifestKeys(bytes))
+        throw new UsageError(`${shownPath(file)} has manifests already: apply it as it is`);
+      if (file === path && (onlyCompose || isComposeFile(file, bytes))) named.push(file);
+      else if (onlyCompose || (isOfProject && !hasManifestKeys(bytes))) continue;
+      else if (isComposeFile(file, bytes))
+        throw new UsageError(`${file} is a Compose file: name it with -f, or call it compose.yaml`);
+      else manifests.push(...objectsIn(bytes, shownPath(file)));
+    }
+  }
+  const [first, ...overrides] = named;
+  if (first !== undefined) projects.push({ paths: [first, ...overrides], input });
+  if (manifests.length + projects.length === 0 && !onlyCompose)
     throw new UsageError(
       paths.join() === "-"
         ? "standard input is empty: there is no object to read"
         : `there is no object in ${paths.join(", ")}`,
     );
-  return objects;
+  return { manifests, projects };
+}
+
+/** For commands that take no Compose files. */
+export function readManifests(paths: readonly string[], recursive = false): PlainObject[] {
+  const { manifests, projects } = readInput(paths, { recursive });
+  const [path] = projects[0]?.paths ?? [];
+  if (path !== undefined) throw new UsageError(`${shownPath(path)} is a Compose file: use \`bramble apply\``);
+  return manifests;
 }
 
 function filesOf(path: string, recursive: boolean): string[] {
@@ -37,14 +93,22 @@ function filesOf(path: string, recursive: boolean): string[] {
   }
 }
 
-function objectsIn(path: string): PlainObject[] {
-  const shown = path === "-" ? "standard input" : path;
-  return documentsIn(path, shown).flatMap((value, index) => manifestObjects(value, `${shown}, document ${index + 1}`));
+function shownPath(path: string): string {
+  return path === "-" ? "standard input" : path;
 }
 
-function documentsIn(path: string, shown: string): unknown[] {
+function bytesOf(path: string): Uint8Array {
+  return explained(shownPath(path), () => readFileSync(path === "-" ? standardInput : path));
+}
+
+function objectsIn(bytes: Uint8Array, shown: string): PlainObject[] {
+  const documents = explained(shown, () => parseYaml(textOfBytes(bytes)).map(yamlValue));
+  return documents.flatMap((value, index) => manifestObjects(value, `${shown}, document ${index + 1}`));
+}
+
+function explained<Result>(shown: string, read: () => Result): Result {
   try {
-    return parseYaml(textOfBytes(readFileSync(path === "-" ? standardInput : path))).map(yamlValue);
+    return read();
   } catch (cause) {
     if (cause instanceof UnreadableTextError) throw new UsageError(`${shown}: ${cause.message}`, { cause });
     throw new UsageError(`${shown} cannot be read (${messageOf(cause)})`, { cause });

@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import type { CliActions, CliContext } from "../cli-actions.ts";
+import { addConvertCommand } from "../compose/convert-command.ts";
 import { fallBackToBoard } from "../local/without-fleet.ts";
 import { addValuesCommands } from "../values/values-commands.ts";
 import { addVolumeCommands } from "../volumes/volume-commands.ts";
@@ -16,7 +17,8 @@ export function addObjectCommands(program: Command, actions: CliActions, io: Cli
   const opened = async (flags: PlaceFlags) => ObjectSession.open(await actions.connect(flags), io, flags);
   const fallBack = fallBackToBoard(actions, io);
   addReadingCommands(program, opened, fallBack);
-  addChangingCommands(program, opened);
+  addChangingCommands(program, opened, actions);
+  addConvertCommand(program, actions, io);
   addRolloutCommands(program, opened);
   addWorkloadCommands(program, opened);
   addValuesCommands(program, opened);

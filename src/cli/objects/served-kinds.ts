@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { ApiTransport } from "../../api/exchange.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
-import { nearestWord } from "../nearest-word.ts";
+import { nearestWord } from "../../lib/nearest-word.ts";
 
 export interface ServedKind {
   /** Empty for the core group. */

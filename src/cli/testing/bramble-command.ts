@@ -44,6 +44,7 @@ const noActions: CliActions = {
   connect: unexpected,
   exec: unexpected,
   checkVolumeFile: unexpected,
+  buildImage: unexpected,
   openImages: unexpected,
   copyVolume: unexpected,
   kubeconfig: unexpected,

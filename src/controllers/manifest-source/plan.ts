@@ -91,7 +91,7 @@ export interface Verdict {
   readonly message: string;
 }
 
-export function verdictOf(shown: string, { objects, failures, undone }: Round): Verdict {
+export function verdictOf(shown: string, { objects, failures, undone }: Round, notes: readonly string[] = []): Verdict {
   const firstOf = ([first, ...more]: readonly string[]) =>
     oneLine(first ?? "", 700) + (more.length > 0 ? ` (and ${more.length} more: see the source's events)` : "");
   if (failures.length > 0)
@@ -103,7 +103,8 @@ export function verdictOf(shown: string, { objects, failures, undone }: Round): 
       message: `${shown} is applied, except for ${firstOf(undone)}. Push a fix: the workload is left alone until its pod template changes`,
     };
   const count = `${objects.length} ${objects.length === 1 ? "object" : "objects"}`;
-  return { status: "True", reason: "Synced", message: `${shown} is applied: ${count}` };
+  const noted = notes.length === 0 ? "" : `. \`bramble convert\` shows all notes on Compose files: ${firstOf(notes)}`;
+  return { status: "True", reason: "Synced", message: `${shown} is applied: ${count}${noted}` };
 }
 
 /** Has no time of the last check, so that a source without a change writes nothing. */

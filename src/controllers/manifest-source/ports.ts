@@ -6,8 +6,8 @@ import type { PlacedObject } from "../../api/rules/manifests/placed-object.ts";
 export interface SourcePorts {
   /** The API with the rights of this ServiceAccount, and no others. */
   actAs(account: { readonly namespace: string; readonly name: string }): ApiTransport;
-  /** For the source with this uid. */
-  openReader(uid: string): Promise<SourceReader>;
+  /** For the source with this uid, in this namespace. */
+  openReader(uid: string, namespace: string): Promise<SourceReader>;
 }
 
 /** Reads the manifests of one source, and keeps them while they do not change. Both readings throw `SourceError`. */
@@ -32,6 +32,8 @@ export interface Snapshot {
   /** The repository and branch, or the board and folder. */
   readonly origin: string;
   readonly objects: readonly PlacedObject[];
+  /** What has no effect in its Compose files, each with file and line. */
+  readonly notes?: readonly string[];
   /** Whether `after` was not found among the commit's ancestors. */
   readonly isRewritten?: boolean;
   /** Of a folder: when it last changed, by the wall clock. */

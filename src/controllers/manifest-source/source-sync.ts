@@ -21,6 +21,7 @@ const suspended: Verdict = { status: "Unknown", reason: "Suspended", message: "s
 const firstRetryMs = 5_000;
 const workMsMax = 50;
 const eventsMax = 10;
+const notesMax = 20;
 
 export class SourceSync {
   readonly uid: string;
@@ -41,8 +42,8 @@ export class SourceSync {
 
   /** It closes itself when `signal` aborts. */
   static async open(context: ControllerContext, ports: SourcePorts, source: ManifestSource, signal: AbortSignal) {
-    const { uid = "" } = source.metadata;
-    const sync = new SourceSync(context, ports, uid, await ports.openReader(uid));
+    const { uid = "", namespace = "" } = source.metadata;
+    const sync = new SourceSync(context, ports, uid, await ports.openReader(uid, namespace));
     const close = () => void sync.close();
     signal.addEventListener("abort", close);
     sync.#closing.signal.addEventListener("abort", () => signal.removeEventListener("abort", close));
@@ -68,7 +69,8 @@ export class SourceSync {
     const current = this.#current(source);
     if (current === undefined || !sameJson(current.spec, source.spec)) return done;
     const round = await this.#apply(source, snapshot, signal);
-    return this.#report(source, verdictOf(revisionName(source, snapshot.revision), round), { snapshot, round }, signal);
+    const verdict = verdictOf(revisionName(source, snapshot.revision), round, snapshot.notes);
+    return this.#report(source, verdict, { snapshot, round }, signal);
   }
 
   #current(source: ManifestSource): ManifestSource | undefined {
@@ -138,6 +140,8 @@ export class SourceSync {
       const { failures = [], undone = [] } = applied?.round ?? {};
       const further = (failures.length > 0 ? failures : undone).slice(1, eventsMax);
       for (const text of [message, ...further]) this.#record(source, { type, reason, message: text });
+      for (const note of applied?.snapshot.notes?.slice(0, notesMax) ?? [])
+        this.#record(source, { type: "Warning", reason: "ComposeNote", message: note });
     }
     if (verdict === suspended) return done;
     const isNewFailure = verdict.status === "False" && !sameJson(reasonsOf(status), reasonsOf(source.status));

@@ -62,10 +62,14 @@ async function sourceOf(text: string): Promise<ArchiveSource & { readonly isOfEn
     throw new UsageError(`${text} is a directory: name the archives in it, or pack an OCI layout with tar`);
   if (found !== undefined) return { name: text, chunks: fileChunks(text), path: found.isFile() ? text : undefined };
   if (!isImageName(text) || /\.(tar|tgz|gz|zst|xz|bz2)$/i.test(text)) throw new UsageError(`there is no file ${text}`);
-  const engine = ["docker", "podman"].find(isInstalled);
+  const engine = localEngine();
   if (engine === undefined)
     throw new UsageError(`there is no file ${text}, and neither docker nor podman to save such an image`);
   return { name: text, chunks: savedBy(engine, text), isOfEngine: true };
+}
+
+export function localEngine(): string | undefined {
+  return ["docker", "podman"].find(isInstalled);
 }
 
 async function* fileChunks(path: string): AsyncIterable<Uint8Array> {

@@ -10,9 +10,9 @@ const directory = "/run/bramble-sources";
 export function manifestSourcePorts(board: Board, server: ApiServer, term: number): SourcePorts {
   return {
     actAs: (account) => accountTransport(server, account, term),
-    async openReader(uid) {
+    async openReader(uid, namespace) {
       const { sourceReader } = await import("../../platform/manifests/sources/source-reader.ts");
-      return sourceReader({ directory, uid, board: board.identity.node, clock: board.environment.clock });
+      return sourceReader({ directory, uid, namespace, board: board.identity.node, clock: board.environment.clock });
     },
   };
 }

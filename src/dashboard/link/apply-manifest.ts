@@ -28,6 +28,8 @@ export type Outcome =
       readonly changes: readonly Change[];
       readonly warnings: readonly string[];
     }
+  /** It belongs to a service that has left its Compose file. */
+  | { readonly type: "removed" }
   /** Another object of the same text must be created first. */
   | { readonly type: "later"; readonly needs: string }
   | { readonly type: "refused"; readonly faults: readonly Fault[]; readonly isConflict: boolean };

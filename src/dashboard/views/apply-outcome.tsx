@@ -17,10 +17,14 @@ export function ApplyOutcome({ isDryRun, results, namespace }: ApplyOutcomeProps
   return (
     <ul class="card outcomes" aria-label={isDryRun ? "Planned changes" : "Applied changes"}>
       {results.map(({ manifest, outcome }) => (
-        <li key={manifest.line} class="outcome">
+        <li key={`${manifest.line} ${manifest.kind} ${manifest.name}`} class="outcome">
           <div class="outcome-head">
             <Badge tone={tones[outcome.type]}>{(isDryRun ? planned : done)[outcome.type]}</Badge>
-            <ObjectName manifest={manifest} namespace={namespace} isThere={!isDryRun && outcome.type !== "refused"} />
+            <ObjectName
+              manifest={manifest}
+              namespace={namespace}
+              isThere={!isDryRun && !["refused", "removed"].includes(outcome.type)}
+            />
           </div>
           {outcome.type === "later" && <p class="quiet">A preview is possible once {outcome.needs} exists.</p>}
           {"warnings" in outcome &&
@@ -40,6 +44,7 @@ const tones: Readonly<Record<Outcome["type"], Tone>> = {
   created: "good",
   changed: "busy",
   unchanged: "quiet",
+  removed: "warning",
   later: "quiet",
   refused: "bad",
 };
@@ -47,6 +52,7 @@ const planned: Readonly<Record<Outcome["type"], string>> = {
   created: "will be created",
   changed: "will change",
   unchanged: "no change",
+  removed: "will be removed",
   later: "depends on another object",
   refused: "refused",
 };
@@ -55,6 +61,7 @@ const done: Readonly<Record<Outcome["type"], string>> = {
   created: "created",
   changed: "changed",
   unchanged: "unchanged",
+  removed: "removed",
 };
 
 const pages: Readonly<Record<string, string>> = {

@@ -1,4 +1,4 @@
-/** Applies a pasted manifest. Previews the changes first, and shows each error at its line. */
+/** Applies a pasted manifest or Compose file. Previews the changes first, and shows each error at its line. */
 import { type Signal, signal, useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import type { Applier, Fault, Outcome } from "../link/apply-manifest.ts";
@@ -16,10 +16,13 @@ const library = () =>
     import("../link/read-manifests.ts"),
     import("../link/apply-manifest.ts"),
     import("../link/edited-object.ts"),
+    import("../../api/rules/compose/is-compose.ts"),
   ]);
 
 /** Kept while the user looks at another view. */
 const draft = signal("");
+/** The files that were opened together with a Compose file, such as its `.env`. */
+const beside = signal<ReadonlyMap<string, Uint8Array>>(new Map());
 
 interface Round {
   readonly isDryRun: boolean;
@@ -31,6 +34,7 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
   const namespace = useSignal("default");
   const round = useSignal<Round | undefined>(undefined);
   const faults = useSignal<readonly Fault[]>([]);
+  const notes = useSignal<readonly Fault[]>([]);
   const isBusy = useSignal(false);
   const version = useSignal<string | undefined>(undefined);
   const field = useRef<HTMLTextAreaElement>(null);
@@ -40,6 +44,8 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
     if (edited === undefined) draft.value = changed;
     round.value = undefined;
     faults.value = [];
+    notes.value = [];
+    if (changed === "") beside.value = new Map();
   };
   const refuse = (error: unknown) => {
     const line = error instanceof Error && "line" in error ? Number(error.line) : 1;
@@ -64,8 +70,14 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
     round.value = undefined;
     faults.value = [];
     try {
-      const [{ readManifests }, { Applier }] = await library();
-      const manifests = readManifests(text.value);
+      const [{ readManifests }, { Applier }, , { isComposeFile }] = await library();
+      const isCompose = edited === undefined && isComposeFile("", new TextEncoder().encode(text.value));
+      const compose = isCompose ? await import("../link/compose-project.ts") : undefined;
+      const project = compose?.convertPasted(text.value, beside.value, namespace.value.trim() || "default");
+      notes.value = project?.notes ?? [];
+      const live = (project && (await compose?.liveObjects(value.api, project))) ?? [];
+      if (project !== undefined) compose?.refuseMovingData(project, live);
+      const manifests = project?.manifests ?? readManifests(text.value);
       const options = {
         ...{ namespace: namespace.value.trim() || "default", isDryRun, isForced },
         ...(version.value !== undefined && { editedVersion: version.value }),
@@ -79,7 +91,12 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
         faults.value = results.flatMap(({ outcome }) => (outcome.type === "refused" ? outcome.faults : []));
       });
       if (reloads && faults.value.length === 0) await load().catch(refuse);
-      round.value = told;
+      const removed =
+        project && faults.value.length === 0
+          ? await compose?.removeLeft(value.api, project, live, isDryRun)
+          : undefined;
+      const removals = (removed ?? []).map((manifest) => ({ manifest, outcome: { type: "removed" } as const }));
+      round.value = { isDryRun, results: [...(told?.results ?? []), ...removals] };
     } catch (error) {
       refuse(error);
     } finally {
@@ -89,8 +106,19 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
   const open = async (files: readonly File[]) => {
     try {
       const { textOfBytes } = await import("../../lib/text-of-bytes.ts");
-      const texts = await Promise.all(files.map(async (file) => textOfBytes(new Uint8Array(await file.arrayBuffer()))));
-      write(texts.join("\n---\n"));
+      const [, , , { composeFileNames, isComposeFile }] = await library();
+      const contents = new Map(
+        await Promise.all(files.map(async (file) => [file.name, new Uint8Array(await file.arrayBuffer())] as const)),
+      );
+      const main =
+        composeFileNames.find((name) => contents.has(name)) ??
+        [...contents].find((file) => isComposeFile(...file))?.[0];
+      write(
+        [...contents].flatMap(([name, bytes]) => (name === (main ?? name) ? textOfBytes(bytes) : [])).join("\n---\n"),
+      );
+      const others = [...contents].filter(([name]) => main !== undefined && name !== main);
+      // The text counts as compose.yaml, whatever its file was called.
+      beside.value = new Map(others.map(([name, bytes]) => [name.replace(/^docker-(?=compose\.override)/, ""), bytes]));
     } catch (error) {
       refuse(error);
     }
@@ -114,6 +142,9 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
           onChange={write}
           onFiles={(files) => void open(files)}
         />
+        {beside.value.size > 0 && edited === undefined && (
+          <p class="quiet">With {[...beside.value.keys()].join(", ")}</p>
+        )}
         <div class="tools editor-tools">
           <button type="button" class="button" disabled={isEmpty || isBusy.value} onClick={() => void submit(true)}>
             Preview changes
@@ -140,7 +171,8 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
         </div>
       </section>
       <div aria-live="polite" class="stack">
-        <Faults faults={faults.value} onShow={(line) => showLine(field.current, line)} />
+        <Faults label="Errors" faults={faults.value} onShow={(line) => showLine(field.current, line)} />
+        <Faults label="Notes" faults={notes.value} onShow={(line) => showLine(field.current, line)} />
         {round.value !== undefined && <ApplyOutcome {...round.value} namespace={namespace.value} />}
       </div>
     </Page>
@@ -172,7 +204,6 @@ function SourceTools({ namespace, onFiles }: SourceToolsProps) {
           type="file"
           class="unseen"
           multiple
-          accept=".yaml,.yml,.json"
           onChange={({ currentTarget }) => onFiles(Array.from(currentTarget.files ?? []))}
         />
       </label>
@@ -181,14 +212,15 @@ function SourceTools({ namespace, onFiles }: SourceToolsProps) {
 }
 
 interface FaultsProps {
+  readonly label: "Errors" | "Notes";
   readonly faults: readonly Fault[];
   readonly onShow: (line: number) => void;
 }
 
-function Faults({ faults, onShow }: FaultsProps) {
+function Faults({ label, faults, onShow }: FaultsProps) {
   if (faults.length === 0) return null;
   return (
-    <ul class="card faults" aria-label="Errors">
+    <ul class={`card faults ${label.toLowerCase()}`} aria-label={label}>
       {faults.map(({ line, message }) => (
         <li key={`${line} ${message}`}>
           <button type="button" class="button small" onClick={() => onShow(line)}>

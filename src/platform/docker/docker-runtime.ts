@@ -1,4 +1,5 @@
 /** The `Runtime` port on a Docker engine behind its Unix socket. */
+
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
@@ -10,6 +11,7 @@ import type {
   RuntimeLogOptions,
   UsageReading,
 } from "../../agent/ports.ts";
+import { NoSuchPathError } from "../../agent/ports.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { readDiskSpace } from "../host/measurements/disk-space.ts";
 import { groupUsage } from "../host/measurements/process-group-usage.ts";
@@ -169,7 +171,7 @@ export function dockerRuntime(socketPath: string): Runtime {
 
     mountsImages: () => asking(async () => canMountImages(await traits.version())),
 
-    files: (id, signal) => readFiles(docker, id, signal),
+    files: (id, signal, directory) => readFiles(docker, id, signal, directory),
 
     images: () => asking(async () => storedImages(docker, await traits.info())),
 
@@ -212,7 +214,17 @@ async function* readLogs(
   yield* await asking(() => openLogs(docker, id, options, signal));
 }
 
-async function* readFiles(docker: Dockerode, id: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-  const archive = await asking(() => docker.getContainer(id).export({ abortSignal: signal }));
+async function* readFiles(
+  docker: Dockerode,
+  id: string,
+  signal: AbortSignal,
+  directory: string | undefined,
+): AsyncGenerator<Uint8Array> {
+  const container = docker.getContainer(id);
+  const archive =
+    directory === undefined
+      ? await asking(() => container.export({ abortSignal: signal }))
+      : await unlessStatus([400, 404], () => container.getArchive({ path: `${directory}/.`, abortSignal: signal }));
+  if (archive === undefined) throw new NoSuchPathError(`the image has no directory ${directory}`);
   yield* buffersOf(archive);
 }

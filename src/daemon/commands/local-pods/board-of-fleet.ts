@@ -1,7 +1,9 @@
 /** Finds out whether this machine is a board of the fleet that a command has tried to reach. */
+
 import { existsSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { z } from "zod";
 import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import type { BoardOfFleet } from "../../../cli/local/local-pods.ts";
 import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
@@ -21,7 +23,11 @@ export async function findBoardOfFleet(files: AdministratorFiles): Promise<Board
   try {
     const { caPem, namespace = "default" } = await kubeconfigUser(files);
     const ownCaPem = await readFile(join(directory, "pki", "ca.crt"), "utf8");
-    return certificateSha256(caPem) === certificateSha256(ownCaPem) ? { isRoot, namespace } : undefined;
+    if (certificateSha256(caPem) !== certificateSha256(ownCaPem)) return undefined;
+    const { node } = z
+      .object({ node: z.string() })
+      .parse(JSON.parse(await readFile(join(directory, "identity.json"), "utf8")));
+    return { isRoot, namespace, name: node };
   } catch {
     // The command has its own error to report. Only voters have a kubeconfig of their own.
     return isNamed ? undefined : { isRoot, namespace: "default" };

@@ -2,6 +2,7 @@
  * One visit to a source's repository. Its local copy is bare and shallow, and has only the files that were needed. It stays
  * between visits, so that a new commit costs only its changes.
  */
+
 import { chmod, lchown, mkdir, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
 import { isHttps, refOf } from "../../../api/kinds/bramble/manifest-source-spec.ts";
@@ -12,8 +13,9 @@ import { isInstalled } from "../../host/run-command.ts";
 import { installProgram } from "../../ingress/install-program.ts";
 import { type GitAccess, gitAccess } from "./git-access.ts";
 import { gitFailure, unreachable } from "./git-failure.ts";
-import { checkSizes, type EntryType, type FileTree, limits, manifestPaths } from "./manifest-tree.ts";
+import { checkSizes, type EntryType, type FileTree, limits, type SourceContent } from "./manifest-tree.ts";
 import { gitUser, runGit } from "./run-git.ts";
+import { sourceContent } from "./source-content.ts";
 
 const askTimeoutMs = 60_000;
 const fetchTimeoutMs = 600_000;
@@ -88,7 +90,7 @@ export class GitSession {
   }
 
   /** The manifests of a fetched commit, with their paths in the repository. */
-  async files(commit: string): Promise<ManifestFile[]> {
+  async content(commit: string, namespace: string): Promise<SourceContent> {
     const listed = await this.#text(["ls-tree", "-r", "-t", "-z", commit]);
     const entries = new Map(
       Array.from(listed.matchAll(/(\d\d)\d+ \w+ (\w+)\t([^\0]+)\0/g), ([, mode = "", id = "", path = ""]) => [
@@ -98,18 +100,17 @@ export class GitSession {
     );
     const folders = Map.groupBy(entries.keys(), (path) => posix.dirname(path));
     const missing = new Set((await this.#text(["rev-list", "--objects", "--missing=print", "-1", commit])).split("\n"));
-    const read = (paths: readonly string[]) =>
-      this.#read(
-        paths.map((path) => ({ path, id: entries.get(path)?.id ?? "" })),
-        missing,
-      );
+    const withIds = (paths: readonly string[]) => paths.map((path) => ({ path, id: entries.get(path)?.id ?? "" }));
+    const read = (paths: readonly string[]) => this.#read(withIds(paths), missing);
     const tree: FileTree = {
       name: "the repository",
       typeOf: async (path) => (path === "." ? "folder" : entries.get(path)?.type),
       namesIn: async (folder) => (folders.get(folder) ?? []).map((path) => posix.basename(path)),
       targetOf: async (link) => new TextDecoder().decode((await read([link]))[0]?.bytes),
+      sizesOf: (paths) => this.#sizes(withIds(paths), missing),
+      read,
     };
-    return read(await manifestPaths(tree, this.#request.git.path ?? "."));
+    return sourceContent(tree, this.#request.git.path ?? ".", namespace);
   }
 
   /** Whether `ancestor` is in the recent history of the fetched `commit`. */
@@ -144,12 +145,16 @@ export class GitSession {
   }
 
   /** `missing` has `?ID` for each file that has not been fetched. */
-  async #read(files: readonly { readonly path: string; readonly id: string }[], missing: Set<string>) {
-    const lines = (some: typeof files) => some.map(({ id }) => `${id}\n`).join("");
+  async #sizes(files: readonly Blob[], missing: Set<string>): Promise<readonly number[]> {
     const wanted = files.filter(({ id }) => missing.delete(`?${id}`));
     if (wanted.length > 0) await this.#fetch(["--stdin", "origin"], lines(wanted));
     const sizes = (await this.#run(["cat-file", "--batch-check=%(objectsize)"], lines(files))).toString().split("\n");
-    const sized = files.map(({ path }, index) => ({ path, size: Number(sizes[index]) }));
+    return files.map((_, index) => Number(sizes[index]));
+  }
+
+  async #read(files: readonly Blob[], missing: Set<string>): Promise<ManifestFile[]> {
+    const sizes = await this.#sizes(files, missing);
+    const sized = files.map(({ path }, index) => ({ path, size: sizes[index] ?? 0 }));
     checkSizes(sized);
     // Each file comes between two line ends.
     const output = await this.#run(["cat-file", "--batch="], lines(files));
@@ -212,4 +217,13 @@ async function prepare(directory: string, url: string, files: readonly [path: st
   } catch (thrown) {
     throw new SourceError("Unreachable", `the leader cannot run git: ${messageOf(thrown)}`);
   }
+}
+
+interface Blob {
+  readonly path: string;
+  readonly id: string;
+}
+
+function lines(files: readonly Blob[]): string {
+  return files.map(({ id }) => `${id}\n`).join("");
 }

@@ -1,6 +1,9 @@
 /** Finds the manifests in a tree of files, be it a commit or a folder. Links are followed only within the tree. */
+
 import { posix } from "node:path";
 import { isManifestName } from "../../../api/rules/manifests/manifest-object.ts";
+import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
+import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
 import { SourceError } from "../../../controllers/manifest-source/ports.ts";
 
 export type EntryType = "file" | "folder" | "link" | "submodule" | "other";
@@ -13,6 +16,16 @@ export interface FileTree {
   typeOf(path: string): Promise<EntryType | undefined>;
   namesIn(folder: string): Promise<readonly string[]>;
   targetOf(link: string): Promise<string>;
+  sizesOf(files: readonly string[]): Promise<readonly number[]>;
+  /** Throws `SourceError` for files that are too large. */
+  read(files: readonly string[]): Promise<ManifestFile[]>;
+}
+
+export interface SourceContent {
+  /** The manifests. */
+  readonly files: readonly ManifestFile[];
+  /** Of the Compose files. Each note has its file and line. */
+  readonly converted?: { readonly objects: readonly PlacedObject[]; readonly notes: readonly string[] };
 }
 
 export const limits = {
@@ -54,13 +67,13 @@ export async function manifestPaths(tree: FileTree, folder: string): Promise<str
   return found;
 }
 
-interface Resolved {
+export interface Resolved {
   readonly path: string;
   readonly type: Exclude<EntryType, "link">;
 }
 
 /** Follows `relative` from a folder, one name at a time as the kernel does. Undefined if nothing is there. */
-async function resolve(tree: FileTree, from: string, relative: string): Promise<Resolved | undefined> {
+export async function resolve(tree: FileTree, from: string, relative: string): Promise<Resolved | undefined> {
   const names = relative.split("/");
   let current: Resolved = { path: from, type: "folder" };
   let link = "";

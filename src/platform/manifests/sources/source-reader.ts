@@ -5,7 +5,7 @@ import { setImmediate as otherWork } from "node:timers/promises";
 import { shortRevision } from "../../../api/kinds/bramble/manifest-source.ts";
 import { placeOfRepository } from "../../../api/kinds/bramble/manifest-source-spec.ts";
 import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
-import { type ManifestFile, objectsOfFile } from "../../../api-machinery/manifests/objects-of-file.ts";
+import { objectsOfFile } from "../../../api-machinery/manifests/objects-of-file.ts";
 import {
   type RepositoryRequest,
   type Snapshot,
@@ -15,13 +15,15 @@ import {
 import { type Clock, delay } from "../../../lib/clock.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { GitSession } from "./git-session.ts";
-import { limits, tooLarge } from "./manifest-tree.ts";
+import { limits, type SourceContent, tooLarge } from "./manifest-tree.ts";
 import { type FolderContent, readFolder } from "./read-folder.ts";
 
 export interface SourceReaderOptions {
   /** In memory; the reader makes a directory of its own in it. */
   readonly directory: string;
   readonly uid: string;
+  /** The source's. */
+  readonly namespace: string;
   /** The name of this board. */
   readonly board: string;
   readonly clock: Clock;
@@ -31,7 +33,7 @@ export interface SourceReaderOptions {
 const settleMs = 2_000;
 const settleTriesMax = 30;
 
-export function sourceReader({ directory, uid, board, clock }: SourceReaderOptions): SourceReader {
+export function sourceReader({ directory, uid, namespace, board, clock }: SourceReaderOptions): SourceReader {
   const home = join(directory, uid);
   /** The last reading, or its mistake. `after`: the commit that was asked for among its ancestors. */
   let known:
@@ -45,7 +47,7 @@ export function sourceReader({ directory, uid, board, clock }: SourceReaderOptio
   async function settledFolder(folder: string, first: FolderContent, signal: AbortSignal): Promise<FolderContent> {
     for (let [content, tries] = [first, 0]; tries < settleTriesMax; tries += 1) {
       await delay(clock, settleMs, signal);
-      const next = await readFolder(folder, board);
+      const next = await readFolder(folder, board, namespace);
       if (next.digest === content.digest) return next;
       content = next;
     }
@@ -62,17 +64,17 @@ export function sourceReader({ directory, uid, board, clock }: SourceReaderOptio
           if (result instanceof SourceError || known.after === after) return resultOf(result);
           if (after === undefined || after === result.revision) return { ...result, isRewritten: false };
         }
-        known = { key, after, result: await readCommit(session, request) };
+        known = { key, after, result: await readCommit(session, request, namespace) };
         return resultOf(known.result);
       }),
 
     async readFolder(folder, signal) {
-      let content = await readFolder(folder, board);
+      let content = await readFolder(folder, board, namespace);
       const keyOf = () => `${folder} ${content.digest}`;
       if (known?.key !== keyOf()) {
         content = await settledFolder(folder, content, signal);
         const base = { revision: content.digest, origin: `${board}:${folder}` };
-        known = { key: keyOf(), result: await parse(content.files).then((objects) => ({ ...base, objects }), lasting) };
+        known = { key: keyOf(), result: await parse(content).then((parsed) => ({ ...base, ...parsed }), lasting) };
       }
       return { ...resultOf(known.result), changedMs: content.changedMs };
     },
@@ -82,14 +84,18 @@ export function sourceReader({ directory, uid, board, clock }: SourceReaderOptio
 }
 
 /** Returns the mistakes that the commit itself has, and throws those that another try may not have. */
-async function readCommit(session: GitSession, { git, after }: RepositoryRequest): Promise<Snapshot | SourceError> {
+async function readCommit(
+  session: GitSession,
+  { git, after }: RepositoryRequest,
+  namespace: string,
+): Promise<Snapshot | SourceError> {
   let prefix = "";
   try {
     const revision = await session.fetch();
     prefix = `commit ${shortRevision(revision)} is not applied: `;
-    const objects = await parse(await session.files(revision));
+    const parsed = await parse(await session.content(revision, namespace));
     const isRewritten = after !== undefined && !(await descends(session, revision, after));
-    return { revision, origin: placeOfRepository(git), objects, isRewritten };
+    return { revision, origin: placeOfRepository(git), ...parsed, isRewritten };
   } catch (thrown) {
     // A git that was stopped leaves locks and parts of downloads.
     if (!(thrown instanceof SourceError && thrown.reason === "InvalidManifest")) await session.discard();
@@ -116,17 +122,19 @@ function lasting(thrown: unknown): SourceError {
   return thrown;
 }
 
-async function parse(files: readonly ManifestFile[]): Promise<PlacedObject[]> {
-  const objects: PlacedObject[] = [];
+async function parse({ files, converted }: SourceContent): Promise<Pick<Snapshot, "objects" | "notes">> {
+  const objects: PlacedObject[] = [...(converted?.objects ?? [])];
+  const tooMany = () => tooLarge(`there are more than ${limits.objects} objects`);
+  if (objects.length > limits.objects) throw tooMany();
   try {
     for (const file of files)
       for (const object of objectsOfFile(file)) {
-        if (objects.push(object) > limits.objects) throw tooLarge(`there are more than ${limits.objects} objects`);
+        if (objects.push(object) > limits.objects) throw tooMany();
         // The leader's heartbeats must not wait for all of it.
         await otherWork();
       }
   } catch (thrown) {
     throw thrown instanceof UsageError ? new SourceError("InvalidManifest", thrown.message) : thrown;
   }
-  return objects;
+  return { objects, ...(converted && { notes: converted.notes }) };
 }

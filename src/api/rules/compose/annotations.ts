@@ -1,0 +1,26 @@
+/** Annotations for what Compose files can say and Kubernetes cannot. Any manifest may use them. */
+import { ownValue } from "../../../lib/own-value.ts";
+
+interface Annotated {
+  readonly annotations?: Readonly<Record<string, string>> | undefined;
+}
+
+/** The label by which pods name one another in `startsAfterAnnotation`. */
+export const appNameLabel = "app.kubernetes.io/name";
+
+/** On a pod: `db=healthy,migrate=completed`. It gets no board before these pods of its namespace are that far. */
+export const startsAfterAnnotation = "bramble.io/starts-after";
+/** On a Service: further names in its namespace, which may have `_` and `.`. */
+export const aliasesAnnotation = "bramble.io/aliases";
+/** On a pod: volumes whose claims, while empty, get the files that a container's image has at the mount's path. */
+export const fillAnnotation = "bramble.io/fill-from-image";
+
+/** On a pod: replaces the `USER` of this container's image. Unlike `runAsUser`, it may be a name. */
+export function userAnnotation(container: string): string {
+  return `user.bramble.io/${container}`;
+}
+
+/** The items of an annotation that is a list with commas. */
+export function annotationItems({ annotations }: Annotated, key: string): readonly string[] {
+  return (ownValue(annotations, key) ?? "").split(",").flatMap((item) => item.trim() || []);
+}

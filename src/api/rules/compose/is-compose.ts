@@ -1,0 +1,36 @@
+/** Tells Compose files from manifests without loading the converter. */
+import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+
+/** In the order in which Docker Compose looks for them in a folder. */
+export const composeFileNames = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
+
+/** The kinds of objects that a project may have, except its Namespace, with their versions. */
+export const projectKinds: ReadonlyMap<string, string> = new Map([
+  ...["Service", "ConfigMap", "Secret", "PersistentVolumeClaim"].map((kind) => [kind, "v1"] as const),
+  ...["Deployment", "DaemonSet"].map((kind) => [kind, "apps/v1"] as const),
+  ...["Ingress", "NetworkPolicy"].map((kind) => [kind, "networking.k8s.io/v1"] as const),
+  ["Job", "batch/v1"],
+  ["Device", "bramble.io/v1"],
+]);
+
+export function hasManifestKeys(bytes: Uint8Array): boolean {
+  return /^ ?["']?(apiVersion|kind|metadata)["']?\s*:|"apiVersion"\s*:|^\{\s?apiVersion:/m.test(textOf(bytes));
+}
+
+/** By its name or its outermost keys. Files of version 1 count, so that they get their own message. */
+export function isComposeFile(path: string, bytes: Uint8Array): boolean {
+  if (hasManifestKeys(bytes)) return false;
+  const text = textOf(bytes);
+  if (/(^|[/._-])compose([._-][^/]*)?\.ya?ml$/i.test(path)) return true;
+  if (/\bapiVersion\b/.test(text.replaceAll(/^\s.*/gm, ""))) return false;
+  return /^[ {]*["']?(services|include)["']?\s*:/m.test(text) || /^[\w.-]+:\s*\n {1,4}(image|build):/m.test(text);
+}
+
+/** Whoever reads the file reports a wrong encoding. */
+function textOf(bytes: Uint8Array): string {
+  try {
+    return textOfBytes(bytes);
+  } catch {
+    return new TextDecoder().decode(bytes);
+  }
+}

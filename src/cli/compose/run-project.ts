@@ -1,0 +1,107 @@
+/** What `apply`, `diff` and `delete` do with a Compose project before they treat its objects like any others. */
+import { loadedImageResource } from "../../api/kinds/bramble/loaded-image.ts";
+import { nodeResource } from "../../api/kinds/node.ts";
+import { loadedImageName } from "../../api/rules/images/pod-images.ts";
+import { ApiClient } from "../../client/api-client.ts";
+import type { Converted } from "../../compose/convert/convert-project.ts";
+import { whyDataWouldMove } from "../../compose/convert/data-place.ts";
+import type { Build } from "../../compose/convert/image.ts";
+import { ComposeError } from "../../compose/notes.ts";
+import { contentVersion } from "../../lib/content-version.ts";
+import { messageOf, UsageError } from "../../lib/errors.ts";
+import { untilAborted } from "../../lib/until-aborted.ts";
+import type { CliActions } from "../cli-actions.ts";
+import { loadImage } from "../images/load-images.ts";
+import type { ProjectPaths } from "../objects/manifests.ts";
+import type { ObjectSession } from "../objects/object-session.ts";
+import { type PlainObject, plainObject } from "../objects/plain-object.ts";
+import type { ComposeFlags } from "./compose-options.ts";
+import { printNotes, readProject } from "./read-project.ts";
+
+interface ProjectFlags extends ComposeFlags {
+  readonly forceConflicts: boolean;
+  readonly selector?: string;
+  /** Whether to build images. Otherwise the loaded ones count. */
+  readonly builds: boolean;
+}
+
+/** Builds and loads the project's images. Returns its objects, and the flags that remove the services that have left it. */
+export async function prepareProject(
+  session: ObjectSession,
+  paths: ProjectPaths,
+  flags: ProjectFlags,
+  actions: CliActions,
+) {
+  if (flags.selector !== undefined)
+    throw new UsageError("-l does not select within a Compose file: give its services profiles");
+  const client = new ApiClient(session.api);
+  const project = await readProject(paths, flags, actions);
+  // Before minutes are spent on builds.
+  let converted = project.convert();
+  if (flags.board !== undefined && (await client.find(nodeResource, { name: flags.board })) === undefined)
+    throw new UsageError(`there is no board ${flags.board}: see \`bramble get nodes\``);
+  if (!flags.forceConflicts) await refuseMovingData(session, converted);
+  const versions = new Map<string, string>();
+  for (const build of project.builds) {
+    if (flags.builds) await buildAndLoad(session, build, flags, actions);
+    const loaded = await client.find(loadedImageResource, { name: loadedImageName(build.image) });
+    if (loaded !== undefined) versions.set(build.service, contentVersion(loaded.spec.platforms));
+  }
+  if (versions.size > 0) converted = project.convert(versions);
+  printNotes(converted, session.io);
+  const objects = converted.objects.map(({ object }) => object);
+  return { objects, pruning: { prune: true, all: false, selector: converted.selector, isProject: true } };
+}
+
+/** As `docker compose down`, it leaves the data. */
+export async function objectsToDelete(
+  paths: ProjectPaths,
+  flags: ComposeFlags,
+  actions: CliActions,
+): Promise<PlainObject[]> {
+  const { objects } = (await readProject(paths, flags, actions)).convert();
+  return objects
+    .map(({ object }) => object)
+    .filter(({ kind }) => kind !== "Namespace" && kind !== "PersistentVolumeClaim")
+    .toReversed();
+}
+
+async function refuseMovingData(session: ObjectSession, { objects }: Converted): Promise<void> {
+  for (const { object, at } of objects.filter((each) => each.object.kind === "Deployment")) {
+    const { name, namespace } = object.metadata;
+    const kind = session.kinds.ofObject(object.apiVersion, object.kind);
+    const { status, body } = await session.reply({ method: "GET", path: session.pathOf({ kind, name }, namespace) });
+    const why = status === 200 ? whyDataWouldMove(plainObject(body), object) : undefined;
+    if (why !== undefined) throw new ComposeError(at, `${why}, or accept the new place with --force-conflicts`);
+  }
+}
+
+async function buildAndLoad(
+  { api, io }: ObjectSession,
+  build: Build,
+  flags: ComposeFlags,
+  actions: CliActions,
+): Promise<void> {
+  const client = new ApiClient(api);
+  const { items: nodes } = await client.list(nodeResource);
+  const [usual] = [...Map.groupBy(nodes, ({ status }) => status.nodeInfo.architecture)].sort(
+    ([, one], [, other]) => other.length - one.length,
+  );
+  const platform = build.platform ?? `linux/${usual?.[0] ?? "arm64"}`;
+  io.err(`Building ${build.image} for ${platform}\n`);
+  await io.interruptible(async (signal) => {
+    const args = [`--tag=${build.image}`, `--platform=${platform}`, ...build.args];
+    await actions.buildImage(args, build.input, signal).catch((error: unknown) => {
+      throw new ComposeError(build.at, `${build.image} cannot be built: ${messageOf(error)}`);
+    });
+    // With its tag, so that a folder of the same name is not taken for it.
+    await using images = await actions.openImages(
+      [/:[^/]*$/.test(build.image) ? build.image : `${build.image}:latest`],
+      undefined,
+      signal,
+    );
+    const { board: _, ...files } = flags;
+    for (const name of images.names)
+      await untilAborted(loadImage(client, images, name, { ...files, restartsPods: true }, io), signal);
+  });
+}

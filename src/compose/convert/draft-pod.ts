@@ -1,0 +1,84 @@
+/** A pod while it is put together: one service, and those that share its network. */
+import type { Value } from "../value.ts";
+import { type Fields, kubernetesName } from "./conversion.ts";
+
+export class DraftPod {
+  readonly name: string;
+  readonly main: Value;
+  readonly services: Value[];
+  readonly annotations = new Map<string, string>();
+  /** By their names. */
+  readonly volumes = new Map<string, Fields>();
+  readonly claims = new Set<string>();
+  /** Paths of a board that hold data, each with the mount that names it. */
+  readonly dataPaths = new Map<string, Value>();
+  /** The contents of its ConfigMaps and Secrets, whose change must replace the pod. */
+  readonly contents: unknown[] = [];
+  /** A service on the board's network looks for the published ports of others at localhost, so all of these share a board. */
+  meetsAtLocalhost = false;
+  /** Whether it names an address or a device that means something on one board only. */
+  namesBoardsOwn = false;
+  /** Whether a claim stands for a folder of the project. */
+  hasFolderClaim = false;
+
+  constructor(main: Value) {
+    this.name = kubernetesName(main.key);
+    this.main = main;
+    this.services = [main];
+  }
+
+  get isGlobal(): boolean {
+    return this.main.get("deploy", "mode")?.text() === "global";
+  }
+
+  get isOnHostNetwork(): boolean {
+    return this.main.get("network_mode")?.text() === "host";
+  }
+
+  get replicas(): number {
+    const [scale, replicas] = [this.main.get("scale"), this.main.get("deploy", "replicas")];
+    return (replicas ?? scale)?.count() ?? 1;
+  }
+
+  /** Returns the volume's name, which is another one if a different volume has the wanted one. */
+  addVolume(wanted: string, source: Fields): string {
+    const same = this.volumes.entries().find(([, other]) => JSON.stringify(other) === JSON.stringify(source));
+    let name = same?.[0] ?? kubernetesName(wanted);
+    for (let count = 2; same === undefined && this.volumes.has(name); count += 1)
+      name = `${kubernetesName(wanted)}-${count}`;
+    this.volumes.set(name, source);
+    return name;
+  }
+
+  addClaim(claimName: string): string {
+    this.claims.add(claimName);
+    return this.addVolume(claimName, { persistentVolumeClaim: { claimName } });
+  }
+
+  addToAnnotation(key: string, item: string): void {
+    this.annotations.set(key, [...new Set([...(this.annotations.get(key)?.split(",") ?? []), item])].join(","));
+  }
+}
+
+/** In the order of the services. One with `network_mode: service:vpn` joins the pod of `vpn`. */
+export function draftPods(services: readonly Value[]): DraftPod[] {
+  const ownerOf = (service: Value, seen: readonly Value[]): Value => {
+    const mode = service.get("network_mode");
+    const [, kind, name] = /^(service|container):(.*)/.exec(mode?.text() ?? "") ?? [];
+    if (mode === undefined || name === undefined) return service;
+    const owner = services.find(
+      (other) => (kind === "service" ? other.key : other.get("container_name")?.text()) === name,
+    );
+    if (owner === undefined || seen.includes(owner))
+      throw mode.error(
+        `network_mode names ${name}, which is no other service of this project: move both into one file`,
+      );
+    return ownerOf(owner, [...seen, owner]);
+  };
+  const owners = Map.groupBy(services, (service) => ownerOf(service, [service]));
+  return [...owners].map(([main, members]) => {
+    const pod = new DraftPod(main);
+    pod.services.push(...members.filter((member) => member !== main));
+    return pod;
+  });
+}

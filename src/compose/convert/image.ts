@@ -1,0 +1,65 @@
+/** A service's image, and how to build it. */
+import type { Project } from "../load/load-project.ts";
+import type { Place } from "../notes.ts";
+import { resolvePath } from "../project-files.ts";
+import type { Value } from "../value.ts";
+import type { Conversion, Fields } from "./conversion.ts";
+import type { DraftPod } from "./draft-pod.ts";
+
+export interface Build {
+  readonly service: string;
+  readonly at: Place;
+  readonly image: string;
+  /** `linux/arm64`, if the file names one. */
+  readonly platform: string | undefined;
+  /** For `docker build`, without tag and platform. The context is the last one. */
+  readonly args: readonly string[];
+  /** The Dockerfile, if `args` ask for it on standard input. */
+  readonly input: string | undefined;
+}
+
+export function buildOf(service: Value, project: Project): Build | undefined {
+  const build = service.get("build");
+  if (build === undefined) return undefined;
+  const context = build.need("context").text();
+  const file = build.get("dockerfile")?.text() ?? "";
+  const input = build.get("dockerfile_inline")?.text();
+  const pairs = (key: string, flag: string) =>
+    (build.get(key)?.entries() ?? []).flatMap(([name, value]) =>
+      value.data === null ? [] : `--${flag}=${name}=${value.text()}`,
+    );
+  const args = [
+    `--file=${input === undefined ? (context.startsWith("/") ? resolvePath(context, file) : file) : "-"}`,
+    ...pairs("args", "build-arg"),
+    ...pairs("labels", "label"),
+    ...["target", "network"].flatMap((key) => (build.get(key) ? `--${key}=${build.need(key).text()}` : [])),
+    ...["no_cache", "pull"].flatMap((key) => (build.get(key)?.flag() ? `--${key.replace("_", "-")}` : [])),
+    context,
+  ];
+  const image = service.get("image")?.text() || `${project.name}-${service.key.toLowerCase()}`;
+  return { service: service.key, at: build.at, image, platform: service.get("platform")?.text(), args, input };
+}
+
+export function imageOf(service: Value, pod: DraftPod, conversion: Conversion): Fields {
+  const build = buildOf(service, conversion.project);
+  const image = build?.image ?? service.need("image").text();
+  if (!/^[a-z\d][\w./:@-]*(?<![:/])$/i.test(image))
+    throw (service.get("image") ?? service).error(
+      `${JSON.stringify(image)} is not the name of an image: if it has a variable, set that in .env`,
+    );
+  const built = conversion.options.builds?.get(service.key);
+  if (built !== undefined) pod.contents.push(built);
+  else if (build !== undefined)
+    conversion.note(
+      service.need("build"),
+      `${image} is not built here: \`bramble apply\` builds it, or use \`docker build\` and \`bramble image load\``,
+    );
+  const policy = service.get("pull_policy");
+  const text = policy?.text() ?? "missing";
+  if (policy !== undefined && !["always", "never", "missing", "if_not_present", "build"].includes(text))
+    conversion.note(
+      policy,
+      `pull_policy ${text} counts as missing: write always, and restart the service to get a new build`,
+    );
+  return { image, imagePullPolicy: text === "always" ? "Always" : text === "never" ? "Never" : "IfNotPresent" };
+}

@@ -1,0 +1,131 @@
+/** Reads Compose files with their variables, `include` and `extends`, and merges them into one model. */
+import type { Place } from "../notes.ts";
+import { folderOf, resolvePath } from "../project-files.ts";
+import type { Value } from "../value.ts";
+import { asList, type FileContext, hostPath, toLongForm } from "./long-form.ts";
+import { merge } from "./merge.ts";
+import type { FileReader } from "./read-file.ts";
+import { interpolateValues, parseEnvFile, type Variables } from "./variables.ts";
+
+export interface Loading extends FileContext {
+  readonly reader: FileReader;
+  readonly variables: Variables;
+  /** The files that include this one. */
+  readonly including: readonly string[];
+}
+
+const sections = ["services", "volumes", "networks", "secrets", "configs", "models"];
+const topKeys = [...sections, "name", "version", "include"];
+const chainMax = 64;
+
+/** `outer`, and then those of the files; without any, of the folder's `.env` if it has one. */
+export function withEnvFiles(
+  reader: FileReader,
+  outer: Variables,
+  folder: string,
+  named: readonly string[],
+  from: Place,
+): Variables {
+  const usual = resolvePath(folder, ".env");
+  const paths = named.length === 0 && reader.stat(usual, from)?.type === "file" ? [usual] : named;
+  const values = new Map<string, string>();
+  const variables: Variables = (name) => outer(name) ?? values.get(name);
+  for (const path of paths) {
+    const file = { text: reader.text(path, from), file: reader.shown(path) };
+    for (const [name, value] of parseEnvFile(file, variables, reader.notes)) values.set(name, value);
+  }
+  return variables;
+}
+
+export function loadFiles(paths: readonly string[], loading: Loading, from: Value): Value {
+  let model = from.with({});
+  for (const path of paths) {
+    for (const document of readDocuments(path, loading, from.at)) {
+      const services = document.get("services")?.map() ?? new Map<string, Value>();
+      const extended = [...services.values()].map((service) => withBase(service, services, path, loading, []));
+      for (const service of extended) services.set(service.key, service);
+      for (const include of document.all("include"))
+        model = withIncluded(model, include, { ...loading, including: [...loading.including, path] });
+      document.map().delete("include");
+      model = merge(model, document);
+    }
+  }
+  return model;
+}
+
+function readDocuments(path: string, loading: Loading, from: Place): Value[] {
+  return loading.reader.documents(path, from).map((document) => {
+    refuseUnknownKeys(document);
+    interpolateValues(document, loading.variables, loading.notes);
+    for (const service of document.get("services")?.map().values() ?? []) toLongForm(service, loading);
+    for (const source of ["secrets", "configs"].flatMap((key) => [...(document.get(key)?.map().values() ?? [])])) {
+      const file = source.get("file");
+      if (file !== undefined) file.data = hostPath(loading, file);
+    }
+    return document;
+  });
+}
+
+function refuseUnknownKeys(document: Value): void {
+  for (const [key, value] of document.map()) {
+    if (topKeys.includes(key) || key.startsWith("x-")) continue;
+    const isService = value.isMap && (value.map().has("image") || value.map().has("build"));
+    if (!isService)
+      throw value.error(
+        `${key} is not a key of a Compose file: check its spelling and indentation, or call it x-${key}`,
+      );
+    throw value.error(
+      document.map().has("services")
+        ? `the service ${key} stands beside services: indent it`
+        : "this is version 1 of the Compose format, which Docker Compose no longer reads either: put the services under a line `services:`",
+    );
+  }
+}
+
+/** `chain`: the services that extend this one, as `file: name`. */
+function withBase(
+  service: Value,
+  services: ReadonlyMap<string, Value>,
+  path: string,
+  loading: Loading,
+  chain: readonly string[],
+): Value {
+  const base = service.get("extends");
+  if (base === undefined) return service;
+  const self = `${service.key} of ${loading.reader.shown(path)}`;
+  if (chain.includes(self))
+    throw base.error(`extends has a cycle, ${[...chain, self].join(" → ")}: remove one of them`);
+  if (chain.length > chainMax) throw base.error(`extends is nested more than ${chainMax} deep`);
+  const name = (base.isMap ? base.need("service") : base).text();
+  const file = base.isMap ? base.get("file") : undefined;
+  const basePath = file === undefined ? path : hostPath(loading, file);
+  const baseLoading = file === undefined ? loading : { ...loading, folder: folderOf(basePath) };
+  const others =
+    file === undefined ? services : readDocuments(basePath, baseLoading, base.at)[0]?.get("services")?.map();
+  const found = others?.get(name);
+  if (others === undefined || found === undefined)
+    throw base.error(`${loading.reader.shown(basePath)} has no service ${name} to extend: correct the name`);
+  const inherited = withBase(found, others, basePath, baseLoading, [...chain, self]).copy();
+  const build = inherited.get("build");
+  if (build !== undefined && build.get("context") === undefined) build.set("context", baseLoading.folder);
+  const own = service.copy();
+  own.data = merge(inherited, service).data;
+  own.map().delete("extends");
+  return own;
+}
+
+function withIncluded(model: Value, include: Value, loading: Loading): Value {
+  const long = include.isMap ? include : include.with({ path: include });
+  const pathsOf = (value: Value | undefined) =>
+    (value ? asList(value).items() : []).map((each) => hostPath(loading, each));
+  const paths = pathsOf(long.need("path"));
+  if (paths.some((path) => loading.including.includes(path)))
+    throw include.error(
+      `include has a cycle, ${[...loading.including, ...paths].map(loading.reader.shown).join(" → ")}: remove one of them`,
+    );
+  const [folder = folderOf(paths[0] ?? "/")] = pathsOf(long.get("project_directory"));
+  const variables = withEnvFiles(loading.reader, loading.variables, folder, pathsOf(long.get("env_file")), include.at);
+  const included = loadFiles(paths, { ...loading, folder, variables }, include);
+  included.map().delete("name");
+  return merge(model, included);
+}

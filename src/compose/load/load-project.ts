@@ -1,0 +1,167 @@
+/** Resolves a project to the model that `docker compose config` prints. */
+import { ComposeError, Notes } from "../notes.ts";
+import { folderOf, lastName, type ProjectFiles, relativePath, resolvePath } from "../project-files.ts";
+import { Value } from "../value.ts";
+import { type Loading, loadFiles, withEnvFiles } from "./load-files.ts";
+import { FileReader } from "./read-file.ts";
+import { chooseServices } from "./service-order.ts";
+import { interpolateValues, parseEnvFile, type Variables } from "./variables.ts";
+
+export interface ProjectRequest {
+  readonly files: ProjectFiles;
+  /** Absolute. Later files override earlier ones; the first one's folder is the project's. */
+  readonly paths: readonly [string, ...string[]];
+  /** Messages show paths from here. */
+  readonly workingFolder: string;
+  /** Variables that go before those of `.env`. */
+  readonly environment?: Variables | undefined;
+  /** Absolute; instead of `.env`. */
+  readonly envFiles?: readonly string[] | undefined;
+  readonly profiles?: readonly string[] | undefined;
+  /** Goes before the name in the files. */
+  readonly name?: string | undefined;
+  /** For a project that names itself nowhere; by default its folder's name. */
+  readonly defaultName?: string | undefined;
+}
+
+export interface Project {
+  readonly name: string;
+  readonly folder: string;
+  readonly home: string;
+  /** With every key in its long form. */
+  readonly model: Value;
+  /** Those of the active profiles, each after those that it depends on. */
+  readonly services: readonly Value[];
+  /** The names of the services of other profiles. */
+  readonly inactive: readonly string[];
+  readonly variables: Variables;
+  readonly reader: FileReader;
+  readonly notes: Notes;
+}
+
+/** Throws `ComposeError`. */
+export function loadProject(request: ProjectRequest): Project {
+  const { files, workingFolder, environment = () => undefined } = request;
+  const [first] = request.paths;
+  const notes = new Notes();
+  const reader = new FileReader(files, notes, (path) => {
+    const relative = relativePath(workingFolder, path);
+    return relative.startsWith("../..") ? path : relative;
+  });
+  const start = new Value({ file: reader.shown(first), line: 1 }, "a Compose file", null);
+  const folder = folderOf(first);
+  const paths = withOverride(request.paths, reader, start);
+  const outer = withEnvFiles(reader, environment, folder, request.envFiles ?? [], start.at);
+  const name = projectName(request, paths, reader, outer, start);
+  const variables: Variables = (key) =>
+    key === "COMPOSE_PROJECT_NAME" ? name : (outer(key) ?? (key === "PWD" ? folder : undefined));
+  const home = variables("HOME") ?? resolvePath(folder, "home");
+  const loading = { reader, variables, folder, home, notes, including: [] };
+  const merged = loadFiles(paths, loading, start);
+  merged.set("name", name);
+  const profiles = request.profiles?.length ? request.profiles : (variables("COMPOSE_PROFILES") ?? "").split(",");
+  const names = [...(merged.get("services")?.map().keys() ?? [])];
+  const order = chooseServices(
+    merged,
+    profiles.map((profile) => profile.trim()),
+    notes,
+  );
+  for (const service of order) complete(service, merged, loading);
+  // Loading has read keys, too, but only the converter gives them an effect.
+  const model = merged.copy();
+  const services = order.map(({ key }) => model.need("services").need(key));
+  const inactive = names.filter((each) => !services.some(({ key }) => key === each));
+  return { name, folder, home, model, services, inactive, variables, reader, notes };
+}
+
+/** As `docker compose up` in the folder: a single file of the usual name takes its override file along. */
+function withOverride(paths: readonly [string, ...string[]], reader: FileReader, start: Value): readonly string[] {
+  const [, stem] = /^(.*\/(?:docker-)?compose)\.ya?ml$/.exec(paths[0]) ?? [];
+  if (stem === undefined || paths.length > 1) return paths;
+  const override = [`${stem}.override.yml`, `${stem}.override.yaml`].find((path) => reader.stat(path, start.at));
+  return override === undefined ? paths : [...paths, override];
+}
+
+function projectName(
+  request: ProjectRequest,
+  paths: readonly string[],
+  reader: FileReader,
+  variables: Variables,
+  start: Value,
+): string {
+  const written = paths
+    .flatMap((path) => reader.documents(path, start.at).flatMap((file) => file.get("name") ?? []))
+    .at(-1);
+  if (written !== undefined) interpolateValues(written, variables, reader.notes);
+  const chosen = request.name || variables("COMPOSE_PROJECT_NAME") || written?.text() || request.defaultName;
+  const name = (chosen || lastName(folderOf(request.paths[0])))
+    .toLowerCase()
+    .replaceAll(/[^a-z\d_-]/g, "")
+    .replace(/^[_-]+/, "");
+  if (name === "")
+    throw new ComposeError(
+      (written ?? start).at,
+      "the project has no name of letters or digits: add a line such as `name: home`",
+    );
+  return name;
+}
+
+/** Adds defaults and the contents of `env_file`, and checks what the service refers to. */
+function complete(service: Value, model: Value, loading: Loading): void {
+  const build = service.get("build");
+  if (build === undefined && !service.get("image")?.text())
+    throw service.error(`the service ${service.key} has neither image nor build: add one, or check the indentation`);
+  if (build !== undefined) {
+    if (build.get("context") === undefined) build.set("context", loading.folder);
+    if (!(build.get("dockerfile") ?? build.get("dockerfile_inline"))) build.set("dockerfile", "Dockerfile");
+    inherit(build.get("args"), loading.variables);
+  }
+  inherit(service.get("environment"), loading.variables);
+  addFiles(service, "env_file", "environment", loading);
+  addFiles(service, "label_file", "labels", loading);
+  for (const label of service.get("labels")?.map().values() ?? []) label.data ??= "";
+  const networks = service.get("networks");
+  if (service.get("network_mode")?.text()) {
+    if (networks?.map().size) throw networks.error("network_mode and networks exclude each other: remove one");
+  } else if (!networks?.map().size) service.set("networks", { default: null });
+  for (const secret of service.all("secrets"))
+    if (secret.get("target") === undefined) secret.set("target", `/run/secrets/${secret.need("source").text()}`);
+  const named = (key: string) => service.all(key).filter((item) => (item.get("type")?.text() ?? "volume") === "volume");
+  const references = [
+    ...[...(networks?.map() ?? [])]
+      .filter(([name]) => name !== "default")
+      .map(([name, at]) => ["networks", name, at] as const),
+    ...["volumes", "secrets", "configs"].flatMap((key) =>
+      named(key).map((at) => [key, at.get("source")?.text(), at] as const),
+    ),
+  ];
+  for (const [section, name, at] of references)
+    if (name && !model.get(section)?.map().has(name))
+      throw at.error(
+        `${name} is not declared: add it under the file's own key ${section}${section === "volumes" ? `, or write ./${name} for a folder` : ""}`,
+      );
+}
+
+/** A name without a value takes that of the variable. */
+function inherit(values: Value | undefined, variables: Variables): void {
+  for (const [name, value] of values?.map() ?? []) value.data ??= variables(name) ?? null;
+}
+
+function addFiles(service: Value, key: string, target: string, { reader, variables, notes }: Loading): void {
+  const own = service.get(target)?.map() ?? new Map<string, Value>();
+  const values = new Map<string, Value>();
+  const known: Variables = (name) => variables(name) ?? (own.get(name) ?? values.get(name))?.text();
+  for (const item of service.all(key)) {
+    const long = item.isMap ? item : item.with({ path: item });
+    const path = long.need("path").text();
+    if (long.get("required")?.flag() === false && reader.stat(path, item.at) === undefined) continue;
+    const file = {
+      text: reader.text(path, item.at),
+      file: reader.shown(path),
+      isRaw: long.get("format")?.text() === "raw",
+    };
+    for (const [name, value] of parseEnvFile(file, known, notes)) values.set(name, item.with(value, name));
+  }
+  service.map().delete(key);
+  if (values.size > 0) service.set(target, new Value(service.at, target, new Map([...values, ...own])));
+}

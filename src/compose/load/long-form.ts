@@ -1,0 +1,142 @@
+/** Gives each key of a service one form, with absolute paths, so that files can be merged and read without cases. */
+import type { Notes } from "../notes.ts";
+import { resolvePath } from "../project-files.ts";
+import { Value } from "../value.ts";
+import { commandWords, longDevice, longMount, longPorts } from "./short-syntax.ts";
+
+export interface FileContext {
+  /** Relative paths begin here. */
+  readonly folder: string;
+  /** What `~` stands for. */
+  readonly home: string;
+  readonly notes: Notes;
+}
+
+export function hostPath({ folder, home }: FileContext, path: Value, text = path.text()): string {
+  const slashed = /^\.\.?\\/.test(text) ? text.replaceAll("\\", "/") : text;
+  return resolvePath(
+    folder,
+    slashed.replace(/^~(?=\/|$)/, () => home),
+  );
+}
+
+export function toLongForm(service: Value, context: FileContext): void {
+  const path = (value: Value, text?: string) => hostPath(context, value, text);
+  const each = (long: (item: Value) => Value | Value[]) => (list: Value) => list.with(list.items().flatMap(long));
+  change(service, ["environment", "labels", "annotations", "sysctls"], keyValues);
+  change(service, ["dns", "dns_search", "tmpfs", "env_file", "label_file"], asList);
+  change(
+    service,
+    ["expose", "group_add"],
+    each((item) => item.with(item.text())),
+  );
+  change(service, ["command", "entrypoint"], (command) => wordsOf(command, context.notes));
+  change(service, ["ports"], each(longPorts));
+  change(
+    service,
+    ["volumes"],
+    each((mount) => longMount(mount, path)),
+  );
+  change(service, ["devices"], each(longDevice));
+  change(
+    service,
+    ["secrets", "configs"],
+    each((item) => (item.isMap ? item : item.with({ source: item }))),
+  );
+  change(
+    service,
+    ["label_file"],
+    each((item) => item.with(path(item))),
+  );
+  change(
+    service,
+    ["env_file"],
+    each((item) => {
+      const long = item.isMap ? item : item.with({ path: item });
+      long.set("path", path(long.need("path")));
+      return long;
+    }),
+  );
+  change(service, ["networks", "depends_on"], (names) =>
+    names.isList
+      ? mapOf(
+          names,
+          names.items().map((name) => name.with(null, name.text())),
+        )
+      : names,
+  );
+  change(service, ["extra_hosts"], extraHosts);
+  change(service, ["build"], (build) => {
+    const long = build.isMap ? build : build.with({ context: build });
+    change(long, ["args", "labels"], keyValues);
+    change(long, ["context"], (folder) =>
+      /^(\w+:\/\/|git@)/.test(folder.text()) ? folder : folder.with(path(folder)),
+    );
+    return long;
+  });
+  change(service.get("deploy"), ["labels"], keyValues);
+  change(service.get("healthcheck"), ["test"], (test) => (test.isList ? test : test.with(["CMD-SHELL", test])));
+  for (const hook of [...service.all("post_start"), ...service.all("pre_stop")])
+    change(hook, ["command"], (command) => wordsOf(command, context.notes));
+}
+
+function change(parent: Value | undefined, keys: readonly string[], long: (value: Value) => Value): void {
+  for (const key of keys) {
+    const value = parent?.get(key);
+    if (value !== undefined && value.tag !== "!reset") value.data = long(new Value(value.at, key, value.data)).data;
+  }
+}
+
+export function asList(value: Value): Value {
+  return value.isList ? value : value.with([value]);
+}
+
+function mapOf(parent: Value, items: readonly Value[]): Value {
+  return new Value(parent.at, parent.key, new Map(items.map((item) => [item.key, item])));
+}
+
+/** Of `NAME=value` items or a mapping; values become text, or null where there is none. */
+function keyValues(values: Value): Value {
+  if (!values.isList) {
+    for (const value of values.map().values()) if (value.data !== null) value.data = value.text();
+    return values;
+  }
+  const pairs = values.items().map((item) => {
+    if (item.isMap)
+      throw item.error(`an item of ${values.key} must be NAME=value: write = for the colon, or remove the \`-\``);
+    const [name = "", ...rest] = item.text().split("=");
+    return item.with(rest.length === 0 ? null : rest.join("="), name);
+  });
+  return mapOf(values, pairs);
+}
+
+function wordsOf(command: Value, notes: Notes): Value {
+  if (command.isList) return command.with(command.items().map((word) => word.with(word.text())));
+  const { words, rest } = commandWords(command);
+  if (rest !== "")
+    notes.add(
+      command.at,
+      `${command.key} ends before ${JSON.stringify(rest.slice(0, 20))}, because no shell runs it: write sh -c '…'`,
+    );
+  return command.with(words);
+}
+
+/** As `name=address`. */
+function extraHosts(hosts: Value): Value {
+  const pair = (at: Value, name: string, address: string) => at.with(`${name}=${address.replace(/^\[(.*)\]$/, "$1")}`);
+  if (!hosts.isList)
+    return hosts.with(
+      hosts.entries().flatMap(([name, all]) =>
+        asList(all)
+          .items()
+          .map((one) => pair(one, name, one.text())),
+      ),
+    );
+  return hosts.with(
+    hosts.items().map((item) => {
+      const [, name, address] = /^([^=:]+)[=:](.+)$/.exec(item.text()) ?? [];
+      if (name === undefined || address === undefined) throw item.error(`${item.quoted()} is not NAME=ADDRESS`);
+      return pair(item, name, address);
+    }),
+  );
+}

@@ -1,0 +1,59 @@
+/** Chooses the services of the active profiles, and orders them by their dependencies. */
+import type { Notes } from "../notes.ts";
+import type { Value } from "../value.ts";
+
+const servicesMax = 200;
+
+/** Removes the other services from the model, and completes each `depends_on`. */
+export function chooseServices(model: Value, profiles: readonly string[], notes: Notes): Value[] {
+  const all = new Map(model.get("services")?.map());
+  if (all.size === 0) throw model.error("there is no service: add one under `services:`");
+  if (all.size > servicesMax) throw model.error(`there are more than ${servicesMax} services: split the project`);
+  const active = model.need("services").map();
+  for (const [name, service] of all) {
+    if (!/^[\w.-]+$/.test(name))
+      throw service.error(`the service name ${JSON.stringify(name)} may only have letters, digits and . _ -`);
+    const own = service.all("profiles").map((profile) => profile.text());
+    if (own.length === 0 || profiles.includes("*") || own.some((profile) => profiles.includes(profile))) continue;
+    active.delete(name);
+    notes.add(service.at, `the service ${name} is left out: to run it, choose its profile ${own.join(" or ")}`);
+  }
+  const ordered = new Set<Value>();
+  const visit = (service: Value, chain: readonly string[]) => {
+    if (ordered.has(service)) return;
+    for (const [name, dependency] of dependenciesOf(service)) {
+      const other = active.get(name);
+      if (chain.includes(name))
+        throw dependency.error(
+          `depends_on has a cycle, ${[...chain.slice(chain.indexOf(name)), name].join(" → ")}: remove one of them`,
+        );
+      if (other !== undefined) visit(other, [...chain, name]);
+      else if (dependency.need("required").flag())
+        throw dependency.error(
+          `${service.key} depends on ${name}, ${all.has(name) ? "which is in no active profile: choose its profile" : "which is no service: correct the name"}`,
+        );
+    }
+    ordered.add(service);
+  };
+  for (const [name, service] of active) visit(service, [name]);
+  return [...ordered];
+}
+
+/** Links and shared namespaces and volumes are dependencies, too. */
+function dependenciesOf(service: Value): ReadonlyMap<string, Value> {
+  const dependencies = service.get("depends_on") ?? service.with({}, "depends_on");
+  const imply = (at: Value, name: string | undefined, restart: true | undefined) => {
+    if (name && !dependencies.map().has(name)) dependencies.set(name, at.with({ restart }, name));
+  };
+  for (const link of service.all("links")) imply(link, link.text().split(":")[0], true);
+  for (const mode of ["network_mode", "ipc", "pid"].flatMap((key) => service.get(key) ?? []))
+    imply(mode, /^service:(.*)/.exec(mode.text())?.[1], true);
+  for (const from of service.all("volumes_from"))
+    if (!from.text().startsWith("container:")) imply(from, from.text().split(":")[0], undefined);
+  for (const dependency of dependencies.map().values()) {
+    if (dependency.get("condition") === undefined) dependency.set("condition", "service_started");
+    dependency.set("required", dependency.get("required")?.flag() ?? true);
+  }
+  if (dependencies.map().size > 0) service.set("depends_on", dependencies);
+  return dependencies.map();
+}

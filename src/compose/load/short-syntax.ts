@@ -1,0 +1,108 @@
+/** The short syntax of ports, mounts, devices and commands, each turned into its long one. */
+import { resolvePath } from "../project-files.ts";
+import type { Value } from "../value.ts";
+
+/** Each becomes an entry of a Service, and a rule on every board. */
+const portsInRangeMax = 1_024;
+
+export function longPorts(port: Value): Value[] {
+  if (port.isMap) {
+    const published = port.get("published")?.text() || undefined;
+    if (published !== undefined) portRange(port, published);
+    const [target] = portRange(port, port.need("target").text());
+    const protocol = port.get("protocol")?.text().toLowerCase() ?? "tcp";
+    return [port.with({ mode: "ingress", ...Object.fromEntries(port.map()), target, published, protocol })];
+  }
+  const [, address, outer = "", inner, protocol = "tcp"] =
+    /^(?:(?:\[?([\da-f.:]*?)\]?:)?([\d-]*):)?([\d-]+)(?:\/(tcp|udp|sctp))?$/i.exec(port.text().slice(0, 200)) ?? [];
+  if (inner === undefined || (address && !/^(\d+\.){3}\d+$|:/.test(address)))
+    throw port.error(`the port ${port.quoted()} is not [ADDRESS:][PUBLISHED:]TARGET[/udp]: write it as "8080:80"`);
+  const [first, last] = portRange(port, inner);
+  const [from, to] = outer === "" ? [] : portRange(port, outer);
+  if (last - first >= portsInRangeMax)
+    throw port.error(`the range ${inner} has more than ${portsInRangeMax} ports: use network_mode: host`);
+  if (from !== undefined && last > first && to !== from + last - first)
+    throw port.error(`the ranges ${outer} and ${inner} differ in length: make them equal`);
+  return Array.from({ length: last - first + 1 }, (_, index) =>
+    port.with({
+      mode: "ingress",
+      host_ip: address || undefined,
+      target: first + index,
+      published: from === undefined ? undefined : first === last ? outer : `${from + index}`,
+      protocol: protocol.toLowerCase(),
+    }),
+  );
+}
+
+function portRange(port: Value, text: string): [number, number] {
+  const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(text) ?? [];
+  if (Number(first) <= Number(last) && Number(last) <= 65_535) return [Number(first), Number(last)];
+  throw port.error(`${JSON.stringify(text)} is not a port up to 65535, or a range such as 8000-8010`);
+}
+
+/** `hostPath` makes a path of the file absolute. */
+export function longMount(mount: Value, hostPath: (path: Value, text?: string) => string): Value {
+  const sourceOf = (path: string) =>
+    Object.assign(mount.with(path.startsWith("/") ? path : hostPath(mount, path), "source"), {
+      isRelativePath: !path.startsWith("/"),
+    });
+  if (mount.isMap) {
+    if (mount.need("type").text() === "bind") mount.set("source", sourceOf(mount.need("source").text()));
+    mount.set("target", targetOf(mount, mount.need("target").text()));
+    return mount;
+  }
+  if (/^[a-z]:\\|^[a-z]:\/.*:\//i.test(mount.text()))
+    throw mount.error(`${mount.quoted()} is a path of Windows, which no board has: use a relative path or a volume`);
+  const parts = mount.text().split(":");
+  if (parts.length > 3 || parts.includes(""))
+    throw mount.error(
+      `the mount ${mount.quoted()} is not SOURCE:TARGET[:OPTIONS]: if it has a variable, set that in .env`,
+    );
+  const [source = "", target, written = ""] = parts;
+  if (target === undefined) return mount.with({ type: "volume", target: targetOf(mount, source), volume: {} });
+  const options = written.split(",");
+  const option = (pattern: RegExp) => options.find((each) => pattern.test(each));
+  const shared = { target: targetOf(mount, target), read_only: options.includes("ro") || undefined };
+  if (!/^[./~]/.test(source))
+    return mount.with({
+      type: "volume",
+      source,
+      ...shared,
+      volume: { nocopy: options.includes("nocopy") || undefined },
+    });
+  const bind = { selinux: option(/^z$/i), propagation: option(/^r?(shared|slave|private)$/) };
+  return mount.with({ type: "bind", source: sourceOf(source), ...shared, bind });
+}
+
+function targetOf(mount: Value, path: string): string {
+  if (path.startsWith("/")) return resolvePath("/", path);
+  throw mount.error(`the path ${JSON.stringify(path)} in the container is not absolute: begin it with /`);
+}
+
+export function longDevice(device: Value): Value {
+  if (device.isMap) return device;
+  const [source, second, third] = device.text().split(":");
+  const isPermissions = third === undefined && /^[rwm]+$/.test(second ?? "");
+  const permissions = (isPermissions ? second : third) ?? "rwm";
+  return device.with({ source, target: (!isPermissions && second) || source, permissions });
+}
+
+/** Splits as a shell does, and expands nothing. As in Docker Compose, the words end at an operator; `rest` begins there. */
+export function commandWords(command: Value): { readonly words: string[]; readonly rest: string } {
+  const text = command.text();
+  const token = /(\s+)|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\;&|<>]+)/sy;
+  const words: string[] = [];
+  let word: string | undefined;
+  let done = 0;
+  for (let found = token.exec(text); found !== null; found = token.exec(text)) {
+    const [, space, single, double, escaped, bare] = found;
+    if (space === undefined) word = (word ?? "") + (single ?? double?.replaceAll(/\\(.)/gs, "$1") ?? escaped ?? bare);
+    else if (word !== undefined) words.push(word);
+    if (space !== undefined) word = undefined;
+    done = token.lastIndex;
+  }
+  const rest = text.slice(done);
+  if (/^['"\\]/.test(rest)) throw command.error(`${command.key} has a ${rest[0]} without its end: close it`);
+  const isDescriptor = rest.startsWith(">") && /^\d$/.test(word ?? "");
+  return { words: word === undefined || isDescriptor ? words : [...words, word], rest };
+}

@@ -1,0 +1,109 @@
+/** Variables: `.env` files, and their interpolation (Compose specification, "Interpolation" and "Env_file format"). */
+import { ComposeError, type Notes, type Place } from "../notes.ts";
+import type { Value } from "../value.ts";
+
+export type Variables = (name: string) => string | undefined;
+
+/** Variables that repeat one another could otherwise fill the memory. */
+const textLengthMax = 1_000_000;
+const nestingMax = 32;
+
+export function interpolateValues(value: Value, variables: Variables, notes: Notes): void {
+  if (typeof value.data === "string") value.data = interpolate(value.data, variables, value.at, notes);
+  const inner = value.isMap ? value.map().values() : value.isList ? value.items() : [];
+  for (const item of inner) interpolateValues(item, variables, notes);
+}
+
+function interpolate(text: string, variables: Variables, at: Place, notes: Notes, depth = 0): string {
+  if (depth > nestingMax) throw new ComposeError(at, `variables are nested more than ${nestingMax} deep`);
+  const invalid = (from: number) =>
+    new ComposeError(
+      at,
+      `${text.slice(from, from + 40)} is not a valid variable: close it with }, or write $$ for a $`,
+    );
+  const textOf = (name: string) => {
+    const value = variables(name);
+    if (value === undefined) notes.add(at, `the variable ${name} is not set, and counts as empty: set it in .env`);
+    return value ?? "";
+  };
+  const start = /\$(?:\$|([a-z_]\w*)|\{(?:([a-z_]\w*)(\}|:?[-+?]))?)/gi;
+  let result = "";
+  let done = 0;
+  for (let found = start.exec(text); found !== null; found = start.exec(text)) {
+    const [whole, bare, braced, operator = ""] = found;
+    result += text.slice(done, found.index);
+    const name = bare ?? braced;
+    if (whole === "$$") result += "$";
+    else if (name === undefined) throw invalid(found.index);
+    else if (operator === "" || operator === "}") result += textOf(name);
+    else {
+      const end = closingBrace(text, start.lastIndex);
+      if (end === undefined) throw invalid(found.index);
+      const argument = text.slice(start.lastIndex, end);
+      const other = () => interpolate(argument, variables, at, notes, depth + 1);
+      const value = variables(name);
+      const isSet = value !== undefined && !(value === "" && operator.startsWith(":"));
+      if (!isSet && operator.endsWith("?"))
+        throw new ComposeError(
+          at,
+          `the required variable ${name} has no value${argument && ` (${other()})`}: set it in .env`,
+        );
+      if (operator.endsWith("+")) result += isSet ? other() : "";
+      else result += isSet ? value : other();
+      start.lastIndex = end + 1;
+    }
+    done = start.lastIndex;
+    if (result.length > textLengthMax) throw new ComposeError(at, "a value with its variables is larger than 1 MB");
+  }
+  return result + text.slice(done);
+}
+
+function closingBrace(text: string, from: number): number | undefined {
+  let depth = 1;
+  for (let index = from; index < text.length; index += 1) {
+    if (text[index] === "{") depth += 1;
+    if (text[index] === "}") depth -= 1;
+    if (depth === 0) return index;
+  }
+  return undefined;
+}
+
+const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $: "$$", '"': '"', "\\": "\\" };
+
+/** Values may use `outer` variables, which go first, and those of earlier lines. `isRaw` takes them as they stand. */
+export function parseEnvFile(
+  { text, file, isRaw = false }: { readonly text: string; readonly file: string; readonly isRaw?: boolean },
+  outer: Variables,
+  notes: Notes,
+): Map<string, string> {
+  const values = new Map<string, string>();
+  const variables: Variables = (name) => outer(name) ?? values.get(name);
+  const lines = text.split("\n");
+  for (let index = 0; index < lines.length; index += 1) {
+    const at = { file, line: index + 1 };
+    const line = (lines[index] ?? "").trimStart();
+    if (line === "" || line.startsWith("#")) continue;
+    const [, name, written] = /^(?:export\s+)?([\p{L}\d_.[\]-]+)\s*(?:[=:](.*))?$/su.exec(line) ?? [];
+    if (name === undefined) throw new ComposeError(at, "this line is not NAME=value: correct it, or begin it with #");
+    if (written === undefined || isRaw) {
+      const value = written ?? outer(name);
+      if (value !== undefined) values.set(name, value);
+      continue;
+    }
+    const value = written.trimStart();
+    const [quote] = value;
+    if (quote !== '"' && quote !== "'") {
+      values.set(name, interpolate(value.split(" #", 1).join().trimEnd(), variables, at, notes));
+      continue;
+    }
+    const closed = new RegExp(`^((?:[^\\\\${quote}]|\\\\.)*)${quote}`, "s");
+    const parts: string[] = [];
+    let rest: string | undefined = value.slice(1);
+    for (; rest !== undefined && !closed.test(rest); rest = lines[++index]) parts.push(rest);
+    if (rest === undefined) throw new ComposeError(at, `the value of ${name} lacks its closing ${quote}`);
+    const inner = [...parts, closed.exec(rest)?.[1]].join("\n");
+    const unescaped = () => inner.replaceAll(/\\(.)/g, (whole, letter: string) => escapes[letter] ?? whole);
+    values.set(name, quote === "'" ? inner.replaceAll("\\'", "'") : interpolate(unescaped(), variables, at, notes));
+  }
+  return values;
+}

@@ -1,0 +1,55 @@
+/** The files of a project, as the command line, the dashboard and a ManifestSource each provide them. */
+
+/** Paths are absolute, with `/`, and without `.` and `..`. A method throws an `Error` for what it may not read. */
+export interface ProjectFiles {
+  /** Undefined if nothing is there. `other` is a socket, a device or a pipe. */
+  stat(path: string): { readonly type: "file" | "folder" | "other"; readonly size: number } | undefined;
+  read(path: string): Uint8Array;
+  /** The names in a folder. */
+  list(path: string): readonly string[];
+}
+
+/** Files that are in memory, by their absolute paths. */
+export function filesInMemory(files: ReadonlyMap<string, Uint8Array>): ProjectFiles {
+  const list = (folder: string) => {
+    const prefix = folder === "/" ? folder : `${folder}/`;
+    const below = [...files.keys()].filter((path) => path.startsWith(prefix));
+    return [...new Set(below.map((path) => path.slice(prefix.length).split("/", 1).join()))];
+  };
+  return {
+    list,
+    read: (path) => files.get(path) ?? new Uint8Array(),
+    stat(path) {
+      const size = files.get(path)?.length;
+      if (size !== undefined) return { type: "file", size };
+      return list(path).length > 0 ? { type: "folder", size: 0 } : undefined;
+    },
+  };
+}
+
+export function resolvePath(folder: string, path: string): string {
+  const names: string[] = [];
+  for (const name of (path.startsWith("/") ? path : `${folder}/${path}`).split("/")) {
+    if (name === "..") names.pop();
+    else if (name !== "" && name !== ".") names.push(name);
+  }
+  return `/${names.join("/")}`;
+}
+
+export function folderOf(path: string): string {
+  return resolvePath(path, "..");
+}
+
+export function lastName(path: string): string {
+  return path.slice(path.lastIndexOf("/") + 1);
+}
+
+export function isWithin(folder: string, path: string): boolean {
+  return path === folder || folder === "/" || path.startsWith(`${folder}/`);
+}
+
+/** `data/db`, `../shared`, or `.` for the folder itself. */
+export function relativePath(folder: string, path: string): string {
+  if (isWithin(folder, path)) return path.slice(folder.length).replace(/^\//, "") || ".";
+  return `../${relativePath(folderOf(folder), path)}`.replace(/\/\.$/, "");
+}

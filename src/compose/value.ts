@@ -1,0 +1,151 @@
+/**
+ * A value of a Compose file with its place. It records which keys were read, so that the others can be reported:
+ * no key can be dropped silently.
+ */
+import { ComposeError, type Place } from "./notes.ts";
+
+type Scalar = string | number | boolean | null;
+type Data = Scalar | Value[] | Map<string, Value>;
+/** Data with plain values in it, for `Value.with`. */
+type Loose = Scalar | Value | undefined | readonly Loose[] | { readonly [key: string]: Loose };
+
+export class Value {
+  readonly at: Place;
+  /** The key under which it stands, for messages. */
+  readonly key: string;
+  data: Data;
+  /** How an override file replaces the earlier value. */
+  tag: "!reset" | "!override" | undefined;
+  /** Of a path that is absolute now: it was written from the project's folder or the home folder. */
+  isRelativePath = false;
+  #isRead = false;
+
+  constructor(at: Place, key: string, data: Data, tag?: Value["tag"]) {
+    this.at = at;
+    this.key = key;
+    this.data = data;
+    this.tag = tag;
+  }
+
+  /** Another value at this place. Undefined entries are left out. */
+  with(data: Loose, key = this.key): Value {
+    if (data instanceof Value) return data;
+    if (typeof data !== "object" || data === null) return new Value(this.at, key, data ?? null);
+    if (Array.isArray(data))
+      return new Value(
+        this.at,
+        key,
+        data.map((item) => this.with(item, key)),
+      );
+    const entries = Object.entries(data).filter(([, item]) => item !== undefined);
+    return new Value(this.at, key, new Map(entries.map(([name, item]) => [name, this.with(item, name)])));
+  }
+
+  /** A deep copy, of which nothing was read. */
+  copy(): Value {
+    const { at, key, data, tag, isRelativePath } = this;
+    const copy = Object.assign(new Value(at, key, data, tag), { isRelativePath });
+    if (data instanceof Map) copy.data = new Map([...data].map(([name, item]) => [name, item.copy()]));
+    if (Array.isArray(data)) copy.data = data.map((item) => item.copy());
+    return copy;
+  }
+
+  get isMap(): boolean {
+    return this.data instanceof Map;
+  }
+
+  get isList(): boolean {
+    return Array.isArray(this.data);
+  }
+
+  /** The entries, to be changed; does not count as reading them. */
+  map(): Map<string, Value> {
+    this.data ??= new Map();
+    if (this.data instanceof Map) return this.data;
+    throw this.error(
+      `${this.key} must be a mapping of keys to values: check the indentation and the \`-\` of list items`,
+    );
+  }
+
+  /** Undefined for a key that is absent or has no value. */
+  get(...keys: readonly string[]): Value | undefined {
+    const [key, ...rest] = keys;
+    if (key === undefined) return this;
+    const found = this.data === null ? undefined : this.map().get(key);
+    if (found === undefined) return undefined;
+    found.#isRead = true;
+    return found.data === null ? undefined : found.get(...rest);
+  }
+
+  need(key: string): Value {
+    const found = this.get(key);
+    if (found === undefined) throw this.error(`${this.key} lacks the key ${key}: add it`);
+    return found;
+  }
+
+  set(key: string, data: Loose): void {
+    this.map().set(key, this.with(data, key));
+  }
+
+  entries(): [string, Value][] {
+    const entries = [...this.map()];
+    for (const [, item] of entries) item.#isRead = true;
+    return entries;
+  }
+
+  /** The items of the list under `key`. */
+  all(key: string): readonly Value[] {
+    return this.get(key)?.items() ?? [];
+  }
+
+  items(): readonly Value[] {
+    if (Array.isArray(this.data)) return this.data;
+    throw this.error(`${this.key} must be a list: begin each item with \`- \``);
+  }
+
+  text(): string {
+    if (typeof this.data !== "object" || this.data === null) return String(this.data ?? "");
+    throw this.error(`${this.key} must be text here: if it contains \`: \`, put it in quotes`);
+  }
+
+  flag(): boolean {
+    if (/^(true|y|yes|on)$/i.test(this.text())) return true;
+    if (/^(false|n|no|off)$/i.test(this.text())) return false;
+    throw this.error(`${this.key} is ${this.quoted()}: write true or false`);
+  }
+
+  number(): number {
+    if (/^-?(\d+\.?\d*|\.\d+)$/.test(this.text())) return Number(this.text());
+    throw this.error(`${this.key} is ${this.quoted()}: write a number`);
+  }
+
+  count(): number {
+    if (/^\d{1,10}$/.test(this.text())) return Number(this.text());
+    throw this.error(`${this.key} is ${this.quoted()}: write a whole number, 0 or more`);
+  }
+
+  quoted(): string {
+    return JSON.stringify(this.text().slice(0, 100));
+  }
+
+  /** As JSON. Everything in it counts as read. */
+  plain(): unknown {
+    if (this.isMap) return Object.fromEntries(this.entries().map(([key, item]) => [key, item.plain()]));
+    return this.isList ? this.items().map((item) => item.plain()) : this.data;
+  }
+
+  /** The outermost keys that were not read, as `deploy.update_config`. Extensions (`x-…`) need no reader. */
+  unread(path = ""): { readonly path: string; readonly value: Value }[] {
+    if (this.isList) return this.items().flatMap((item) => item.unread(path));
+    if (!this.isMap) return [];
+    return [...this.map()].flatMap(([key, value]) => {
+      const below = path === "" ? key : `${path}.${key}`;
+      if (value.#isRead) return value.unread(below);
+      return key.startsWith("x-") ? [] : [{ path: below, value }];
+    });
+  }
+
+  error(text: string): ComposeError {
+    return new ComposeError(this.at, text);
+  }
+}

@@ -1,0 +1,45 @@
+/** Pods that get no board before other pods are far enough, as with `depends_on` of a Compose file. */
+import type { Pod } from "../api/kinds/pod.ts";
+import { isTerminating } from "../api/kinds/pod-state.ts";
+import { isConditionTrue } from "../api/meta/condition.ts";
+import { annotationItems, appNameLabel, startsAfterAnnotation } from "../api/rules/compose/annotations.ts";
+import { oneLine } from "../lib/one-line.ts";
+
+function dependenciesOf({ metadata }: Pod) {
+  return annotationItems(metadata, startsAfterAnnotation).map((item) => {
+    const [name = "", state = "started"] = item.split("=");
+    return { name, state, key: `${metadata.namespace}/${name}` };
+  });
+}
+
+/** `<namespace>/<name>` of the applications that the pod waits for. */
+export function awaitedApps(pod: Pod): readonly string[] {
+  return dependenciesOf(pod).map(({ key }) => key);
+}
+
+/** Likewise of the pod's own application. */
+export function ownApp({ metadata }: Pod): readonly string[] {
+  const name = metadata.labels?.[appNameLabel];
+  return name === undefined ? [] : [`${metadata.namespace}/${name}`];
+}
+
+/** Undefined if the pod need not wait. */
+export function whyPodWaits(pod: Pod, podsOfApp: (key: string) => readonly Pod[]): string | undefined {
+  for (const { name, state, key } of dependenciesOf(pod)) {
+    const pods = podsOfApp(key).filter((other) => !isTerminating(other));
+    const madeAt = (other: Pod) => other.metadata.creationTimestamp ?? "";
+    // An earlier run may have had another version.
+    const isLatest = (one: Pod) => pods.every((other) => madeAt(other) <= madeAt(one));
+    const hasState = (other: Pod) => {
+      const { phase, conditions } = other.status;
+      if (state === "healthy") return isConditionTrue(conditions, "Ready");
+      if (state === "completed") return phase === "Succeeded" && isLatest(other);
+      return phase !== "Pending";
+    };
+    if (!["started", "healthy", "completed"].includes(state))
+      return `${startsAfterAnnotation} has the state ${oneLine(state, 40)}: write started, healthy or completed.`;
+    if (!pods.some(hasState))
+      return `waiting until ${oneLine(name, 63)} ${state === "healthy" ? "is" : "has"} ${state} (${startsAfterAnnotation}).`;
+  }
+  return undefined;
+}
