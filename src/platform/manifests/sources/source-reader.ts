@@ -127,12 +127,14 @@ async function parse({ files, converted }: SourceContent): Promise<Pick<Snapshot
   const tooMany = () => tooLarge(`there are more than ${limits.objects} objects`);
   if (objects.length > limits.objects) throw tooMany();
   try {
-    for (const file of files)
+    for (const file of files) {
+      await otherWork();
       for (const object of objectsOfFile(file)) {
         if (objects.push(object) > limits.objects) throw tooMany();
         // The leader's heartbeats must not wait for all of it.
         await otherWork();
       }
+    }
   } catch (thrown) {
     throw thrown instanceof UsageError ? new SourceError("InvalidManifest", thrown.message) : thrown;
   }
