@@ -24,6 +24,8 @@ export const label = {
   boardRestarts: "bramble.io/board-restarts",
   limits: "bramble.io/limits",
   group: "bramble.io/group",
+  /** The files that it got for its Devices, as JSON. */
+  devices: "bramble.io/devices",
 } as const;
 
 /** The value of `label.workload`. */

@@ -5,10 +5,11 @@ import type { Container, VolumeMount } from "../../api/kinds/container.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { claimOfVolume } from "../../api/pod-claims.ts";
-import { annotationItems, fillAnnotation } from "../../api/rules/compose/annotations.ts";
+import { annotationItems, copyAnnotation, fillAnnotation } from "../../api/rules/compose/annotations.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { RuntimeDevice, RuntimeMount } from "../ports.ts";
 import type { CopyOrigins } from "../volumes/copied-volume.ts";
+import { copyFiles } from "../volumes/copy-files.ts";
 import { fillVolume } from "../volumes/fill-volume.ts";
 import { imageMount } from "../volumes/image-volume.ts";
 import { boundVolume, findDevice, isDevice, ownDirectory } from "../volumes/persistent-volume.ts";
@@ -102,6 +103,26 @@ export async function fillClaims(
     const directory = ownDirectory(boundVolume(pod, claim, context.slice()), context.volumesDirectory);
     const files = () => podImages(pod, context, signal).files(imageId, name, mountPath);
     if (directory !== undefined) await fillVolume(directory, files, context.archiver, signal);
+  }
+}
+
+/** Copies files into the container's claims, as the pod's annotation says. */
+export async function copyIntoClaims(pod: Pod, container: Container, context: AgentContext): Promise<void> {
+  for (const item of annotationItems(pod.metadata, copyAnnotation)) {
+    const [source, target] = item.split("=").map((name) => pod.spec.volumes?.find((one) => one.name === name));
+    if (
+      !source ||
+      !(source.configMap ?? source.secret) ||
+      !target?.persistentVolumeClaim ||
+      target.persistentVolumeClaim.readOnly
+    )
+      throw configError(
+        `${copyAnnotation} must name a volume with a ConfigMap or Secret, "=", and one with a writable claim`,
+      );
+    if (!container.volumeMounts?.some(({ name }) => name === target.name)) continue;
+    const prepared = (volume: typeof source) =>
+      prepareVolume(pod, volume, context.slice(), podPlace(pod, context), volumeContext(pod, context));
+    await copyFiles(await prepared(source), await prepared(target));
   }
 }
 

@@ -7,6 +7,7 @@ import { seededRandom } from "../../lib/random.ts";
 import { type BoardContext, type BoardContextOptions, openBoardContext } from "../board-context.ts";
 import type { NameResolution } from "../pod/pod-files.ts";
 import { type Agent, type AgentOptions, startAgent } from "../start-agent.ts";
+import { SimulatedDevices } from "./simulated-devices.ts";
 
 type Needed = "node" | "facts" | "link" | "sliceStore" | "clock" | "dataDir" | "runtime" | "mounts";
 type AllOptions = BoardContextOptions & AgentOptions;
@@ -52,6 +53,7 @@ function defaults({ facts, clock }: TestAgentOptions): Omit<AllOptions, Needed> 
     cloneRepository: undefined,
     archiver: undefined,
     fetchImage: undefined,
+    deviceFiles: async () => new SimulatedDevices(),
     streams: undefined,
     manifests: [],
     dataSpace: undefined,

@@ -65,6 +65,7 @@ function commandOf(service: Value, conversion: Conversion): Fields {
 
 /** Names and values that look like credentials stay out of the workload, which more people may read. */
 function isCredential(name: string, value: string): boolean {
+  if (name.endsWith("_FILE")) return false;
   return /PASS|PWD|SECRET|TOKEN|KEY|CREDENTIAL|SALT/i.test(name) || /:\/\/[^/\s:]*:[^/\s@]+@/.test(value);
 }
 

@@ -39,16 +39,16 @@ export function smallFolder(
       if (entries > entriesMax || bytes > fileBytesMax) return undefined;
     }
   }
-  return found.map((path) => projectFile(`${folder}/${path}`, path, reader.bytes(`${folder}/${path}`, mount.at)));
+  return found.map((path) => projectFile(path, reader.bytes(`${folder}/${path}`, mount.at)));
 }
 
 /** Scripts and programs can be run. Their own modes would differ between git, Windows and a browser. */
-export function projectFile(source: string, path: string, bytes: Uint8Array): ProjectFile {
+export function projectFile(path: string, bytes: Uint8Array): ProjectFile {
   const start = new TextDecoder().decode(bytes.subarray(0, 4));
   return {
     path,
     bytes,
-    mode: start.startsWith("#!") || start === "\x7fELF" || source.endsWith(".sh") ? 0o755 : undefined,
+    mode: start.startsWith("#!") || start === "\x7fELF" || path.endsWith(".sh") ? 0o755 : undefined,
   };
 }
 
@@ -57,11 +57,13 @@ interface FileVolume {
   /** Its path in the project, or its name under `configs` or `secrets`. */
   readonly source: string;
   readonly files: readonly ProjectFile[];
+  /** The folder of the volume that has them. */
+  readonly below?: string | undefined;
 }
 
 /** Returns the name of the pod's volume. Keys make it a Secret. */
 export function addFileVolume(volume: FileVolume, mount: Value, pod: DraftPod, conversion: Conversion): string {
-  const { source, files } = volume;
+  const { source, files, below } = volume;
   const texts = files.map(({ bytes }) => textOf(bytes));
   const hasKeys = files.some(
     ({ path }, index) => /(^|[/.])env$|secret|passw/i.test(path) || texts[index]?.includes("PRIVATE KEY-----"),
@@ -83,8 +85,14 @@ export function addFileVolume(volume: FileVolume, mount: Value, pod: DraftPod, c
   const name = kubernetesName(`${pod.name}-${source}`);
   conversion.add({ apiVersion: "v1", kind, name, origin: source, at: mount.at, app: pod.name }, content);
   pod.contents.push(content);
-  const isPlain = files.every(({ path, mode }) => keyOf(path) === path && mode === undefined);
-  const items = isPlain ? undefined : files.map(({ path, mode }) => ({ key: keyOf(path), path, mode }));
+  const isPlain = below === undefined && files.every(({ path, mode }) => keyOf(path) === path && mode === undefined);
+  const items = isPlain
+    ? undefined
+    : files.map(({ path, mode }) => ({
+        key: keyOf(path),
+        path: below === undefined ? path : `${below}/${path}`,
+        mode,
+      }));
   return pod.addVolume(
     source,
     kind === "Secret" ? { secret: { secretName: name, items } } : { configMap: { name, items } },
@@ -124,7 +132,7 @@ export function grantedFile(
       declared.error(`${source} needs file, environment or content`)
     );
   const bytes = file === undefined ? new TextEncoder().encode(text) : reader.bytes(file.text(), file.at);
-  const files = [{ path, bytes, mode: modeOf(grant) ?? projectFile(path, path, bytes).mode }];
+  const files = [{ path, bytes, mode: modeOf(grant) ?? projectFile(path, bytes).mode }];
   return mounted(
     addFileVolume(
       { kind, source: `${kind === "Secret" ? "secret" : "config"} ${source}`, files },

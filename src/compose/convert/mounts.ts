@@ -1,5 +1,5 @@
 /** A service's mounts: named volumes, bind mounts and memory. */
-import { fillAnnotation } from "../../api/rules/compose/annotations.ts";
+import { copyAnnotation, fillAnnotation } from "../../api/rules/compose/annotations.ts";
 import { isWithin, lastName, relativePath, resolvePath } from "../project-files.ts";
 import { bytesOf } from "../units.ts";
 import type { Value } from "../value.ts";
@@ -18,8 +18,6 @@ interface Mount {
 /** Paths that every board has, and that hold no data of an application. */
 const systemPath =
   /^\/($|(dev|proc|sys|run|lib|boot|usr\/(lib|bin|share)|var\/(run|log|lib\/(docker|dbus)))(\/|$)|etc($|\/(localtime|timezone|machine-id|os-release|hostname|hosts|passwd|group|ssl\/certs)(\/|$)))/;
-/** Each is a mount of its own. */
-const overlaidFilesMax = 32;
 
 export function isEngineSocket(path: string): boolean {
   return /\/(docker|podman)\.sock$/.test(path);
@@ -28,7 +26,7 @@ export function isEngineSocket(path: string): boolean {
 export function mountsOf(service: Value, pod: DraftPod, conversion: Conversion): Fields[] {
   const shm = service.get("shm_size");
   const mounts = [
-    ...volumesOf(service, conversion).flatMap(({ value, owner, isReadOnly }) => {
+    ...volumesOf(service, conversion).map(({ value, owner, isReadOnly }) => {
       const readOnly = value.get("read_only")?.flag() || isReadOnly || undefined;
       return mountOf({ value, mountPath: value.need("target").text(), readOnly, pod, conversion }, owner);
     }),
@@ -64,22 +62,22 @@ function volumesOf(service: Value, conversion: Conversion): { value: Value; owne
   return [...new Map(all.map((each) => [each.value.need("target").text(), each])).values()];
 }
 
-function mountOf(mount: Mount, owner: Value): Fields[] {
+function mountOf(mount: Mount, owner: Value): Fields {
   const { value, mountPath, pod } = mount;
   const type = value.need("type").text();
   // Both concern only other systems than the boards'.
   value.get("consistency");
   value.get("bind", "selinux");
   if (type === "bind") return bindMount(mount, value.need("source").text());
-  if (type === "volume") return [volumeMount(mount, owner)];
+  if (type === "volume") return volumeMount(mount, owner);
   if (type === "image") {
     const name = pod.addVolume(lastName(mountPath), { image: { reference: value.need("source").text() } });
-    return [{ name, mountPath, subPath: value.get("image", "subpath")?.text() }];
+    return { name, mountPath, subPath: value.get("image", "subpath")?.text() };
   }
   if (type !== "tmpfs")
     throw value.error(`a mount of type ${type} is not possible on a board: use volume, bind, tmpfs or image`);
   const size = value.get("tmpfs", "size");
-  return [inMemory(mountPath, size === undefined ? 0 : bytesOf(size), pod)];
+  return inMemory(mountPath, size === undefined ? 0 : bytesOf(size), pod);
 }
 
 function inMemory(mountPath: string, bytes: number, pod: DraftPod): Fields {
@@ -187,15 +185,21 @@ function onEachBoard({ value, mountPath, readOnly, pod, conversion }: Mount, nam
   return { name: pod.addVolume(name, { hostPath: { path, type: "DirectoryOrCreate" } }), mountPath, readOnly };
 }
 
-function bindMount(mount: Mount, written: string): Fields[] {
+function bindMount(mount: Mount, written: string): Fields {
   const source = resolvePath("/", written);
   const { value, pod, conversion } = mount;
   const { folder, home } = conversion.project;
   const isOfProject =
     value.need("source").isRelativePath || (folder !== "/" && isWithin(folder, source) && !systemPath.test(source));
   const isInPlace = conversion.options.isOnBoard === true && !pod.isGlobal;
-  if (isInPlace || !isOfProject) return [boardPath(mount, source)];
+  if (isInPlace || !isOfProject) return boardPath(mount, source);
   const isOfHome = !isWithin(resolvePath(folder, ".."), source) && isWithin(home, source);
+  // With the whole folder mounted, all that is below it must be in the same claim.
+  const isWhole = conversion.project.services.some((service) =>
+    service.all("volumes").some((other) => other.get("source")?.text() === folder && !other.get("read_only")?.flag()),
+  );
+  if (isWhole && source !== folder && isWithin(folder, source))
+    return projectPath(mount, source, `./${relativePath(folder, source)}`);
   return projectPath(mount, source, isOfHome ? `home/${relativePath(home, source)}` : relativePath(folder, source));
 }
 
@@ -232,63 +236,70 @@ function boardPath({ value, mountPath, readOnly, pod, conversion }: Mount, path:
 }
 
 /** A path of a machine that is not the pod's board: files travel as a ConfigMap, and data lives in a claim. */
-function projectPath(mount: Mount, source: string, shown: string): Fields[] {
+function projectPath(mount: Mount, source: string, shown: string): Fields {
   const { value, mountPath, readOnly, pod, conversion } = mount;
   const { reader } = conversion.project;
   const type = reader.stat(source, value.at)?.type;
-  if (type !== undefined) value.get("bind", "create_host_path");
-  const isFile = type !== undefined && type !== "folder";
-  const files = isFile
-    ? [projectFile(source, lastName(source), reader.bytes(source, value.at))]
-    : type && smallFolder(source, value, conversion);
-  if (files === undefined || files.length === 0) {
-    const { claim, ...data } = dataFolder(mount, shown);
-    if (type !== undefined && files === undefined)
-      conversion.note(
-        value,
-        `${shown} has more than 1 MB or 500 files, so it begins empty on the board. To fill it: ${restoreCommand(`${source.slice(0, source.length - (data.subPath ? data.subPath.length + 1 : 0))}`, claim, conversion.namespace)}`,
-      );
-    if (type === undefined && (readOnly || /\w\.(?!d$)[a-z]\w{0,4}$/.test(shown)))
+  if (type === undefined) {
+    if (/\w\.(?!d$)[a-z]\w{0,4}$/.test(shown) || !isWritten(source, conversion))
       conversion.note(
         value,
         `${shown} does not exist, so an empty folder is mounted: if it should have content, create it and apply again`,
       );
-    return [data];
+    return dataFolder(mount, shown).fields;
   }
-  const name = addFileVolume(
-    { kind: "ConfigMap", source: shown === "." ? "files" : shown, files },
-    value,
-    pod,
-    conversion,
-  );
-  if (!readOnly)
-    conversion.note(
-      value,
-      `the service cannot change ${isFile ? shown : `the files that ${shown} has now`}, only you can: add :ro if that is right, or else apply the file on a board`,
-    );
-  if (isFile) return [{ name, mountPath, subPath: lastName(source), readOnly: true }];
+  value.get("bind", "create_host_path");
+  const isFile = type !== "folder";
+  const files = isFile
+    ? [projectFile(lastName(source), reader.bytes(source, value.at))]
+    : smallFolder(source, value, conversion);
+  const volume = { kind: "ConfigMap", source: shown === "." ? "files" : shown, files: files ?? [] } as const;
   // Nothing can be mounted within a read-only folder that lacks the place.
   const hasInner = pod.services.some((service) =>
     service.all("volumes").some((other) => other.need("target").text().startsWith(`${mountPath}/`)),
   );
-  if ((readOnly && !hasInner) || files.length > overlaidFilesMax) return [{ name, mountPath, readOnly: true }];
-  const { claim: _, ...data } = dataFolder({ ...mount, readOnly: undefined }, shown);
-  return [
-    data,
-    ...files.map(({ path }) => ({ name, mountPath: `${mountPath}/${path}`, subPath: path, readOnly: true })),
-  ];
+  if (files?.length && (isFile || pod.isGlobal || !(hasInner || isWritten(source, conversion)))) {
+    if (!readOnly)
+      conversion.note(
+        value,
+        `${shown} is read-only for the service: add :ro, or if the service must change it, mount its folder`,
+      );
+    const name = addFileVolume(volume, value, pod, conversion);
+    return { name, mountPath, subPath: isFile ? lastName(source) : undefined, readOnly: true };
+  }
+  const { fields, claim, subPath } = dataFolder(mount, shown);
+  if (files === undefined) {
+    const top = subPath === undefined ? source : source.slice(0, -subPath.length - 1);
+    conversion.note(
+      value,
+      `${shown} has more than 1 MB or 500 files, so it is not sent. To fill its claim: ${restoreCommand(top, claim, conversion.namespace)}`,
+    );
+  } else if (files.length > 0) {
+    const name = addFileVolume({ ...volume, below: subPath }, value, pod, conversion);
+    pod.addToAnnotation(copyAnnotation, `${name}=${pod.addClaim(claim)}`);
+  }
+  return fields;
+}
+
+/** Whether any service can write in the folder. */
+function isWritten(folder: string, { project }: Conversion): boolean {
+  return project.services.some((service) =>
+    service.all("volumes").some((mount) => {
+      const source = mount.get("type")?.text() === "bind" ? resolvePath("/", mount.need("source").text()) : "/";
+      return (
+        source !== "/" && !mount.get("read_only")?.flag() && (isWithin(source, folder) || isWithin(folder, source))
+      );
+    }),
+  );
 }
 
 /** One claim for each folder beside the Compose file, so that `./app` and `./app/data` see the same files. */
-function dataFolder(
-  mount: Mount,
-  shown: string,
-): Fields & { readonly claim: string; readonly subPath?: string | undefined } {
+function dataFolder(mount: Mount, shown: string) {
   const { value, mountPath, readOnly, pod, conversion } = mount;
   const [, top = shown, subPath] = /^((?:\.\.\/)*[^/]+)(?:\/(.+))?$/s.exec(shown) ?? [];
-  const claim = kubernetesName(`folder-${top.replaceAll("..", "up")}`);
-  if (pod.isGlobal) return { claim, ...onEachBoard(mount, claim), subPath };
+  const claim = kubernetesName(top === "." ? "folder" : `folder-${top.replaceAll("..", "up")}`);
+  if (pod.isGlobal) return { claim, subPath, fields: { ...onEachBoard(mount, claim), subPath } };
   pod.hasFolderClaim = true;
   addClaim(claim, `the folder ${top}`, value, conversion);
-  return { claim, name: pod.addClaim(claim), mountPath, subPath, readOnly };
+  return { claim, subPath, fields: { name: pod.addClaim(claim), mountPath, subPath, readOnly } };
 }

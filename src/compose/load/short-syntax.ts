@@ -63,14 +63,15 @@ export function longMount(mount: Value, hostPath: (path: Value, text?: string) =
   const options = written.split(",");
   const option = (pattern: RegExp) => options.find((each) => pattern.test(each));
   const shared = { target: targetOf(mount, target), read_only: options.includes("ro") || undefined };
+  const bind = { selinux: option(/^z$/i), propagation: option(/^r?(shared|slave|private)$/) };
   if (!/^[./~]/.test(source))
     return mount.with({
       type: "volume",
       source,
       ...shared,
+      bind,
       volume: { nocopy: options.includes("nocopy") || undefined },
     });
-  const bind = { selinux: option(/^z$/i), propagation: option(/^r?(shared|slave|private)$/) };
   return mount.with({ type: "bind", source: sourceOf(source), ...shared, bind });
 }
 

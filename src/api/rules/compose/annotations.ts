@@ -15,6 +15,9 @@ export const aliasesAnnotation = "bramble.io/aliases";
 /** On a pod: volumes whose claims, while empty, get the files that a container's image has at the mount's path. */
 export const fillAnnotation = "bramble.io/fill-from-image";
 
+/** On a pod: `settings=data`. The files of the first volume, a ConfigMap or Secret, are copied into the claim of the second. */
+export const copyAnnotation = "bramble.io/copy-files";
+
 /** On a pod: replaces the `USER` of this container's image. Unlike `runAsUser`, it may be a name. */
 export function userAnnotation(container: string): string {
   return `user.bramble.io/${container}`;
