@@ -56,6 +56,25 @@ export function actingTests(stage: () => Stage): void {
     expect((await fixture.https.fleet.get(path)).body.spec.replicas).toBe(2);
   });
 
+  it("deploys a Compose file with its .env, shows its notes, and removes a service that has left it", async () => {
+    const { page, fixture } = stage();
+    await page.goto(`${fixture.url}#/apply`);
+    const kept = "name: garden\nservices:\n  pump:\n    image: pump:$TAG\n    ulimits: {nofile: 9}\n";
+    const files = Object.entries({ "docker-compose.yml": `${kept}  light: {image: light}\n`, ".env": "TAG=3" });
+    await page
+      .getByLabel("Open file")
+      .setInputFiles(files.map(([name, text]) => ({ name, mimeType: "text/plain", buffer: Buffer.from(text) })));
+    await page.getByRole("button", { name: "Apply" }).click();
+    await page.getByRole("link", { name: "Deployment light" }).waitFor();
+    await page.getByRole("list", { name: "Notes" }).getByText("ulimits has no effect").waitFor();
+    await page.getByRole("textbox", { name: "Manifest" }).fill(kept);
+    await page.getByRole("button", { name: "Apply" }).click();
+    await page.getByText("removed").first().waitFor();
+    const { items } = (await fixture.https.fleet.get("/apis/apps/v1/namespaces/garden/deployments")).body;
+    expect(items).toMatchObject([{ spec: { template: { spec: { containers: [{ image: "pump:3" }] } } } }]);
+    await page.getByRole("textbox", { name: "Manifest" }).fill("");
+  });
+
   it("edits a workload as a whole, and not what somebody else has changed meanwhile", async () => {
     const { page, fixture } = stage();
     await page.goto(`${fixture.url}#/apply/shop/deployments/till`);

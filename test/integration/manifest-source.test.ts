@@ -319,3 +319,24 @@ describe("the author of a source", () => {
     expect(JSON.stringify(body)).not.toContain("hunter2");
   });
 });
+
+describe("a Compose file", () => {
+  const project = (more: string) =>
+    `services:\n  web:\n    image: web:$TAG\n    volumes: [./site:/site:ro]\n    ulimits: {nofile: 9}\n${more}`;
+
+  it("is applied with the files that it names, and its notes are shown", async () => {
+    const others = { "shop/.env": "TAG=1", "shop/site/a/settings.yaml": "a: 1", "shop/map.yaml": configMap("beside") };
+    const said = await save({ "shop/compose.yaml": project("  db: {image: db}"), ...others });
+    expect(said).toMatch(/^Synced: .* 6 objects\. .*shop\/compose.yaml:5: ulimits has no effect/);
+    expect(Object.values((await fleet.api.get(`${core}/configmaps/web-site`)).body.data)).toEqual(["a: 1"]);
+    await save({ "shop/.env": "TAG=2" });
+    expect((await container()).image).toBe("web:2");
+    await save({ "shop/compose.yaml": project("") });
+    expect((await fleet.api.get(`${core}/services/db`)).status).toBe(404);
+  });
+
+  it.each([join(import.meta.dirname, "../../package.json"), "../../outside.env"])("cannot read %s", async (path) => {
+    const said = await save({ "compose.yaml": `services: {web: {image: web, env_file: ${path}}}` });
+    expect(said).toMatch(/^InvalidManifest: compose.yaml:1: .* cannot be read \(it is outside the folder/);
+  });
+});

@@ -8,18 +8,23 @@ const programs = { "redis-server": "/usr/bin/redis-check-rdb", "redis-cli": "/us
 const applets = ["sh", "cp", "hostname"];
 
 export async function writeRedisImage(path: string): Promise<void> {
-  const libraries = await librariesOf(Object.values(programs));
   await writeImage(path, {
     name: "redis:7",
     architecture: ownArchitecture,
     createdBy: "test/lab/redis-image.ts",
-    files: [
-      ...busyboxFiles(applets),
-      ...Object.entries(programs).map(([name, program]) => fileFrom(`/bin/${name}`, program)),
-      ...libraries.map((library) => fileFrom(library, library)),
-    ],
+    files: await programFiles(programs),
     config: { Env: ["PATH=/bin"], Cmd: ["redis-server"], WorkingDir: "/data" },
   });
+}
+
+/** Programs of this machine by their names in `/bin`, with their libraries and a shell. */
+export async function programFiles(paths: Readonly<Record<string, string>>): Promise<ImageFile[]> {
+  const libraries = await librariesOf(Object.values(paths));
+  return [
+    ...busyboxFiles(applets),
+    ...Object.entries(paths).map(([name, program]) => fileFrom(`/bin/${name}`, program)),
+    ...libraries.map((library) => fileFrom(library, library)),
+  ];
 }
 
 function fileFrom(place: string, source: string): ImageFile {

@@ -68,7 +68,7 @@ export class Conversion {
         `${origin} and ${twin.origin} (${twin.at.file}:${twin.at.line}) would both be the ${kind} ${name}: rename one`,
       );
     const namespace = kind === "Namespace" || kind === "Device" ? undefined : this.namespace;
-    const labels = kind === "Namespace" ? undefined : { [appNameLabel]: app, [projectLabel]: this.projectKey };
+    const labels = { [appNameLabel]: app, [projectLabel]: this.projectKey };
     const metadata = { name, namespace, labels, annotations: filled(annotations) };
     const object: PlainObject = JSON.parse(JSON.stringify({ apiVersion, kind, metadata, ...fields }));
     this.#objects.set(`${kind} ${name}`, twin ?? { object, at, origin });

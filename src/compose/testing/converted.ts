@@ -1,0 +1,28 @@
+/** Converts a project that a test writes down. */
+import type { ConvertOptions } from "../convert/conversion.ts";
+import { convertProject } from "../convert/convert-project.ts";
+import { loadProject, type ProjectRequest } from "../load/load-project.ts";
+import { noteText } from "../notes.ts";
+import { filesInMemory } from "../project-files.ts";
+
+/** By their paths from the project's folder `/srv/home`. */
+export type TestFiles = Readonly<Record<string, string | Uint8Array>>;
+
+export function loaded(given: string | TestFiles, request: Partial<ProjectRequest> = {}) {
+  const contents = Object.entries(typeof given === "string" ? { "compose.yaml": given } : given).map(
+    ([path, content]) =>
+      [`/srv/home/${path}`, typeof content === "string" ? new TextEncoder().encode(content) : content] as const,
+  );
+  const files = filesInMemory(new Map(contents));
+  return loadProject({ files, paths: ["/srv/home/compose.yaml"], workingFolder: "/srv/home", ...request });
+}
+
+export function converted(given: string | TestFiles, options: ConvertOptions = {}) {
+  const { objects, notes, selector } = convertProject(loaded(given), options);
+  const all = objects.map(({ object }) => JSON.parse(JSON.stringify(object)));
+  const find = (kind: string, name: string) => all.find((each) => each.kind === kind && each.metadata.name === name);
+  const template = (app: string) =>
+    all.find((each) => each.spec?.template?.metadata.labels["app.kubernetes.io/name"] === app).spec.template;
+  const names = all.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
+  return { all, names, find, template, selector, notes: notes.map(noteText) };
+}

@@ -1,0 +1,26 @@
+import { expect, it } from "vitest";
+import type { Pod } from "../api/kinds/pod.ts";
+import { makePod } from "../client/testing/objects.ts";
+import { whyPodWaits } from "./starts-after.ts";
+
+const pod = (metadata: Partial<Pod["metadata"]>, status: Partial<Pod["status"]> = {}): Pod => {
+  const made = makePod("a");
+  return { ...made, metadata: { ...made.metadata, ...metadata }, status: { ...made.status, ...status } };
+};
+const ready = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] } satisfies Partial<Pod["status"]>;
+const on = (day: number) => ({ creationTimestamp: `2026-01-0${day}T00:00:00Z` });
+
+it.each([
+  ["started", [], true],
+  ["started", [pod({}, { phase: "Pending" })], true],
+  ["started", [pod({}, { phase: "Running" })], false],
+  ["healthy", [pod({}, { phase: "Running" })], true],
+  ["healthy", [pod({}, ready)], false],
+  ["healthy", [pod({ deletionTimestamp: "2026-01-01T00:00:00Z" }, ready)], true],
+  ["completed", [pod(on(1), { phase: "Succeeded" }), pod(on(2), { phase: "Running" })], true],
+  ["completed", [pod(on(1), { phase: "Failed" }), pod(on(2), { phase: "Succeeded" })], false],
+  ["happy", [pod({}, ready)], true],
+])("waiting for db=%s, case %#", (state, others, waits) => {
+  const waiting = pod({ annotations: { "bramble.io/starts-after": `db=${state}` } });
+  expect(whyPodWaits(waiting, (app) => (app === "default/db" ? others : [])) !== undefined).toBe(waits);
+});
