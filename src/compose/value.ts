@@ -50,6 +50,15 @@ export class Value {
     return copy;
   }
 
+  /** The number of values in it, where long texts count as several. */
+  get weight(): number {
+    const inner = this.data instanceof Map ? [...this.data.values()] : Array.isArray(this.data) ? this.data : [];
+    return inner.reduce(
+      (sum, item) => sum + item.weight,
+      typeof this.data === "string" ? 1 + (this.data.length >> 6) : 1,
+    );
+  }
+
   get isMap(): boolean {
     return this.data instanceof Map;
   }

@@ -12,6 +12,8 @@ const latePackages =
 const imageWork = /^src\/(images\/(?!ports)|platform\/images\/)/;
 /** Loaded when the board has a Device, or is asked for its devices. */
 const deviceWork = /^src\/(agent\/devices\/(?!pod-devices|verdicts)|platform\/host\/devices\/)/;
+/** Loaded when a command or a ManifestSource sees a Compose file. */
+const composeWork = /^src\/compose\//;
 /** `bramble run` needs one of the commands. */
 const otherCommands = /^src\/cli\/(objects\/.*-commands?|program|configuration)\.ts$/;
 /** What `scripts/lean-packages.ts` leaves out. */
@@ -27,7 +29,9 @@ it("a plain board loads no voter's code", async () => {
   expect(files).toContain("src/agent/start-agent.ts");
   expect(
     files.filter((file) =>
-      [voterFiles, latePackages, imageWork, deviceWork, otherCommands, unusedCode].some((kind) => kind.test(file)),
+      [voterFiles, latePackages, imageWork, deviceWork, composeWork, otherCommands, unusedCode].some((kind) =>
+        kind.test(file),
+      ),
     ),
   ).toEqual([]);
   const bytes = loaded.reduce((sum, { text }) => sum + text.length, 0);

@@ -105,7 +105,7 @@ function probeOf(check: Value | undefined): Fields | undefined {
   if ((kind !== "CMD" && kind !== "CMD-SHELL") || words.length === 0)
     throw check.need("test").error("test must be CMD or CMD-SHELL and a command, or NONE");
   // A pod is not ready before its first success anyway.
-  for (const key of ["start_period", "start_interval"]) check.get(key);
+  check.get("start_period");
   const [interval, timeout] = ["interval", "timeout"]
     .map((key) => check.get(key))
     .map((time) => time && secondsOf(time));

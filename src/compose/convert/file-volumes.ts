@@ -153,8 +153,9 @@ function modeOf(grant: Value): number | undefined {
 
 /** The name in the fleet of an external volume, secret or config. */
 export function externalName(declared: Value): string | undefined {
-  const [external, name] = [declared.get("external"), declared.get("name")];
+  const external = declared.get("external");
   if (external === undefined || !(external.isMap || external.flag())) return undefined;
+  const name = declared.get("name");
   return kubernetesName(((external.isMap ? external.get("name") : undefined) ?? name)?.text() ?? declared.key);
 }
 

@@ -49,8 +49,19 @@ export function mountsOf(service: Value, pod: DraftPod, conversion: Conversion):
   return [...new Map(mounts.map((mount) => [mount["mountPath"], mount])).values()];
 }
 
+interface ServiceVolume {
+  readonly value: Value;
+  readonly owner: Value;
+  readonly isReadOnly: boolean;
+}
+
+/** By service: a chain of `volumes_from` may reach one in many ways. */
+const knownVolumes = new WeakMap<Value, readonly ServiceVolume[]>();
+
 /** With those of `volumes_from`. */
-function volumesOf(service: Value, conversion: Conversion): { value: Value; owner: Value; isReadOnly: boolean }[] {
+function volumesOf(service: Value, conversion: Conversion): readonly ServiceVolume[] {
+  const known = knownVolumes.get(service);
+  if (known !== undefined) return known;
   const inherited = service.all("volumes_from").flatMap((from) => {
     const [name, mode] = from.text().split(":");
     const other = conversion.project.services.find(({ key }) => key === name);
@@ -59,7 +70,9 @@ function volumesOf(service: Value, conversion: Conversion): { value: Value; owne
     return volumesOf(other, conversion).map((each) => ({ ...each, isReadOnly: each.isReadOnly || mode === "ro" }));
   });
   const all = [...inherited, ...service.all("volumes").map((value) => ({ value, owner: service, isReadOnly: false }))];
-  return [...new Map(all.map((each) => [each.value.need("target").text(), each])).values()];
+  const unique = [...new Map(all.map((each) => [each.value.need("target").text(), each])).values()];
+  knownVolumes.set(service, unique);
+  return unique;
 }
 
 function mountOf(mount: Mount, owner: Value): Fields {
@@ -154,7 +167,7 @@ function noteDockerVolume(declared: Value, claim: string, conversion: Conversion
   const { project, options, namespace } = conversion;
   if (options.isOnBoard !== true) return;
   const name =
-    declared.get("name")?.text() ?? (declared.get("external") ? declared.key : `${project.name}_${declared.key}`);
+    declared.map().get("name")?.text() ?? (declared.get("external") ? declared.key : `${project.name}_${declared.key}`);
   const folder = `/var/lib/docker/volumes/${name}/_data`;
   try {
     if (project.reader.files.stat(folder) === undefined) return;

@@ -30,6 +30,7 @@ const remedies: readonly (readonly [string, string])[] = [
   ["develop", "apply the file again after a change"],
   ["pre_start", "make it a service, and depend on that with service_completed_successfully"],
   ["post_start pre_stop", "a hook runs with the container's own user, folder and variables; change its command"],
+  ["healthcheck.start_interval", "checks are as frequent at the start as later, so shorten interval"],
   ["healthcheck", "the check of the image is not run, so give a test"],
   ["secrets configs", "the file belongs to root, and every user of the container can read it; remove the key"],
   ["deploy.update_config deploy.rollback_config", "give the converted workload a rollout policy"],
@@ -42,6 +43,11 @@ const remedies: readonly (readonly [string, string])[] = [
     "pods have no such setting, so remove it",
   ],
 ];
+
+const outerRemedies = new Map([
+  ["networks", "all pods share one network, so remove it"],
+  ["version", "Docker Compose ignores it too, so remove it"],
+]);
 
 export function noteUnreadKeys(conversion: Conversion): void {
   const { model, services } = conversion.project;
@@ -60,13 +66,14 @@ export function noteUnreadKeys(conversion: Conversion): void {
     }
     service.plain();
   }
-  // Docker Compose ignores the version, too.
-  for (const key of ["name", "version"]) model.get(key);
+  model.get("name");
   for (const { path, value } of model.unread()) {
     const [section = "", name, key] = path.split(".");
     const isUnused = key === undefined && ["volumes", "secrets", "configs"].includes(section);
     if (isUnused && name === undefined && value.map().size === 0) continue;
-    const remedy = section === "networks" ? "all pods share one network, so remove it" : "remove it";
+    const remedy =
+      outerRemedies.get(section) ??
+      (key === "name" ? "objects are named after the key above it, so remove it" : "remove it");
     conversion.note(value, `${path} has no effect: ${isUnused ? "no running service uses it, so " : ""}${remedy}`);
   }
 }

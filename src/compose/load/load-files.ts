@@ -8,7 +8,6 @@ import type { FileReader } from "./read-file.ts";
 import { interpolateValues, parseEnvFile, type Variables } from "./variables.ts";
 
 export interface Loading extends FileContext {
-  readonly reader: FileReader;
   readonly variables: Variables;
   /** The files that include this one. */
   readonly including: readonly string[];
@@ -57,6 +56,7 @@ function readDocuments(path: string, loading: Loading, from: Place): Value[] {
   return loading.reader.documents(path, from).map((document) => {
     refuseUnknownKeys(document);
     interpolateValues(document, loading.variables, loading.notes);
+    loading.reader.count(document.weight, document.at);
     for (const service of document.get("services")?.map().values() ?? []) toLongForm(service, loading);
     for (const source of ["secrets", "configs"].flatMap((key) => [...(document.get(key)?.map().values() ?? [])])) {
       const file = source.get("file");
@@ -106,6 +106,7 @@ function withBase(
   if (others === undefined || found === undefined)
     throw base.error(`${loading.reader.shown(basePath)} has no service ${name} to extend: correct the name`);
   const inherited = withBase(found, others, basePath, baseLoading, [...chain, self]).copy();
+  loading.reader.count(inherited.weight, base.at);
   const build = inherited.get("build");
   if (build !== undefined && build.get("context") === undefined) build.set("context", baseLoading.folder);
   const own = service.copy();

@@ -163,5 +163,6 @@ function addFiles(service: Value, key: string, target: string, { reader, variabl
     for (const [name, value] of parseEnvFile(file, known, notes)) values.set(name, item.with(value, name));
   }
   service.map().delete(key);
+  for (const value of values.values()) reader.count(value.weight, value.at);
   if (values.size > 0) service.set(target, new Value(service.at, target, new Map([...values, ...own])));
 }

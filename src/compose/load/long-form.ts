@@ -1,7 +1,9 @@
 /** Gives each key of a service one form, with absolute paths, so that files can be merged and read without cases. */
+
 import type { Notes } from "../notes.ts";
 import { resolvePath } from "../project-files.ts";
 import { Value } from "../value.ts";
+import type { FileReader } from "./read-file.ts";
 import { commandWords, longDevice, longMount, longPorts } from "./short-syntax.ts";
 
 export interface FileContext {
@@ -10,6 +12,7 @@ export interface FileContext {
   /** What `~` stands for. */
   readonly home: string;
   readonly notes: Notes;
+  readonly reader: FileReader;
 }
 
 export function hostPath({ folder, home }: FileContext, path: Value, text = path.text()): string {
@@ -31,7 +34,15 @@ export function toLongForm(service: Value, context: FileContext): void {
     each((item) => item.with(item.text())),
   );
   change(service, ["command", "entrypoint"], (command) => wordsOf(command, context.notes));
-  change(service, ["ports"], each(longPorts));
+  change(
+    service,
+    ["ports"],
+    each((port) => {
+      const ports = longPorts(port);
+      context.reader.count(5 * ports.length, port.at);
+      return ports;
+    }),
+  );
   change(
     service,
     ["volumes"],

@@ -10,7 +10,9 @@ import { Value } from "../value.ts";
 
 /** Also the most that a ConfigMap or Secret holds, with space for its names. */
 export const fileBytesMax = 1_000_000;
-/** In a whole project, after aliases, `extends` and `include` have repeated them. */
+/** A leader parses it without a pause. */
+const composeBytesMax = 250_000;
+/** In a whole project, after aliases, ranges, variables, `extends` and `include` have repeated them. */
 const valuesMax = 200_000;
 
 export class FileReader {
@@ -39,7 +41,10 @@ export class FileReader {
     const refuse = (why: string) => new ComposeError(from, `${this.shown(path)} ${why}`);
     if (found === undefined) throw refuse("does not exist: create it, or correct the path");
     if (found.type !== "file") throw refuse("is not a file: correct the path");
-    if (found.size > fileBytesMax) throw refuse("is larger than 1 MB, which is the limit for a project's files");
+    if (found.size > fileBytesMax)
+      throw refuse(
+        "is larger than 1 MB, the limit for a file that is sent: apply the project on a board, or use a volume",
+      );
     return this.#explained(path, from, () => this.files.read(path));
   }
 
@@ -48,9 +53,17 @@ export class FileReader {
     return this.#located(path, () => textOfBytes(this.bytes(path, from)).replaceAll(/\r\n?/g, "\n"));
   }
 
+  /** Call it for values that are made of others. Throws if the project has too many. */
+  count(values: number, at: Place): void {
+    this.#values += values;
+    if (this.#values > valuesMax) throw new ComposeError(at, `the project has more than ${valuesMax} values: split it`);
+  }
+
   /** One value for each YAML document. */
   documents(path: string, from: Place): Value[] {
     const file = this.shown(path);
+    if ((this.stat(path, from)?.size ?? 0) > composeBytesMax)
+      throw new ComposeError(from, `${file} is larger than 250 kB: split it with include`);
     return this.#located(path, () =>
       parseYaml(this.text(path, from)).map((document) => {
         const { contents } = document.parsed;
@@ -62,8 +75,7 @@ export class FileReader {
 
   /** `open`: the targets of the aliases that are being expanded. */
   #value(document: YamlDocument, node: unknown, key: string, at: Place, open: readonly Node[]): Value {
-    this.#values += 1;
-    if (this.#values > valuesMax) throw new ComposeError(at, `the project has more than ${valuesMax} values: split it`);
+    this.count(1, at);
     if (isAlias(node)) {
       const target = document.targets.get(node);
       if (target === undefined) throw new ComposeError(at, `nothing before is called &${node.source}`);

@@ -13,17 +13,21 @@ export const projectKinds: ReadonlyMap<string, string> = new Map([
   ["Device", "bramble.io/v1"],
 ]);
 
+/** Whether it has `apiVersion` and `kind` among its outermost keys. */
 export function hasManifestKeys(bytes: Uint8Array): boolean {
-  return /^ ?["']?(apiVersion|kind|metadata)["']?\s*:|"apiVersion"\s*:|^\{\s?apiVersion:/m.test(textOf(bytes));
+  const text = textOf(bytes);
+  const start = /^(---)?\s*\{/.test(text) ? "(?:^|[{,]) *" : "^";
+  return ["apiVersion", "kind"].every((key) => new RegExp(`${start}["']?${key}["']? *:`, "m").test(text));
 }
 
 /** By its name or its outermost keys. Files of version 1 count, so that they get their own message. */
 export function isComposeFile(path: string, bytes: Uint8Array): boolean {
   if (hasManifestKeys(bytes)) return false;
   const text = textOf(bytes);
-  if (/(^|[/._-])compose([._-][^/]*)?\.ya?ml$/i.test(path)) return true;
-  if (/\bapiVersion\b/.test(text.replaceAll(/^\s.*/gm, ""))) return false;
-  return /^[ {]*["']?(services|include)["']?\s*:/m.test(text) || /^[\w.-]+:\s*\n {1,4}(image|build):/m.test(text);
+  if (/(^|[/._-])compose([._-][^/]{0,100})?\.ya?ml$/i.test(path)) return true;
+  if (/^["']?(services|include)["']? *:/m.test(text)) return true;
+  if (/\b(apiVersion|kind|metadata)\b/.test(text)) return false;
+  return /^[ {]*["']?services["']? *:|^[\w.-]+: *\r?\n {1,4}(image|build):/m.test(text);
 }
 
 /** Whoever reads the file reports a wrong encoding. */
