@@ -24,7 +24,15 @@ import { label, type PodContainer } from "./observed-pod.ts";
 import type { PodStep } from "./plan.ts";
 import { hasOwnHostname, hasOwnHosts, hostsFile, leftOutEntries, podHostname, resolvConf } from "./pod-files.ts";
 import { ensurePodImage } from "./pod-image.ts";
-import { copyIntoClaims, devicesOf, mountsOf, podDirectory, podPlace, volumeContext } from "./pod-mounts.ts";
+import {
+  copyIntoClaims,
+  devicesOf,
+  fillClaims,
+  mountsOf,
+  podDirectory,
+  podPlace,
+  volumeContext,
+} from "./pod-mounts.ts";
 import { runHook } from "./run-hook.ts";
 import { configError, StepError } from "./step-error.ts";
 

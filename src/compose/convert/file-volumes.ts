@@ -131,7 +131,7 @@ export function grantedFile(
       variable?.error(`the variable ${variable.text()} is not set: set it in .env`) ??
       declared.error(`${source} needs file, environment or content`)
     );
-  const bytes = file === undefined ? new TextEncoder().encode(text) : reader.bytes(file.text(), file.at);
+  const bytes = file === undefined ? new TextEncoder().encode(text ?? "") : reader.bytes(file.text(), file.at);
   const files = [{ path, bytes, mode: modeOf(grant) ?? projectFile(path, bytes).mode }];
   return mounted(
     addFileVolume(
