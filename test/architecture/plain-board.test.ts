@@ -12,8 +12,8 @@ const latePackages =
 const imageWork = /^src\/(images\/(?!ports)|platform\/images\/)/;
 /** Loaded when the board has a Device, or is asked for its devices. */
 const deviceWork = /^src\/(agent\/devices\/(?!pod-devices|verdicts)|platform\/host\/devices\/)/;
-/** Loaded when a command or a ManifestSource sees a Compose file. */
-const composeWork = /^src\/compose\//;
+/** Loaded when a command or a ManifestSource sees a Compose file, or a board a pod that was made of one. */
+const composeWork = /^src\/(compose\/|agent\/pod\/claim-contents)/;
 /** `bramble run` needs one of the commands. */
 const otherCommands = /^src\/cli\/(objects\/.*-commands?|program|configuration)\.ts$/;
 /** What `scripts/lean-packages.ts` leaves out. */

@@ -5,12 +5,9 @@ import type { Container, VolumeMount } from "../../api/kinds/container.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { claimOfVolume } from "../../api/pod-claims.ts";
-import { annotationItems, copyAnnotation, fillAnnotation } from "../../api/rules/compose/annotations.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { RuntimeDevice, RuntimeMount } from "../ports.ts";
 import type { CopyOrigins } from "../volumes/copied-volume.ts";
-import { copyFiles } from "../volumes/copy-files.ts";
-import { fillVolume } from "../volumes/fill-volume.ts";
 import { imageMount } from "../volumes/image-volume.ts";
 import { boundVolume, findDevice, isDevice, ownDirectory } from "../volumes/persistent-volume.ts";
 import { prepareVolume, type VolumeContext } from "../volumes/prepare-volume.ts";
@@ -85,45 +82,6 @@ export async function mountsOf(
   }
   // A volume that the pod itself mounts there takes precedence.
   return [...new Map(mounts.map((mount) => [mount.target, mount])).values()];
-}
-
-/** Fills the empty claims that the pod's annotation names. Call it after `mountsOf`, which creates their directories. */
-export async function fillClaims(
-  pod: Pod,
-  container: Container,
-  imageId: string,
-  context: AgentContext,
-  signal: AbortSignal,
-): Promise<void> {
-  const names = annotationItems(pod.metadata, fillAnnotation);
-  for (const { name, mountPath, subPath, subPathExpr } of container.volumeMounts ?? []) {
-    const volume = pod.spec.volumes?.find((one) => one.name === name && names.includes(name));
-    const claim = volume && claimOfVolume(pod, volume);
-    if (claim === undefined || claim.readOnly || subPath || subPathExpr || context.archiver === undefined) continue;
-    const directory = ownDirectory(boundVolume(pod, claim, context.slice()), context.volumesDirectory);
-    const files = () => podImages(pod, context, signal).files(imageId, name, mountPath);
-    if (directory !== undefined) await fillVolume(directory, files, context.archiver, signal);
-  }
-}
-
-/** Copies files into the container's claims, as the pod's annotation says. */
-export async function copyIntoClaims(pod: Pod, container: Container, context: AgentContext): Promise<void> {
-  for (const item of annotationItems(pod.metadata, copyAnnotation)) {
-    const [source, target] = item.split("=").map((name) => pod.spec.volumes?.find((one) => one.name === name));
-    if (
-      !source ||
-      !(source.configMap ?? source.secret) ||
-      !target?.persistentVolumeClaim ||
-      target.persistentVolumeClaim.readOnly
-    )
-      throw configError(
-        `${copyAnnotation} must name a volume with a ConfigMap or Secret, "=", and one with a writable claim`,
-      );
-    if (!container.volumeMounts?.some(({ name }) => name === target.name)) continue;
-    const prepared = (volume: typeof source) =>
-      prepareVolume(pod, volume, context.slice(), podPlace(pod, context), volumeContext(pod, context));
-    await copyFiles(await prepared(source), await prepared(target));
-  }
 }
 
 /** The block volumes of a container. */

@@ -6,6 +6,7 @@ import { join, relative } from "node:path";
 import type { Container } from "../../api/kinds/container.ts";
 import { hostPortsOf } from "../../api/kinds/host-ports.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
+import { copyAnnotation, fillAnnotation } from "../../api/rules/compose/annotations.ts";
 import { hostPathDeviceWarnings } from "../../api/rules/devices/host-path-devices.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
@@ -24,15 +25,7 @@ import { label, type PodContainer } from "./observed-pod.ts";
 import type { PodStep } from "./plan.ts";
 import { hasOwnHostname, hasOwnHosts, hostsFile, leftOutEntries, podHostname, resolvConf } from "./pod-files.ts";
 import { ensurePodImage } from "./pod-image.ts";
-import {
-  copyIntoClaims,
-  devicesOf,
-  fillClaims,
-  mountsOf,
-  podDirectory,
-  podPlace,
-  volumeContext,
-} from "./pod-mounts.ts";
+import { devicesOf, mountsOf, podDirectory, podPlace, volumeContext } from "./pod-mounts.ts";
 import { runHook } from "./run-hook.ts";
 import { configError, StepError } from "./step-error.ts";
 
@@ -123,8 +116,8 @@ export async function startContainer(
   if (hasOwnHostname(pod))
     await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${podHostname(pod)}\n`);
   const mounts = await mountsOf(pod, step, variables, context);
-  await fillClaims(pod, container, image.id, context, signal);
-  await copyIntoClaims(pod, container, context);
+  if ([fillAnnotation, copyAnnotation].some((key) => pod.metadata.annotations?.[key] !== undefined))
+    await (await import("./claim-contents.ts")).addClaimContents(pod, container, image.id, context, signal);
   const grant = await context.devices.grant(pod, container);
   for (const message of hostPathDeviceWarnings(pod.spec, container))
     events.record(pod, "Warning", "DeviceNotAccessible", message, container.name);

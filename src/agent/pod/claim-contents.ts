@@ -1,0 +1,64 @@
+/** Gives claims the files that a pod's annotations ask for. Loaded with the first such pod. */
+import type { Container } from "../../api/kinds/container.ts";
+import type { Pod } from "../../api/kinds/pod.ts";
+import { claimOfVolume } from "../../api/pod-claims.ts";
+import { annotationItems, copyAnnotation, fillAnnotation } from "../../api/rules/compose/annotations.ts";
+import type { AgentContext } from "../agent-context.ts";
+import { copyFiles } from "../volumes/copy-files.ts";
+import { fillVolume } from "../volumes/fill-volume.ts";
+import { boundVolume, ownDirectory } from "../volumes/persistent-volume.ts";
+import { prepareVolume } from "../volumes/prepare-volume.ts";
+import { podImages } from "./pod-image.ts";
+import { podPlace, volumeContext } from "./pod-mounts.ts";
+import { configError } from "./step-error.ts";
+
+/** Call it after `mountsOf`, which creates the claims' directories. Throws `StepError`. */
+export async function addClaimContents(
+  pod: Pod,
+  container: Container,
+  imageId: string,
+  context: AgentContext,
+  signal: AbortSignal,
+): Promise<void> {
+  await fillClaims(pod, container, imageId, context, signal);
+  await copyIntoClaims(pod, container, context);
+}
+
+/** Fills the empty claims that the pod's annotation names. */
+async function fillClaims(
+  pod: Pod,
+  container: Container,
+  imageId: string,
+  context: AgentContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const names = annotationItems(pod.metadata, fillAnnotation);
+  for (const { name, mountPath, subPath, subPathExpr } of container.volumeMounts ?? []) {
+    const volume = pod.spec.volumes?.find((one) => one.name === name && names.includes(name));
+    const claim = volume && claimOfVolume(pod, volume);
+    if (claim === undefined || claim.readOnly || subPath || subPathExpr || context.archiver === undefined) continue;
+    const directory = ownDirectory(boundVolume(pod, claim, context.slice()), context.volumesDirectory);
+    const files = () => podImages(pod, context, signal).files(imageId, name, mountPath);
+    if (directory !== undefined) await fillVolume(directory, files, context.archiver, signal);
+  }
+}
+
+/** Copies files into the container's claims, as the pod's annotation says. */
+async function copyIntoClaims(pod: Pod, container: Container, context: AgentContext): Promise<void> {
+  for (const item of annotationItems(pod.metadata, copyAnnotation)) {
+    const [source, target] = item.split("=").map((name) => pod.spec.volumes?.find((one) => one.name === name));
+    if (
+      !source ||
+      !(source.configMap ?? source.secret) ||
+      !target?.persistentVolumeClaim ||
+      target.persistentVolumeClaim.readOnly
+    )
+      throw configError(
+        `${copyAnnotation} must name a volume with a ConfigMap or Secret, "=", and one with a writable claim`,
+      );
+    if (!container.volumeMounts?.some(({ name }) => name === target.name)) continue;
+    const prepared = (volume: typeof source) =>
+      prepareVolume(pod, volume, context.slice(), podPlace(pod, context), volumeContext(pod, context));
+    await copyFiles(await prepared(source), await prepared(target));
+  }
+}
