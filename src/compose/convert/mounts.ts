@@ -110,18 +110,13 @@ function volumeMount(mount: Mount, owner: Value): Fields {
   const elsewhere = driverVolume(mount, declared);
   if (elsewhere !== undefined) return { ...elsewhere, subPath };
   const claim = external ?? kubernetesName(source ?? `${owner.key}${mountPath}`);
+  if (pod.isGlobal) return { ...onEachBoard(mount, claim), subPath };
+  const origin = source === undefined ? `${mountPath} of ${owner.key}` : `the volume ${source}`;
+  addClaim(claim, origin, declared, conversion);
   if (external !== undefined)
     conversion.note(
       declared,
-      `${source} is external, so its pods wait for the claim ${claim}: create that in the namespace ${conversion.namespace}, or remove \`external\``,
-    );
-  else if (pod.isGlobal) return { ...onEachBoard(mount, claim), subPath };
-  else
-    addClaim(
-      claim,
-      source === undefined ? `${mountPath} of ${owner.key}` : `the volume ${source}`,
-      declared,
-      conversion,
+      `${source} is the claim ${claim} of this namespace, which begins empty, and not Docker's external volume: fill it with \`bramble volume restore\``,
     );
   if (source !== undefined) noteDockerVolume(declared, claim, conversion);
   const name = pod.addClaim(claim);

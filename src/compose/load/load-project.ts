@@ -95,6 +95,7 @@ function projectName(
   if (written !== undefined) interpolateValues(written, variables, reader.notes);
   const chosen = request.name || variables("COMPOSE_PROJECT_NAME") || written?.text() || request.defaultName;
   const name = (chosen || lastName(folderOf(request.paths[0])))
+    .normalize()
     .toLowerCase()
     .replaceAll(/[^a-z\d_-]/g, "")
     .replace(/^[_-]+/, "");
