@@ -48,6 +48,19 @@ it("follows a branch, and fetches only the manifests of its folder", async () =>
   expect(fleet.api.store.transactions).toBe(transactions);
 });
 
+it("fetches the files that a Compose file names, and no others", async () => {
+  server.allowFilter();
+  const compose = "services: {web: {image: web:$TAG, volumes: [../other/web.conf:/web.conf:ro]}}";
+  const files = { "site/compose.yaml": compose, "site/.env": "TAG=7", "other/web.conf": "listen" };
+  const commit = server.push({ ...files, "site/film.bin": randomBytes(300_000) });
+  expect(await fleet.round()).toMatch(synced(commit));
+  const { body } = await fleet.api.get("/apis/apps/v1/namespaces/default/deployments/web");
+  expect(body.spec.template.spec.containers[0].image).toBe("web:7");
+  const map = await fleet.api.get("/api/v1/namespaces/default/configmaps/web-other-web-conf");
+  expect(map.body.data).toEqual({ "web.conf": "listen" });
+  expect(server.traffic.bytes).toBeLessThan(20_000);
+});
+
 it("follows a tag, and names the branches that there are", async () => {
   server.git("tag", "--annotate", "--message=first", "v1");
   const tagged = server.git("rev-parse", "HEAD");

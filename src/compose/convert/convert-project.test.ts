@@ -72,6 +72,12 @@ describe("ports", () => {
     expect(template("a").spec.containers[0].ports).toEqual([{ containerPort: 80, hostPort: 81, hostIP: "127.0.0.1" }]);
   });
 
+  it("are at localhost too if the file is applied on a board", () => {
+    const { template, names } = converted(service("ports: [81:80]"), { board: "shed", isOnBoard: true });
+    expect(names).toContain("Service a-ports");
+    expect(template("a").spec.containers[0].ports).toEqual([{ containerPort: 80, hostPort: 81, hostIP: "127.0.0.1" }]);
+  });
+
   it("are at localhost for a service on the board's network", () => {
     const { template } = converted("services: {a: {image: a, network_mode: host}, b: {image: b, ports: [1883:1883]}}");
     expect(template("b").spec.containers[0].ports).toEqual([{ containerPort: 1883, hostPort: 1883 }]);

@@ -93,20 +93,26 @@ export function publishPorts(
         `the port is published only if the pod's board has the address ${address}: choose that board with --board`,
       );
   }
-  const onHost = (groups.get("host") ?? []).map(({ value, target, published = target, protocol, address }) => {
-    const port = { containerPort: target, hostPort: published, hostIP: address, protocol };
-    return { value, port };
-  });
-  // An apply tells a container's ports apart by number and protocol.
-  const unique = Map.groupBy(onHost, ({ port }) => `${port.containerPort} ${port.protocol}`);
-  return [...unique.values()].flatMap(([first, ...others]) => {
-    for (const { value, port } of others)
+  // Whoever applies the file on a board will try localhost, where a Service does not answer.
+  const local = conversion.options.isOnBoard && pod.replicas <= 1 ? (groups.get("LoadBalancer") ?? []) : [];
+  return hostPorts(groups.get("host") ?? [], local, conversion);
+}
+
+/** An apply tells a container's ports apart by number and protocol, so each can be published only once. */
+function hostPorts(ports: readonly Port[], local: readonly Port[], conversion: Conversion): Fields[] {
+  const taken = new Map<string, Fields>();
+  for (const port of [...ports, ...local]) {
+    const { value, target, published = target, protocol, address } = port;
+    const [key, isLocal] = [`${target} ${protocol}`, local.includes(port)];
+    if (!taken.has(key))
+      taken.set(key, { containerPort: target, hostPort: published, hostIP: isLocal ? "127.0.0.1" : address, protocol });
+    else if (!isLocal)
       conversion.note(
         value,
-        `port ${port.containerPort} is published only once on the pod's board, as ${first?.port.hostPort}: remove the other`,
+        `port ${target} is published only once on the pod's board, by its first entry: remove this one`,
       );
-    return first?.port ?? [];
-  });
+  }
+  return [...taken.values()];
 }
 
 export function addService(
