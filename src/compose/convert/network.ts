@@ -1,6 +1,6 @@
 /** How services reach one another by name, and how their published ports are reached. */
 import { aliasesAnnotation, appNameLabel } from "../../api/rules/compose/annotations.ts";
-import { dnsLabel } from "../../api/validation/names.ts";
+import { dnsLabel, dnsSubdomain } from "../../api/validation/names.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, filled } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
@@ -233,6 +233,10 @@ function hostAliases(pod: DraftPod, conversion: Conversion): Fields[] {
     .flatMap((service) => service.all("extra_hosts"))
     .flatMap((host) => {
       const [name = "", ip = ""] = host.text().toLowerCase().split("=");
+      if (dnsSubdomain(name) !== undefined) {
+        conversion.note(host, `${name} is not defined: use only letters, digits, dots and - in the name`);
+        return [];
+      }
       if (ip === "host-gateway" && pod.isOnHostNetwork) return { name, ip: "127.0.0.1" };
       if (isAddress(ip)) return { name, ip };
       conversion.note(

@@ -34,12 +34,13 @@ const remedies: readonly (readonly [string, string])[] = [
   ["healthcheck", "the check of the image is not run, so give a test"],
   ["secrets configs", "the file belongs to root, and every user of the container can read it; remove the key"],
   ["deploy.update_config deploy.rollback_config", "give the converted workload a rollout policy"],
+  ["deploy.endpoint_mode", "a service's name always resolves to its pods, so remove it"],
   ["deploy.restart_policy", "boards wait from 10 s to 5 min between restarts; remove the key"],
   ["build", "build the image with `docker build`, load it with `bramble image load`, and keep only the key image"],
   ["use_api_socket", "mount /var/run/docker.sock if the service must control its board's engine"],
   ["models provider", "run it as a service with an image"],
   [
-    "attach blkio_config cgroup cgroup_parent credential_spec isolation pids_limit pull_refresh_after storage_opt userns_mode uts",
+    "attach blkio_config cgroup cgroup_parent credential_spec isolation pids_limit deploy.resources.limits.pids pull_refresh_after storage_opt userns_mode uts",
     "pods have no such setting, so remove it",
   ],
 ];
