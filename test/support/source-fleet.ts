@@ -46,7 +46,7 @@ export async function openSourceFleet() {
   };
   const ports: SourcePorts = {
     actAs: (account) => accountTransport(api.api, account),
-    openReader: async (uid) => sourceReader({ directory, uid, board: state.board, clock }),
+    openReader: async (uid, namespace) => sourceReader({ directory, uid, namespace, board: state.board, clock }),
   };
   const syncs = new Map<string, SourceSync>();
   const create = async (path: string, object: object) => {
