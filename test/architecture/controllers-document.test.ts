@@ -5,9 +5,9 @@ import { expect, it } from "vitest";
 const root = join(import.meta.dirname, "../..");
 const read = (path: string) => readFileSync(join(root, path), "utf8");
 
-/** A declaration names its controller first. ReplicaSets and ReplicationControllers share one, which takes the name. */
+/** A declaration names its controller first. Those that several kinds share take the name. */
 const declaredName = /(?:defineController\(context, \{|new Controller\(\{ \.\.\.context,)\s*name(?:: "([^"]+)")?,/g;
-const passedName = /\breplicaController\(context, \w+, "([^"]+)"/g;
+const passedName = /\b(?:replica|rollout)Controller\(\w+, \w+, "([^"]+)"/g;
 
 it("the table in docs/design/controllers.md lists every controller, and no other", () => {
   const source = globSync("src/{controllers,scheduler}/**/*.ts", { cwd: root })

@@ -47,11 +47,15 @@ export function rolloutControllers(
   const uidOf = ({ metadata }: ApiObject) => metadata.uid ?? "";
   const shared = { context, gates, lastLines, writer: new StateWriter(context) };
   return [
-    rolloutController(shared, daemonSetResource, (set, held) => daemonSetView(set, revisions.get(uidOf(set)), held)),
-    rolloutController(shared, statefulSetResource, (set, held) =>
+    rolloutController(shared, daemonSetResource, "daemon-set-rollout", (set, held) =>
+      daemonSetView(set, revisions.get(uidOf(set)), held),
+    ),
+    rolloutController(shared, statefulSetResource, "stateful-set-rollout", (set, held) =>
       statefulSetView(set, revisions.get(uidOf(set)), held),
     ),
-    rolloutController(shared, deploymentResource, (one, held) => deploymentView(one, sets.get(uidOf(one)), held)),
+    rolloutController(shared, deploymentResource, "deployment-rollout", (one, held) =>
+      deploymentView(one, sets.get(uidOf(one)), held),
+    ),
   ];
 }
 
@@ -65,6 +69,7 @@ interface Shared {
 function rolloutController<T extends Workload>(
   { context, gates, lastLines, writer }: Shared,
   resource: Resource<T>,
+  name: string,
   viewOf: (workload: T, holdings: Holdings) => WorkloadView,
 ): Controller {
   const { client, informers, clock } = context;
@@ -176,7 +181,7 @@ function rolloutController<T extends Workload>(
   };
   const byOwner = ({ object }: { readonly object: ApiObject }) => judged(controllerKey(object, resource.kind));
   return defineController(context, {
-    name: `${resource.singular}-rollout`,
+    name,
     concurrency: 4,
     for: resource,
     watches: [

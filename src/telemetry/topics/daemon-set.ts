@@ -31,13 +31,12 @@ export function daemonSetTelemetry(steps: Steps): RolloutTelemetry {
 
 /** The boards that are to run the pod, sorted by name. */
 function boardProgress(steps: Steps): BoardProgress[] {
-  const { set, pods, isAway } = steps;
-  const nodes = Array.from(steps.nodes);
+  const { set, nodes, pods, isAway } = steps;
   const hash = templateHash(set);
   const byBoard = Map.groupBy(pods, ({ spec }) => spec.nodeName);
   const away = new Set(nodes.filter(isAway).map(({ metadata }) => metadata.name));
   const isAwaited = rolloutWait(set.status.conditions) !== undefined;
-  return boardSteps({ ...steps, nodes }).map((step) => ({
+  return boardSteps(steps).map((step) => ({
     ...step,
     state: progressOf(byBoard.get(step.node) ?? [], hash, away.has(step.node), isAwaited),
   }));

@@ -12,7 +12,7 @@ import type { BoardStep } from "./step-names.ts";
 
 export interface Steps {
   readonly set: DaemonSet;
-  readonly nodes: Iterable<Node>;
+  readonly nodes: readonly Node[];
   /** Those that the set controls. */
   readonly pods: readonly Pod[];
   /** Of the set's RolloutState, if it has one. */
@@ -34,7 +34,7 @@ export function boardSteps({ set, nodes, pods, status, isAway }: Steps): readonl
   const failures = new Map(known?.failures?.filter(({ returnsTo }) => returnsTo).map((each) => [each.member, each]));
   const hasStages = known !== undefined && known.good !== undefined && known.good !== version;
   const admitted = new Set(known?.stages?.flatMap(({ members = [] }) => members));
-  return Array.from(nodes)
+  return nodes
     .filter((node) => placementOn(set, node) === "run")
     .map((node): NodeStep => {
       const { name } = node.metadata;
