@@ -2,7 +2,12 @@
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { revisionKey } from "../../api/rules/deployment/names.ts";
-import { approvedAnnotation, failureAnnotation, undoneAnnotation } from "../../api/rules/rollout/annotations.ts";
+import {
+  approvedAnnotation,
+  failureAnnotation,
+  pausedAnnotation,
+  undoneAnnotation,
+} from "../../api/rules/rollout/annotations.ts";
 
 /** Earlier revision numbers of a ReplicaSet that was rolled back to: `1,3`. */
 export const revisionHistoryKey = "deployment.kubernetes.io/revision-history";
@@ -21,6 +26,7 @@ const ownKeys: ReadonlySet<string> = new Set([
   maxReplicasKey,
   approvedAnnotation,
   failureAnnotation,
+  pausedAnnotation,
   undoneAnnotation,
 ]);
 

@@ -141,6 +141,17 @@ it("a Deployment without replicas needs no attention, whatever its deadline", as
   expect((await fleet.status())?.needsAttention).toBeUndefined();
 });
 
+it("a state goes with its workload, or passes to the next one of that name", async () => {
+  fleet = await RolloutFleet.start("DaemonSet");
+  const { client } = fleet.small;
+  await fleet.create(goesBack);
+  await client.delete(fleet.resource, web, { propagationPolicy: "Orphan" });
+  await fleet.small.until("it is gone", async () => (await client.find(fleet.resource, web)) === undefined);
+  await fleet.create(goesBack, "v2");
+  await client.delete(fleet.resource, web);
+  await fleet.small.until("its state is gone", async () => (await fleet.status()) === undefined);
+});
+
 describe("the boards of a DaemonSet", () => {
   const start = async (policy: object) => {
     fleet = await RolloutFleet.start("DaemonSet");

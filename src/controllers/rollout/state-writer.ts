@@ -9,6 +9,7 @@ import { eventResource } from "../../api/kinds/event.ts";
 import { failureText, withLog } from "../../api/rules/rollout/failure-text.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
+import { objectKey } from "../../client/object-cache.ts";
 import { canonicalJson } from "../../lib/canonical-json.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { controllerReference } from "../pod-from-template.ts";
@@ -55,8 +56,13 @@ export class StateWriter {
       metadata: { name, namespace: metadata.namespace, ownerReferences },
       status,
     } as const;
+    const { client, informers } = this.#context;
+    // An earlier workload of this name may have left its state behind.
+    const { resourceVersion } = informers.for(rolloutStateResource).cache.get(objectKey(state))?.metadata ?? {};
     try {
-      return await this.#context.client.create(rolloutStateResource, state, signal);
+      return await (resourceVersion === undefined
+        ? client.create(rolloutStateResource, state, signal)
+        : client.update(rolloutStateResource, { ...state, metadata: { ...state.metadata, resourceVersion } }, signal));
     } catch (error) {
       if (!signal.aborted)
         this.record(
