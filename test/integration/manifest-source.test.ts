@@ -185,6 +185,14 @@ describe("pruning", () => {
     await accept(said);
     expect(await fleet.round()).toMatch(/0 objects$/);
     expect(await fleet.values()).toEqual({});
+    await save({ "a.yaml": configMap("a") });
+    expect(await save({ "a.yaml": null })).toMatch(/^Empty/);
+  });
+
+  it("removes a key that has left a Secret", async () => {
+    await save({ "key.yaml": object("Secret", "key", "stringData: {a: b, c: d}") });
+    await save({ "key.yaml": object("Secret", "key", "stringData: {a: b}") });
+    expect((await fleet.api.get(`${core}/secrets/key`)).body.data).toEqual({ a: btoa("b") });
   });
 
   it("does not follow the older folder of another leader", async () => {
@@ -207,6 +215,7 @@ describe("pruning", () => {
     ["a link to itself", { link: "x.yaml" }, "leads in a circle"],
     ["a link to nothing", { link: "y.yaml" }, "leads nowhere"],
     ["a large file", "#".repeat(1_000_001), "TooLarge: x.yaml is larger than 1 MB"],
+    ["a huge document", two("- a\n".repeat(10_000)), "x.yaml:7: this document has more than 25000 words"],
     ["too many objects", `${configMap("c")}---\n`.repeat(501), "TooLarge: there are more than 500 objects"],
     ["an unknown field", two(deployment("imag: web")), 'x.yaml:19: Deployment web: unknown field "spec.template'],
     ["an invalid value", two(deployment("image: web", -1)), "x.yaml:12: Deployment web: spec.replicas: Invalid value"],
@@ -233,15 +242,14 @@ describe("a version that the fleet has undone", () => {
     const { template } = (await fleet.api.get(web)).body.spec;
     await save({ "web.yaml": deployment("image: web:2") });
     const { metadata, spec, ...rest } = (await fleet.api.get(web)).body;
-    const annotations = { ...metadata.annotations, [undoneAnnotation]: "web:2 crashed on b1." };
+    const annotations = { ...metadata.annotations, [undoneAnnotation]: "the last update was undone." };
     const restored = { ...rest, metadata: { ...metadata, annotations }, spec: { ...spec, template } };
-    await fleet.api.send("PUT", `${web}?fieldManager=bramble-rollback`, restored);
+    const leader = { user: "system:bramble-controller", groups: ["system:masters"] };
+    await fleet.api.api.request({ method: "PUT", path: web, body: restored }, leader);
   });
 
   it("is not applied again, whatever else changes", async () => {
-    expect(await fleet.round()).toMatch(
-      /^Undone: .* Deployment web, which was undone \(web:2 crashed on b1\)\. Push a fix/,
-    );
+    expect(await fleet.round()).toMatch(/^Undone: .* Deployment web: the last update was undone\. Push a fix/);
     await fleet.changeLeader();
     expect(await save({ "a.yaml": configMap("a"), "web.yaml": deployment("image: web:2", 2) })).toMatch(/^Undone/);
     expect(await fleet.values()).toEqual({ a: "1" });
@@ -309,5 +317,26 @@ describe("the author of a source", () => {
     const { body } = await fleet.change({ spec: { folder: null, git: { ...git, ...fields } } });
     expect(body.message).toContain(words);
     expect(JSON.stringify(body)).not.toContain("hunter2");
+  });
+});
+
+describe("a Compose file", () => {
+  const project = (more: string) =>
+    `services:\n  web:\n    image: web:$TAG\n    volumes: [./site:/site:ro]\n    ulimits: {nofile: 9}\n${more}`;
+
+  it("is applied with the files that it names, and its notes are shown", async () => {
+    const others = { "shop/.env": "TAG=1", "shop/site/a/settings.yaml": "a: 1", "shop/map.yaml": configMap("beside") };
+    const said = await save({ "shop/compose.yaml": project("  db: {image: db}"), ...others });
+    expect(said).toMatch(/^Synced: .* 6 objects\. .*shop\/compose.yaml:5: ulimits has no effect/);
+    expect(Object.values((await fleet.api.get(`${core}/configmaps/web-site`)).body.data)).toEqual(["a: 1"]);
+    await save({ "shop/.env": "TAG=2" });
+    expect((await container()).image).toBe("web:2");
+    await save({ "shop/compose.yaml": project("") });
+    expect((await fleet.api.get(`${core}/services/db`)).status).toBe(404);
+  });
+
+  it.each([join(import.meta.dirname, "../../package.json"), "../../outside.env"])("cannot read %s", async (path) => {
+    const said = await save({ "compose.yaml": `services: {web: {image: web, env_file: ${path}}}` });
+    expect(said).toMatch(/^InvalidManifest: compose.yaml:1: .* cannot be read \(it is outside the folder/);
   });
 });

@@ -1,4 +1,5 @@
 /** The paths of a pod's files on the board, and in its containers. */
+
 import { join } from "node:path";
 import type { Container, VolumeMount } from "../../api/kinds/container.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";

@@ -6,6 +6,7 @@ import { join, relative } from "node:path";
 import type { Container } from "../../api/kinds/container.ts";
 import { hostPortsOf } from "../../api/kinds/host-ports.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
+import { copyAnnotation, fillAnnotation } from "../../api/rules/compose/annotations.ts";
 import { hostPathDeviceWarnings } from "../../api/rules/devices/host-path-devices.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
@@ -105,16 +106,19 @@ export async function startContainer(
   step: Step<"startContainer">,
   context: AgentContext,
   signal: AbortSignal,
+  onBytes: () => void,
 ): Promise<string> {
   const { runtime, events } = context;
   const { container } = step;
-  const image = await ensurePodImage(pod, container, { isRestart: step.attempt > 0 }, context, signal);
+  const image = await ensurePodImage(pod, container, { isRestart: step.attempt > 0, onBytes }, context, signal);
   events.record(pod, "Normal", "Pulled", image.message, container.name);
   const variables = environment(pod, container, context.slice(), podPlace(pod, context), context.services());
   // Not with the sandbox, which an earlier release may have started without this file.
   if (hasOwnHostname(pod))
     await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${podHostname(pod)}\n`);
   const mounts = await mountsOf(pod, step, variables, context);
+  if ([fillAnnotation, copyAnnotation].some((key) => pod.metadata.annotations?.[key] !== undefined))
+    await (await import("./claim-contents.ts")).addClaimContents(pod, container, image.id, context, signal);
   const grant = await context.devices.grant(pod, container);
   for (const message of hostPathDeviceWarnings(pod.spec, container))
     events.record(pod, "Warning", "DeviceNotAccessible", message, container.name);

@@ -12,7 +12,7 @@ import { delay } from "../../lib/clock.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { applyRound } from "./apply-round.ts";
-import { objectionTo, type Round, revisionName, statusOf, type Verdict, verdictOf } from "./plan.ts";
+import { objectionTo, type Round, revisionName, statusOf, type Verdict, verdictOf, withoutConsent } from "./plan.ts";
 import { type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
 import { SourceObjects } from "./source-objects.ts";
 
@@ -21,6 +21,7 @@ const suspended: Verdict = { status: "Unknown", reason: "Suspended", message: "s
 const firstRetryMs = 5_000;
 const workMsMax = 50;
 const eventsMax = 10;
+const notesMax = 20;
 
 export class SourceSync {
   readonly uid: string;
@@ -41,8 +42,8 @@ export class SourceSync {
 
   /** It closes itself when `signal` aborts. */
   static async open(context: ControllerContext, ports: SourcePorts, source: ManifestSource, signal: AbortSignal) {
-    const { uid = "" } = source.metadata;
-    const sync = new SourceSync(context, ports, uid, await ports.openReader(uid));
+    const { uid = "", namespace = "" } = source.metadata;
+    const sync = new SourceSync(context, ports, uid, await ports.openReader(uid, namespace));
     const close = () => void sync.close();
     signal.addEventListener("abort", close);
     sync.#closing.signal.addEventListener("abort", () => signal.removeEventListener("abort", close));
@@ -68,7 +69,8 @@ export class SourceSync {
     const current = this.#current(source);
     if (current === undefined || !sameJson(current.spec, source.spec)) return done;
     const round = await this.#apply(source, snapshot, signal);
-    return this.#report(source, verdictOf(revisionName(source, snapshot.revision), round), { snapshot, round }, signal);
+    const verdict = verdictOf(revisionName(source, snapshot.revision), round, snapshot.notes);
+    return this.#report(source, verdict, { snapshot, round }, signal);
   }
 
   #current(source: ManifestSource): ManifestSource | undefined {
@@ -130,14 +132,19 @@ export class SourceSync {
     const isChanged = !sameJson(status, source.status);
     const current = this.#current(source);
     if (current === undefined) return done;
-    if (isChanged) {
-      const written = await client.updateStatus(manifestSourceResource, { ...current, status }, signal);
+    const metadata =
+      applied?.round.failures.length === 0 ? withoutConsent(current, applied.snapshot.revision) : undefined;
+    if (isChanged || metadata !== undefined) {
+      const next = { ...current, ...(metadata && { metadata }), status };
+      const written = await client.updateStatus(manifestSourceResource, next, signal);
       await informers.for(manifestSourceResource).caughtUp(written.metadata.resourceVersion, signal);
       const { reason, message } = verdict;
       const type = verdict.status === "False" ? "Warning" : "Normal";
       const { failures = [], undone = [] } = applied?.round ?? {};
       const further = (failures.length > 0 ? failures : undone).slice(1, eventsMax);
       for (const text of [message, ...further]) this.#record(source, { type, reason, message: text });
+      for (const note of applied?.snapshot.notes?.slice(0, notesMax) ?? [])
+        this.#record(source, { type: "Warning", reason: "ComposeNote", message: note });
     }
     if (verdict === suspended) return done;
     const isNewFailure = verdict.status === "False" && !sameJson(reasonsOf(status), reasonsOf(source.status));
