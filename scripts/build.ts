@@ -13,9 +13,7 @@ const entry = join(root, "dist/bramble.cjs");
 const parts = join(root, "dist/bramble.parts");
 
 const { firstLoad, all } = await bundleDashboard(join(root, "src/dashboard"), join(root, "dist/dashboard"));
-console.log(
-  `dist/dashboard ${kilobytes(firstLoad)} to begin with, ${kilobytes(all)} with charts and terminal (Brotli)`,
-);
+console.log(`dist/dashboard ${kilobytes(firstLoad)} to begin with, ${kilobytes(all)} in all (Brotli)`);
 
 writeFileSync(`${entry}.new`, await bundleEntry(join(root, "src/daemon/program-beside.ts")));
 writeParts(`${parts}.plain`, await bundleParts(join(root, "src/daemon/main.ts"), "beside"));
