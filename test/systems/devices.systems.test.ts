@@ -54,7 +54,15 @@ describe(`devices on ${system.name}`, () => {
     await zigbee.heard(/user 1234 read it/);
     const tookMs = Math.round(performance.now() - beganMs);
     console.log(`${how}: the pod read its stick ${tookMs} ms after it was plugged in (limit: ${limitMs} ms)`);
+    console.log(`beside it, the engine alone starts a container in ${await engineStartMs()} ms`);
     expect(tookMs).toBeLessThan(limitMs);
+  }
+
+  /** Measured in the system, so that the way there does not count. */
+  async function engineStartMs(): Promise<string> {
+    const start = `docker run -d --network none --name peer ${sampleImageName} sleep 60 >/dev/null`;
+    const timed = `began=$(date +%s%3N); ${start}; echo $(($(date +%s%3N) - began))`;
+    return (await board.run(`${timed}; docker rm -f peer >/dev/null`)).trim();
   }
 
   beforeAll(async () => {

@@ -24,15 +24,15 @@ spec:
           command:
             - sh
             - -c
-            - while true; do echo "$ROOM, corrected by $OFFSET"; touch /tmp/measured; sleep "$INTERVAL"; done
+            - while true; do echo "$ROOM, corrected by $OFFSET"; echo >/tmp/measured; sleep "$INTERVAL"; done
           envFrom:
             - configMapRef:
                 name: sensor
           # A rollout can only judge what the probe tells it.
           readinessProbe:
             exec:
-              command: [test, -e, /tmp/measured]
-            periodSeconds: 10
+              command: [sh, -c, test -e /tmp/measured]
+            periodSeconds: 5
           volumeMounts:
             - name: tmp
               mountPath: /tmp

@@ -20,7 +20,7 @@ export async function rolloutStatus(
   const target = parseTarget(session.kinds, words);
   requireRollout(target);
   const { kind, name } = target;
-  const show = reporter(session, kind.singular, name);
+  const show = reporter(session, kind.singular, name, watch);
   let workload = plainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
   const timeout = timeoutMs === 0 ? undefined : AbortSignal.timeout(timeoutMs);
   const signal = timeout === undefined ? session.io.signal : AbortSignal.any([session.io.signal, timeout]);
@@ -66,27 +66,37 @@ async function nextState(
 }
 
 /** Returns a function that prints what is new, and tells whether the rollout has ended. It throws `UsageError` for one that has failed. */
-function reporter(session: ObjectSession, kind: string, name: string): (workload: PlainObject) => Promise<boolean> {
+function reporter(
+  session: ObjectSession,
+  kind: string,
+  name: string,
+  watch: boolean,
+): (workload: PlainObject) => Promise<boolean> {
   const { out } = session.io;
   let shownSteps: readonly NodeStep[] | undefined;
   let shownWait: string | undefined;
   let shownLine: string | undefined;
+  let wasStopped = false;
   return async (workload) => {
     const { metadata } = workload;
     const status = await readRolloutStatus(session, workload);
     const steps = await readBoardSteps(session, workload, status);
     out(stepsText(steps, shownSteps));
     shownSteps = steps;
-    const progress = rolloutProgress(kind, name, workload);
     // Until the workload's controller has seen a change, the state may be that of the version before.
     const known = isObserved(workload) ? status : undefined;
     const isHeard = known?.phase === "Undone" && undoneWarnings({ metadata }).length === 0;
     const failed = known === undefined || isHeard ? undefined : failedText(known);
     if (known !== undefined && failed !== undefined) {
+      // A version is stopped a moment before it is undone.
+      const mayBeUndone = watch && known.phase === "Stopped" && !wasStopped;
+      wasStopped = true;
+      if (mayBeUndone) return false;
       const log = decisiveFailure(known)?.log;
       if (log) out(`The last log lines of the version that failed:\n${logText(log)}`);
       throw new UsageError(failed);
     }
+    const progress = rolloutProgress(kind, name, workload);
     const wait = known && waitText(known);
     if (wait !== undefined && wait !== shownWait) out(`${wait}\n`);
     shownWait = wait;

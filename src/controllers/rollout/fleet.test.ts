@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { controllerRevisionResource } from "../../api/kinds/apps/controller-revision.ts";
+import { deploymentResource } from "../../api/kinds/apps/deployment.ts";
 import { replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
 import { rolloutPolicyResource } from "../../api/kinds/bramble/rollout-policy.ts";
 import { configMapResource } from "../../api/kinds/config-map.ts";
@@ -139,6 +140,24 @@ it("a Deployment without replicas needs no attention, whatever its deadline", as
   await fleet.patch({ spec: { replicas: 0 } });
   await fleet.says("has no pods");
   expect((await fleet.status())?.needsAttention).toBeUndefined();
+});
+
+it("a Deployment that goes back by its progress deadline never reports that deadline", async () => {
+  fleet = await RolloutFleet.start("Deployment");
+  await fleet.create(goesBack, "v1", { progressDeadlineSeconds: 10 });
+  const { client } = fleet.small;
+  const { resourceVersion } = await client.list(deploymentResource);
+  await fleet.setImage("unready");
+  await fleet.is("Undone");
+  await fleet.runs(all("v1"));
+  await fleet.patch({ metadata: { labels: { seen: "all" } } });
+  const reasons: (string | undefined)[] = [];
+  for await (const event of client.watch(deploymentResource, resourceVersion, {}, new AbortController().signal)) {
+    if (event.type !== "put" || event.object.metadata.labels?.["seen"] !== undefined) break;
+    reasons.push(...(event.object.status.conditions ?? []).map(({ reason }) => reason));
+  }
+  expect(reasons).toContain("NewReplicaSetCreated");
+  expect(reasons).not.toContain("ProgressDeadlineExceeded");
 });
 
 it("a state goes with its workload, or passes to the next one of that name", async () => {

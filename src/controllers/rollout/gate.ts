@@ -13,7 +13,7 @@ export interface Gate {
   /** Versions that were given up before they proved themselves. */
   readonly abandoned: readonly string[];
   readonly hours: RolloutHours | undefined;
-  /** Whether the rollout has a deadline of its own, and waits on purpose. */
+  /** Whether the rollout has a deadline of its own, and waits on purpose or is about to be undone. */
   readonly isProgressing: boolean;
   /** How many members may have the current version. */
   readonly admitted: number;
@@ -54,7 +54,7 @@ export function gateOf(status: RolloutStatus, terms: Terms): Gate {
     good,
     abandoned,
     hours: terms.hours,
-    isProgressing: phase === "Progressing",
+    isProgressing: phase === "Progressing" || (phase === "Stopped" && !isOpen && terms.goesBack),
     admitted: isOpen ? Number.POSITIVE_INFINITY : admitted.size,
     isHalted,
     targetOf,
