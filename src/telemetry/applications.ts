@@ -8,7 +8,7 @@ import {
 } from "../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
 import { cronJobResource } from "../api/kinds/batch/cron-job.ts";
 import { jobResource } from "../api/kinds/batch/job.ts";
-import { type RolloutStatus, rolloutStateName, rolloutStateResource } from "../api/kinds/bramble/rollout-state.ts";
+import { type RolloutStatus, rolloutStateResource } from "../api/kinds/bramble/rollout-state.ts";
 import { ingressResource } from "../api/kinds/networking/ingress.ts";
 import type { Node } from "../api/kinds/node.ts";
 import { type Pod, podResource } from "../api/kinds/pod.ts";
@@ -20,6 +20,7 @@ import { podOwner } from "../api/rules/pod-owner.ts";
 import { undoneWarnings } from "../api/rules/rollout/annotations.ts";
 import { stoppedLabel } from "../api/rules/stopped-workload.ts";
 import { hasEarlierRevision } from "../api/rules/workload-revisions.ts";
+import { findRolloutState } from "../client/find-rollout-state.ts";
 import type { Informer } from "../client/informer.ts";
 import { objectKey } from "../client/object-cache.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
@@ -145,10 +146,8 @@ export class Applications {
     });
   }
 
-  #stagingOf({ kind, metadata: { name, namespace, uid } }: ApiObject): RolloutStatus | undefined {
-    const { cache } = this.informers.rolloutStates;
-    const state = cache.get(objectKey({ metadata: { name: rolloutStateName(kind, name), namespace } }));
-    return state && controllerOf(state)?.uid === uid ? state.status : undefined;
+  #stagingOf(workload: ApiObject): RolloutStatus | undefined {
+    return findRolloutState(this.informers.rolloutStates.cache, workload)?.status;
   }
 
   #describe(resource: string, key: string, view: FleetView): Described | undefined {

@@ -1,6 +1,6 @@
 /** Gives the controllers of workloads the gate of each one's rollout, from the caches. */
 import { rolloutPolicyResource } from "../../api/kinds/bramble/rollout-policy.ts";
-import { type RolloutState, rolloutStateName, rolloutStateResource } from "../../api/kinds/bramble/rollout-state.ts";
+import { type RolloutState, rolloutStateResource } from "../../api/kinds/bramble/rollout-state.ts";
 import type { LabelSelector } from "../../api/meta/label-selector.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
@@ -8,6 +8,7 @@ import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
 import { policyNameOf } from "../../api/rules/rollout/annotations.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { controllerKey, type Watch, watch } from "../../client/define-controller.ts";
+import { findRolloutState } from "../../client/find-rollout-state.ts";
 import type { Informer } from "../../client/informer.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { gateOf, type TimedGate } from "./gate.ts";
@@ -41,10 +42,8 @@ export class RolloutGates {
     return { ...gateOf(status, terms), closedFor: this.closedFor(terms) };
   }
 
-  /** Not that of an earlier workload with the same name. */
-  stateOf({ kind, metadata: { name, namespace, uid } }: ApiObject): RolloutState | undefined {
-    const state = this.#states.cache.get(objectKey({ metadata: { name: rolloutStateName(kind, name), namespace } }));
-    return state !== undefined && controllerOf(state)?.uid === uid ? state : undefined;
+  stateOf(workload: ApiObject): RolloutState | undefined {
+    return findRolloutState(this.#states.cache, workload);
   }
 
   /** The boards of the current stage, if the ReplicaSet's Deployment is in one with a selector. */
