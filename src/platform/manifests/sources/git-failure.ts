@@ -24,7 +24,7 @@ const known: readonly (readonly [said: RegExp, reason: SourceError["reason"], wo
     "refuses the key: ssh-privatekey must be a private key without a passphrase, and its public key must be allowed to read the repository",
   ],
   [
-    /certificate verif|SSL certificate problem|certificate subject name|CA cert|setting certificate|trust anchors/i,
+    /certificate verif|server verification failed|SSL certificate problem|certificate subject name|CA cert|setting certificate|trust anchors/i,
     "AccessDenied",
     "has a certificate that cannot be verified: check the host name and the leader's clock, or put its CA into the source's Secret as ca.crt",
   ],
