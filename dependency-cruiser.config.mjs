@@ -24,6 +24,8 @@ export const rooms = {
   boards: ["lib", "api", "protocol", "client"],
   telemetry: ["lib", "api", "protocol", "client"],
   images: ["lib", "api", "protocol"],
+  upgrade: ["lib", "api", "protocol"],
+  copies: ["lib", "api", "protocol"],
   agent: ["lib", "api", "protocol", "client", "images"],
   names: ["lib", "api"],
   network: ["lib", "api", "client"],
@@ -49,6 +51,9 @@ const reasons = {
   boards: "slices are made from the public API's objects",
   telemetry: "what the public is told is made of the public API's objects and of what boards say; brokers are ports",
   images: "blobs move between registries, boards and the engine, all behind ports; pods are the agent's business",
+  upgrade: "a board decides for itself what it runs; programs, slots and downloads are ports",
+  copies:
+    "files move between two directories; which claims have copies is decided by controllers, and pods are the agent's",
   agent: "a board runs without a voter: it knows its slice and its ports only",
   names: "records follow from a board's Services alone; who answers them is platform's business",
   network: "the network is rendered from Nodes; commands are run by platform",
