@@ -22,6 +22,7 @@ import type { NameResolution } from "./pod/pod-files.ts";
 import type { Archiver, CloneRepository, Mounts, PodNetwork, Runtime } from "./ports.ts";
 import type { SliceView } from "./slice/slice-view.ts";
 import type { PodTokens } from "./tokens/pod-tokens.ts";
+import type { PausedContainers } from "./volumes/paused-containers.ts";
 
 export interface AgentContext {
   readonly node: string;
@@ -56,6 +57,7 @@ export interface AgentContext {
   readonly onImagePulled: () => void;
   readonly tokens: PodTokens;
   readonly devices: PodDevices;
+  readonly paused: PausedContainers;
   readonly report: (item: ReportItem) => void;
   readonly slice: () => SliceView;
   readonly board: () => BoardSettings;

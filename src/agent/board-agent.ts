@@ -1,4 +1,5 @@
 /** Runs a worker for each pod in the board's slice or in its engine. */
+
 import type { Node } from "../api/kinds/node.ts";
 import type { Pod } from "../api/kinds/pod.ts";
 import { isPodFinished } from "../api/kinds/pod-state.ts";
@@ -7,6 +8,7 @@ import { type ImageUse, imageUsesOf } from "../api/rules/images/pod-images.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
 import { nextVersionAnnotation } from "../api/rules/rollout/next-version.ts";
 import { trialAnnotation } from "../api/rules/rollout/trial.ts";
+import { afterCopyAnnotation } from "../api/volume-names.ts";
 import type { Latest } from "../lib/feed.ts";
 import { planResize, type Refusal } from "./admission/plan.ts";
 import { PodAdmission } from "./admission/pod-admission.ts";
@@ -28,6 +30,7 @@ import type { ServicePublisher } from "./services/service-publisher.ts";
 import type { SliceView } from "./slice/slice-view.ts";
 import { type MirrorPods, withStaticPods } from "./static-pods/mirror-pods.ts";
 import type { StaticPods } from "./static-pods/static-pods.ts";
+import type { ClaimHolds, HeldClaim } from "./volumes/claim-holds.ts";
 import { VolumeReclaimer } from "./volumes/reclaim.ts";
 
 /** Catches changes that the engine's events missed. */
@@ -88,6 +91,7 @@ export class BoardAgent {
   readonly #engineStop: EngineStop;
   #rollouts: BoardRollouts | undefined;
   #hasLoadedRollouts = false;
+  #holds: Promise<ClaimHolds> | undefined;
   #view: SliceView;
   #adopted = false;
   /** Pods that the engine had when the agent connected to it, until each has a worker. */
@@ -158,6 +162,28 @@ export class BoardAgent {
     for (const worker of this.#workers.values()) if (worker.pod && isInRollout(worker.pod)) worker.wake();
   }
 
+  /** See `Agent.holdStill`. */
+  async holdStill<T>(claim: HeldClaim, lastPass: () => Promise<T>): Promise<T> {
+    if (!this.#adopted || this.#ended) throw new Error("the board's containers are not known at the moment");
+    return (await this.#openHolds()).hold(claim, lastPass);
+  }
+
+  #openHolds(): Promise<ClaimHolds> {
+    const pods = () => Array.from(this.#workers.values()).flatMap((worker) => worker.knownPod ?? []);
+    this.#holds ??= import("./volumes/claim-holds.ts").then(({ ClaimHolds }) => new ClaimHolds(this.#context, pods));
+    return this.#holds;
+  }
+
+  /** An earlier process may have ended while it held a claim still. */
+  #recoverHolds(containers: readonly RuntimeContainer[]): void {
+    const hasHook = ({ metadata }: Pod) => metadata.annotations?.[afterCopyAnnotation] !== undefined;
+    const mayBeLeft = containers.some(({ isPaused }) => isPaused) || this.#view.pods.values().some(hasHook);
+    if (!mayBeLeft || containers.length === 0) return;
+    this.#openHolds()
+      .then((holds) => holds.recover(containers))
+      .catch((err: unknown) => this.#context.log.error("cannot resume paused containers", { err }));
+  }
+
   #readSlice(): SliceView {
     const { desired, staticPods } = this.#options;
     const view = withStaticPods(desired.slice.value.view, staticPods.pods);
@@ -221,6 +247,7 @@ export class BoardAgent {
     this.#options.policies.engineWasRead();
     this.#rollouts?.nextVersions.update(this.#view);
     this.#ensureWorkers();
+    this.#recoverHolds(containers);
     this.#rollouts?.goingBack.begin();
     this.#beginServices(containers.some(({ state }) => state === "running"));
     this.#engineStop.engineIsBack();
@@ -328,6 +355,7 @@ export class BoardAgent {
     this.#ended = true;
     this.#rollouts?.nextVersions.end();
     await this.#rollouts?.goingBack.end();
+    await (await this.#holds)?.end();
     await Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.shutDown()));
   }
 
@@ -347,6 +375,7 @@ export class BoardAgent {
     this.#rollouts?.nextVersions.end();
     await Promise.all([
       this.#rollouts?.goingBack.end(),
+      this.#holds?.then((holds) => holds.end()),
       ...Array.from(this.#workers.values(), (worker) => worker.end()),
     ]);
     await this.#reclaimer.settled();

@@ -28,6 +28,8 @@ export interface RuntimeContainer {
   readonly labels: Readonly<Record<string, string>>;
   /** `exited` without `startedAtMs`: its program could not be started. */
   readonly state: "created" | "running" | "exited";
+  /** Running, but frozen by `Runtime.pause`. */
+  readonly isPaused?: boolean;
   /** The first process in the board's own PID namespace; 0 unless running. */
   readonly pid: number;
   /** Valid only after the container has exited. */
@@ -208,6 +210,10 @@ export interface Runtime {
    * Sends SIGTERM or the image's own signal, and SIGKILL after `graceSeconds`. Resolves when the container has stopped.
    */
   stop(id: string, graceSeconds: number): Promise<void>;
+  /** Freezes all processes of the container. Does nothing if it is paused already, or does not run. */
+  pause(id: string): Promise<void>;
+  /** Does nothing unless the container is paused. */
+  resume(id: string): Promise<void>;
   /** Kills and removes the container. Does nothing if it is gone. */
   remove(id: string): Promise<void>;
   /**

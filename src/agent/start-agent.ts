@@ -43,6 +43,8 @@ import { StaticPods } from "./static-pods/static-pods.ts";
 import { openStreams, type StreamPorts } from "./streams/open-streams.ts";
 import { PodTokens } from "./tokens/pod-tokens.ts";
 import { TokenRequester } from "./tokens/token-requester.ts";
+import type { HeldClaim } from "./volumes/claim-holds.ts";
+import { PausedContainers } from "./volumes/paused-containers.ts";
 
 /** Measured: starting more containers at the same time does not make one engine faster. */
 const startsAtOnce = 8;
@@ -96,6 +98,12 @@ export interface Agent extends AsyncDisposable {
   shutDownPods(onBegin: (graceMsMax: number) => Promise<void>): Promise<void>;
   /** See `EngineStop`. */
   endPodsBeforeEngine(): Promise<void>;
+  /**
+   * Runs `lastPass` while no container writes to the claim: after the pods' hooks, with the writers paused. They go on
+   * afterwards, whatever happens. Rejects if a hook fails, if a writer has started meanwhile, or after a pause of 60 s,
+   * without waiting for `lastPass`: what that has read counts only if this resolves.
+   */
+  holdStill<T>(claim: HeldClaim, lastPass: () => Promise<T>): Promise<T>;
 }
 
 /** From now on the pods of the slice are kept running as soon as the engine answers, with or without a voter. */
@@ -103,10 +111,10 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
   const stopping = new AbortController();
   const { signal } = stopping;
   const built = await buildAgent(context, options, signal);
-  const { agent, staticPods, images, disk } = built;
+  const { agent, staticPods, images, disk, paused } = built;
   await agent.openRollouts();
   subscribe(context, options, agent);
-  const closeStreams = options.streams && openStreams({ ...context, ...options, ...options.streams }, agent);
+  const closeStreams = options.streams && openStreams({ ...context, ...options, ...options.streams, paused }, agent);
   const engine = startEngine(context, options, built);
   const awaited = [...staticPods.parts, diskSpacePart(disk), podLinksPart(agent)];
   const running = awaited.map((part) => runPart(part, context, signal));
@@ -118,6 +126,7 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
       await agent.shutDown();
     },
     endPodsBeforeEngine: () => agent.endBeforeEngine(),
+    holdStill: (claim, lastPass) => agent.holdStill(claim, lastPass),
     async [Symbol.asyncDispose]() {
       stopping.abort(new Error("the agent is stopping"));
       engine.stop();
@@ -132,6 +141,7 @@ interface BuiltAgent {
   readonly agent: BoardAgent;
   readonly staticPods: StaticPods;
   readonly devices: PodDevices;
+  readonly paused: PausedContainers;
   readonly images: ImageList;
   readonly disk: DiskSpaceOptions;
 }
@@ -153,6 +163,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
   const mirrors = new MirrorPods({ clock, report: reporter.report, staticPods: () => staticPods.pods });
   const addresses = new AddressBook();
   const devices = new PodDevices({ ...all, podsDirectory, wake: (uid) => agent.wake(uid) });
+  const paused = new PausedContainers();
   const agent: BoardAgent = new BoardAgent(
     {
       ...all,
@@ -165,7 +176,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
     },
     {
       ...{ ...all, podsDirectory, addresses, imageHistory, arch: facts.arch, events: reporter.events },
-      devices,
+      ...{ devices, paused },
       volumesDirectory: join(options.dataDir, "volumes"),
       seccompDirectory: join(options.dataDir, "seccomp"),
       starts: new Semaphore(startsAtOnce),
@@ -183,7 +194,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
     },
   );
   const { images, disk } = openImages(context, options, agent, imageHistory);
-  return { agent, staticPods, devices, images, disk };
+  return { agent, staticPods, devices, paused, images, disk };
 }
 
 /** The list of images on the Node, and when unused ones are removed. */

@@ -20,3 +20,7 @@ export const usedOnAnnotation = "bramble.io/used-on";
 
 /** On PersistentVolumes that Bramble created: the volume of the same board whose data they begin with. */
 export const copyOfAnnotation = "bramble.io/copy-of";
+
+/** On pods: commands that run before and after each copy or backup of their claims (`rules/volumes/copy-hooks.ts`). */
+export const beforeCopyAnnotation = "bramble.io/before-copy";
+export const afterCopyAnnotation = "bramble.io/after-copy";

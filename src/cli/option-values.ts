@@ -1,5 +1,7 @@
 /** Reads the values of options; each throws `UsageError` that names the option and says what it takes. */
+
 import { boardLabelMistake } from "../api/board-labels.ts";
+import { durationMsOf } from "../lib/duration-text.ts";
 import { UsageError } from "../lib/errors.ts";
 import { overlaps, parseAddress, parsePrefix } from "../lib/ipv4.ts";
 import { voterIdPattern } from "../lib/voter-id.ts";
@@ -8,7 +10,6 @@ import { type LogLevel, logLevels } from "./cli-actions.ts";
 
 const defaultApiPort = 6443;
 const defaultMqttPort = 8883;
-const unitMs: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 const durationMsMax = 365 * 86_400_000;
 export const revisionsMin = 100;
 export const revisionsMax = 1_000_000;
@@ -129,8 +130,7 @@ export function intervalValue(option: string): (text: string) => number {
 /** `30m`, `24h`, `7d` in milliseconds. */
 export function durationValue(option: string): (text: string) => number {
   return (text) => {
-    const [, count, unit = ""] = /^(\d{1,6})([smhd])$/.exec(text) ?? [];
-    const durationMs = Number(count) * (unitMs[unit] ?? Number.NaN);
+    const durationMs = durationMsOf(text) ?? 0;
     if (durationMs > 0 && durationMs <= durationMsMax) return durationMs;
     throw new UsageError(
       `${option} ${quoted(text)} is not a duration up to 365d: use a number and s, m, h or d, as in 24h`,

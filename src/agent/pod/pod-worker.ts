@@ -95,7 +95,9 @@ export class PodWorker {
       ask: (action, container, containerId, timeoutMs) => {
         const hostAddress = context.board().hostAddress;
         const address = this.#lastPod?.spec.hostNetwork === true ? hostAddress : context.addresses.addressOf(uid);
-        return runProbeAction(action, { container, containerId, address }, context.runtime, timeoutMs);
+        return context.paused.whileRunning(containerId, () =>
+          runProbeAction(action, { container, containerId, address }, context.runtime, timeoutMs),
+        );
       },
       onChange: () => this.wake(),
       onFailure: (container, kind, message) =>
@@ -112,6 +114,11 @@ export class PodWorker {
     return this.#context.slice().pods.get(this.uid);
   }
 
+  /** The pod, also after it has left the slice. */
+  get knownPod(): Pod | undefined {
+    return this.pod ?? this.#lastPod;
+  }
+
   get namespace(): string {
     return (this.#lastPod ?? this.pod)?.metadata.namespace ?? this.#observedName.namespace;
   }
@@ -122,7 +129,7 @@ export class PodWorker {
 
   /** `daemonsets/sensor` */
   get workload(): string | undefined {
-    const pod = this.pod ?? this.#lastPod;
+    const pod = this.knownPod;
     return pod === undefined ? this.#observedName.workload : workloadOf(pod);
   }
 
@@ -262,7 +269,7 @@ export class PodWorker {
     const { containers } = observePod(this.uid, await runtime.list(`${label.uid}=${this.uid}`));
     const running = containers.filter(({ state }) => state === "running");
     if (running.length === 0) return;
-    const pod = this.pod ?? this.#lastPod;
+    const pod = this.knownPod;
     const graceSeconds = pod?.spec.terminationGracePeriodSeconds ?? Math.max(...running.map((one) => one.graceSeconds));
     if (why === "engineStops") this.#interrupted = new Set(running.map(({ id }) => id));
     await stopContainers(pod, { type: "stop", containers: running, graceSeconds, why }, this.#context);

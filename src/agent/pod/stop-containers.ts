@@ -21,6 +21,7 @@ const secondsMin = 2;
  * the grace period nothing waits any longer.
  */
 export async function stopContainers(pod: Pod | undefined, step: StopStep, context: AgentContext): Promise<void> {
+  for (const { id } of step.containers) await context.paused.resumption(id);
   const deadlineMs = context.clock.monotonicMs() + step.graceSeconds * 1000;
   const sidecars = pod === undefined ? [] : sidecarsOf(pod).map(({ name }) => name);
   const orderOf = ({ role, name }: PodContainer) => (role === "init" ? sidecars.indexOf(name) : -1);

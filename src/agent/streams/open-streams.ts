@@ -22,7 +22,7 @@ export interface StreamPorts
   readonly metrics: () => Promise<string>;
 }
 
-interface StreamOptions extends StreamPorts {
+interface StreamOptions extends StreamPorts, Pick<StreamContext, "paused"> {
   readonly node: string;
   readonly address: string | undefined;
   readonly dataDir: string;

@@ -20,6 +20,7 @@ export async function serveSession(
   const { runtime, log } = context;
   const pod = findPod(context, request);
   const container = findRunning(pod, await observe(context, pod), request.container);
+  await context.paused?.resumption(container.id);
   const session = await (request.type === "exec"
     ? runtime.openExec(container.id, request.command, request)
     : runtime.attach(container.id, request));

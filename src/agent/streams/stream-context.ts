@@ -1,9 +1,11 @@
 /** The parts of the agent that streams use. */
+
 import type { UploadLink } from "../../images/upload/upload-link.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { PodDialler, Runtime } from "../ports.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import type { UsageMeter } from "../usage/usage-meter.ts";
+import type { PausedContainers } from "../volumes/paused-containers.ts";
 import type { VolumeCopies } from "../volumes/volume-copies.ts";
 
 export interface StreamContext {
@@ -28,5 +30,6 @@ export interface StreamContext {
   readonly hostAddress: string | undefined;
   /** Without them, the board's volumes cannot be copied. */
   readonly copies?: VolumeCopies;
+  readonly paused?: PausedContainers;
   readonly log: Logger;
 }

@@ -64,6 +64,16 @@ export function runtimeConformance(name: string, open: () => Runtime): void {
       expect((await runtime.inspect(id))?.state).toBe("running");
     });
 
+    it("pauses and resumes a container, however often it is asked to", async () => {
+      const id = await begin();
+      for (const _ of [1, 2]) await runtime.pause(id);
+      expect(await runtime.inspect(id)).toMatchObject({ state: "running", isPaused: true });
+      for (const _ of [1, 2]) await runtime.resume(id);
+      expect((await runtime.inspect(id))?.isPaused ?? false).toBe(false);
+      await runtime.stop(id, 0);
+      await runtime.pause(id);
+    });
+
     it("returns the container that has the name already", async () => {
       runtime ??= open();
       const wanted = spec();

@@ -87,6 +87,7 @@ export class SimulatedRuntime implements Runtime {
     container.seen = {
       ...container.seen,
       state: "exited",
+      ...(container.seen.isPaused && { isPaused: false }),
       pid: 0,
       exitCode,
       finishedAtMs: this.#options.clock.nowMs(),
@@ -237,6 +238,20 @@ export class SimulatedRuntime implements Runtime {
     this.exit(id, graceSeconds > 0 ? asked : 137);
   }
 
+  async pause(id: string): Promise<void> {
+    this.#setPaused(id, true);
+  }
+
+  async resume(id: string): Promise<void> {
+    this.#setPaused(id, false);
+  }
+
+  #setPaused(id: string, isPaused: boolean): void {
+    this.#check();
+    const container = this.#containers.get(id);
+    if (container?.seen.state === "running") container.seen = { ...container.seen, isPaused };
+  }
+
   async remove(id: string): Promise<void> {
     this.#check();
     const container = this.#containers.get(id);
@@ -249,6 +264,7 @@ export class SimulatedRuntime implements Runtime {
   async exec(id: string, command: readonly string[], _timeoutMs?: number, signal?: AbortSignal): Promise<ExecEnd> {
     const { seen, spec } = this.#find(id);
     if (seen.state !== "running") throw new Error(`Container ${id} is not running`);
+    if (seen.isPaused) throw new Error(`Container ${id} is paused`);
     const end = Promise.resolve(this.#options.exec?.(spec, command) ?? { exitCode: 0, output: "" });
     if (signal === undefined) return end;
     signal.throwIfAborted();

@@ -2,12 +2,14 @@
  * A board for tests: a real agent with simulated environment. The engine survives restarts of the agent, as on a real
  * board.
  */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { HostPort } from "../../api/kinds/host-ports.ts";
 import type { BoardPolicyChange } from "../../api/rules/network-policy/board-policies.ts";
 import type { BoardServiceChange } from "../../api/services/board-service.ts";
+import { assert } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
 import { sliceKey } from "../../protocol/board-link.ts";
@@ -202,6 +204,11 @@ export class TestBoard {
         context.desired.policies.subscribe((change) => this.policies.push(change));
       },
     );
+  }
+
+  get agent(): TestAgent {
+    assert(this.#agent !== undefined, "the agent has been started");
+    return this.#agent;
   }
 
   setNameResolution(resolution: NameResolution): void {

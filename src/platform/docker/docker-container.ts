@@ -152,6 +152,7 @@ const inspected = z.object({
   State: z.object({
     Status: z.string(),
     Running: z.boolean(),
+    Paused: z.boolean().default(false),
     OOMKilled: z.boolean().default(false),
     Pid: z.int().default(0),
     ExitCode: z.int().default(0),
@@ -178,6 +179,7 @@ export function parseInspected(answer: unknown): RuntimeContainer {
     id: Id,
     labels: Config.Labels ?? {},
     state: isUnusable ? "exited" : stateOf(State.Status, State.Running),
+    ...(State.Paused && { isPaused: true }),
     pid: State.Pid,
     exitCode: State.ExitCode,
     outOfMemory: State.OOMKilled,

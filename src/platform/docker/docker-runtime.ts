@@ -83,6 +83,16 @@ export function dockerRuntime(socketPath: string): Runtime {
     return container && groupUsage(container.pid, undefined, container.id);
   };
 
+  /** Engines refuse what is so already with different statuses, so the container's state decides. */
+  const setPaused = async (id: string, isPaused: boolean) => {
+    try {
+      await asking(() => (isPaused ? docker.getContainer(id).pause() : docker.getContainer(id).unpause()));
+    } catch (thrown) {
+      const container = await inspect(id);
+      if (container?.state === "running" && (container.isPaused ?? false) !== isPaused) throw thrown;
+    }
+  };
+
   /** Raises a memory limit under which no container could start. */
   const startable = async (resources: RuntimeContainerSpec["resources"]) => {
     if ((resources.memoryBytes ?? Number.POSITIVE_INFINITY) >= copyingRuncBytesMin) return resources;
@@ -145,6 +155,10 @@ export function dockerRuntime(socketPath: string): Runtime {
     stop: async (id, graceSeconds) => {
       await unlessStatus([304, 404], () => docker.getContainer(id).stop({ t: Math.ceil(graceSeconds) }));
     },
+
+    pause: (id) => setPaused(id, true),
+
+    resume: (id) => setPaused(id, false),
 
     remove: async (id) => {
       // 409: someone else is removing it right now.
