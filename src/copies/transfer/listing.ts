@@ -1,0 +1,117 @@
+/**
+ * The sorted list of a volume's entries, cut into pages that are known by their digests. Two listings share most pages,
+ * so they are compared, sent and stored at the cost of their difference.
+ *
+ * A line is `PATH//KIND INODE LINKS SIZE CTIME MTIME`, perhaps ` ?DOUBT`, and a NUL. Text is latin1, as paths are.
+ */
+import { hash } from "node:crypto";
+import { crc32 } from "node:zlib";
+
+/** For find's `-printf`. No path contains `//`. */
+export const lineFormat = String.raw`%P//%y %i %n %s %C@ %T@\0`;
+
+/** A page ends after one path in so many, chosen by the path alone, so that an insertion changes only its own page. */
+const linesPerPage = 256;
+const pageBytesMax = 256 * 1024;
+
+export interface Entry {
+  readonly path: string;
+  /** The line without its doubt. */
+  readonly stamp: string;
+  /** `f` is a regular file, `d` a directory. */
+  readonly kind: string;
+  readonly inode: string;
+  readonly links: number;
+  readonly size: number;
+  /** The time of the last change, by the kernel. Unlike the modification time, no program can set it. */
+  readonly changedMs: number;
+  /** Present if an equal stamp does not prove that the entry is unchanged. */
+  readonly doubt: string | undefined;
+}
+
+export function entryOf(line: string): Entry {
+  const pathEnd = line.indexOf("//");
+  const [kind = "", inode = "", links, size, changed, , doubt] = line.slice(pathEnd + 2).split(" ");
+  return {
+    path: line.slice(0, pathEnd),
+    stamp: doubt === undefined ? line : line.slice(0, -doubt.length - 1),
+    kind,
+    inode,
+    links: Number(links),
+    size: Number(size),
+    changedMs: Number(changed) * 1_000,
+    doubt: doubt?.slice(1),
+  };
+}
+
+export function lineOf({ stamp }: Entry, doubt: string | undefined): string {
+  return doubt === undefined ? stamp : `${stamp} ?${doubt}`;
+}
+
+export function pageOf(lines: readonly string[]): Buffer {
+  return Buffer.from(`${lines.join("\0")}\0`, "latin1");
+}
+
+export function entriesOf(page: Buffer): readonly Entry[] {
+  return page.toString("latin1").split("\0").slice(0, -1).map(entryOf);
+}
+
+export function digestOf(content: Uint8Array | string): string {
+  return hash("sha256", content).slice(0, 32);
+}
+
+/** In the order of their lines' bytes. A directory may come after some of its entries. */
+export function isBefore(one: Entry, other: Entry): boolean {
+  return `${one.path}//` < `${other.path}//`;
+}
+
+/** Cuts sorted lines into pages, and counts them. */
+export class PageCutter {
+  /** All entries but directories. */
+  files = 0;
+  /** Of regular files. */
+  bytes = 0;
+  #lines: string[] = [];
+  #pageBytes = 0;
+  #lastPath: string | undefined;
+  #rest = "";
+
+  /** Returns the pages that the chunk completes. */
+  add(chunk: Buffer): readonly Buffer[] {
+    const lines = (this.#rest + chunk.toString("latin1")).split("\0");
+    this.#rest = lines.pop() ?? "";
+    const pages: Buffer[] = [];
+    for (const line of lines) {
+      const pathEnd = line.indexOf("//");
+      const path = line.slice(0, pathEnd);
+      const kind = line[pathEnd + 2];
+      // A name that is replaced while its directory is read may be listed twice. A directory must stay, for its entries.
+      if (path === this.#lastPath && kind !== "d") continue;
+      if (path === this.#lastPath) this.#lines.pop();
+      else if (this.#isPageFull()) pages.push(this.cut());
+      this.#lastPath = path;
+      this.#lines.push(line);
+      this.#pageBytes += line.length;
+      if (kind !== "d") this.files += 1;
+      if (kind === "f") this.bytes += Number(line.slice(pathEnd).split(" ", 4)[3]);
+    }
+    return pages;
+  }
+
+  /** Whether there are lines for a last page. */
+  get hasLines(): boolean {
+    return this.#lines.length > 0;
+  }
+
+  cut(): Buffer {
+    const page = pageOf(this.#lines);
+    this.#lines = [];
+    this.#pageBytes = 0;
+    return page;
+  }
+
+  #isPageFull(): boolean {
+    if (this.#lastPath === undefined) return false;
+    return this.#pageBytes >= pageBytesMax || crc32(this.#lastPath) % linesPerPage === 0;
+  }
+}

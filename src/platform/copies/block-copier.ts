@@ -1,0 +1,131 @@
+/** The `VolumeCopier` that sends changed blocks through a journal (`docs/design/volume-copies.md`). */
+import { mkdir, readdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { CopyError } from "../../copies/copy-error.ts";
+import type { CopyLink, CopyResult, CopyState, SendOptions, VolumeCopier } from "../../copies/ports.ts";
+import { Channel } from "../../copies/transfer/channel.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { withDiskRemedy } from "../../lib/disk-faults.ts";
+import { hasErrorCode } from "../../lib/errors.ts";
+import { KeyedMutex } from "../../lib/keyed-mutex.ts";
+import { FileCalls } from "./file-calls.ts";
+import { sendVolume } from "./source/send-volume.ts";
+import { Place } from "./target/place.ts";
+import { receiveVolume } from "./target/receive-volume.ts";
+
+const provenSurveysMax = 256;
+
+/** A board has one, because it keeps two calls from changing the same place at once. */
+export class BlockCopier implements VolumeCopier {
+  readonly #clock: Clock;
+  readonly #scratchDirectory: string;
+  #scratchClearing: Promise<void> | undefined;
+  readonly #provenSurveys = new Map<string, string>();
+  readonly #places = new KeyedMutex();
+  readonly #receiving = new Set<string>();
+
+  /** `scratchDirectory` is this copier's own, on a disk. Only large volumes and large changes need it. */
+  constructor(clock: Clock, scratchDirectory: string) {
+    this.#clock = clock;
+    this.#scratchDirectory = scratchDirectory;
+  }
+
+  async send(source: string, link: CopyLink, options: SendOptions): Promise<CopyResult> {
+    const channel = new Channel(link, this.#clock, options.signal);
+    try {
+      const result = await sendVolume(source, channel, options, {
+        clock: this.#clock,
+        scratchDirectory: () => this.#prepareScratch(),
+        provenSurveys: {
+          get: (listing) => this.#provenSurveys.get(listing),
+          set: (listing, survey) => {
+            if (this.#provenSurveys.size >= provenSurveysMax) this.#provenSurveys.clear();
+            this.#provenSurveys.set(listing, survey);
+          },
+        },
+      });
+      await channel.close();
+      return result;
+    } catch (thrown) {
+      return fail(channel, sourceFailure(thrown), options.signal);
+    }
+  }
+
+  async receive(directory: string, link: CopyLink, signal: AbortSignal): Promise<CopyResult> {
+    const channel = new Channel(link, this.#clock, signal);
+    try {
+      const result = await this.#withSettled(directory, async (place, calls) => {
+        this.#receiving.add(directory);
+        try {
+          const received = await receiveVolume(place, channel, calls).catch(async (thrown: unknown) => {
+            // The first failure is the one to report. The next call tries again to drop the journal.
+            await place.settle(calls).catch(() => {});
+            throw thrown;
+          });
+          await place.settle(calls);
+          return received;
+        } finally {
+          this.#receiving.delete(directory);
+        }
+      });
+      await channel.close({ type: "done" });
+      return result;
+    } catch (thrown) {
+      return fail(channel, targetFailure(thrown), signal);
+    }
+  }
+
+  async open(directory: string): Promise<CopyState | undefined> {
+    // A copy that arrives may take hours, and has settled the place.
+    const reading = this.#receiving.has(directory)
+      ? new Place(directory).read()
+      : this.#withSettled(directory, (place) => place.read());
+    return stateOf(await reading.catch((thrown: unknown) => Promise.reject(targetFailure(thrown))));
+  }
+
+  async promote(directory: string, volume: string): Promise<CopyState | undefined> {
+    const moving = this.#withSettled(directory, (place) => place.moveTo(volume));
+    return stateOf(await moving.catch((thrown: unknown) => Promise.reject(targetFailure(thrown))));
+  }
+
+  #withSettled<T>(directory: string, action: (place: Place, calls: FileCalls) => Promise<T>): Promise<T> {
+    return this.#places.run(directory, async () => {
+      using calls = new FileCalls();
+      const place = new Place(directory);
+      await place.settle(calls);
+      return await action(place, calls);
+    });
+  }
+
+  /** Removes what a power cut has left. A small copy needs no scratch files, so it works from a read-only disk, too. */
+  async #prepareScratch(): Promise<string> {
+    const directory = this.#scratchDirectory;
+    await mkdir(directory, { recursive: true, mode: 0o700 }).catch(() => {});
+    this.#scratchClearing ??= (async () => {
+      for (const name of await readdir(directory)) if (/^(sort|scratch-)/.test(name)) await rm(join(directory, name));
+    })().catch(() => {});
+    await this.#scratchClearing;
+    return directory;
+  }
+}
+
+async function fail(channel: Channel, failure: CopyError, signal: AbortSignal): Promise<never> {
+  await channel.closeWith(signal.aborted ? new CopyError("LinkLost", "the other board has stopped the copy") : failure);
+  signal.throwIfAborted();
+  throw failure;
+}
+
+function sourceFailure(cause: unknown): CopyError {
+  if (cause instanceof CopyError) return cause;
+  return new CopyError("SourceFailed", `cannot copy the volume: ${withDiskRemedy(cause)}`, { cause });
+}
+
+function targetFailure(cause: unknown): CopyError {
+  if (cause instanceof CopyError) return cause;
+  const reason = hasErrorCode(cause, "ENOSPC") || hasErrorCode(cause, "EDQUOT") ? "TargetFull" : "TargetFailed";
+  return new CopyError(reason, `the copy's board cannot store it: ${withDiskRemedy(cause)}`, { cause });
+}
+
+function stateOf(record: CopyState | undefined): CopyState | undefined {
+  return record && { time: record.time, files: record.files, bytes: record.bytes };
+}

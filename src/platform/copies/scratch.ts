@@ -1,0 +1,51 @@
+import { randomUUID } from "node:crypto";
+import { type FileHandle, open, unlink } from "node:fs/promises";
+import { join } from "node:path";
+import { readAt, writeAt } from "./file-segments.ts";
+
+export interface Extent {
+  readonly at: number;
+  readonly length: number;
+}
+
+/** Bytes that are needed until a copy ends: the first in memory, the others in a file without a name. */
+export class Scratch implements AsyncDisposable {
+  length = 0;
+  readonly #directory: string;
+  readonly #memory: Buffer;
+  #file: FileHandle | undefined;
+
+  constructor(directory: string, memoryBytes: number) {
+    this.#directory = directory;
+    // The kernel provides its pages when they are first written.
+    this.#memory = Buffer.allocUnsafeSlow(memoryBytes);
+  }
+
+  async append(bytes: Buffer): Promise<Extent> {
+    const at = this.length;
+    this.length += bytes.length;
+    const kept = at < this.#memory.length ? bytes.copy(this.#memory, at) : 0;
+    if (kept < bytes.length) {
+      this.#file ??= await this.#openFile();
+      await writeAt(this.#file, bytes.subarray(kept), at + kept);
+    }
+    return { at, length: bytes.length };
+  }
+
+  async read({ at, length }: Extent): Promise<Buffer> {
+    const kept = this.#memory.subarray(at, at + length);
+    if (kept.length === length || this.#file === undefined) return kept;
+    return Buffer.concat([kept, await readAt(this.#file, Buffer.allocUnsafe(length - kept.length), at + kept.length)]);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#file?.close();
+  }
+
+  async #openFile(): Promise<FileHandle> {
+    const path = join(this.#directory, `scratch-${randomUUID()}`);
+    const file = await open(path, "wx+", 0o600);
+    await unlink(path);
+    return file;
+  }
+}

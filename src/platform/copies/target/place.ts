@@ -1,0 +1,138 @@
+/** The directory in which a target keeps one copy, and the steps by which it goes from one complete copy to the next. */
+import { lstat, mkdir, open, opendir, rename, unlink } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { z } from "zod";
+import { CopyError } from "../../../copies/copy-error.ts";
+import { type CopyRecord, copyRecord } from "../../../copies/transfer/messages.ts";
+import { runLongCommand } from "../../host/run-command.ts";
+import { syncDirectory, writeDurably } from "../../host/write-durably.ts";
+import type { FileCalls } from "../file-calls.ts";
+import { openToRead, unlessMissing } from "../held-tree.ts";
+import { applyPass } from "./apply-pass.ts";
+
+/** `passes` is the number of files in the journal that led to this copy. */
+const storedRecord = copyRecord.extend({ version: z.literal(1), passes: z.int() });
+
+export class Place {
+  readonly directory: string;
+  /** The copy itself. */
+  readonly files: string;
+  /** One more name for each file with hard links: its inode at the source. */
+  readonly inodes: string;
+  /** The pages of the listing, by their digests. */
+  readonly listing: string;
+  /** Exists from the first change of a copy until all are applied or dropped. */
+  readonly journal: string;
+  readonly #record: string;
+  /** Once this exists, the journal is complete and will be applied. */
+  readonly #nextRecord: string;
+
+  constructor(directory: string) {
+    this.directory = directory;
+    this.files = join(directory, "files");
+    this.inodes = join(directory, "inodes");
+    this.listing = join(directory, "listing");
+    this.journal = join(directory, "journal");
+    this.#record = join(directory, "copy.json");
+    this.#nextRecord = join(this.journal, "copy.json");
+  }
+
+  passFile(pass: number): string {
+    return join(this.journal, `pass-${pass}`);
+  }
+
+  /** The newest complete copy, which may still be in the journal. */
+  async read(): Promise<CopyRecord | undefined> {
+    const record = (await readRecord(this.#nextRecord)) ?? (await readRecord(this.#record));
+    return record !== undefined && (await exists(this.files)) ? record : undefined;
+  }
+
+  /** `isFirst`: there is no complete copy, so whatever is here is a remainder. */
+  async beginJournal(isFirst: boolean): Promise<void> {
+    if (isFirst) await this.#clear();
+    for (const path of [this.journal, this.files, this.inodes, this.listing])
+      await mkdir(path, { recursive: true, mode: 0o700 });
+  }
+
+  async commit(record: CopyRecord, passes: number, calls: FileCalls): Promise<void> {
+    await this.#sync(calls);
+    await writeDurably(this.#nextRecord, JSON.stringify({ version: 1, passes, ...record }));
+  }
+
+  /** Applies a complete journal and drops any other. Writes nothing if there is none. */
+  async settle(calls: FileCalls): Promise<void> {
+    if (!(await exists(this.journal))) return;
+    const next = await readRecord(this.#nextRecord);
+    if (next !== undefined) {
+      // An earlier process may have ended before its last step reached the disk.
+      await syncDirectory(this.journal);
+      for (let pass = 0; pass < next.passes; pass += 1) await this.#apply(pass, calls);
+      await rename(this.#nextRecord, this.#record);
+      await syncDirectory(this.directory);
+    }
+    await this.#removeUnused();
+    await removeTree(this.journal);
+  }
+
+  /** For a settled place. Returns the copy that is at `directory` now, also if an interrupted call has moved it. */
+  async moveTo(directory: string): Promise<CopyRecord | undefined> {
+    const record = await readRecord(this.#record);
+    if (record !== undefined && (await exists(this.files))) {
+      await mkdir(dirname(directory), { recursive: true, mode: 0o700 });
+      await rename(this.files, directory);
+    } else if ((await exists(this.files)) || !(await exists(directory))) {
+      throw new CopyError("NoCopy", "this board has no complete copy of the volume");
+    }
+    await syncDirectory(dirname(directory));
+    await this.#clear();
+    await removeTree(this.directory);
+    await syncDirectory(dirname(this.directory)).catch(unlessMissing);
+    return record;
+  }
+
+  /** A pass can be applied twice, but not after a later one. So each is gone for good before the next begins. */
+  async #apply(pass: number, calls: FileCalls): Promise<void> {
+    if (!(await exists(this.passFile(pass)))) return;
+    await applyPass(this.passFile(pass), this, calls);
+    await this.#sync(calls);
+    await unlink(this.passFile(pass));
+    await syncDirectory(this.journal);
+  }
+
+  async #sync(calls: FileCalls): Promise<void> {
+    await using directory = await open(this.directory);
+    await calls.syncFileSystem(directory);
+  }
+
+  async #removeUnused(): Promise<void> {
+    const used = new Set((await readRecord(this.#record))?.pages);
+    for await (const { name } of (await opendir(this.listing).catch(unlessMissing)) ?? [])
+      if (!used.has(name)) await unlink(join(this.listing, name));
+    if (await exists(this.inodes)) await runLongCommand(["find", this.inodes, "-type", "f", "-links", "1", "-delete"]);
+  }
+
+  /** The record goes last: without its files it describes no copy. */
+  async #clear(): Promise<void> {
+    for (const path of [this.files, this.inodes, this.listing, this.#record]) await removeTree(path);
+  }
+}
+
+async function readRecord(path: string): Promise<z.infer<typeof storedRecord> | undefined> {
+  await using file = await openToRead(path).catch(unlessMissing);
+  const text = await file?.readFile("utf8");
+  try {
+    return text === undefined ? undefined : storedRecord.parse(JSON.parse(text));
+  } catch (cause) {
+    const message = `${path} is damaged or from a later release. Upgrade the board, or let the copy be made anew`;
+    throw new CopyError("TargetFailed", message, { cause });
+  }
+}
+
+async function exists(path: string): Promise<boolean> {
+  return (await lstat(path).catch(unlessMissing)) !== undefined;
+}
+
+/** Node's own `rm` keeps all names of a directory in memory, and fails on paths that are too long. */
+async function removeTree(path: string): Promise<void> {
+  if (await exists(path)) await runLongCommand(["rm", "--recursive", "--force", "--one-file-system", "--", path]);
+}

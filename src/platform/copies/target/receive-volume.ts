@@ -1,0 +1,83 @@
+/** The target's side of a copy: answers from the last complete copy, and takes changes into a journal. */
+import { constants } from "node:fs";
+import { open } from "node:fs/promises";
+import { join } from "node:path";
+import { pathOnly, placeOf } from "../../../agent/volumes/held-path.ts";
+import { badPeer } from "../../../copies/copy-error.ts";
+import type { CopyResult, CopyState } from "../../../copies/ports.ts";
+import { hashBlocks } from "../../../copies/transfer/block-hashes.ts";
+import type { Channel } from "../../../copies/transfer/channel.ts";
+import { digestOf } from "../../../copies/transfer/listing.ts";
+import type { Content, CopyRecord } from "../../../copies/transfer/messages.ts";
+import type { FileCalls } from "../file-calls.ts";
+import { readSegments } from "../file-segments.ts";
+import { HeldTree, openToRead, unlessMissing } from "../held-tree.ts";
+import { changeTypes, Journal } from "./journal.ts";
+import type { Place } from "./place.ts";
+
+const expected = [
+  ...changeTypes,
+  "askPages",
+  "askPage",
+  "askHashes",
+  "passEnd",
+  "page",
+  "commit",
+  "unchanged",
+] as const;
+
+/** For a settled place. Leaves a journal, complete or not, which the caller settles. */
+export async function receiveVolume(place: Place, channel: Channel, calls: FileCalls): Promise<CopyResult> {
+  const copy = await place.read();
+  await channel.send({ type: "copy", ...(copy && { copy: summaryOf(copy) }) });
+  const result = ({ time, files, bytes }: CopyState, hasChanged: boolean) => {
+    return { time, files, bytes, hasChanged, sentBytes: channel.receivedBytes, heldMs: 0 };
+  };
+  let journal: Journal | undefined;
+  try {
+    for (;;) {
+      const message = await channel.expect(...expected);
+      if (message.type === "askPages") await channel.send({ type: "pages", pages: copy?.pages ?? [] });
+      else if (message.type === "askPage") await channel.send({ type: "page" }, await readPage(place, message.digest));
+      else if (message.type === "askHashes") {
+        if (copy !== undefined) await putHashes(place, message, channel, calls);
+        await channel.send({ type: "done" });
+      } else if (message.type === "passEnd") await journal?.endPass();
+      else if (message.type === "unchanged") {
+        if (copy === undefined || journal !== undefined) throw badPeer("that nothing has changed, which is not so");
+        return result({ ...copy, time: message.time }, false);
+      } else {
+        journal ??= await Journal.begin(place, copy, channel, calls);
+        if (message.type === "page") await journal.addPage(message.payload);
+        else if (message.type !== "commit") await journal.add(message);
+        else return await journal.commit(message.record).then(() => result(message.record, true));
+      }
+    }
+  } finally {
+    await journal?.[Symbol.asyncDispose]();
+  }
+}
+
+function summaryOf({ time, files, bytes, survey, pages }: CopyRecord) {
+  return { time, files, bytes, survey, listing: digestOf(pages.join()) };
+}
+
+/** The source notices a missing page as it does a damaged one. */
+async function readPage(place: Place, digest: string): Promise<Buffer | undefined> {
+  await using file = await openToRead(join(place.listing, digest)).catch(unlessMissing);
+  return await file?.readFile();
+}
+
+/** From the file itself, so a block that has gone bad on this disk is sent again. */
+async function putHashes(place: Place, { path, inode }: Content, channel: Channel, calls: FileCalls): Promise<void> {
+  await using root = await open(inode === undefined ? place.files : place.inodes, pathOnly | constants.O_DIRECTORY);
+  await using tree = new HeldTree(root);
+  await using held = await tree.open(inode ?? path);
+  const stats = await held?.stat({ bigint: true });
+  if (held === undefined || !stats?.isFile()) return;
+  await using file = await openToRead(placeOf(held));
+  for await (const { index, bytes } of readSegments(file, stats, calls)) {
+    channel.signal.throwIfAborted();
+    await channel.writer.put({ type: "hashes", segment: index }, hashBlocks(bytes));
+  }
+}
