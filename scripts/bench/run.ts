@@ -11,6 +11,7 @@ import type { BenchRun } from "./bench-run.ts";
 import { boardLoss } from "./board-loss.ts";
 import { boards } from "./boards.ts";
 import { commit } from "./commit.ts";
+import { copies } from "./copies.ts";
 import { dashboard } from "./dashboard.ts";
 import { failover } from "./failover.ts";
 import { goalRowNames } from "./goal-rows.ts";
@@ -49,6 +50,7 @@ const benches: Readonly<Record<string, (run: BenchRun) => Promise<void>>> = {
   api,
   "api-server": apiServer,
   commit,
+  copies,
   dashboard,
   failover,
   hostile,
@@ -94,6 +96,7 @@ if (values.help || bench === undefined || positionals.length !== 1 || !(seconds 
   --seconds N   how long memory, idle and idle-writes last, each input of hostile lasts, and engines may pull in images
   --only NAME   only this one of hostile's inputs, of api-server's rows, of failover's losses, or of network's parts:
                 boards, ingress, policies; or of images': site, fast, memory, difference; of rollout's: bramble, swarm;
+                of copies: database, memory, million;
                 of all, the rows that begin so: ${goalRowNames.join(",")}
   --boards N    how many boards join in boards (200), or are there in scheduler (100) and images (10)
   --kubernetes D  folder or kubeconfig of a Kubernetes API server, for api-server and all to measure beside; if there is a

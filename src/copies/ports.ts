@@ -22,6 +22,7 @@ export interface CopyState {
 export interface CopyResult extends CopyState {
   /** If false, nothing was written on either board, and nothing was held still. */
   readonly hasChanged: boolean;
+  /** By this board. */
   readonly sentBytes: number;
   readonly heldMs: number;
 }

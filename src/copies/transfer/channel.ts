@@ -19,9 +19,9 @@ export class Channel {
   /** Aborts when the copy cannot go on, with the cause. */
   readonly signal: AbortSignal;
   sentBytes = 0;
-  receivedBytes = 0;
   readonly #link: CopyLink;
   readonly #clock: Clock;
+  readonly #onBytes: (count: number) => void;
   readonly #failure = new AbortController();
   readonly #reading: Promise<void>;
   /** Messages are handed over one at a time, so a slow disk slows the other board down. */
@@ -30,7 +30,9 @@ export class Channel {
   #cancelBeat = () => {};
   #cancelSilence = () => {};
 
-  constructor(link: CopyLink, clock: Clock, signal: AbortSignal) {
+  /** `onBytes` learns how many bytes have passed, in either direction. */
+  constructor(link: CopyLink, clock: Clock, signal: AbortSignal, onBytes: (count: number) => void) {
+    this.#onBytes = onBytes;
     this.#link = link;
     this.#clock = clock;
     this.signal = AbortSignal.any([signal, this.#failure.signal]);
@@ -42,6 +44,7 @@ export class Channel {
   async write(bytes: Uint8Array): Promise<void> {
     this.signal.throwIfAborted();
     this.sentBytes += bytes.length;
+    this.#onBytes(bytes.length);
     await untilAborted(
       this.#link.write(bytes).catch(async (thrown: unknown) => {
         // The other board's last message may say why.
@@ -102,6 +105,7 @@ export class Channel {
     if (first !== undefined) requireGreeting(first);
     for await (const received of readMessages(reader)) {
       if (received.type === "failed") throw new CopyError(received.reason, received.message);
+      this.#onBytes(received.payload.length);
       const take = await this.#taker.promise;
       if (!this.#isClosing) this.#taker = Promise.withResolvers();
       take(received);
@@ -109,14 +113,12 @@ export class Channel {
     throw linkLost("it was closed");
   }
 
-  async #nextChunk(chunks: AsyncIterator<Uint8Array>): Promise<IteratorResult<Uint8Array>> {
+  #nextChunk(chunks: AsyncIterator<Uint8Array>): Promise<IteratorResult<Uint8Array>> {
     if (!this.#isClosing) {
       const onSilence = () => this.#fail(`nothing has arrived for ${silenceMsMax / 1_000} s`);
       this.#cancelSilence = deadline(this.#clock, silenceMsMax, onSilence);
     }
-    const chunk = await chunks.next().finally(this.#cancelSilence);
-    if (!chunk.done) this.receivedBytes += chunk.value.length;
-    return chunk;
+    return chunks.next().finally(this.#cancelSilence);
   }
 
   #fail(thrown: unknown): void {

@@ -1,42 +1,29 @@
 /**
- * Power cuts that lose what was not flushed: the kernel shuts an ext4 file system down, as xfstests does.
+ * Power cuts that lose what was not flushed.
  * @module-tag first-try
  */
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { rename, writeFile } from "node:fs/promises";
+import { mkdtempSync, rmSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { PowerCutDisk } from "../../../test/support/power-cut-disk.ts";
 import { repetitions } from "../../../test/support/repetitions.ts";
 import { seededRandom } from "../../lib/random.ts";
-import { runCommand } from "../../platform/host/run-command.ts";
 import { blobOf } from "../bytes.ts";
 import { noise } from "../testing/made-image.ts";
 import { Spool } from "./spool.ts";
 
 const cuts = repetitions({ usual: 5, long: 50 });
 const directory = mkdtempSync(join(tmpdir(), "spool-"));
-const [image, disk] = [join(directory, "image"), join(directory, "disk")];
-const mount = () => runCommand(["mount", "-o", "loop", image, disk]);
-/** EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH. */
-const shutDown =
-  "import fcntl, os, struct, sys; fcntl.ioctl(os.open(sys.argv[1], os.O_RDONLY), 0x8004587d, struct.pack('I', 2))";
-
-/** A mount namespace that another test has made meanwhile keeps the dead file system, and the same file would lead to it. */
-async function mountCopy(): Promise<void> {
-  await runCommand(["cp", "--sparse=always", image, `${image}.copy`]);
-  await rename(`${image}.copy`, image);
-  await mount();
-}
+const disk = join(directory, "disk");
+let device: PowerCutDisk;
 
 beforeAll(async () => {
-  mkdirSync(disk);
-  await runCommand(["truncate", "--size=600M", image]);
-  await runCommand(["mkfs.ext4", "-q", image]);
-  await mount();
+  device = await PowerCutDisk.make(disk, "600M");
 });
 afterAll(async () => {
-  await runCommand(["umount", disk]);
+  await device[Symbol.asyncDispose]();
   rmSync(directory, { recursive: true });
 });
 
@@ -52,10 +39,9 @@ it("each power cut costs at most 4 MiB, and the blob is right in the end", async
   for (let cut = 0; cut < cuts; cut += 1) {
     const reached = spool.bytes + 4_500_000 + random.below(3_500_000);
     await spool.append(between(spool.bytes, reached), () => {});
-    await runCommand(["python3", "-c", shutDown, disk]);
+    await device.cutPower();
     await spool.close();
-    await runCommand(["umount", disk]);
-    await mountCopy();
+    await device.restart();
     spool = await Spool.open(join(disk, "blob"), blob);
     lost.push(reached - spool.bytes);
   }

@@ -8,6 +8,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { withDiskRemedy } from "../../lib/disk-faults.ts";
 import { hasErrorCode } from "../../lib/errors.ts";
 import { KeyedMutex } from "../../lib/keyed-mutex.ts";
+import { bufferCollector } from "../host/heap-tuning.ts";
 import { FileCalls } from "./file-calls.ts";
 import { sendVolume } from "./source/send-volume.ts";
 import { Place } from "./target/place.ts";
@@ -21,6 +22,7 @@ export class BlockCopier implements VolumeCopier {
   readonly #scratchDirectory: string;
   #scratchClearing: Promise<void> | undefined;
   readonly #provenSurveys = new Map<string, string>();
+  readonly #collect = bufferCollector();
   readonly #places = new KeyedMutex();
   readonly #receiving = new Set<string>();
 
@@ -31,7 +33,7 @@ export class BlockCopier implements VolumeCopier {
   }
 
   async send(source: string, link: CopyLink, options: SendOptions): Promise<CopyResult> {
-    const channel = new Channel(link, this.#clock, options.signal);
+    const channel = new Channel(link, this.#clock, options.signal, this.#collect);
     try {
       const result = await sendVolume(source, channel, options, {
         clock: this.#clock,
@@ -52,7 +54,7 @@ export class BlockCopier implements VolumeCopier {
   }
 
   async receive(directory: string, link: CopyLink, signal: AbortSignal): Promise<CopyResult> {
-    const channel = new Channel(link, this.#clock, signal);
+    const channel = new Channel(link, this.#clock, signal, this.#collect);
     try {
       const result = await this.#withSettled(directory, async (place, calls) => {
         this.#receiving.add(directory);

@@ -126,7 +126,13 @@ export class FileCalls implements Disposable {
     this.#child ??= this.#start();
     const answer = Promise.withResolvers<string>();
     this.#waiting.push(answer);
-    this.#child.stdin.write(`${name} ${fd} ${args.join(" ")}\n`);
+    const { stdin } = this.#child;
+    // The calls of one turn of the event loop wake the process once.
+    if (stdin.writableCorked === 0) {
+      stdin.cork();
+      setImmediate(() => stdin.uncork());
+    }
+    stdin.write(`${name} ${fd} ${args.join(" ")}\n`);
     const [errno, result = ""] = (await answer.promise).split(" ");
     if (errno === "0") return result;
     const code = getSystemErrorName(-Number(errno));

@@ -6,7 +6,7 @@ import { hasErrorCode } from "../../lib/errors.ts";
 
 export interface Location {
   readonly parent: FileHandle;
-  /** A path to the entry for calls that do not follow its last name. It is valid until the tree's next call. */
+  /** A path to the entry for calls that do not follow its last name. It is valid until the tree goes to another directory. */
   readonly at: Buffer;
 }
 
@@ -23,7 +23,7 @@ export class HeldTree implements AsyncDisposable {
   /** Undefined if something on the way is missing or no directory, unless `makeDirectory` puts one there. */
   async locate(path: string, makeDirectory?: (at: Buffer) => Promise<void>): Promise<Location | undefined> {
     const names = path.split("/");
-    const last = names.pop() || ".";
+    names.pop();
     const firstOther = this.#levels.findIndex(({ name }, level) => name !== names[level]);
     if (firstOther >= 0) await this.#closeFrom(firstOther);
     for (const name of names.slice(this.#levels.length)) {
@@ -36,7 +36,7 @@ export class HeldTree implements AsyncDisposable {
       if (directory === undefined) return undefined;
       this.#levels.push({ name, directory });
     }
-    return this.#below(last);
+    return this.#below(path);
   }
 
   /** Undefined if the entry is missing. A link is opened itself, and a device or FIFO is not activated. */
@@ -49,14 +49,19 @@ export class HeldTree implements AsyncDisposable {
     return this.#closeFrom(0);
   }
 
-  #below(name: string): Location {
+  #below(path: string): Location {
     const parent = this.#levels.at(-1)?.directory ?? this.#root;
-    return { parent, at: Buffer.from(`${placeOf(parent)}/${name}`, "latin1") };
+    return { parent, at: locationIn(parent, path) };
   }
 
   async #closeFrom(level: number): Promise<void> {
     for (const { directory } of this.#levels.splice(level)) await directory.close();
   }
+}
+
+/** The last name of `path` in its open directory. */
+export function locationIn(parent: FileHandle, path: string): Buffer {
+  return Buffer.from(`${placeOf(parent)}/${path.slice(path.lastIndexOf("/") + 1) || "."}`, "latin1");
 }
 
 export function openEntry(at: Buffer | string): Promise<FileHandle | undefined> {

@@ -13,8 +13,9 @@ import { FileCalls } from "../file-calls.ts";
 import { type Extent, Scratch } from "../scratch.ts";
 import { type Listed, surveyVolume } from "./list-volume.ts";
 import { ListingPages } from "./listing-pages.ts";
-import { type PassResult, runPass, type Source } from "./pass.ts";
+import { type PassResult, runPass } from "./pass.ts";
 import { SentHashes } from "./sent-hashes.ts";
+import type { Source } from "./source.ts";
 
 const usualHoldMsMax = 20_000;
 const holdsMax = 3;

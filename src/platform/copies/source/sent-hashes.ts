@@ -16,7 +16,7 @@ const tagBytes = 16;
 /** The segment's index, the length of its hashes, and its tag. */
 const headerBytes = 8 + tagBytes;
 
-export interface SegmentHashes {
+interface SegmentHashes {
   readonly index: number;
   readonly tag: Buffer;
   readonly hashes: Buffer;
@@ -37,7 +37,8 @@ export class SentHashes implements AsyncDisposable {
    * Poly1305 of a whole segment, which tells that it is unchanged several times faster than its blocks' hashes do on
    * a processor without SHA instructions. One nonce is enough, because neither key nor tags leave this board.
    */
-  tagOf(segment: Buffer): Buffer {
+  tagOf(segment: Buffer): Buffer | undefined {
+    if (segment.length <= smallBytesMax) return undefined;
     const cipher = createCipheriv("chacha20-poly1305", this.#key, Buffer.alloc(12), { authTagLength: tagBytes });
     cipher.setAAD(segment, { plaintextLength: 0 }).final();
     return cipher.getAuthTag();
@@ -56,7 +57,7 @@ export class SentHashes implements AsyncDisposable {
       if (answer.type === "done") return { at, length: this.#scratch.length - at };
       if (answer.segment <= last || answer.payload.length > segmentHashesBytesMax) throw badPeer("invalid hashes");
       last = answer.segment;
-      await this.#append({ index: answer.segment, tag: Buffer.alloc(tagBytes), hashes: answer.payload });
+      await this.#append(answer.segment, answer.payload);
     }
   }
 
@@ -70,7 +71,7 @@ export class SentHashes implements AsyncDisposable {
   }
 
   /** Replaces the file's hashes by those that are handed to the returned function. One file at a time. */
-  record(content: Content, size: number): (segment: SegmentHashes) => Promise<void> {
+  record(content: Content, size: number): (index: number, hashes: Buffer, tag?: Buffer) => Promise<void> {
     const key = keyOf(content);
     if (!this.#files.has(key) && this.#files.size >= (size > smallBytesMax ? filesMax.large : filesMax.small)) {
       this.hasForgotten = true;
@@ -78,8 +79,9 @@ export class SentHashes implements AsyncDisposable {
     }
     const extent = { at: this.#scratch.length, length: 0 };
     this.#files.set(key, extent);
-    return async (segment) => {
-      extent.length += (await this.#append(segment)).length;
+    return async (...segment) => {
+      const { length } = await this.#append(...segment);
+      extent.length += length;
     };
   }
 
@@ -87,7 +89,7 @@ export class SentHashes implements AsyncDisposable {
     return this.#scratch[Symbol.asyncDispose]();
   }
 
-  #append({ index, tag, hashes }: SegmentHashes): Promise<Extent> {
+  #append(index: number, hashes: Buffer, tag: Buffer = Buffer.alloc(tagBytes)): Promise<Extent> {
     const bytes = Buffer.concat([Buffer.alloc(8), tag, hashes]);
     bytes.writeUInt32BE(index, 0);
     bytes.writeUInt32BE(hashes.length, 4);

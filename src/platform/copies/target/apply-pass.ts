@@ -10,11 +10,13 @@ import { pathOnly } from "../../../agent/volumes/held-path.ts";
 import { CopyError } from "../../../copies/copy-error.ts";
 import { ByteReader, readMessages } from "../../../copies/transfer/frames.ts";
 import type { MessageOf, Received } from "../../../copies/transfer/messages.ts";
+import { parentOf } from "../../../copies/transfer/volume-path.ts";
 import { assert } from "../../../lib/assert.ts";
 import { hasErrorCode } from "../../../lib/errors.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { writeAt } from "../file-segments.ts";
 import { HeldTree, openDirectory, unlessMissing } from "../held-tree.ts";
+import { Overlap } from "../overlap.ts";
 
 interface Directories {
   readonly files: string;
@@ -25,7 +27,7 @@ interface Directories {
 export async function applyPass(passFile: string, place: Directories, calls: FileCalls): Promise<void> {
   await using root = await open(place.files, pathOnly | constants.O_DIRECTORY);
   await using tree = new HeldTree(root);
-  const entries = new Entries(tree, place, calls);
+  await using entries = new Entries(tree, place, calls);
   const changes = readPass(passFile);
   for await (const change of changes) {
     if (change.type === "remove") await entries.remove(change.path);
@@ -33,6 +35,7 @@ export async function applyPass(passFile: string, place: Directories, calls: Fil
     else if (change.type === "staged") await entries.moveIn(change);
     else if (change.type === "file") await entries.patch(change, changes);
   }
+  await entries.finish();
   // Directories get their times last, because the steps above change them.
   for await (const change of readPass(passFile)) {
     if (change.type !== "directory" && change.type !== "directoryTime") continue;
@@ -63,10 +66,13 @@ async function* readPass(path: string): Changes {
   throw new CopyError("TargetFailed", `the journal ${path} is damaged. ${remedy}`, { cause });
 }
 
-class Entries {
+/** The steps within one directory overlap: a pass has at most one for each path. */
+class Entries implements AsyncDisposable {
   readonly #tree: HeldTree;
   readonly #place: Directories;
   readonly #calls: FileCalls;
+  readonly #siblings = new Overlap();
+  #parent = "";
 
   constructor(tree: HeldTree, place: Directories, calls: FileCalls) {
     this.#tree = tree;
@@ -75,8 +81,9 @@ class Entries {
   }
 
   async remove(path: string): Promise<void> {
+    await this.#enterParentOf(path);
     const location = await this.#tree.locate(path);
-    if (location !== undefined) await this.#clear(location.at);
+    if (location !== undefined) await this.#siblings.start(() => this.#clear(location.at));
   }
 
   async makeDirectory(path: string): Promise<void> {
@@ -87,13 +94,13 @@ class Entries {
   /** If the staged entry is missing, it was moved before the power cut. */
   async moveIn({ name, path }: MessageOf<"staged">): Promise<void> {
     const [staged, at] = [join(this.#place.journal, String(name)), await this.#reach(path)];
-    try {
-      await rename(staged, at);
-    } catch (thrown) {
-      if (!hasErrorCode(thrown, "EISDIR")) return unlessMissing(thrown);
-      await this.#clear(at);
-      await rename(staged, at);
-    }
+    await this.#siblings.start(() =>
+      rename(staged, at).catch(async (thrown: unknown) => {
+        if (!hasErrorCode(thrown, "EISDIR")) return unlessMissing(thrown);
+        await this.#clear(at);
+        return rename(staged, at);
+      }),
+    );
   }
 
   /** Takes the file's further messages from `changes`. */
@@ -110,7 +117,21 @@ class Entries {
     await link(shared, at);
   }
 
+  finish(): Promise<void> {
+    return this.#siblings.finish();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#siblings[Symbol.asyncDispose]();
+  }
+
+  async #enterParentOf(path: string): Promise<void> {
+    if (parentOf(path) !== this.#parent) await this.finish();
+    this.#parent = parentOf(path);
+  }
+
   async #reach(path: string): Promise<Buffer> {
+    await this.#enterParentOf(path);
     const location = await this.#tree.locate(path, (at) => this.#replaceByDirectory(at));
     assert(location !== undefined, "nothing else changes a copy");
     return location.at;

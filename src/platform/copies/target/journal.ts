@@ -14,6 +14,7 @@ import { digestOf } from "../../../copies/transfer/listing.ts";
 import type { Attributes, CopyRecord, Received } from "../../../copies/transfer/messages.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import type { FileCalls } from "../file-calls.ts";
+import { Overlap } from "../overlap.ts";
 import { writeContent } from "./apply-pass.ts";
 import type { Place } from "./place.ts";
 
@@ -29,6 +30,7 @@ const typeBits = {
 /** A copy leaves this much of the disk to the board's own pods. */
 const spare = { share: 0.05, bytesMax: 500e6 };
 const spaceCheckBytes = 2 ** 20;
+const smallBytesMax = 64 * 1024;
 
 export class Journal implements AsyncDisposable {
   readonly #place: Place;
@@ -36,6 +38,7 @@ export class Journal implements AsyncDisposable {
   readonly #calls: FileCalls;
   readonly #pages: Set<string>;
   readonly #writer = new MessageWriter((frame) => this.#append(frame));
+  readonly #staging = new Overlap();
   #passFile: FileHandle | undefined;
   #passes = 0;
   #staged = 0;
@@ -90,18 +93,26 @@ export class Journal implements AsyncDisposable {
   async commit(record: CopyRecord): Promise<void> {
     if (!record.pages.every((digest) => this.#pages.has(digest))) throw badPeer("an incomplete list of files");
     await this.endPass();
+    await this.#staging.finish();
     await this.#requireSpace();
     await this.#place.commit(record, this.#passes, this.#calls);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#staging[Symbol.asyncDispose]();
     await this.#passFile?.close();
   }
 
   async #stageFile(path: string): Promise<void> {
     const name = await this.#stage(path);
-    await using file = await open(join(this.#place.journal, String(name)), "wx", 0o600);
-    await writeContent(file, () => this.#nextOfFile(), this.#calls);
+    const first = await this.#nextOfFile();
+    const isSmall = first.type === "blocks" && first.payload.length <= smallBytesMax;
+    const ahead = isSmall ? [first, await this.#nextOfFile()] : [first];
+    const write = async () => {
+      await using file = await open(join(this.#place.journal, String(name)), "wx", 0o600);
+      await writeContent(file, async () => ahead.shift() ?? this.#nextOfFile(), this.#calls);
+    };
+    await (ahead.at(-1)?.type === "fileEnd" ? this.#staging.start(write) : write());
   }
 
   async #stageOther(change: Received<"symlink" | "special">): Promise<void> {

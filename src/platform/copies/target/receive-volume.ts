@@ -31,7 +31,7 @@ export async function receiveVolume(place: Place, channel: Channel, calls: FileC
   const copy = await place.read();
   await channel.send({ type: "copy", ...(copy && { copy: summaryOf(copy) }) });
   const result = ({ time, files, bytes }: CopyState, hasChanged: boolean) => {
-    return { time, files, bytes, hasChanged, sentBytes: channel.receivedBytes, heldMs: 0 };
+    return { time, files, bytes, hasChanged, sentBytes: channel.sentBytes, heldMs: 0 };
   };
   let journal: Journal | undefined;
   try {

@@ -1,0 +1,23 @@
+/** A small file takes a dozen calls, each of which waits for another thread. More at once would delay the board's other I/O. */
+export const entriesAtOnce = 16;
+
+/** Lets the work on several entries overlap. Disposing of it waits for the work that has begun. */
+export class Overlap implements AsyncDisposable {
+  readonly #running: Promise<void>[] = [];
+
+  /** Resolves once the work has begun. Rejects with the failure of earlier work. */
+  async start(work: () => Promise<void>): Promise<void> {
+    if (this.#running.length >= entriesAtOnce) await this.#running.shift();
+    const running = work();
+    running.catch(() => {});
+    this.#running.push(running);
+  }
+
+  async finish(): Promise<void> {
+    while (this.#running.length > 0) await this.#running.shift();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.allSettled(this.#running);
+  }
+}
