@@ -4,10 +4,12 @@ import type { Node } from "../api/kinds/node.ts";
 import type { Pod } from "../api/kinds/pod.ts";
 import { isPodFinished } from "../api/kinds/pod-state.ts";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
+import { claimsOfPod } from "../api/pod-claims.ts";
 import { type ImageUse, imageUsesOf } from "../api/rules/images/pod-images.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
 import { nextVersionAnnotation } from "../api/rules/rollout/next-version.ts";
 import { trialAnnotation } from "../api/rules/rollout/trial.ts";
+import { copyPlanOf } from "../api/rules/volumes/copy-plan.ts";
 import { afterCopyAnnotation } from "../api/volume-names.ts";
 import type { Latest } from "../lib/feed.ts";
 import { planResize, type Refusal } from "./admission/plan.ts";
@@ -37,6 +39,8 @@ import { VolumeReclaimer } from "./volumes/reclaim.ts";
 const resyncMs = 300_000;
 /** How long the rules of an earlier process stay while no voter sends the current Services. */
 const fleetTimeoutMs = 15_000;
+/** How long a pod waits for a voter if a copy of its claim may have been promoted while the board was off. */
+const promotionTimeoutMs = 300_000;
 /** On pods of StatefulSets: the name that no other pod may have at the same time. */
 const exclusiveNameLabel = "statefulset.kubernetes.io/pod-name";
 
@@ -100,8 +104,8 @@ export class BoardAgent {
   #ended = false;
   #cancelResync = () => {};
   #cancelFleetTimeout = () => {};
-  /** A voter has confirmed the slice since the agent started, or none was heard for a while. */
-  #isSliceConfirmed = false;
+  /** For how long no voter has confirmed the slice since the agent started, in steps; infinite once one has. */
+  #waitedMs = 0;
   #cancelConfirmation = () => {};
 
   constructor(options: BoardAgentOptions, shared: SharedContext) {
@@ -131,7 +135,7 @@ export class BoardAgent {
       problemAhead: (uid) => this.#rollouts?.goingBack.problemAhead(uid),
       nextVersionAnswer: (uid) => this.#rollouts?.nextVersions.answerOf(uid),
       isVolumeUsed: (volume, exceptPod) => this.isVolumeUsed(volume, exceptPod),
-      mayBeReplaced: ({ metadata }) => !this.#isSliceConfirmed && metadata.labels?.[exclusiveNameLabel] !== undefined,
+      mayBeReplaced: (pod) => this.#mayBeReplaced(pod),
       isEngineStopping: () => this.#engineStop.isUnderWay,
       resizeRefusal: (pod) => this.#resizeRefusal(pod),
       onPodGone: (uid) => this.#onPodGone(uid),
@@ -225,14 +229,32 @@ export class BoardAgent {
     this.#rollouts?.goingBack.wake();
     if (!isInStep) return;
     this.#reclaimVolumes();
-    this.#startWaitingPods();
+    this.#startWaitingPods(Number.POSITIVE_INFINITY);
   }
 
-  /** Pods that waited for a voter may start. */
-  #startWaitingPods(): void {
+  #mayBeReplaced(pod: Pod): boolean {
+    if (this.#waitedMs >= promotionTimeoutMs) return false;
+    if (this.#waitedMs < fleetTimeoutMs && pod.metadata.labels?.[exclusiveNameLabel] !== undefined) return true;
+    return claimsOfPod(pod).some(({ name }) => {
+      const { volumeName = "" } = this.#view.claim(pod.metadata.namespace ?? "", name)?.spec ?? {};
+      const volume = this.#view.persistentVolume(volumeName);
+      return volume !== undefined && (copyPlanOf(volume)?.keepers.length ?? 0) > 0;
+    });
+  }
+
+  /** Pods that wait no longer than this for a voter may start. */
+  #startWaitingPods(waitedMs: number): void {
+    if (waitedMs <= this.#waitedMs) return;
     this.#cancelConfirmation();
-    if (this.#isSliceConfirmed) return;
-    this.#isSliceConfirmed = true;
+    this.#waitedMs = waitedMs;
+    if (waitedMs < promotionTimeoutMs) {
+      if (this.#view.pods.values().some((pod) => this.#mayBeReplaced(pod)))
+        this.#context.log.warn(
+          "no voter answers: pods of claims with copies are started when one does, or in 5 minutes",
+        );
+      const rest = () => this.#startWaitingPods(promotionTimeoutMs);
+      this.#cancelConfirmation = this.#context.clock.after(promotionTimeoutMs - waitedMs, rest);
+    }
     for (const worker of this.#workers.values()) if (worker.isWaitingForFleet) worker.wake();
   }
 
@@ -240,7 +262,9 @@ export class BoardAgent {
   engineReady(containers: readonly RuntimeContainer[]): void {
     if (this.#ended) return;
     if (!this.#adopted)
-      this.#cancelConfirmation = this.#context.clock.after(fleetTimeoutMs, () => this.#startWaitingPods());
+      this.#cancelConfirmation = this.#context.clock.after(fleetTimeoutMs, () =>
+        this.#startWaitingPods(fleetTimeoutMs),
+      );
     this.#adopted = true;
     this.#found = observePods(containers);
     for (const pod of this.#found.values()) this.#context.addresses.note(pod);

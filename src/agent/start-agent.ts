@@ -104,6 +104,8 @@ export interface Agent extends AsyncDisposable {
    * without waiting for `lastPass`: what that has read counts only if this resolves.
    */
   holdStill<T>(claim: HeldClaim, lastPass: () => Promise<T>): Promise<T>;
+  /** Whether a pod of the board uses the PersistentVolume, also one that is still ending. */
+  isVolumeUsed(volume: string): boolean;
 }
 
 /** From now on the pods of the slice are kept running as soon as the engine answers, with or without a voter. */
@@ -126,6 +128,7 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
       await agent.shutDown();
     },
     endPodsBeforeEngine: () => agent.endBeforeEngine(),
+    isVolumeUsed: (volume) => agent.isVolumeUsed(volume),
     holdStill: (claim, lastPass) => agent.holdStill(claim, lastPass),
     async [Symbol.asyncDispose]() {
       stopping.abort(new Error("the agent is stopping"));

@@ -24,3 +24,20 @@ export const copyOfAnnotation = "bramble.io/copy-of";
 /** On pods: commands that run before and after each copy or backup of their claims (`rules/volumes/copy-hooks.ts`). */
 export const beforeCopyAnnotation = "bramble.io/before-copy";
 export const afterCopyAnnotation = "bramble.io/after-copy";
+
+/** On PersistentVolumes, by `bramble volume move`: the board that gets a copy, and then the volume. */
+export const moveToAnnotation = "bramble.io/move-to";
+
+/** On PersistentVolumes, by `bramble volume promote`: the board whose copy becomes the volume. */
+export const promoteToAnnotation = "bramble.io/promote-to";
+
+/** On the claim of data that was put aside: the claim whose data it was. */
+export const asideOfAnnotation = "bramble.io/aside-of";
+
+/** The value of `copyingAnnotation` while the pods are stopped for a move. */
+export function movingTo(board: string): string {
+  return `moving to ${board}`;
+}
+
+/** On Nodes, by the board: its copies of volumes (`rules/volumes/copy-report.ts`). */
+export const copyReportsAnnotation = "bramble.io/volume-copies";

@@ -13,6 +13,7 @@ import {
   ownController,
   usualOtherClasses,
 } from "../api/rules/ingress/ingress-class.ts";
+import { copiesAnnotation } from "../api/rules/volumes/copy-settings.ts";
 import { localClassName } from "../api/rules/volumes/storage-class-name.ts";
 import { ensureDefaultRoles } from "./authorization/bootstrap/ensure-default-roles.ts";
 
@@ -25,6 +26,11 @@ const localStorageClass = {
   provisioner: "bramble.io/local",
   volumeBindingMode: "WaitForFirstConsumer",
   reclaimPolicy: "Delete",
+};
+
+const copiedStorageClass = {
+  ...localStorageClass,
+  metadata: { name: "local-copied", annotations: { [copiesAnnotation]: "1" } },
 };
 
 /** For the accounts of extensions, which read there whose word on callers they may take. */
@@ -59,7 +65,8 @@ export async function ensureBootstrapObjects(api: ApiTransport, signal?: AbortSi
   for (const name of namespaces) {
     await ensure(api, "/api/v1/namespaces", { apiVersion: "v1", kind: "Namespace", metadata: { name } }, signal);
   }
-  await ensure(api, "/apis/storage.k8s.io/v1/storageclasses", localStorageClass, signal);
+  for (const storageClass of [localStorageClass, copiedStorageClass])
+    await ensure(api, "/apis/storage.k8s.io/v1/storageclasses", storageClass, signal);
   for (const [name, value, description] of systemPriorities) {
     const body = { apiVersion: "scheduling.k8s.io/v1", kind: "PriorityClass", metadata: { name }, value, description };
     await ensure(api, "/apis/scheduling.k8s.io/v1/priorityclasses", body, signal);

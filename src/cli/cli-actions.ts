@@ -380,6 +380,8 @@ export interface CliContext {
   interruptible<T>(action: (signal: AbortSignal) => Promise<T>): Promise<T>;
   /** The width of standard error if that is a terminal, where a line can be written over. */
   readonly terminalColumns?: number | undefined;
+  /** Whether the user answers yes. False without a terminal. */
+  ask?(question: string): Promise<boolean>;
   /** `text` ends with a newline. */
   out(text: string): void;
   err(text: string): void;

@@ -1,4 +1,5 @@
 /** Registers the commands for the fleet: its tokens, voters, boards, keys, snapshots and ways in. */
+
 import { type Command, Option } from "commander";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
 import { listDevices, revokeDevice, showDashboard } from "./dashboard-command.ts";
@@ -9,6 +10,8 @@ import { administratorOptions, type BoardFlags, boardOf, boardOptions, startLine
 import { checkSignIn } from "./sign-in-command.ts";
 import { inspectSnapshot, restoreSnapshot, saveSnapshot } from "./snapshot-commands.ts";
 import { createToken, deleteToken, listTokens } from "./token-commands.ts";
+import { rescueClaims } from "./volumes/take-claims-along.ts";
+import { copyWith } from "./volumes/volume-commands.ts";
 import { addVoter, removeBoard, removeVoter, showVoters, transferLeadership } from "./voter-commands.ts";
 
 interface OutputFlags extends AdministratorFiles {
@@ -70,10 +73,13 @@ export function addBoardsCommands(program: Command, actions: CliActions, io: Cli
     boards.command("remove").description("remove a board for good: it is cut off, and its certificate is refused"),
   )
     .argument("<node>", "the board's name", voterValue)
+    .option("--leave-claims", "cut it off at once, without moving its claims first; for a board that was stolen", false)
     .addOption(outputOption())
-    .action(async (node: string, flags: OutputFlags) =>
-      removeBoard(await actions.connect(flags), node, flags.output, io),
-    );
+    .action(async (node: string, flags: OutputFlags & { readonly leaveClaims: boolean }) => {
+      const fleet = await actions.connect(flags);
+      if (!flags.leaveClaims) await rescueClaims(fleet, node, io, copyWith(actions, flags, io));
+      await removeBoard(fleet, node, flags.output, io);
+    });
 }
 
 export function addEncryptionCommands(program: Command, actions: CliActions, io: CliContext): void {

@@ -10,6 +10,7 @@ import type { Overview } from "../protocol/telemetry/overview.ts";
 import { verdictText } from "../protocol/telemetry/verdict.ts";
 import type { CliActions, CliContext, OwnNode } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
+import { claimsTable } from "./volumes/claim-losses.ts";
 
 export interface StatusFlags {
   readonly dataDir: string;
@@ -66,7 +67,7 @@ async function readStatus(
 
 const problemsMax = 20;
 
-function overviewText({ applications, attention }: Overview): string {
+function overviewText({ applications, attention, claims = [] }: Overview): string {
   const rows = applications.map(({ namespace, resource, name, verdict, ready, desired, addresses: [address = ""] }) => [
     ...[namespace, `${resource.replace(/s$/, "")}/${name}`, resource.endsWith("jobs") ? "-" : `${ready}/${desired}`],
     ...[oneLine(verdictText(verdict)), oneLine(address)],
@@ -78,6 +79,7 @@ function overviewText({ applications, attention }: Overview): string {
   const more = attention.length > problemsMax ? `and ${attention.length - problemsMax} more\n` : "";
   return [
     rows.length === 0 ? "" : `\n${textTable([["NAMESPACE", "APPLICATION", "READY", "VERDICT", "ADDRESS"], ...rows])}`,
+    claims.length === 0 ? "" : `\n${claimsTable(claims)}`,
     problems.length === 0 ? "" : `\n${problems.join("")}${more}`,
   ].join("");
 }

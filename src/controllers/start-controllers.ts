@@ -45,6 +45,7 @@ import { tokenSecretController } from "./token-secret/reconcile.ts";
 import { ttlAfterFinishedController } from "./ttl-after-finished/reconcile.ts";
 import { valuesRestartController } from "./values-restart/reconcile.ts";
 import { variantController } from "./variant/reconcile.ts";
+import { volumeCopiesController } from "./volume-copies/reconcile.ts";
 import { claimsController } from "./volumes/claims-reconcile.ts";
 import { ephemeralClaimsController } from "./volumes/ephemeral-reconcile.ts";
 import { volumesController } from "./volumes/volumes-reconcile.ts";
@@ -121,6 +122,7 @@ export function makeControllers(context: ControllerContext, facts: FleetFacts): 
     ephemeralClaimsController(context),
     claimsController(context),
     volumesController(context),
+    volumeCopiesController(context),
     loadedImageController(context),
     imagePinController(context),
     variantController(context),

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { CliActions, CliContext } from "../cli/cli-actions.ts";
 import { runCli } from "../cli/run-cli.ts";
-import { UsageError } from "../lib/errors.ts";
+import { Interruption } from "../lib/errors.ts";
 import { useOptimizingCompilers } from "../platform/host/optimizing-compilers.ts";
 import { secureRandom } from "../platform/host/secure-random.ts";
 import { hasServiceUnit } from "../platform/host/service-unit.ts";
@@ -69,7 +69,7 @@ const context: CliContext = {
   signal: stopping.signal,
   async interruptible(action) {
     const interrupted = new AbortController();
-    const stop = () => interrupted.abort(new UsageError("interrupted"));
+    const stop = () => interrupted.abort(new Interruption("interrupted"));
     const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
     for (const signal of signals) process.on(signal, stop);
     try {
@@ -86,6 +86,13 @@ const context: CliContext = {
   pause: (delayMs) => pause(delayMs),
   get terminalColumns() {
     return process.stderr.isTTY ? process.stderr.columns || 80 : undefined;
+  },
+  async ask(question) {
+    if (!process.stdin.isTTY) return false;
+    const terminal = (await import("node:readline/promises")).createInterface(process.stdin, process.stderr);
+    const answer = await terminal.question(`${question} [y/N] `).catch(() => "");
+    terminal.close();
+    return /^y(es)?$/i.test(answer.trim());
   },
   out: (text) => process.stdout.write(text),
   err: (text) => process.stderr.write(text),

@@ -14,6 +14,9 @@ export class UsageError extends Error {
 /** No voter answers, or there is no kubeconfig with which to ask one. */
 export class FleetUnreachableError extends UsageError {}
 
+/** The user has interrupted the command. */
+export class Interruption extends UsageError {}
+
 /** The message of any thrown value. */
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);

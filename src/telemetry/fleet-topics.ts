@@ -5,10 +5,11 @@ import { deviceResource } from "../api/kinds/bramble/device.ts";
 import { manifestSourceResource } from "../api/kinds/bramble/manifest-source.ts";
 import { telemetryExportResource } from "../api/kinds/bramble/telemetry-export.ts";
 import { nodeResource } from "../api/kinds/node.ts";
-import { persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../api/kinds/persistent-volume-claim.ts";
 import { podResource } from "../api/kinds/pod.ts";
 import { storageClassResource } from "../api/kinds/storage/storage-class.ts";
+import { formatTime } from "../api/meta/time.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { boardLabel } from "../api/volume-names.ts";
 import { objectKey } from "../client/object-cache.ts";
@@ -27,6 +28,7 @@ import type { Attentions } from "./attention/attention-watch.ts";
 import type { TroubleView } from "./attention/plan.ts";
 import type { BoardStates } from "./availability/board-states.ts";
 import { claimTelemetry } from "./topics/claim.ts";
+import { type AgedCopy, copiesOf } from "./topics/claim-copies.ts";
 import { fleetSummary } from "./topics/fleet-summary.ts";
 import type { FleetView } from "./topics/fleet-view.ts";
 import { nodeStatus } from "./topics/node-status.ts";
@@ -98,6 +100,7 @@ export class FleetTopics {
         const use = uses.get(claim.spec.volumeName ?? "");
         return use === undefined ? [] : [{ ...this.#claim(claim), ...place(claim.metadata), ...use }];
       }),
+      allClaims: Array.from(claims.cache.values()),
       devices: Array.from(this.informers.devices.cache.values()),
       sources: Array.from(this.informers.sources.cache.values()),
       outlets: [...receivers.cache.values(), ...exports.cache.values()],
@@ -155,7 +158,24 @@ export class FleetTopics {
   #claim(claim: PersistentVolumeClaim): ClaimTelemetry {
     const { volumeName = "", storageClassName = "" } = claim.spec;
     const { volumes, storageClasses } = this.informers;
-    return claimTelemetry(claim, volumes.cache.get(volumeName), storageClasses.cache.get(storageClassName));
+    const volume = volumes.cache.get(volumeName);
+    const nowMs = this.#options.clock.nowMs();
+    const copies = this.copiesOf(volume).map(({ ageMs, ...copy }) => ({
+      ...copy,
+      ...(ageMs !== undefined && { time: formatTime(nowMs - ageMs) }),
+    }));
+    return {
+      ...claimTelemetry(claim, volume, storageClasses.cache.get(storageClassName)),
+      ...(copies.length > 0 && { copies }),
+    };
+  }
+
+  copiesOf(volume: PersistentVolume | undefined): readonly AgedCopy[] {
+    return copiesOf(volume, {
+      node: (name) => this.informers.nodes.cache.get(name),
+      ages: (node) => this.#boards.copyAges(node),
+      nowMs: this.#options.clock.nowMs(),
+    });
   }
 
   /** By volume. The report of a board that a volume has left does not count. */

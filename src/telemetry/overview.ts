@@ -1,9 +1,13 @@
 /** The answer to `bramble status`: the same verdicts and problems as in the topics, computed on request. */
-import type { Overview } from "../protocol/telemetry/overview.ts";
+import { parseTime } from "../api/meta/time.ts";
+import { boardLabel } from "../api/volume-names.ts";
+import { objectKey } from "../client/object-cache.ts";
+import type { ClaimOverview, Overview } from "../protocol/telemetry/overview.ts";
 import { byVerdict } from "../protocol/telemetry/verdict.ts";
 import type { Attentions } from "./attention/attention-watch.ts";
 import { planAttention } from "./attention/plan.ts";
-import type { FleetTopics } from "./fleet-topics.ts";
+import { type FleetTopics, place } from "./fleet-topics.ts";
+import type { FleetView } from "./topics/fleet-view.ts";
 import { isOwnApplication } from "./verdicts/application.ts";
 
 /** `known` has the dates of lasting problems. A `board` that is no voter learns only of its own pods and problems. */
@@ -23,5 +27,21 @@ export function overviewOf(topics: FleetTopics, known: Attentions, board: string
       return { namespace, resource, name, verdict, ready, desired, addresses };
     });
   const attention = Array.from(planAttention(troubles, known).attentions, ([id, entry]) => ({ id, ...entry }));
-  return { applications, attention: attention.filter(({ node }) => seesAll || node === board) };
+  const isOwn = ({ node }: { readonly node?: string | undefined }) => seesAll || node === board;
+  return { applications, attention: attention.filter(isOwn), claims: claimsOf(topics, view).filter(isOwn) };
+}
+
+function claimsOf(topics: FleetTopics, { presence, nowMs }: FleetView): ClaimOverview[] {
+  const { claims, volumes } = topics.informers;
+  const isOnline = (node: string) => presence(node).state !== "offline";
+  const offlineMs = (node: string) => Math.max(0, nowMs - (parseTime(presence(node).since ?? "") ?? nowMs));
+  return Array.from(claims.cache.values())
+    .sort((one, other) => objectKey(one).localeCompare(objectKey(other)))
+    .flatMap(({ metadata, spec }) => {
+      const volume = volumes.cache.get(spec.volumeName ?? "");
+      if ((volume?.spec.local ?? volume?.spec.hostPath) === undefined) return [];
+      const node = volume?.metadata.labels?.[boardLabel];
+      const copies = topics.copiesOf(volume).map((copy) => ({ ...copy, isOnline: isOnline(copy.node) }));
+      return [{ ...place(metadata), node, copies, ...(node && !isOnline(node) && { offlineMs: offlineMs(node) }) }];
+    });
 }

@@ -61,6 +61,7 @@ export class Telemetry {
         ...options,
         onPresence: (node) => this.#presenceChanged(node),
         onTelemetry: (node) => this.#measured(node),
+        onCopies: (copies) => this.#touchClaims(copies),
         onDownloads: (downloads) =>
           this.#touch(downloads.map(({ namespace, pod }) => ({ about: "pod", namespace, name: pod }))),
       },
@@ -104,6 +105,7 @@ export class Telemetry {
         this.#historyPublished.delete(metadata.name);
       } else this.#boards.setReady(metadata.name, findCondition(status.conditions, "Ready")?.status);
       this.#touch([...nodeTopics(metadata.name), { about: "fleet" }]);
+      this.#touchClaims(this.#boards.copyAges(metadata.name));
       this.#touch(
         Iterator.from(daemonsets.cache.values()).map((set) => ({
           about: "workload",
@@ -133,15 +135,19 @@ export class Telemetry {
       { about: "node", node, what: "mesh" },
       { about: "node", node, what: "uplink" },
     ]);
-    for (const { volume } of volumes) {
-      const { name, namespace } = this.#topics.informers.volumes.cache.get(volume)?.spec.claimRef ?? {};
-      if (name !== undefined) this.#touch([{ about: "claim", ...place({ name, namespace }) }]);
-    }
+    this.#touchClaims(volumes);
     // Seldom: readers have heard each measurement as it came.
     const last = history?.samples.at(-1)?.[0] ?? 0;
     if (Math.abs(last - (this.#historyPublished.get(node) ?? 0)) < historySeconds) return;
     this.#historyPublished.set(node, last);
     this.#touch([{ about: "node", node, what: "history" }]);
+  }
+
+  #touchClaims(volumes: readonly { readonly volume: string }[]): void {
+    for (const { volume } of volumes) {
+      const { name, namespace } = this.#topics.informers.volumes.cache.get(volume)?.spec.claimRef ?? {};
+      if (name !== undefined) this.#touch([{ about: "claim", ...place({ name, namespace }) }]);
+    }
   }
 
   #readersChanged(begins: boolean): void {

@@ -23,7 +23,7 @@ export function ownPath(
   const name = path.startsWith(provisionedBelow) ? path.slice(provisionedBelow.length) : path;
   if (/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name)) return join(volumesDirectory, name);
   const isOnDisk = path.startsWith("/") && !path.split("/").includes("..") && basename(path) === volume;
-  return isOnDisk && /^pvc-[0-9a-f-]{36}$/.test(volume) ? path : undefined;
+  return isOnDisk && /^pvc-[0-9a-f-]{36}(-aside-[a-z0-9-]+)?$/.test(volume) ? path : undefined;
 }
 
 /** The path with that name beside `directory`, on the same file system. */

@@ -2,12 +2,14 @@
  * PersistentVolumes on the board: directories that Bramble creates, which outlive pods, paths that a person has
  * prepared, and directories of NFS servers.
  */
+
 import { realpath, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Volume } from "../../api/kinds/volume.ts";
 import { foreignClaim, type PodClaim } from "../../api/pod-claims.ts";
+import { copyPlanOf, whyWithheld } from "../../api/rules/volumes/copy-plan.ts";
 import {
   copyingAnnotation,
   copyOfAnnotation,
@@ -44,6 +46,11 @@ export function boundVolume(pod: Pod, podClaim: PodClaim, slice: SliceView): Per
   if (claimRef?.namespace !== namespace || claimRef.name !== claimName) {
     throw failedMount(`persistentvolume "${volumeName}" belongs to another claim than "${claimName}"`);
   }
+  const withheld = whyWithheld(volume, pod.spec.nodeName);
+  if (withheld !== undefined)
+    throw new StepError("FailedMount", `the volume of persistentvolumeclaim "${claimName}" ${withheld}`, {
+      isPassing: true,
+    });
   return volume;
 }
 
@@ -87,6 +94,10 @@ export async function preparePersistentVolume(
       if (dirname(own) === volumesDirectory) await makeDirectory(volumesDirectory, 0o700);
       else await requireDisk(dirname(own), mounts);
       await settleReplaced(own);
+      if (copyPlanOf(volume)?.wasCopied === true && !(await isThere(own)))
+        throw failedMount(
+          `${own} is missing, and the pod does not begin with an empty volume: see the claim's conditions`,
+        );
       const origin = volume.metadata.annotations?.[copyOfAnnotation];
       if (origin !== undefined) {
         if (origins === undefined) throw failedMount("this board cannot copy volumes");

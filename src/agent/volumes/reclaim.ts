@@ -1,8 +1,10 @@
 /** Removes the directories of deleted volumes once no pod of the board uses them. */
+
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { claimsOfPod } from "../../api/pod-claims.ts";
 import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
+import { boardLabel } from "../../api/volume-names.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { SliceView } from "../slice/slice-view.ts";
@@ -71,10 +73,12 @@ export class VolumeReclaimer {
   }
 
   async #remove(volume: PersistentVolume): Promise<void> {
-    const { log, report } = this.#context;
-    const { name, uid = "" } = volume.metadata;
+    const { log, report, node } = this.#context;
+    const { name, uid = "", labels } = volume.metadata;
     try {
-      if (await removePersistentVolume(volume, this.#context)) report({ type: "volumeGone", name, uid });
+      const wasOwn = await removePersistentVolume(volume, this.#context);
+      // Boards that keep a copy, or had the volume before, get it in their slices, too.
+      if (wasOwn && (labels?.[boardLabel] ?? node) === node) report({ type: "volumeGone", name, uid });
     } catch (thrown) {
       this.#reported.delete(uid);
       log.warn("cannot remove a released volume", { volume: name, error: messageOf(thrown) });

@@ -10,6 +10,7 @@ import { time } from "../meta/time.ts";
 import { typeMeta } from "../meta/type-meta.ts";
 import { accessModesText, ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
+import { validateCopySettings } from "../rules/volumes/copy-settings.ts";
 import { type Cause, forbidden } from "../validation/cause.ts";
 import {
   accessModeSchema,
@@ -99,7 +100,7 @@ export const persistentVolumeClaimResource: Resource<PersistentVolumeClaim> = de
   ],
   initialStatus: () => ({ phase: "Pending" }),
   validate: ({ spec }) => validateClaimSpec(spec, "spec"),
-  validateSubmitted: ({ spec }) => validateClaimSources(spec, "spec"),
+  validateSubmitted: (claim) => [...validateClaimSources(claim.spec, "spec"), ...validateCopySettings(claim)],
   answersWithDeleted: true,
   validateUpdate: validateClaimUpdate,
 });

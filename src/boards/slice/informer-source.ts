@@ -14,6 +14,7 @@ import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { type ReferencedKind, referencesOf } from "../../api/pod-references.ts";
 import { servedIngresses } from "../../api/rules/ingress/ingress-class.ts";
 import { secretsOfIngress } from "../../api/rules/ingress/ingress-routes.ts";
+import { boardsOfPlan, copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
 import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
 import { boardLabel } from "../../api/volume-names.ts";
 import { FleetValues } from "../../client/fleet-values.ts";
@@ -31,10 +32,10 @@ import { type FleetVoter, peerNode } from "./reductions.ts";
 const byNodeName = (pod: Pod): readonly string[] => (pod.spec.nodeName === undefined ? [] : [pod.spec.nodeName]);
 const byReference = (pod: Pod): readonly string[] =>
   referencesOf(pod).map(({ kind, name }) => referenceKey(kind, pod.metadata.namespace ?? "", name));
-/** The board with the volume's directory, and those that have to reclaim it. */
+/** The board with the volume's directory, those that have to reclaim it, and those of its copies. */
 const byBoard = (volume: PersistentVolume): readonly string[] => {
   const board = volume.metadata.labels?.[boardLabel];
-  return [...(board === undefined ? [] : [board]), ...boardsToReclaim(volume)];
+  return [...(board === undefined ? [] : [board]), ...boardsToReclaim(volume), ...boardsOfPlan(copyPlanOf(volume))];
 };
 
 const byNamespace = ({ metadata }: ApiObject): readonly string[] => [metadata.namespace ?? ""];

@@ -1,14 +1,19 @@
-/** `bramble drain`: evicts a board's pods, as their disruption budgets allow, and waits until they are gone. */
+/** `bramble drain`: moves a board's claims, evicts its pods as their disruption budgets allow, and waits until they are gone. */
+
 import { ApiError } from "../../api/api-error.ts";
 import { type DrainChoices, type DrainObstacle, planDrain } from "../../api/drain-plan.ts";
+import type { Pod } from "../../api/kinds/pod.ts";
 import { successBody } from "../../client/reply.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
+import type { Copy } from "../volumes/copy-volume.ts";
+import { claimNames, takeClaimsAlong } from "../volumes/take-claims-along.ts";
 import { setSchedulable } from "./cordon-command.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, plainList, plainObject } from "./plain-object.ts";
 
 export interface DrainFlags extends DrainChoices {
   readonly gracePeriod?: number;
+  readonly leaveClaims: boolean;
   /** 0 for as long as it takes. */
   readonly timeoutMs: number;
 }
@@ -17,7 +22,7 @@ const retryEvictionMs = 2_000;
 const askEveryMs = 250;
 
 /** Throws `UsageError`: for pods that a person must decide about, having evicted none, and for those that did not go. */
-export async function drainBoard(session: ObjectSession, board: string, flags: DrainFlags): Promise<void> {
+export async function drainBoard(session: ObjectSession, board: string, flags: DrainFlags, copy: Copy): Promise<void> {
   await setSchedulable(session, board, false);
   const list = await session.ask({
     method: "GET",
@@ -28,9 +33,30 @@ export async function drainBoard(session: ObjectSession, board: string, flags: D
   if (refuse.length > 0) throw new UsageError(`${board} cannot be drained: ${refuse.map(obstacleText).join("; ")}`);
   if (leave.length > 0) session.io.err(`Warning: ignoring pods of DaemonSets: ${leave.map(shownPod).join(", ")}\n`);
   const deadlineMs = flags.timeoutMs === 0 ? Number.POSITIVE_INFINITY : session.io.nowMs() + flags.timeoutMs;
+  const left = new Map(evict.map((pod) => [pod.metadata.uid, pod]));
+  const take = (pods: readonly Pod[]) =>
+    pods.flatMap(({ metadata: { uid } }) => {
+      const pod = left.get(uid);
+      left.delete(uid);
+      return pod ?? [];
+    });
+  const evictAll = (pods: readonly PlainObject[]) => pods.map((pod) => evictAndWait(session, pod, flags, deadlineMs));
+  const departure = { force: true, deadlineMs, stopPods: (pods: readonly Pod[]) => Promise.all(evictAll(take(pods))) };
+  const failures: string[] = [];
+  for (const staying of flags.leaveClaims ? [] : await takeClaimsAlong(session, board, departure, copy)) {
+    if (staying.cause !== "failed") {
+      session.io.err(
+        `Warning: the claim ${claimNames(staying)} stays on ${board}, and its pods wait: ${staying.why}\n`,
+      );
+      continue;
+    }
+    // They could start nowhere else.
+    take(staying.pods);
+    failures.push(`${staying.why} (--leave-claims drains without moving claims)`);
+  }
   // A pod that cannot be evicted does not delay the others.
-  const gone = await Promise.allSettled(evict.map((pod) => evictAndWait(session, pod, flags, deadlineMs)));
-  const failures = gone.flatMap((outcome) => (outcome.status === "rejected" ? [messageOf(outcome.reason)] : []));
+  const gone = await Promise.allSettled(evictAll([...left.values()]));
+  failures.push(...gone.flatMap((outcome) => (outcome.status === "rejected" ? [messageOf(outcome.reason)] : [])));
   if (failures.length > 0) throw new UsageError(`${board} is not drained: ${failures.join("; ")}`);
   session.io.out(`node/${board} drained\n`);
 }

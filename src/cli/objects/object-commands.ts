@@ -22,7 +22,7 @@ export function addObjectCommands(program: Command, actions: CliActions, io: Cli
   addRolloutCommands(program, opened);
   addWorkloadCommands(program, opened);
   addValuesCommands(program, opened);
-  addBoardMaintenanceCommands(program, opened);
+  addBoardMaintenanceCommands(program, actions, io, opened);
   addPodCommands(program, actions, opened, fallBack);
   addVolumeCommands(program, actions, io, opened);
 }

@@ -1,12 +1,14 @@
 /** Registers the commands for boards' maintenance and for pods. */
+
 import { type Command, Option } from "commander";
 import { isNotFound } from "../../client/refusal.ts";
 import { UsageError } from "../../lib/errors.ts";
-import type { CliActions } from "../cli-actions.ts";
+import type { CliActions, CliContext } from "../cli-actions.ts";
 import { podNameOf } from "../local/local-session.ts";
 import type { FallBack } from "../local/without-fleet.ts";
 import { durationValue } from "../option-values.ts";
 import { administratorOptions } from "../shared-options.ts";
+import { copyWith } from "../volumes/volume-commands.ts";
 import { setSchedulable } from "./cordon-command.ts";
 import { type DrainFlags, drainBoard } from "./drain-command.ts";
 import { ExitCode } from "./exit-code.ts";
@@ -16,7 +18,7 @@ import { type Flags, graceOption, namespacedCommand, type Open, selectorOption }
 import type { ObjectSession } from "./object-session.ts";
 import { naturalValue, optionalDuration } from "./object-values.ts";
 
-export function addBoardMaintenanceCommands(program: Command, open: Open): void {
+export function addBoardMaintenanceCommands(program: Command, actions: CliActions, io: CliContext, open: Open): void {
   for (const [word, schedulable, what] of [
     ["cordon", false, "stop scheduling new pods on a board"],
     ["uncordon", true, "schedule new pods on a board again"],
@@ -25,11 +27,16 @@ export function addBoardMaintenanceCommands(program: Command, open: Open): void 
       .argument("<board>")
       .action(async (board: string, flags: Flags) => setSchedulable(await open(flags), board, schedulable));
   }
-  administratorOptions(program.command("drain").description("evict a board's pods, and stop scheduling new ones on it"))
+  administratorOptions(
+    program
+      .command("drain")
+      .description("move a board's claims and pods to other boards, and stop scheduling new ones on it"),
+  )
     .argument("<board>")
     .option("--ignore-daemonsets", "leave pods of DaemonSets on the board", false)
     .option("--delete-emptydir-data", "also evict pods with emptyDir volumes, whose data is lost", false)
     .option("--force", "also evict pods that no controller recreates", false)
+    .option("--leave-claims", "do not move claims to other boards: their pods wait for this one", false)
     .addOption(graceOption())
     .addOption(
       new Option("--timeout <duration>", "give up after this long, as in 90s")
@@ -37,7 +44,7 @@ export function addBoardMaintenanceCommands(program: Command, open: Open): void 
         .argParser(optionalDuration("--timeout")),
     )
     .action(async (board: string, flags: Flags & Omit<DrainFlags, "timeoutMs"> & { readonly timeout: number }) =>
-      drainBoard(await open(flags), board, { ...flags, timeoutMs: flags.timeout }),
+      drainBoard(await open(flags), board, { ...flags, timeoutMs: flags.timeout }, copyWith(actions, flags, io)),
     );
 }
 

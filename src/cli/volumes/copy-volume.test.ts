@@ -128,3 +128,30 @@ it("no pod stops if another one of the claim is on a board that is away", async 
   expect((await move(0)).err).toContain("is on board b3, which is not connected");
   expect((await fleet.get(`${pods}/on-b1`)).body.metadata.deletionTimestamp).toBeUndefined();
 });
+
+async function withClaims(line: string) {
+  const api = fleet.api.asTransport(administrator);
+  return brambleCommand(line, { actions: { connect: async () => connectionTo(api), copyVolume: async () => [] } });
+}
+
+async function bindClaim(): Promise<void> {
+  const claimRef = { namespace: "default", name: "notes" };
+  await fleet.send("PATCH", `${volumes}/pv`, { spec: { claimRef } }, merge);
+  await fleet.send("PATCH", `${volumes}/pv/status`, { status: { phase: "Bound" } }, merge);
+}
+
+it("a drain takes claims along, unless it is told not to", async () => {
+  await bindClaim();
+  await withClaims("drain b1 --leave-claims");
+  expect(await boardOfVolume()).toBe("b1");
+  expect((await withClaims("drain b1")).out).toContain("notes has moved from b1 to b2.\nnode/b1 drained");
+  expect(await boardOfVolume()).toBe("b2");
+});
+
+it("a claim that no board can take is a warning for a drain, and keeps its board from being removed", async () => {
+  await bindClaim();
+  await withClaims("cordon b2");
+  expect(await withClaims("drain b1")).toMatchObject({ code: 0, err: expect.stringContaining("notes stays on b1") });
+  const { code, err } = await withClaims("boards remove b1");
+  expect([code, err]).toEqual([1, expect.stringMatching(/b1 is not removed.*default\/notes.*--leave-claims/)]);
+});

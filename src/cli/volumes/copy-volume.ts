@@ -1,44 +1,35 @@
 /** `bramble volume`: copies the data of claims between boards and files. Pods do not use the volume meanwhile. */
+
 import { nodeResource } from "../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
-import { boardLabel, copyingAnnotation, selectedNodeAnnotation } from "../../api/volume-names.ts";
+import { affinityTo } from "../../api/rules/volumes/volume-board.ts";
+import { boardLabel, copyingAnnotation, movingTo, selectedNodeAnnotation } from "../../api/volume-names.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { CliActions, VolumeCopyRequest } from "../cli-actions.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { annotate, askEveryMs, insist, isReady, patch, patiently, read } from "./volume-requests.ts";
-import { release, type VolumeFlags, withoutPods } from "./without-pods.ts";
+import { type VolumeFlags, withoutPods } from "./without-pods.ts";
 
 /** Copies data, and prints how far it is. */
 export type Copy = (request: VolumeCopyRequest, signal: AbortSignal) => ReturnType<CliActions["copyVolume"]>;
 
 const bindingMsMax = 60_000;
 
-export async function moveVolume(
+/** For boards that cannot copy to each other: the whole volume goes through a voter, while its pods are stopped. */
+export async function moveAsArchive(
   session: ObjectSession,
-  claimName: string,
-  to: string,
-  flags: VolumeFlags,
+  { claim, volume }: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume },
+  move: VolumeFlags & { readonly from: string; readonly to: string },
   copy: Copy,
 ): Promise<void> {
-  const claim = await claimCalled(session, claimName);
-  await requireReady(session, to);
-  const { volume, board: from } = await volumeOf(session, claim);
+  const { from, to } = move;
   const { name } = volume.metadata;
-  const why = `moving to ${to}`;
-  if (from === to) {
-    // An earlier command was killed after the volume had moved.
-    if (claim.metadata.annotations?.[copyingAnnotation] === why) await release(session, claim);
-    session.io.out(`The volume of ${claimName} is on ${to} already.\n`);
-    return;
-  }
-  await requireReady(session, from);
-  await withoutPods(session, claim, { why, board: to }, flags, async (signal) => {
+  await withoutPods(session, claim, { why: movingTo(to), board: to }, move, async (signal) => {
     await copy({ volume: name, from, to }, signal);
-    await requireHeld(session, claimName);
+    await requireHeld(session, claim);
     await insist(session, () => assign(session, volume, to));
   });
-  session.io.out(`The volume of ${claimName} has moved from ${from} to ${to}.\n`);
   await removeOldCopy(session, name, from, copy);
 }
 
@@ -87,11 +78,11 @@ export async function restoreVolume(
   if (to !== from) await removeOldCopy(session, name, from, copy);
 }
 
-function claimCalled(session: ObjectSession, name: string): Promise<PersistentVolumeClaim> {
+export function claimCalled(session: ObjectSession, name: string): Promise<PersistentVolumeClaim> {
   return read(session, persistentVolumeClaimResource, name, session.namespace ?? "default");
 }
 
-async function volumeOf(
+export async function volumeOf(
   session: ObjectSession,
   { metadata, spec }: PersistentVolumeClaim,
 ): Promise<{ volume: PersistentVolume; board: string }> {
@@ -106,24 +97,24 @@ async function volumeOf(
   );
 }
 
-async function requireReady(session: ObjectSession, board: string): Promise<void> {
+export async function requireReady(session: ObjectSession, board: string): Promise<void> {
   const node = await read(session, nodeResource, board);
   if (!isReady(node)) throw new UsageError(`board ${board} is not connected: start it, then run this again`);
 }
 
 /** Throws `UsageError` if another command has released the claim during the copy. */
-async function requireHeld(session: ObjectSession, claimName: string): Promise<void> {
-  const { metadata } = await insist(session, () => claimCalled(session, claimName));
+async function requireHeld(session: ObjectSession, claim: PersistentVolumeClaim): Promise<void> {
+  const { name, namespace } = claim.metadata;
+  const { metadata } = await insist(session, () => read(session, persistentVolumeClaimResource, name, namespace));
   if (metadata.annotations?.[copyingAnnotation] !== undefined) return;
-  throw new UsageError(`pods may have changed ${claimName} during the copy, as another command released it: try again`);
+  throw new UsageError(`pods may have changed ${name} during the copy, as another command released it: try again`);
 }
 
 /** One write decides where the volume is. */
 async function assign(session: ObjectSession, { metadata }: PersistentVolume, board: string): Promise<void> {
-  const expression = { key: "kubernetes.io/hostname", operator: "In", values: [board] };
   await patch(session, persistentVolumeResource, metadata, {
     metadata: { uid: metadata.uid, labels: { [boardLabel]: board } },
-    spec: { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [expression] }] } } },
+    spec: { nodeAffinity: affinityTo(board) },
   });
 }
 

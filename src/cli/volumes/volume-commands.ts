@@ -1,19 +1,45 @@
 /** Registers `bramble volume`. */
+
 import type { Command } from "commander";
-import type { CliActions, CliContext, VolumeCopyRequest } from "../cli-actions.ts";
+import type { AdministratorFiles, CliActions, CliContext, VolumeCopyRequest } from "../cli-actions.ts";
 import { type Flags, namespacedCommand, type Open } from "../objects/object-options.ts";
-import { type Copy, moveVolume, restoreVolume, saveVolume } from "./copy-volume.ts";
+import { administratorOptions } from "../shared-options.ts";
+import { claimsTable, readClaims } from "./claim-losses.ts";
+import { type Copy, restoreVolume, saveVolume } from "./copy-volume.ts";
+import { type Move, moveVolume } from "./move-claims.ts";
+import { type PromoteFlags, promoteCopy } from "./promote-copy.ts";
 
 const progressEveryMs = 5_000;
 
 export function addVolumeCommands(program: Command, actions: CliActions, io: CliContext, open: Open): void {
-  const volume = program.command("volume").description("move, save and restore the data of PersistentVolumeClaims");
+  const volume = program
+    .command("volume")
+    .description("move, save and restore the data of PersistentVolumeClaims, and use their copies");
+  administratorOptions(
+    volume.command("status").description("show each claim's copies, and what is lost with its board"),
+  ).action(async (flags: Flags) => {
+    const claims = await readClaims(await open(flags));
+    io.out(claims.length === 0 ? "No claim has a volume on a board.\n" : claimsTable(claims));
+  });
+  namespacedCommand(
+    volume.command("promote").description("make a claim's copy its volume, after the loss of its board"),
+  )
+    .argument("<claim>")
+    .option("--to <board>", "the board whose copy is used; by default the one with the newest")
+    .option("--yes", "do not ask", false)
+    .option("--force", "also while the claim's board is online: go back to the state of the copy", false)
+    .action(async (claim: string, flags: Flags & PromoteFlags) => promoteCopy(await open(flags), claim, flags));
   namespacedCommand(volume.command("move").description("move a claim's data to another board, and its pods with it"))
     .argument("<claim>")
     .requiredOption("--to <board>", "the board that gets the data")
+    .option(
+      "--archive",
+      "send it through a voter, with the pods stopped meanwhile; needs no tunnel between the boards",
+      false,
+    )
     .option("--force", forceText, false)
-    .action(async (claim: string, flags: Flags & { readonly to: string; readonly force: boolean }) =>
-      moveVolume(await open(flags), claim, flags.to, flags, copyWith(actions, flags, io)),
+    .action(async (claim: string, flags: Flags & Pick<Move, "to" | "archive" | "force">) =>
+      moveVolume(await open(flags), claim, flags, copyWith(actions, flags, io)),
     );
   namespacedCommand(volume.command("save").description("write a claim's data to a tar file; its pods stop meanwhile"))
     .argument("<claim>")
@@ -44,7 +70,7 @@ export function addVolumeCommands(program: Command, actions: CliActions, io: Cli
 
 const forceText = "also stop pods that no controller starts again, and pods of boards that will not come back";
 
-function copyWith(actions: CliActions, flags: Flags, io: CliContext): Copy {
+export function copyWith(actions: CliActions, flags: AdministratorFiles, io: CliContext): Copy {
   return async (request: VolumeCopyRequest, signal: AbortSignal) => {
     let saidMs = io.nowMs();
     return actions.copyVolume(

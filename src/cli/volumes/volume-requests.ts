@@ -1,12 +1,16 @@
 /** Requests for the objects of a claim, repeated while a board or the voters are not ready for them. */
+
 import { ApiError } from "../../api/api-error.ts";
-import type { Node } from "../../api/kinds/node.ts";
+import { type Node, nodeResource } from "../../api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { Resource } from "../../api/resource.ts";
-import { objectPath } from "../../client/resource-path.ts";
+import { copyReportsOf } from "../../api/rules/volumes/copy-report.ts";
+import { collectionPath, objectPath } from "../../client/resource-path.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
+import { plainList } from "../objects/plain-object.ts";
 
 export const askEveryMs = 500;
 /** A board may need this long to end a pod that the API has deleted, or to notice that a volume has moved. */
@@ -21,6 +25,30 @@ export async function read<T extends ApiObject>(
   return resource.schema.parse(
     await session.ask({ method: "GET", path: objectPath(resource, { name, ...(namespace && { namespace }) }) }),
   );
+}
+
+export async function list<T extends ApiObject>(
+  session: ObjectSession,
+  resource: Resource<T>,
+  query: Readonly<Record<string, string>> = {},
+): Promise<readonly T[]> {
+  const { items } = plainList(await session.ask({ method: "GET", path: collectionPath(resource, undefined), query }));
+  return items.map((item) => resource.schema.parse(item));
+}
+
+/** What a board tells of the volume's copies; undefined also for a board that was removed. */
+export async function reportOn(session: ObjectSession, board: string, { metadata }: PersistentVolume) {
+  const node = (await list(session, nodeResource, { fieldSelector: `metadata.name=${board}` }))[0];
+  return node && copyReportsOf(node).get(metadata.name);
+}
+
+/** Asks the leader for something about the volume, or with `null` no longer. */
+export function request(
+  session: ObjectSession,
+  { metadata }: PersistentVolume,
+  annotations: Readonly<Record<string, string | null>>,
+): Promise<void> {
+  return insist(session, () => patch(session, persistentVolumeResource, metadata, { metadata: { annotations } }));
 }
 
 export function isReady({ status }: Node): boolean {

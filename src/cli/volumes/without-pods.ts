@@ -60,7 +60,7 @@ export async function release(session: ObjectSession, claim: PersistentVolumeCla
   });
 }
 
-async function podsOf(session: ObjectSession, { metadata }: PersistentVolumeClaim): Promise<readonly Pod[]> {
+export async function podsOf(session: ObjectSession, { metadata }: PersistentVolumeClaim): Promise<readonly Pod[]> {
   const path = `/api/v1/namespaces/${metadata.namespace}/pods`;
   const { items } = plainList(await session.ask({ method: "GET", path }));
   return items
@@ -70,7 +70,7 @@ async function podsOf(session: ObjectSession, { metadata }: PersistentVolumeClai
 }
 
 /** Throws `UsageError` for a pod that would not start again. */
-function requireMovable(pod: Pod, { board }: Reason, { force }: VolumeFlags): void {
+export function requireMovable(pod: Pod, { board }: Reason, { force }: VolumeFlags): void {
   const { name } = pod.metadata;
   if (controllerOf(pod) === undefined && !force) {
     throw new UsageError(`pod ${name} has no controller that would start it again: delete it first, or use --force`);

@@ -1,7 +1,9 @@
 /** Creates the volume for a claim: a directory on one board. */
+
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
 import type { StorageClass } from "../../api/kinds/storage/storage-class.ts";
+import { affinityTo } from "../../api/rules/volumes/volume-board.ts";
 import { boardLabel, copyOfAnnotation, localProvisioner, provisionedByAnnotation } from "../../api/volume-names.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { localVolumeFinalizer } from "./names.ts";
@@ -60,13 +62,7 @@ export function localVolumeFor(
       storageClassName: storageClass.metadata.name,
       volumeMode: claim.spec.volumeMode,
       local: { path: disk === undefined ? volumeName : `${disk.replace(/\/+$/, "")}/${volumeName}` },
-      nodeAffinity: {
-        required: {
-          nodeSelectorTerms: [
-            { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: [board] }] },
-          ],
-        },
-      },
+      nodeAffinity: affinityTo(board),
     },
     status: {},
   };

@@ -1,4 +1,5 @@
 /** Starts every board's share of the process, with or without a voter to speak to. */
+
 import { join } from "node:path";
 import { openBoardContext } from "../../agent/board-context.ts";
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
@@ -12,6 +13,7 @@ import type { Board } from "./board.ts";
 import { type BoardPart, type Findings, newFindings } from "./board-part.ts";
 import { startCertificates } from "./parts/certificates.ts";
 import { startClock } from "./parts/clock.ts";
+import { startCopies } from "./parts/copies.ts";
 import { startFirewall } from "./parts/firewall.ts";
 import { startHardware } from "./parts/hardware.ts";
 import { startHealthRecord } from "./parts/health-record.ts";
@@ -37,6 +39,7 @@ const boardParts: readonly BoardPart[] = [
   startUplink,
   startImages,
   startPods,
+  startCopies,
   // The link connects here: every part that reads the fleet's messages has started.
   startHome,
   startLanSearch,

@@ -1,5 +1,5 @@
 /** Persistent volume claims with their nodes, and the disk usage of all nodes. */
-import { Age, Badge, Meter } from "../parts/figures.tsx";
+import { Age, Ago, Badge, Meter } from "../parts/figures.tsx";
 import { LongName } from "../parts/long-name.tsx";
 import { type Column, inOrder, OrderedHeads } from "../parts/ordered-table.tsx";
 import { Nothing, Page } from "../parts/page.tsx";
@@ -42,6 +42,7 @@ const columns: readonly Column<ClaimState>[] = [
   { key: "used", words: "Used", sortBy: ({ usedBytes }) => usedBytes, isLargestFirst: true },
   { key: "size", words: "Capacity", sortBy: sizeOf, isLargestFirst: true },
   { key: "board", words: "Node", sortBy: ({ node }) => node },
+  { key: "copies", words: "Copies", sortBy: ({ copies = [] }) => copies.length },
   { key: "class", words: "Storage class", sortBy: ({ storageClass }) => storageClass },
   { key: "age", words: "Age", sortBy: ({ created }) => -Date.parse(created) },
 ];
@@ -81,6 +82,9 @@ function Claims({ claims }: { readonly claims: readonly ClaimState[] }) {
                 <a href={hrefOf({ view: "board", node: claim.node })}>{claim.node}</a>
               )}
             </td>
+            <td class="cell-copies" data-label="Copies">
+              <Copies claim={claim} />
+            </td>
             <td class="cell-class" data-label="Storage class">
               {claim.storageClass ?? <span class="nothing">–</span>}
             </td>
@@ -100,6 +104,20 @@ function Used({ claim: { namespace, name, usedBytes } }: { readonly claim: Claim
     <Badge tone="warning">{`${formatBytes(usedBytes)}, full`}</Badge>
   ) : (
     spokenSize(usedBytes)
+  );
+}
+
+function Copies({ claim: { copies = [] } }: { readonly claim: ClaimState }) {
+  if (copies.length === 0) return <span class="nothing">none</span>;
+  return (
+    <>
+      {copies.map(({ node, state, time }) => (
+        <span key={node} class="copy">
+          <a href={hrefOf({ view: "board", node })}>{node}</a> {time !== undefined && <Ago atMs={Date.parse(time)} />}{" "}
+          {state !== "Complete" && <Badge tone={state === "Stale" ? "warning" : "busy"}>{state}</Badge>}
+        </span>
+      ))}
+    </>
   );
 }
 

@@ -18,6 +18,15 @@ export type VolumeUse = z.infer<typeof volumeUseSchema>;
 const podDownloadSchema = downloadSchema.extend({ namespace: z.string().max(63), pod: z.string().max(253) });
 export type PodDownload = z.infer<typeof podDownloadSchema>;
 
+const copyAgeSchema = z.object({
+  volume: z.string().max(253),
+  /** The copy has everything up to this time, by the clock of the volume's board. */
+  time: z.number(),
+  /** By the keeper's monotonic clock. Absent if there was no pass since its start: the copy may be newer than `time` then. */
+  ageMs: z.number().nonnegative().optional(),
+});
+export type CopyAge = z.infer<typeof copyAgeSchema>;
+
 /** `up/telemetry`, at most once. */
 export const boardTelemetrySchema = z.object({
   metrics: nodeMetricsSchema.optional(),
@@ -27,6 +36,8 @@ export const boardTelemetrySchema = z.object({
   uplink: uplinkUseSchema.optional(),
   /** Sent alone, while pods wait for images; the last such message is empty. */
   downloads: z.array(podDownloadSchema).max(1_000).optional(),
+  /** Sent alone, by a board that keeps copies of volumes. */
+  copies: z.array(copyAgeSchema).max(10_000).optional(),
 });
 export type BoardTelemetry = z.infer<typeof boardTelemetrySchema>;
 

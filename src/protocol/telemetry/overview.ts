@@ -1,10 +1,23 @@
 /** The fleet's applications and problems in one answer, for commands that do not subscribe to topics. */
+
 import { z } from "zod";
 import { attentionSchema } from "./news.ts";
 import { verdictSchema } from "./verdict.ts";
+import { claimCopySchema } from "./workload-telemetry.ts";
 
 /** GET: administrators and voters get everything; another board gets the applications that it runs pods of. */
 export const overviewPath = "/bramble/v1/overview";
+
+const claimSchema = z.object({
+  namespace: z.string(),
+  name: z.string(),
+  /** The board with the volume; absent for a volume that a person has made. */
+  node: z.string().optional(),
+  /** For how long that board has been offline or removed; 0 if that is unknown. */
+  offlineMs: z.number().optional(),
+  copies: z.array(claimCopySchema.omit({ time: true }).extend({ ageMs: z.number().optional(), isOnline: z.boolean() })),
+});
+export type ClaimOverview = z.infer<typeof claimSchema>;
 
 export const overviewSchema = z.object({
   applications: z.array(
@@ -19,5 +32,7 @@ export const overviewSchema = z.object({
     }),
   ),
   attention: z.array(attentionSchema.extend({ id: z.string() })),
+  /** Those with a volume on a board's disk. Absent from a voter of an earlier release. */
+  claims: z.array(claimSchema).optional(),
 });
 export type Overview = z.infer<typeof overviewSchema>;

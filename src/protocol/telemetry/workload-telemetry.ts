@@ -109,6 +109,13 @@ export type WorkloadTelemetry = z.infer<typeof workloadTelemetrySchema>;
 /** What follows from the workload's own object. */
 export type RolloutTelemetry = Omit<WorkloadTelemetry, "verdict" | "addresses">;
 
+export const claimCopySchema = z.object({
+  node: z.string().meta({ description: "The board that keeps the copy." }),
+  state: z.enum(["Copying", "Complete", "Stale"]).meta({ description: "`Copying` until the first copy is complete." }),
+  time: z.iso.datetime().optional().meta({ description: "The copy has everything up to this time." }),
+});
+export type ClaimCopy = z.infer<typeof claimCopySchema>;
+
 export const claimTelemetrySchema = z.object({
   phase: z.enum(["Pending", "Bound", "Lost"]),
   reason: z.string().optional().meta({ description: "Why the claim is `Pending`." }),
@@ -126,6 +133,7 @@ export const claimTelemetrySchema = z.object({
     .meta({ description: "The size of the volume's files, as its board has last counted them." }),
   storageClass: z.string().optional(),
   node: z.string().optional().meta({ description: "The board with the volume." }),
+  copies: z.array(claimCopySchema).optional().meta({ description: "Its copies on other boards." }),
   created: z.iso.datetime(),
 });
 export type ClaimTelemetry = z.infer<typeof claimTelemetrySchema>;

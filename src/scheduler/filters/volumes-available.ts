@@ -1,8 +1,8 @@
 /** For each claim without a volume, the board must have a free one that fits, or be able to get a new one. */
 import type { Node } from "../../api/kinds/node.ts";
 import { diskBytes } from "../../api/rules/volumes/matching-volume.ts";
+import { allowsNode } from "../../api/rules/volumes/volume-board.ts";
 import { localProvisioner } from "../../api/volume-names.ts";
-import { ownValue } from "../../lib/own-value.ts";
 import type { Candidate, Filter, NewVolume, Placement } from "../candidate.ts";
 import { bytesToCreate, volumesToCreate } from "../new-volumes.ts";
 
@@ -20,12 +20,8 @@ function obstacle({ unbound }: Placement, { node }: Candidate): readonly string[
   return bytesToCreate(toCreate) > diskBytes(node) ? ["node(s) did not have enough free storage"] : undefined;
 }
 
-/** Only directories are created. Any one of the class's topologies must hold. */
-function isProvisioned({ claim, storageClass }: NewVolume, { metadata }: Node): boolean {
-  const { provisioner, allowedTopologies = [] } = storageClass;
-  if (provisioner !== localProvisioner || claim.spec.volumeMode === "Block") return false;
-  if (allowedTopologies.length === 0) return true;
-  return allowedTopologies.some(({ matchLabelExpressions = [] }) =>
-    matchLabelExpressions.every(({ key, values }) => values.includes(ownValue(metadata.labels, key) ?? "")),
-  );
+/** Only directories are created. */
+function isProvisioned({ claim, storageClass }: NewVolume, node: Node): boolean {
+  if (storageClass.provisioner !== localProvisioner || claim.spec.volumeMode === "Block") return false;
+  return allowsNode(storageClass, node);
 }

@@ -29,6 +29,7 @@ const subjects: ReadonlyMap<string | undefined, AlertSubject> = new Map([
   ["node", "boards"],
   ["device", "boards"],
   ["claim", "storage"],
+  ["copy", "storage"],
   ["volume", "storage"],
   ["receiver", "monitoring"],
   ["export", "monitoring"],

@@ -1,8 +1,10 @@
 /** Computes all current problems that need a person's attention, anew after each change. */
+
 import type { Device } from "../../api/kinds/bramble/device.ts";
 import type { ManifestSource } from "../../api/kinds/bramble/manifest-source.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import type { Attention } from "../../protocol/telemetry/news.ts";
@@ -11,6 +13,7 @@ import { type BoardPresence, isOfflineIn } from "../topics/fleet-view.ts";
 import { type Application, isOwnApplication } from "../verdicts/application.ts";
 import { containerFailure } from "../verdicts/container-failure.ts";
 import { boardTroubles, type HeardMetrics } from "./board-troubles.ts";
+import { copyTrouble } from "./copy-troubles.ts";
 import { emptyServices } from "./empty-services.ts";
 import { fullClaim, type MeasuredClaim } from "./full-claims.ts";
 import { missingDevice } from "./missing-devices.ts";
@@ -32,6 +35,8 @@ export interface TroubleView {
   readonly services: readonly Service[];
   readonly volumes: readonly PersistentVolume[];
   readonly claims: readonly MeasuredClaim[];
+  /** Also those that no board has measured. */
+  readonly allClaims?: readonly PersistentVolumeClaim[];
   readonly devices?: readonly Device[];
   readonly sources: readonly ManifestSource[];
   readonly outlets: readonly Outlet[];
@@ -136,6 +141,10 @@ function findInOtherObjects(view: TroubleView, found: Findings): void {
   for (const claim of view.claims) {
     const id = `claim.${claim.namespace}.${claim.name}`;
     note(found, id, fullClaim(claim, found.before.has(id)));
+  }
+  for (const { trouble, fromMs } of (view.allClaims ?? []).flatMap((claim) => copyTrouble(claim) ?? [])) {
+    if (fromMs > view.nowMs) recheck(found, fromMs - view.nowMs);
+    else note(found, `copy.${trouble.namespace}.${trouble.name}`, trouble);
   }
   for (const device of view.devices ?? []) note(found, `device.${device.metadata.name}`, missingDevice(device));
   for (const source of view.sources)

@@ -7,6 +7,7 @@ import type { Clock } from "../../lib/clock.ts";
 import type {
   BoardTelemetry,
   BoardTelemetryCarrier,
+  CopyAge,
   PodDownload,
   VoterTelemetryCarrier,
 } from "../../protocol/telemetry/carriers.ts";
@@ -38,6 +39,7 @@ export interface BoardStatesOptions {
   readonly onTelemetry: (board: string) => void;
   /** Downloads that have begun, advanced or ended. */
   readonly onDownloads: (downloads: readonly PodDownload[]) => void;
+  readonly onCopies?: (copies: readonly CopyAge[]) => void;
 }
 
 export interface HeardTelemetry extends BoardTelemetry {
@@ -55,6 +57,8 @@ export class BoardStates {
   readonly #options: BoardStatesOptions;
   readonly #signal: AbortSignal;
   readonly #telemetry = new Map<string, HeardTelemetry>();
+  /** By board, with the monotonic time at which they were heard. */
+  readonly #copies = new Map<string, { readonly ages: readonly CopyAge[]; readonly heardMs: number }>();
   readonly #known = new Map<string, Known>();
   #view: AvailabilityView = { voters: new Map(), leftMs: new Map() };
   #own: ReadonlySet<string> = new Set();
@@ -111,6 +115,7 @@ export class BoardStates {
   forget(board: string): void {
     this.#known.delete(board);
     this.#telemetry.delete(board);
+    this.#copies.delete(board);
   }
 
   presence(board: string): BoardPresence {
@@ -122,7 +127,19 @@ export class BoardStates {
     return this.#telemetry.get(board);
   }
 
-  #take(board: string, { metrics, mesh, volumes, uplink, downloads }: BoardTelemetry): void {
+  /** The ages of the copies that the board keeps. They go on growing while it is not heard. */
+  copyAges(board: string): readonly CopyAge[] {
+    const { ages = [], heardMs = 0 } = this.#copies.get(board) ?? {};
+    const sinceMs = this.#options.clock.monotonicMs() - heardMs;
+    return ages.map((age) => (age.ageMs === undefined ? age : { ...age, ageMs: age.ageMs + sinceMs }));
+  }
+
+  #take(board: string, { metrics, mesh, volumes, uplink, downloads, copies }: BoardTelemetry): void {
+    if (copies !== undefined) {
+      this.#copies.set(board, { ages: copies, heardMs: this.#options.clock.monotonicMs() });
+      this.#options.onCopies?.(copies);
+      return;
+    }
     const before = this.#telemetry.get(board);
     const heardMs = this.#options.clock.nowMs();
     this.#telemetry.set(board, {

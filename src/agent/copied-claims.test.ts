@@ -1,0 +1,71 @@
+/** When the pod of a claim with copies may start. */
+import { mkdir, readdir } from "node:fs/promises";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import type { CopyPlan } from "../api/rules/volumes/copy-plan.ts";
+import { eventually } from "../lib/testing/eventually.ts";
+import { type AgentBench, agentBench } from "./testing/agent-bench.ts";
+import { nodeObject, podObject } from "./testing/test-board.ts";
+
+let bench: AgentBench;
+
+function volumeWith(change: Partial<CopyPlan>) {
+  const nobody = { dropped: [], former: [], passedOver: [], behind: [] };
+  const first = { source: "b1", epoch: 1, round: 0, intervalMs: 10_000, mayBeEmpty: false, wasCopied: true };
+  const plan = { ...first, ...nobody, keepers: ["b2"], ...change };
+  const annotations = { "bramble.io/copy-plan": JSON.stringify(plan) };
+  return {
+    ...{ apiVersion: "v1", kind: "PersistentVolume" },
+    metadata: { name: "pv", labels: { "bramble.io/board": plan.source }, annotations },
+    spec: { claimRef: { namespace: "default", name: "data" }, local: { path: "pv" } },
+  };
+}
+
+async function start(plan: Partial<CopyPlan>): Promise<void> {
+  const pod = podObject("db", { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] });
+  const metadata = { namespace: "default", name: "data" };
+  const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec: { volumeName: "pv" } };
+  bench.board.voter.put(nodeObject, podObject("web"), pod, claim, volumeWith(plan));
+  await bench.board.startAgent();
+  bench.board.voter.connect();
+}
+
+const waitsFor = (text: string) =>
+  eventually(`the pod waits: ${text}`, () => JSON.stringify(bench.statusOf("db") ?? "").includes(text));
+
+beforeEach(async () => {
+  bench = await agentBench();
+});
+afterEach(() => bench.board.remove());
+
+it("not with an empty volume, not during a takeover or a last pass, and not on a former board", async () => {
+  await start({});
+  await waitsFor("does not begin with an empty volume");
+  expect(await readdir(`${bench.board.dataDir}/volumes`)).toEqual([]);
+  bench.board.voter.put(volumeWith({ takeover: {} }));
+  await waitsFor("is being made of its copy");
+  await mkdir(`${bench.board.dataDir}/volumes/pv`);
+  bench.board.voter.put(volumeWith({ stage: "lastPass", moveTo: "b2" }));
+  await waitsFor("is moving to b2");
+  bench.board.voter.put(volumeWith({ source: "b2" }));
+  await waitsFor("is on the board b2 now");
+  bench.board.voter.put(volumeWith({}));
+  await bench.settled("db", "Running");
+});
+
+it("after a power loss only when a voter has confirmed it, or none was heard for 5 minutes", async () => {
+  const { board, engine, clock } = bench;
+  await start({ wasCopied: false });
+  await eventually("both pods run", () => bench.running().length === 4);
+  board.voter.disconnect();
+  engine.losePower();
+  await board.stopAgent();
+  engine.comeBack();
+  const startMs = clock.monotonicMs();
+  await board.startAgent();
+  await eventually("the other pod runs", () => bench.running().length === 2);
+  await eventually("it runs", () => {
+    clock.advance(10_000);
+    return bench.running().length === 4;
+  });
+  expect(clock.monotonicMs() - startMs).toBeGreaterThanOrEqual(300_000);
+});

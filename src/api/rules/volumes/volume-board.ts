@@ -1,0 +1,19 @@
+/** Which board has a volume, and which ones may. */
+import { ownValue } from "../../../lib/own-value.ts";
+import type { Node } from "../../kinds/node.ts";
+import type { PersistentVolume } from "../../kinds/persistent-volume.ts";
+import type { StorageClass } from "../../kinds/storage/storage-class.ts";
+
+/** The `nodeAffinity` of a volume that is a directory on this board. */
+export function affinityTo(board: string): NonNullable<PersistentVolume["spec"]["nodeAffinity"]> {
+  const expression = { key: "kubernetes.io/hostname", operator: "In" as const, values: [board] };
+  return { required: { nodeSelectorTerms: [{ matchExpressions: [expression] }] } };
+}
+
+/** Any one of the class's topologies must hold. */
+export function allowsNode({ allowedTopologies = [] }: StorageClass, { metadata }: Node): boolean {
+  if (allowedTopologies.length === 0) return true;
+  return allowedTopologies.some(({ matchLabelExpressions = [] }) =>
+    matchLabelExpressions.every(({ key, values }) => values.includes(ownValue(metadata.labels, key) ?? "")),
+  );
+}

@@ -1,0 +1,51 @@
+/** Answers for each claim: what is lost when its board dies? */
+import { shortDuration } from "../../api/printing.ts";
+import { type ClaimOverview, overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
+import type { ObjectSession } from "../objects/object-session.ts";
+import { textTable } from "../output.ts";
+
+export async function readClaims(session: ObjectSession): Promise<readonly ClaimOverview[]> {
+  return overviewSchema.parse(await session.ask({ method: "GET", path: overviewPath })).claims ?? [];
+}
+
+export function claimsTable(claims: readonly ClaimOverview[]): string {
+  const rows = claims.map((claim) => [
+    claim.namespace,
+    claim.name,
+    boardText(claim),
+    copiesText(claim),
+    lossText(claim),
+  ]);
+  return textTable([["NAMESPACE", "CLAIM", "BOARD", "COPIES", "LOST WITH THE BOARD"], ...rows]);
+}
+
+/** The complete copies, the newest one first. */
+export function completeCopies({ copies }: ClaimOverview): ClaimOverview["copies"] {
+  const ageOf = ({ ageMs = Number.MAX_SAFE_INTEGER }: ClaimOverview["copies"][number]) => ageMs;
+  return copies.filter(({ state }) => state !== "Copying").sort((one, other) => ageOf(one) - ageOf(other));
+}
+
+/** What a copy of that age lacks. A board that is offline is taken to have stopped then. */
+export function lackedText({ offlineMs }: ClaimOverview, ageMs: number): string {
+  if (!offlineMs) return `the changes of the last ${shortDuration(ageMs)}`;
+  return `the changes of the ${shortDuration(Math.max(1_000, ageMs - offlineMs))} before it went offline`;
+}
+
+function boardText({ node = "-", offlineMs }: ClaimOverview): string {
+  return offlineMs === undefined ? node : `${node} (offline)`;
+}
+
+function copiesText({ copies }: ClaimOverview): string {
+  const texts = copies.map(({ node, state, ageMs, isOnline }) => {
+    const age = ageMs === undefined ? [] : [`${shortDuration(ageMs)} old`];
+    const notes = [...age, ...(state === "Complete" ? [] : [state.toLowerCase()]), ...(isOnline ? [] : ["offline"])];
+    return notes.length === 0 ? node : `${node} (${notes.join(", ")})`;
+  });
+  return texts.join(", ") || "none";
+}
+
+function lossText(claim: ClaimOverview): string {
+  const [newest] = completeCopies(claim);
+  if (newest === undefined) return "everything";
+  return newest.ageMs === undefined ? "the changes since its last copy" : lackedText(claim, newest.ageMs);
+}

@@ -1,0 +1,46 @@
+/** Data that a board has put aside gets a volume and a claim of its own, so that every tool for claims can look at it. */
+import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
+import { asideName, type FormerBoard } from "../../api/rules/volumes/copy-plan.ts";
+import { affinityTo } from "../../api/rules/volumes/volume-board.ts";
+import { asideOfAnnotation, boardLabel, localProvisioner, provisionedByAnnotation } from "../../api/volume-names.ts";
+import { localVolumeFinalizer } from "../volumes/names.ts";
+
+/** Leaves room for the board's name. */
+const claimNameLengthMax = 160;
+
+export function asideObjects(
+  { metadata, spec }: PersistentVolume,
+  former: FormerBoard,
+): { readonly volume: PersistentVolume; readonly claim: PersistentVolumeClaim } {
+  const { capacity = {}, accessModes = [], volumeMode, persistentVolumeReclaimPolicy } = spec;
+  const { name: claimName = metadata.name, namespace = "default" } = spec.claimRef ?? {};
+  const name = asideName(metadata.name, former);
+  const claimRef = { name: asideName(claimName.slice(0, claimNameLengthMax).replace(/[.-]+$/, ""), former), namespace };
+  return {
+    volume: {
+      apiVersion: "v1",
+      kind: "PersistentVolume",
+      metadata: {
+        name,
+        labels: { [boardLabel]: former.board },
+        annotations: { [provisionedByAnnotation]: localProvisioner },
+        finalizers: [localVolumeFinalizer],
+      },
+      spec: {
+        ...{ capacity, accessModes, volumeMode, persistentVolumeReclaimPolicy },
+        claimRef: { apiVersion: "v1", kind: "PersistentVolumeClaim", ...claimRef },
+        local: { path: asideName(spec.local?.path ?? metadata.name, former) },
+        nodeAffinity: affinityTo(former.board),
+      },
+      status: {},
+    },
+    claim: {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { ...claimRef, annotations: { [asideOfAnnotation]: claimName } },
+      spec: { accessModes, volumeMode, storageClassName: "", volumeName: name, resources: { requests: capacity } },
+      status: {},
+    },
+  };
+}

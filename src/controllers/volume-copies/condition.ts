@@ -1,0 +1,84 @@
+/** Says on a claim how old its copies are at most, or what is wrong with them. Pure. */
+import { formatTime } from "../../api/meta/time.ts";
+import { shortDuration } from "../../api/printing.ts";
+import { type CopyPlan, staleAfterMs } from "../../api/rules/volumes/copy-plan.ts";
+import { copiesAnnotation, copyBoardsAnnotation } from "../../api/rules/volumes/copy-settings.ts";
+import { type CopyFacts, failureOf, holdersOf, isReady, reportOf } from "./facts.ts";
+import { promotionCandidates } from "./promotion.ts";
+
+export interface CopyCondition {
+  readonly status: "True" | "False";
+  readonly reason: string;
+  readonly message: string;
+}
+
+const lacking = (reason: string, message: string): CopyCondition => ({ status: "False", reason, message });
+
+export const unsupported = lacking(
+  "Unsupported",
+  `only volumes that Bramble has created can be copied: use the storage class local-copied, or remove ${copiesAnnotation}`,
+);
+
+/** `claim`: its name and namespace, as commands take them. */
+export function copyCondition(facts: CopyFacts, plan: CopyPlan, claim: string): CopyCondition {
+  return ofSource(facts, plan, claim) ?? ofKeepers(facts, plan);
+}
+
+function ofSource(facts: CopyFacts, plan: CopyPlan, claim: string): CopyCondition | undefined {
+  const { source } = plan;
+  const { isMissing, problem } = reportOf(facts, source);
+  const isThere = isReady(facts, source);
+  if (isThere && problem !== undefined) return lacking("Failing", `${source}: ${problem}`);
+  if (isThere && plan.takeover !== undefined) return lacking("Promoting", `the copy on ${source} becomes the volume`);
+  if (isThere && !isMissing) return undefined;
+  const holders = holdersOf(facts, plan);
+  const { obstacle } = promotionCandidates(facts, plan);
+  const withheld = obstacle === undefined ? "" : `; it is not promoted by itself, because ${obstacle}`;
+  const remedy =
+    holders.length > 0
+      ? `${holders.map((holder) => copyText(facts, holder)).join(", and ")}${withheld}. To go on with it: bramble volume promote ${claim}`
+      : `no board has a copy. Restore the claim${isThere ? `, or let it begin empty with ${copiesAnnotation}: "0"` : ""}`;
+  if (isThere) return lacking("DataMissing", `${source} no longer has the volume's directory; ${remedy}`);
+  return lacking("BoardAway", `${source} ${facts.boards.has(source) ? "is offline" : "was removed"}; ${remedy}`);
+}
+
+function ofKeepers(facts: CopyFacts, plan: CopyPlan): CopyCondition {
+  const { settings } = facts;
+  const keepers = plan.keepers.filter((keeper) => keeper !== plan.moveTo || plan.keepers.length <= settings.copies);
+  const troubles = keepers.flatMap((keeper) => troubleOf(facts, plan, keeper) ?? []);
+  const current = keepers.filter((keeper) => troubleOf(facts, plan, keeper) === undefined);
+  if (current.length >= settings.copies) {
+    const copies = current.length === 1 ? `the copy on ${current[0]} is` : `the copies on ${current.join(", ")} are`;
+    const message = `${copies} renewed every ${shortDuration(plan.intervalMs)}, and less than ${shortDuration(staleAfterMs(plan))} old`;
+    return { status: "True", reason: "Copied", message };
+  }
+  if (keepers.length < settings.copies) {
+    const among = settings.boards.length === 0 ? "" : ` of ${copyBoardsAnnotation}`;
+    const message = `there are boards for ${keepers.length} of ${settings.copies} copies: no further board${among} is Ready, uncordoned and not metered, and has a disk of the claim's size`;
+    troubles.push(lacking("NoBoard", message));
+  }
+  const { reason = "Copying" } = troubles.find((trouble) => trouble.reason !== "Copying") ?? {};
+  return lacking(reason, troubles.map(({ message }) => message).join("; "));
+}
+
+function troubleOf(facts: CopyFacts, plan: CopyPlan, keeper: string): CopyCondition | undefined {
+  const { copy, problem } = reportOf(facts, keeper);
+  if (!isReady(facts, keeper)) return lacking("KeeperAway", `${keeper}, which keeps a copy, is offline`);
+  const failure = problem ?? failureOf(facts, plan, keeper)?.message;
+  const stale = copy?.isStale ? copyText(facts, keeper) : undefined;
+  if (failure !== undefined)
+    return lacking("Failing", `${stale === undefined ? "" : `${stale}; `}copying to ${keeper} fails: ${failure}`);
+  if (stale !== undefined)
+    return lacking("Stale", facts.copying === undefined ? stale : `${stale}; the claim is held (${facts.copying})`);
+  if (copy?.epoch === plan.epoch) return undefined;
+  const silent = [plan.source, keeper].find((board) => facts.boards.get(board)?.report === undefined);
+  return lacking(
+    "Copying",
+    silent ? `waiting for ${silent}, which needs release 0.6.0 or later` : `copying to ${keeper}`,
+  );
+}
+
+function copyText(facts: CopyFacts, holder: string): string {
+  const { time } = reportOf(facts, holder).copy ?? {};
+  return time === undefined ? `${holder} has a copy` : `the copy on ${holder} is from ${formatTime(time)}`;
+}

@@ -1,0 +1,72 @@
+/** One volume and its boards, as the planners of copies see them. */
+import type { CopyPlan } from "../../api/rules/volumes/copy-plan.ts";
+import type { CopyReport } from "../../api/rules/volumes/copy-report.ts";
+import type { CopySettings } from "../../api/rules/volumes/copy-settings.ts";
+
+export interface CopyBoard {
+  /** By the leader's monotonic clock; undefined while the board is Ready. */
+  readonly awayMs: number | undefined;
+  readonly isCordoned: boolean;
+  /** The claim's pods would start there. */
+  readonly runsPods: boolean;
+  /** Of a board that is away: its last one. Undefined until it has a part in the plan, and from an earlier release. */
+  readonly report: CopyReport | undefined;
+}
+
+/** Another volume of the same pods. They can run only where all their volumes are. */
+export interface Sibling {
+  readonly board: string;
+  readonly keepers: readonly string[];
+  /** The boards to which it would go by itself. */
+  readonly follows: readonly string[];
+}
+
+export interface CopyFacts {
+  /** The board that the volume's label names. */
+  readonly board: string;
+  readonly plan: CopyPlan | undefined;
+  readonly settings: CopySettings;
+  /** The volume is being deleted, and serves no claim. */
+  readonly isDeleted: boolean;
+  /** The claim's annotation `bramble.io/copying`. */
+  readonly copying: string | undefined;
+  /** What a person has asked for. */
+  readonly moveTo: string | undefined;
+  readonly promoteTo: string | undefined;
+  /** All that have a Node. */
+  readonly boards: ReadonlyMap<string, CopyBoard>;
+  /** Those that can take a new copy, the best one first. */
+  readonly suited: readonly string[];
+  /** The boards with pods that may use the claim. */
+  readonly usedOn: readonly string[];
+  readonly siblings: readonly Sibling[];
+  /** Since this leader first saw the plan's round, or the directory's loss. */
+  readonly roundMs: number;
+}
+
+export function reportOf({ boards }: Pick<CopyFacts, "boards">, board: string): CopyReport {
+  return boards.get(board)?.report ?? {};
+}
+
+/** Undefined while the board is Ready; infinite for one that was removed. */
+export function awayMsOf({ boards }: Pick<CopyFacts, "boards">, board: string): number | undefined {
+  return boards.has(board) ? boards.get(board)?.awayMs : Number.POSITIVE_INFINITY;
+}
+
+export function isReady(facts: Pick<CopyFacts, "boards">, board: string): boolean {
+  return awayMsOf(facts, board) === undefined;
+}
+
+/** The source is there, and has the volume. */
+export function isServing(facts: CopyFacts, { source, takeover }: CopyPlan): boolean {
+  return isReady(facts, source) && takeover === undefined && reportOf(facts, source).isMissing !== true;
+}
+
+/** The keepers that have a complete copy. */
+export function holdersOf(facts: Pick<CopyFacts, "boards">, { keepers }: CopyPlan): readonly string[] {
+  return keepers.filter((keeper) => reportOf(facts, keeper).copy !== undefined);
+}
+
+export function failureOf(facts: CopyFacts, { source }: CopyPlan, keeper: string) {
+  return reportOf(facts, source).failures?.find((failure) => failure.keeper === keeper);
+}

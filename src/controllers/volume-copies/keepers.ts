@@ -1,0 +1,100 @@
+/** Chooses the boards that keep a volume's copies. No copy is given up before those that replace it are complete. Pure. */
+import { type CopyPlan, staleAfterMs } from "../../api/rules/volumes/copy-plan.ts";
+import { ranked } from "../../api/rules/volumes/suited-boards.ts";
+import { awayMsOf, type CopyFacts, failureOf, isReady, isServing, reportOf } from "./facts.ts";
+
+/** Longer than a reboot: a new copy wears a card. */
+export const keeperLostAfterMs = 300_000;
+
+type Keeping = Pick<CopyPlan, "keepers" | "dropped" | "passedOver" | "behind" | "wasCopied">;
+
+export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
+  const { boards, settings, isDeleted } = facts;
+  const withFiles = [...boards.keys()].filter((board) => reportOf(facts, board).isKept === true).sort();
+  if (isDeleted) return { keepers: [], dropped: withFiles, passedOver: [], behind: [], wasCopied: false };
+
+  const holders = withFiles.filter((board) => reportOf(facts, board).copy !== undefined);
+  // A board that was told to remove its copy may have done so since its last report.
+  const passedOver = union(
+    plan.passedOver,
+    plan.dropped,
+    plan.keepers.filter((keeper) => hasFailed(facts, plan, keeper)),
+  );
+  const chosen = isServing(facts, plan)
+    ? choose(facts, { ...plan, passedOver }, holders)
+    : plan.keepers.filter((keeper) => settings.copies > 0 && boards.has(keeper));
+  const spared = holders.filter((holder) => !isReplaced(facts, plan, holder, chosen));
+  const keepers = union(chosen, spared, plan.moveTo === undefined ? [] : [plan.moveTo]).filter(
+    (board) => board !== plan.source,
+  );
+  const isNeeded = (board: string) =>
+    keepers.includes(board) || spared.includes(board) || (board === plan.source && plan.takeover !== undefined);
+  const isSettled = chosen.length === keepers.length && chosen.every((board) => isCurrent(facts, plan, board));
+  return {
+    keepers,
+    dropped: withFiles.filter((board) => !isNeeded(board)),
+    passedOver: isSettled ? [] : passedOver.filter((board) => boards.has(board)),
+    behind: keepers.filter((keeper) => isBehind(facts, plan, keeper)),
+    wasCopied: settings.copies > 0 && (plan.wasCopied || holders.length > 0),
+  };
+}
+
+function choose(facts: CopyFacts, plan: CopyPlan, holders: readonly string[]): readonly string[] {
+  const { settings, suited, siblings, boards } = facts;
+  const candidates = [...new Set([...suited, ...plan.keepers, ...holders])].filter(
+    (board) =>
+      board !== plan.source &&
+      (awayMsOf(facts, board) ?? 0) < keeperLostAfterMs &&
+      (settings.boards.length === 0 || settings.boards.includes(board)),
+  );
+  const best = ranked(candidates, (board) => [
+    plan.passedOver.includes(board),
+    // Only while there is another choice does it matter that the pods could not follow.
+    suited.some((other) => boards.get(other)?.runsPods) && boards.get(board)?.runsPods !== true,
+    !holders.includes(board),
+    board === plan.moveTo,
+    !plan.keepers.includes(board),
+    -siblings.filter(({ keepers }) => keepers.includes(board)).length,
+  ]);
+  return best.slice(0, settings.copies);
+}
+
+/** A copy that was current a moment ago is not given up for one failure. */
+function hasFailed(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
+  const { copy, problem } = reportOf(facts, keeper);
+  const isAtFault = problem !== undefined || failureOf(facts, plan, keeper)?.isKeepersFault === true;
+  return isAtFault && isReady(facts, keeper) && isServing(facts, plan) && (copy === undefined || copy.isStale === true);
+}
+
+function isCurrent(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
+  const { copy } = reportOf(facts, keeper);
+  const isWell = isReady(facts, keeper) && failureOf(facts, plan, keeper) === undefined;
+  return isWell && copy?.epoch === plan.epoch && copy.isStale !== true && !plan.dropped.includes(keeper);
+}
+
+/** Whether the fleet can do without this board's copy. */
+function isReplaced(facts: CopyFacts, plan: CopyPlan, holder: string, chosen: readonly string[]): boolean {
+  const { settings } = facts;
+  const { copy } = reportOf(facts, holder);
+  if (chosen.includes(holder) || !isReady(facts, plan.source) || plan.takeover !== undefined) return false;
+  if (settings.copies === 0) return true;
+  // After the fleet was restored from a snapshot, a copy may be newer than the volume.
+  if (!isServing(facts, plan) || (copy?.epoch ?? 0) > plan.epoch) return false;
+  const mayBeEmpty = settings.mayBeEmpty || copy?.isEmpty === true;
+  const isEnough = (board: string) =>
+    isCurrent(facts, plan, board) && (mayBeEmpty || reportOf(facts, board).copy?.isEmpty !== true);
+  const wanted = settings.boards.length === 0 ? settings.copies : Math.min(settings.copies, settings.boards.length);
+  return chosen.length >= wanted && chosen.every(isEnough);
+}
+
+/** While the source is away all copies become stale, which says nothing about what they lack. */
+function isBehind(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
+  const was = plan.behind.includes(keeper);
+  if (!isServing(facts, plan)) return was;
+  const isLate = reportOf(facts, keeper).copy?.isStale === true || (awayMsOf(facts, keeper) ?? 0) >= staleAfterMs(plan);
+  return isLate || (was && !isCurrent(facts, plan, keeper));
+}
+
+function union(...lists: readonly (readonly string[])[]): readonly string[] {
+  return [...new Set(lists.flat())].sort();
+}

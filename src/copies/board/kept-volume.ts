@@ -1,0 +1,81 @@
+/** This board's copy of one volume, and how old it is. Ages stay in memory, so a pass without changes writes nothing. */
+import { basename, dirname, join } from "node:path";
+import type { KeptCopy } from "../../api/rules/volumes/copy-report.ts";
+import type { CopyAge } from "../../protocol/telemetry/carriers.ts";
+import type { CopyLink, CopyState } from "../ports.ts";
+import type { Offer } from "./greeting.ts";
+import type { CopyContext } from "./ports.ts";
+
+/** Its methods that return promises must not overlap. */
+export class KeptVolume {
+  /** Beside the volume's directory, so that a promotion is a rename. */
+  readonly place: string;
+  readonly #context: CopyContext;
+  #state: CopyState | undefined;
+  /** The last pass of this process, also one that found no change: by the source's clock, and by the monotonic one. */
+  #confirmed: { readonly time: number; readonly atMs: number; readonly lastPass: number | undefined } | undefined;
+  /** Without a pass, a copy gets its whole time from here on before it counts as stale. */
+  readonly #startedMs: number;
+
+  /** `wasStale`: as an earlier process has reported. */
+  constructor(context: CopyContext, directory: string, wasStale: boolean) {
+    this.#context = context;
+    this.place = join(dirname(directory), `.copy-${basename(directory)}`);
+    this.#startedMs = wasStale ? Number.NEGATIVE_INFINITY : context.clock.monotonicMs();
+  }
+
+  get isComplete(): boolean {
+    return this.#state !== undefined;
+  }
+
+  /** Reads what the disk has. */
+  async open(): Promise<void> {
+    try {
+      this.#state = await this.#context.copier.open(this.place);
+    } catch (thrown) {
+      this.forget();
+      throw thrown;
+    }
+    if (this.#state === undefined) this.forget();
+  }
+
+  forget(): void {
+    this.#state = undefined;
+    this.#confirmed = undefined;
+  }
+
+  /** `offeredMs`: when the offer has arrived, by the monotonic clock. */
+  async receive(offer: Offer, offeredMs: number, link: CopyLink, signal: AbortSignal): Promise<void> {
+    const { copier, clock } = this.#context;
+    const result = await copier.receive(this.place, link, signal);
+    this.#state = result;
+    // The pass began after the offer. Only the time between two readings of the source's clock is used.
+    const afterOfferMs = Math.max(0, result.time - offer.nowMs);
+    const atMs = Math.min(offeredMs + (result.hasChanged ? afterOfferMs : 0), clock.monotonicMs());
+    this.#confirmed = { time: result.hasChanged ? result.time : offer.nowMs, atMs, lastPass: offer.lastPass };
+  }
+
+  /** The time until the copy is stale; not positive if it is. */
+  freshMs(staleAfterMs: number): number {
+    return (this.#confirmed?.atMs ?? this.#startedMs) + staleAfterMs - this.#context.clock.monotonicMs();
+  }
+
+  /** Undefined without a complete copy. */
+  get age(): Omit<CopyAge, "volume"> | undefined {
+    if (this.#state === undefined) return undefined;
+    if (this.#confirmed === undefined) return { time: this.#state.time };
+    const { time, atMs } = this.#confirmed;
+    return { time, ageMs: Math.round(this.#context.clock.monotonicMs() - atMs) };
+  }
+
+  /** What does not change with each pass. */
+  report(epoch: number, staleAfterMs: number): KeptCopy | undefined {
+    if (this.#state === undefined) return undefined;
+    return {
+      epoch,
+      round: this.#confirmed?.lastPass,
+      ...(this.#state.files === 0 && { isEmpty: true }),
+      ...(this.freshMs(staleAfterMs) <= 0 && { isStale: true, time: this.age?.time }),
+    };
+  }
+}

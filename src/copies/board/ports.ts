@@ -1,0 +1,54 @@
+/** What a board's work with copies gets from the rest of the board. */
+import { z } from "zod";
+import type { CopyPlan } from "../../api/rules/volumes/copy-plan.ts";
+import type { Clock } from "../../lib/clock.ts";
+import type { Logger } from "../../lib/logger.ts";
+import type { CopyLink, VolumeCopier } from "../ports.ts";
+
+/** A volume of the slice that has a plan. */
+export interface PlannedVolume {
+  readonly name: string;
+  /** Where the volume is, or would be, on this board. */
+  readonly directory: string;
+  readonly claim: { readonly namespace: string; readonly name: string };
+  readonly plan: CopyPlan;
+  readonly isDeleted: boolean;
+}
+
+/** What the board must remember of a volume across a power cut. It changes with roles, never with a pass. */
+export const volumeRecordSchema = z.object({
+  directory: z.string(),
+  /** There may be files of a copy. `epoch` is that of the last source that has completed it, or 0. */
+  copy: z.object({ epoch: z.int() }).optional(),
+  /** See `CopyReport`. */
+  cleared: z.int().optional(),
+  /** The epoch for which the copy becomes the volume, from before the first step of that. */
+  taking: z.int().optional(),
+});
+export type VolumeRecord = Readonly<z.infer<typeof volumeRecordSchema>>;
+
+/** Each change is durable once it resolves. */
+export interface CopyFiles {
+  /** By the names of the volumes. */
+  readRecords(): Promise<ReadonlyMap<string, VolumeRecord>>;
+  writeRecord(volume: string, record: VolumeRecord | undefined): Promise<void>;
+  /** Rejects if the disk for a volume's directory is missing. */
+  requireDisk(directory: string): Promise<void>;
+  isThere(path: string): Promise<boolean>;
+  rename(from: string, to: string): Promise<void>;
+  /** A power cut leaves all of the directory or none of it at `path`. Does nothing if it is gone. */
+  remove(path: string): Promise<void>;
+}
+
+export interface CopyContext {
+  readonly node: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly copier: VolumeCopier;
+  readonly files: CopyFiles;
+  /** Connects to a board, which has proven its name. */
+  dial(board: string, signal: AbortSignal): Promise<CopyLink>;
+  holdStill<T>(claim: PlannedVolume["claim"], lastPass: () => Promise<T>): Promise<T>;
+  /** Whether a pod of this board uses the volume. */
+  isUsed(volume: string): boolean;
+}

@@ -1,0 +1,154 @@
+/** Connects the room `copies` to this board's slice, pods, disks and mesh. */
+import { join } from "node:path";
+import { ownDirectory } from "../../../agent/volumes/persistent-volume.ts";
+import { copyPlanOf } from "../../../api/rules/volumes/copy-plan.ts";
+import { copyReportsOf, copyReportsText } from "../../../api/rules/volumes/copy-report.ts";
+import { boardLabel, copyReportsAnnotation } from "../../../api/volume-names.ts";
+import { BoardCopies } from "../../../copies/board/board-copies.ts";
+import type { PlannedVolume } from "../../../copies/board/ports.ts";
+import type { CopyLink } from "../../../copies/ports.ts";
+import { assert } from "../../../lib/assert.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
+import { gatewayOf } from "../../../network/render/links.ts";
+import { BlockCopier } from "../../../platform/copies/block-copier.ts";
+import { copyFiles } from "../../../platform/copies/copy-files.ts";
+import { type CopyListener, copyPort, dialBoard, listenForCopies } from "../../../platform/copies/mesh-links.ts";
+import { boardMounts } from "../../../platform/host/volumes/board-mounts.ts";
+import type { BoardTelemetry } from "../../../protocol/telemetry/carriers.ts";
+import type { BoardPartContext } from "../board-part.ts";
+
+/** For voters that have restarted since the last pass. */
+const agesEveryMs = { usual: 30_000, metered: 600_000 };
+
+const failure: Fault = {
+  reason: "CopiesNotKept",
+  message: "the board cannot look after its copies of volumes",
+  remedy: `see bramble doctor on the board; if port ${copyPort} is in use, find the program with: ss -ltnp`,
+  condition: "Degraded",
+};
+
+export class CopyWork {
+  readonly #context: BoardPartContext;
+  readonly #recordsDirectory: string;
+  readonly #volumesDirectory: string;
+  readonly #loop: PartLoop;
+  readonly #endRenewals: () => void;
+  #copies: BoardCopies | undefined;
+  #server: { readonly address: string; readonly listener: CopyListener } | undefined;
+  #reported: string | undefined;
+  /** The times of the copies in the last message, and when that was sent. */
+  #told: { readonly times: string; readonly atMs: number } | undefined;
+
+  constructor(context: BoardPartContext, recordsDirectory: string) {
+    const { board, desired } = context;
+    this.#context = context;
+    this.#recordsDirectory = recordsDirectory;
+    this.#volumesDirectory = join(board.directory.path, "volumes");
+    this.#loop = new PartLoop({ name: "copies", failure, reconcile: () => this.#reconcile() }, context);
+    this.#endRenewals = board.credentials.onChange((pki) => this.#server?.listener.renew(pki));
+    desired.slice.subscribe(() => this.#loop.wake());
+    desired.isInStep.follow(() => {
+      this.#told = undefined;
+      this.#loop.wake();
+    });
+  }
+
+  async stop(): Promise<void> {
+    await this.#loop.stop();
+    this.#endRenewals();
+    this.#server?.listener[Symbol.dispose]();
+    await this.#copies?.stop();
+  }
+
+  async #reconcile(): Promise<Outcome> {
+    const { node, desired, reporter } = this.#context;
+    this.#copies ??= await this.#open();
+    const copies = this.#copies;
+    const volumes = this.#volumes();
+    copies.update(volumes, desired.isInStep.value);
+    const text = copyReportsText(copies.reports);
+    if (text !== this.#reported) reporter.node.annotate({ [copyReportsAnnotation]: text });
+    this.#reported = text;
+    const againMs = this.#tellAges(copies);
+    await this.#listen(
+      copies,
+      volumes.some(({ plan }) => plan.keepers.includes(node)),
+    );
+    return { faults: copies.orphans.slice(0, 1).map(orphaned), againMs };
+  }
+
+  #open(): Promise<BoardCopies> {
+    const { node, board, clock, log, desired, found } = this.#context;
+    const [agent, own] = [found.pods.value, desired.slice.value.view.node(node)];
+    assert(agent !== undefined, "the pods start before the copies");
+    const directories = { recordsDirectory: this.#recordsDirectory, volumesDirectory: this.#volumesDirectory };
+    return BoardCopies.open({
+      ...{ node, clock, log: log.with({ room: "copies" }), holdStill: agent.holdStill, isUsed: agent.isVolumeUsed },
+      copier: new BlockCopier(clock, join(board.directory.path, "copy-scratch")),
+      files: copyFiles({ ...directories, mounts: boardMounts }),
+      dial: (keeper, signal) => this.#dial(keeper, signal),
+      reports: own === undefined ? new Map() : copyReportsOf(own),
+      onChange: () => this.#loop.wake(),
+    });
+  }
+
+  #volumes(): readonly PlannedVolume[] {
+    return this.#context.desired.slice.value.view.persistentVolumes.flatMap((volume) => {
+      const [plan, directory] = [copyPlanOf(volume), ownDirectory(volume, this.#volumesDirectory)];
+      if (plan === undefined || directory === undefined) return [];
+      const { name, labels, deletionTimestamp } = volume.metadata;
+      const claim = { namespace: volume.spec.claimRef?.namespace ?? "", name: volume.spec.claimRef?.name ?? "" };
+      // A command has given the volume to another board, and the leader's plan has yet to follow.
+      const current = labels?.[boardLabel] === plan.source ? plan : { ...plan, stage: "held" as const };
+      return [{ name, directory, claim, plan: current, isDeleted: deletionTimestamp !== undefined }];
+    });
+  }
+
+  #addressOf(board: string): string | undefined {
+    const range = this.#context.desired.slice.value.view.node(board)?.spec.podCIDR;
+    return range === undefined ? undefined : gatewayOf(range).address;
+  }
+
+  async #dial(name: string, signal: AbortSignal): Promise<CopyLink> {
+    const { node, board } = this.#context;
+    const [address, localAddress] = [this.#addressOf(name), this.#addressOf(node)];
+    if (address === undefined || localAddress === undefined) throw new Error("it has no address there");
+    return dialBoard({ name, address }, { localAddress, credentials: board.credentials.current }, signal);
+  }
+
+  async #listen(copies: BoardCopies, isKeeper: boolean): Promise<void> {
+    const { node, board } = this.#context;
+    const address = isKeeper ? this.#addressOf(node) : undefined;
+    if (address === this.#server?.address) return;
+    this.#server?.listener[Symbol.dispose]();
+    this.#server = undefined;
+    if (address === undefined) return;
+    const accept = (from: string, link: CopyLink) => void copies.accept(from, link);
+    this.#server = { address, listener: await listenForCopies(address, board.credentials.current, accept) };
+  }
+
+  /** After each pass, and now and then. Returns the time until the next message. */
+  #tellAges({ ages }: BoardCopies): number | undefined {
+    const { link, clock, board, found } = this.#context;
+    if (ages.length === 0) return undefined;
+    const everyMs = board.telemetry.metered ? agesEveryMs.metered : agesEveryMs.usual;
+    const times = ages.map(({ volume, time }) => `${volume} ${time}`).join();
+    const leftMs = this.#told?.times === times ? this.#told.atMs + everyMs - clock.monotonicMs() : 0;
+    if (leftMs > 0) return leftMs;
+    this.#told = { times, atMs: clock.monotonicMs() };
+    const payload = Buffer.from(JSON.stringify({ copies: [...ages] } satisfies BoardTelemetry));
+    found.traffic.send({ kind: "telemetry", bytes: payload.length });
+    link.sendTelemetry(payload);
+    return everyMs;
+  }
+}
+
+function orphaned(place: string): Fault {
+  return {
+    reason: "CopyWithoutVolume",
+    message: `${place} is the copy of a volume that the fleet no longer has`,
+    remedy: "take from it what you need, and delete the directory",
+    condition: "Degraded",
+  };
+}

@@ -1,0 +1,37 @@
+/** Claims whose copies are missing or stale, and data that was put aside. Pure. */
+import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
+import { findCondition } from "../../api/meta/condition.ts";
+import { parseTime } from "../../api/meta/time.ts";
+import { copiedCondition } from "../../api/rules/volumes/copy-settings.ts";
+import { asideOfAnnotation } from "../../api/volume-names.ts";
+import type { Trouble } from "./trouble.ts";
+
+/** A first copy, or a promotion, is no problem until it has taken so long. */
+const underWayMsMax = 3_600_000;
+
+/** `fromMs`: the time from which it is a problem. */
+export function copyTrouble(claim: PersistentVolumeClaim): { trouble: Trouble; fromMs: number } | undefined {
+  const { namespace = "", name, annotations } = claim.metadata;
+  const about = { namespace, kind: "PersistentVolumeClaim", name };
+  const origin = annotations?.[asideOfAnnotation];
+  if (origin !== undefined) {
+    const command = `bramble volume save ${name} ${name}.tar -n ${namespace}`;
+    const title = `Data of the claim ${namespace}/${origin} was put aside in the claim ${name}`;
+    const advice = `It may have changes that the promoted copy lacks. Look at it with \`${command}\`, then delete that claim.`;
+    return { trouble: { ...about, severity: "warning", title, advice, command }, fromMs: 0 };
+  }
+  const {
+    status,
+    reason,
+    message = "",
+    lastTransitionTime,
+  } = findCondition(claim.status.conditions, copiedCondition) ?? {};
+  if (status !== "False") return undefined;
+  const isLost = reason === "BoardAway" || reason === "DataMissing";
+  const title = `The claim ${namespace}/${name} ${isLost ? "cannot reach its data" : "lacks a current copy"}`;
+  const isUnderWay = reason === "Copying" || reason === "Promoting";
+  return {
+    trouble: { ...about, severity: isLost ? "critical" : "warning", title, advice: message },
+    fromMs: isUnderWay ? (parseTime(lastTransitionTime ?? "") ?? 0) + underWayMsMax : 0,
+  };
+}

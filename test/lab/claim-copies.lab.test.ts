@@ -1,0 +1,180 @@
+/**
+ * A claim with a copy loses its board, its network and its directory, and is taken along by a drain. b1 is the only voter,
+ * and keeps no copies.
+ *
+ * @module-tag long
+ * @module-tag first-try
+ */
+import { boardPaths } from "./lab-names.ts";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { runCommand } from "../../src/platform/host/run-command.ts";
+import { type Lab, upLab } from "./lab.ts";
+import { brambleProgram } from "./lab-board.ts";
+import { removeLab } from "./remove-lab.ts";
+import { waitUntil } from "./wait-until.ts";
+
+const name = "test-claim-copies";
+const dataOn = (board: string) => boardPaths(name, board).bramble;
+const volumesOn = (board: string) => `${dataOn(board)}/volumes`;
+let lab: Lab;
+let volume: string;
+
+const kubectl = (line: string, object?: object) => lab.kubectl(line.split(" "), object && JSON.stringify(object));
+const bramble = (line: string) => runCommand([brambleProgram, ...line.split(" "), "--kubeconfig", lab.kubeconfig]);
+const inPod = (script: string) => lab.kubectl(["exec", "deployment/notes", "--", "sh", "-c", script]);
+const boardOfVolume = () => kubectl(`get pv ${volume} -o jsonpath={.metadata.labels.bramble\\.io/board}`);
+const otherThan = (board: string) => (board === "b2" ? "b3" : "b2");
+const writersOn = async (board: string) =>
+  (await lab.docker(board, "ps", "--quiet", "--filter", "label=bramble.io/role=app")).split("\n").filter(Boolean);
+const until = (what: string, timeoutMs: number, check: () => Promise<boolean>) =>
+  waitUntil(what, timeoutMs, () => check().catch(() => false), 500);
+const hasReason = (reason: string) =>
+  until(`the claim is ${reason}`, 90_000, async () => {
+    return (await kubectl("get pvc notes -o jsonpath={.status.conditions[0].reason}")) === reason;
+  });
+
+/** Writes a note, and waits until the copy has it. */
+async function noteAndCopy(note: string): Promise<void> {
+  await until("the pod takes a note", 60_000, async () => (await inPod(`echo ${note} > /data/note`)) === "");
+  const keeper = otherThan(await boardOfVolume());
+  const copied = () => lab.on(keeper)(["cat", `${volumesOn(keeper)}/.copy-${volume}/files/note`]);
+  await until("the copy has the note", 60_000, async () => (await copied()) === `${note}\n`);
+  await hasReason("Copied");
+}
+
+const answersOn = (board: string, timeoutMs: number) =>
+  until(`the application answers on ${board}`, timeoutMs, async () => {
+    const address = await kubectl("get service notes -o jsonpath={.spec.clusterIP}");
+    const answer = await lab.on("b1")(["curl", "--silent", "--max-time", "1", `http://${address}/board`]);
+    return answer === `${board}\n`;
+  });
+
+async function noteAside(board: string): Promise<string> {
+  let claim = "";
+  await until("the data put aside has a claim", 60_000, async () => {
+    [claim = ""] = new RegExp(`notes-aside-${board}-\\d+(?= +Bound)`).exec(await kubectl("get pvc")) ?? [];
+    return claim !== "";
+  });
+  const path = `${volumesOn(board)}/${await kubectl(`get pvc ${claim} -o jsonpath={.spec.volumeName}`)}`;
+  const note = await lab.on(board)(["cat", `${path}/note`]);
+  await kubectl(`delete pvc ${claim}`);
+  await until("it goes with its claim", 30_000, async () => !(await lab.on(board)(["ls", volumesOn(board)])).includes("aside"));
+  return note;
+}
+
+beforeAll(async () => {
+  await removeLab(name);
+  lab = await upLab({ name, boards: 3, voters: 1, bramble: true, say: () => {} });
+  await kubectl("cordon b1");
+  const labels = { app: "notes" };
+  const annotations = { "bramble.io/copy-interval": "10s", "bramble.io/promote-after": "20s" };
+  const storage = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "10Mi" } } };
+  const container = {
+    name: "notes",
+    image: "bramble/hello:1",
+    command: ["sh", "-c", "echo $BOARD > /data/board; trap exit TERM; httpd -p 8080 -h /data; sleep 86400 & wait"],
+    env: [{ name: "BOARD", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }],
+    volumeMounts: [{ name: "data", mountPath: "/data" }],
+    livenessProbe: { exec: { command: ["true"] }, periodSeconds: 2, timeoutSeconds: 10, failureThreshold: 1 },
+  };
+  const pod = { containers: [container], volumes: [{ name: "data", persistentVolumeClaim: { claimName: "notes" } }] };
+  const metadata = { name: "notes" };
+  const items = [
+    {
+      ...{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { ...metadata, annotations } },
+      spec: { ...storage, storageClassName: "local-copied" },
+    },
+    {
+      ...{ apiVersion: "apps/v1", kind: "Deployment", metadata },
+      spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
+    },
+    { apiVersion: "v1", kind: "Service", metadata, spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] } },
+  ];
+  await kubectl("apply -f -", { apiVersion: "v1", kind: "List", items });
+  await hasReason("Copied");
+  volume = await kubectl("get pvc notes -o jsonpath={.spec.volumeName}");
+});
+afterAll(() => removeLab(name));
+
+it("an unchanged volume writes nothing, and its copy stays young", async () => {
+  await noteAndCopy("first");
+  const keeper = otherThan(await boardOfVolume());
+  const ageSeconds = async () => Number(/\((\d+)s old\)/.exec(await bramble("volume status"))?.[1]);
+  const state = async () => [
+    await kubectl("get pv,pvc -o jsonpath={.items[*].metadata.resourceVersion}"),
+    // A new board's Node still changes for other reasons, such as its list of images.
+    await kubectl("get nodes -o jsonpath={.items[*].metadata.annotations.bramble\\.io/volume-copies}"),
+    await lab.on(keeper)(["find", volumesOn(keeper), `${dataOn(keeper)}/copies`, "-printf", "%p %C@\n"]),
+  ];
+  const nextPass = async () => {
+    await until("the copy ages", 30_000, async () => (await ageSeconds()) >= 6);
+    await until("a pass confirms it", 30_000, async () => (await ageSeconds()) < 6);
+  };
+  await nextPass();
+  const before = await state();
+  await nextPass();
+  await nextPass();
+  expect(await state()).toEqual(before);
+  expect(await kubectl("get pods -o jsonpath={.items[*].status.containerStatuses[0].restartCount}")).toBe("0");
+});
+
+it("the application answers within 2 minutes of its board's death, and does not start there again", async () => {
+  const lost = await boardOfVolume();
+  const lostMs = Date.now();
+  await lab.kill(lost);
+  await answersOn(otherThan(lost), 120_000);
+  console.log(`answers ${(Date.now() - lostMs) / 1_000} s after the power cut, with promote-after: 20s`);
+  expect(await inPod("cat /data/note")).toBe("first\n");
+
+  const since = `${Math.floor(Date.now() / 1_000)}`;
+  await lab.start(lost);
+  expect(await noteAside(lost)).toBe("first\n");
+  const period = ["--since", since, "--until", `${Math.ceil(Date.now() / 1_000)}`];
+  expect(await lab.docker(lost, "events", ...period, "--filter", "event=start")).toBe("");
+  await noteAndCopy("second");
+}, 300_000);
+
+it("after a partition there is one writer, and both sets of data exist", async () => {
+  const cutOff = await boardOfVolume();
+  const other = otherThan(cutOff);
+  await lab.partition([cutOff], ["b1", other]);
+  const [writer = ""] = await writersOn(cutOff);
+  await lab.docker(cutOff, "exec", writer, "sh", "-c", "echo cut off > /data/note");
+  await answersOn(other, 120_000);
+  expect(await inPod("cat /data/note; echo promoted > /data/note")).toBe("second\n");
+  await lab.heal();
+  expect(await noteAside(cutOff)).toBe("cut off\n");
+  await until("the old pod has ended", 60_000, async () => (await writersOn(cutOff)).length === 0);
+  expect(await inPod("cat /data/note")).toBe("promoted\n");
+}, 300_000);
+
+it("a drain takes the claim along, and loses nothing", async () => {
+  await noteAndCopy("third");
+  const board = await boardOfVolume();
+  await inPod("echo last > /data/note");
+  expect(await bramble(`drain ${board}`)).toContain(`notes has moved from ${board} to ${otherThan(board)}`);
+  await answersOn(otherThan(board), 60_000);
+  expect(await inPod("cat /data/note")).toBe("last\n");
+  await kubectl(`uncordon ${board}`);
+}, 300_000);
+
+it("a volume that has lost its directory does not begin empty, and a person promotes the copy", async () => {
+  await kubectl("annotate pvc notes --overwrite bramble.io/promote-after=never");
+  await noteAndCopy("fourth");
+  const board = await boardOfVolume();
+  await lab.on(board)(["mv", `${volumesOn(board)}/${volume}`, `${dataOn(board)}/lost`]);
+  await kubectl("delete pods --all");
+  await hasReason("DataMissing");
+  await expect(bramble("volume promote notes")).rejects.toThrow("confirm with --yes");
+  expect(await writersOn(board)).toEqual([]);
+  expect(await bramble("volume promote notes --yes")).toMatch(/has everything up to .*\nLost with/);
+  await answersOn(otherThan(board), 60_000);
+  expect(await inPod("cat /data/note")).toBe("fourth\n");
+}, 300_000);
+
+it("the copy goes with its claim", async () => {
+  await hasReason("Copied");
+  await kubectl("delete deployment/notes pvc/notes");
+  await until("the volume is gone", 60_000, async () => (await kubectl("get pv -o name")) === "");
+  for (const board of ["b2", "b3"]) expect(await lab.on(board)(["ls", "-A", volumesOn(board)])).toBe("");
+}, 300_000);

@@ -1,0 +1,210 @@
+/** A board with the real code for copies, on a disk in memory. A directory is the list of the writes that it has. */
+import type { CopyPlan } from "../../../src/api/rules/volumes/copy-plan.ts";
+import { BoardCopies, type BoardCopiesOptions } from "../../../src/copies/board/board-copies.ts";
+import type { CopyFiles, VolumeRecord } from "../../../src/copies/board/ports.ts";
+import { CopyError } from "../../../src/copies/copy-error.ts";
+import type { CopyLink, CopyState, VolumeCopier } from "../../../src/copies/ports.ts";
+import { type Clock, delay } from "../../../src/lib/clock.ts";
+import { silentLogger } from "../../../src/lib/logger.ts";
+import type { Random } from "../../../src/lib/random.ts";
+import { untilAborted } from "../../../src/lib/until-aborted.ts";
+
+export const volumeName = "pv";
+export const directory = "/volumes/pv";
+
+export interface Content {
+  readonly writes: readonly number[];
+  readonly time: number;
+}
+
+export interface SimulatedSlice {
+  readonly plan: CopyPlan | undefined;
+  readonly isDeleted: boolean;
+  /** The id of the claim's pod on this board. */
+  readonly pod: number | undefined;
+}
+
+export interface BoardWorld {
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Undefined if the other board cannot be reached. */
+  reach(from: SimulatedBoard, to: string): SimulatedBoard | undefined;
+}
+
+export class SimulatedBoard {
+  readonly name: string;
+  readonly directories = new Map<string, Content>();
+  slice: SimulatedSlice = { plan: undefined, isDeleted: false, pod: undefined };
+  /** Undefined without power. */
+  copies: BoardCopies | undefined;
+  runningPod: number | undefined;
+  isCutOff = false;
+  /** The power fails right after one of the next writes to the disk. */
+  isDoomed = false;
+  diskWrites = 0;
+  record: VolumeRecord | undefined;
+  readonly #world: BoardWorld;
+  readonly #links = new Set<CopyLink>();
+  #boot = 0;
+
+  constructor(name: string, world: BoardWorld) {
+    this.name = name;
+    this.#world = world;
+  }
+
+  async start(reports: BoardCopiesOptions["reports"]): Promise<void> {
+    const boot = this.#boot;
+    const { clock, random } = this.#world;
+    // Up to a day wrong, and differently at each boot.
+    const offsetMs = (random.below(48) - 24) * 3_600_000;
+    const ownClock: Clock = {
+      nowMs: () => clock.nowMs() + offsetMs,
+      monotonicMs: () => clock.monotonicMs(),
+      after: (delayMs, action) => clock.after(delayMs, () => boot === this.#boot && action()),
+    };
+    this.copies = await BoardCopies.open({
+      ...{ node: this.name, clock: ownClock, log: silentLogger, reports, onChange: () => {} },
+      files: this.#files(boot),
+      copier: this.#copier(boot, ownClock),
+      dial: (keeper) => this.#step(boot, () => this.#dial(keeper)),
+      holdStill: (_, pass) => pass(),
+      isUsed: () => (this.runningPod ?? this.slice.pod) !== undefined,
+    });
+  }
+
+  losePower(): void {
+    this.#boot += 1;
+    this.copies = undefined;
+    this.runningPod = undefined;
+    this.isDoomed = false;
+    this.dropLinks();
+  }
+
+  dropLinks(): void {
+    for (const link of this.#links) link.close();
+    this.#links.clear();
+  }
+
+  replaceCard(): void {
+    this.losePower();
+    this.directories.clear();
+    this.record = undefined;
+    this.slice = { plan: undefined, isDeleted: false, pod: undefined };
+  }
+
+  #dial(keeper: string): CopyLink {
+    const other = this.#world.reach(this, keeper);
+    if (other?.copies === undefined) throw new Error("no route to host");
+    const [own, theirs] = linkPair();
+    this.#links.add(own);
+    other.#links.add(theirs);
+    void other.copies.accept(this.name, theirs);
+    return own;
+  }
+
+  /** The code of an earlier boot never goes on. */
+  async #step<T>(boot: number, action: () => T): Promise<T> {
+    return boot === this.#boot ? action() : new Promise(() => {});
+  }
+
+  async #write(boot: number, change: () => unknown): Promise<void> {
+    await this.#step(boot, () => {
+      change();
+      this.diskWrites += 1;
+      if (this.isDoomed && this.#world.random.below(2) === 0) this.losePower();
+    });
+    await this.#step(boot, () => {});
+  }
+
+  #rename(from: string, to: string): void {
+    const content = this.directories.get(from);
+    if (content === undefined || this.directories.has(to)) throw new Error(`cannot rename ${from} to ${to}`);
+    this.directories.delete(from);
+    this.directories.set(to, content);
+  }
+
+  #files(boot: number): CopyFiles {
+    return {
+      readRecords: async () => new Map(this.record && [[volumeName, this.record]]),
+      writeRecord: async (_, record) => {
+        if (record !== this.record) await this.#write(boot, () => (this.record = record));
+      },
+      requireDisk: async () => {},
+      isThere: (path) => this.#step(boot, () => this.directories.has(path)),
+      rename: (from, to) => this.#write(boot, () => this.#rename(from, to)),
+      remove: (path) => this.#write(boot, () => this.directories.delete(path)),
+    };
+  }
+
+  #copier(boot: number, clock: Clock): VolumeCopier {
+    const stateOf = ({ time, writes }: Content): CopyState => ({ time, files: writes.length, bytes: 0 });
+    const result = (content: Content, hasChanged: boolean) => ({
+      ...stateOf(content),
+      hasChanged,
+      sentBytes: 0,
+      heldMs: 0,
+    });
+    const next = async (link: CopyLink, signal: AbortSignal) => {
+      const chunk = await untilAborted(link[Symbol.asyncIterator]().next(), signal);
+      if (chunk.done) throw new CopyError("LinkLost", "the link was lost");
+      return Buffer.from(chunk.value).toString();
+    };
+    return {
+      send: async (source, link, { signal }) => {
+        const writes = await this.#step(boot, () => this.directories.get(source)?.writes);
+        if (writes === undefined) throw new CopyError("SourceFailed", "no such directory");
+        const content = { writes, time: clock.nowMs() };
+        await delay(clock, this.#world.random.below(4_000), signal);
+        await link.write(Buffer.from(JSON.stringify(content)));
+        await next(link, signal);
+        return result(content, true);
+      },
+      receive: async (place, link, signal) => {
+        const content: Content = JSON.parse(await next(link, signal));
+        const hasChanged = `${this.directories.get(place)?.writes}` !== `${content.writes}`;
+        if (hasChanged) await this.#write(boot, () => this.directories.set(place, content));
+        await link.write(Buffer.from("done"));
+        return result(content, hasChanged);
+      },
+      open: (place) =>
+        this.#step(boot, () => {
+          const content = this.directories.get(place);
+          return content && stateOf(content);
+        }),
+      promote: async (place, to) => {
+        if (this.directories.has(place) || !this.directories.has(to))
+          await this.#write(boot, () => this.#rename(place, to));
+        return undefined;
+      },
+    };
+  }
+}
+
+function linkPair(): readonly [CopyLink, CopyLink] {
+  const queues: [Uint8Array[], Uint8Array[]] = [[], []];
+  let isClosed = false;
+  let news = Promise.withResolvers<void>();
+  const tell = () => {
+    news.resolve();
+    news = Promise.withResolvers();
+  };
+  const end = (input: Uint8Array[], output: Uint8Array[]): CopyLink => ({
+    async write(bytes) {
+      if (isClosed) throw new Error("the link is closed");
+      output.push(bytes);
+      tell();
+    },
+    close() {
+      isClosed = true;
+      tell();
+    },
+    async *[Symbol.asyncIterator]() {
+      while (input.length > 0 || !isClosed) {
+        const chunk = input.shift();
+        if (chunk === undefined) await news.promise;
+        else yield chunk;
+      }
+    },
+  });
+  return [end(queues[0], queues[1]), end(queues[1], queues[0])];
+}
