@@ -1,3 +1,4 @@
+import { text } from "node:stream/consumers";
 import { expect, it } from "vitest";
 import { address, TestFleet } from "../mqtt/testing/test-fleet.ts";
 import type { TlsCredentials } from "../mqtt/tls-credentials.ts";
@@ -18,8 +19,7 @@ it("links only boards of the fleet, each under the name in its certificate", asy
       AbortSignal.timeout(30_000),
       listener.port,
     );
-    const chunks = await Array.fromAsync(link).catch(() => []);
-    return Buffer.concat(chunks).toString();
+    return text(link).catch(() => "");
   };
   const own = await fleet.board("b1");
   expect(await heardAs(own)).toBe("b1");

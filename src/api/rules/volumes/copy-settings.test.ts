@@ -32,7 +32,7 @@ it.each([
   ["copy-boards", "b1 b2", "commas"],
   ["copy-empty", "1", '"true" or "false"'],
 ])("bramble.io/%s: %j is refused", (key, text, rule) => {
-  expect(persistentVolumeClaimResource.validateSubmitted(claimWith({ [`bramble.io/${key}`]: text }))).toMatchObject([
+  expect(persistentVolumeClaimResource.validateSubmitted?.(claimWith({ [`bramble.io/${key}`]: text }))).toMatchObject([
     { field: `metadata.annotations[bramble.io/${key}]`, message: expect.stringContaining(rule) },
   ]);
 });
