@@ -26,6 +26,7 @@ export const rooms = {
   images: ["lib", "api", "protocol"],
   upgrade: ["lib", "api", "protocol"],
   copies: ["lib", "api", "protocol"],
+  backups: ["lib", "api", "protocol", "client"],
   agent: ["lib", "api", "protocol", "client", "images"],
   names: ["lib", "api"],
   network: ["lib", "api", "client"],
@@ -54,6 +55,7 @@ const reasons = {
   upgrade: "a board decides for itself what it runs; programs, slots and downloads are ports",
   copies:
     "files move between two directories; which claims have copies is decided by controllers, and pods are the agent's",
+  backups: "the leader decides what is saved and kept; restic runs on the boards, behind the jobs of the protocol",
   agent: "a board runs without a voter: it knows its slice and its ports only",
   names: "records follow from a board's Services alone; who answers them is platform's business",
   network: "the network is rendered from Nodes; commands are run by platform",

@@ -38,6 +38,7 @@ import { cronJobResource, olderCronJobResource } from "./kinds/batch/cron-job.ts
 import { jobResource } from "./kinds/batch/job.ts";
 import { bindingResource } from "./kinds/binding.ts";
 import { alertReceiverResource } from "./kinds/bramble/alert-receiver.ts";
+import { backupScheduleResource } from "./kinds/bramble/backup-schedule.ts";
 import { deviceResource } from "./kinds/bramble/device.ts";
 import { imagePinResource } from "./kinds/bramble/image-pin.ts";
 import { loadedImageResource } from "./kinds/bramble/loaded-image.ts";
@@ -167,6 +168,7 @@ export const resources: readonly AnyResource[] = [
   flowSchemaResource,
   priorityLevelConfigurationResource,
   alertReceiverResource,
+  backupScheduleResource,
   deviceResource,
   imagePinResource,
   loadedImageResource,

@@ -10,6 +10,7 @@ import type { DoctorReport } from "../doctor/finding.ts";
 import type { JoinToken } from "../lib/join-token.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
 import type { Random } from "../lib/random.ts";
+import type { Backup } from "../protocol/backup-catalogue.ts";
 import type { BoardHardware } from "../protocol/board-hardware.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
@@ -283,6 +284,36 @@ export interface RestoredFleet extends NewBoard {
   readonly kubeconfig: string;
 }
 
+/** A repository of backups, and the files with its credentials. Others are taken from restic's own variables. */
+export interface RepositoryOptions {
+  /** In restic's notation. */
+  readonly repository: string;
+  readonly passwordFile?: string;
+  readonly sshKey?: string;
+  readonly knownHosts?: string;
+  readonly caFile?: string;
+}
+
+export interface BackupRestoreOptions extends RepositoryOptions, Omit<RestoreOptions, "path"> {
+  /** By default the newest. */
+  readonly backup?: string;
+  /** Boards that still have their data. */
+  readonly keptBoards: readonly string[];
+  /** No pod is placed on this board until it is uncordoned. */
+  readonly cordon: boolean;
+}
+
+export interface FleetFromBackup extends RestoredFleet {
+  readonly backup: Backup;
+  readonly lostBoards: readonly string[];
+  /** The claims of lost boards, with the times of their data; without one if no backup has the claim. */
+  readonly claims: readonly { readonly claim: string; readonly timeMs: number | undefined }[];
+  /** Claims of lost boards that have a copy on a kept one. */
+  readonly copied: readonly string[];
+  /** Claims whose volumes were made by hand on a board. */
+  readonly byHand: readonly string[];
+}
+
 /** Each throws `UsageError` for a problem that a person can solve, and then has changed nothing. */
 export interface CliActions {
   init(options: InitOptions): Promise<NewBoard>;
@@ -342,6 +373,14 @@ export interface CliActions {
   inspectSnapshot(path: string): Promise<SnapshotSummary>;
   /** Creates the fleet again from a file, with this board as its only voter. */
   restoreSnapshot(options: RestoreOptions, progress: (line: string) => void): Promise<RestoredFleet>;
+  /** Runs restic on this machine, and needs no fleet. */
+  listRepository(options: RepositoryOptions, signal: AbortSignal): Promise<Backup[]>;
+  /** Creates the fleet again from a repository, with this board as its only voter. */
+  restoreBackup(
+    options: BackupRestoreOptions,
+    progress: (line: string) => void,
+    signal: AbortSignal,
+  ): Promise<FleetFromBackup>;
   /** Resolves with the program's exit code. Throws `ApiError` where it could not be started. */
   exec(files: AdministratorFiles, request: ExecRequest): Promise<number>;
   /** Throws `UsageError` for a file that cannot be written, or is no intact archive. Changes nothing. */

@@ -1,6 +1,7 @@
 /** The `bramble` command: registers all commands with their options. */
 
 import type { Command } from "commander";
+import { addBackupCommands } from "./backups/backup-commands.ts";
 import { addBoardCommands } from "./board-commands.ts";
 import type { CliActions, CliContext } from "./cli-actions.ts";
 import { addConfigCommand } from "./config-command.ts";
@@ -57,6 +58,7 @@ export function buildProgram(actions: CliActions, io: CliContext): Command {
   addEncryptionCommands(program, actions, io);
   addSignInCommand(program, actions, io);
   addSnapshotCommands(program, actions, io);
+  addBackupCommands(program, actions, io);
   addAccessCommands(program, actions, io);
   program.commandsGroup("Applications and other objects, as with kubectl:");
   addObjectCommands(program, actions, io);

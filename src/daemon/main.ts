@@ -51,6 +51,10 @@ const actions: CliActions = {
     (await import("./commands/snapshot-files.ts")).saveSnapshot(files, path, progress),
   inspectSnapshot: async (path) => (await import("./commands/snapshot-files.ts")).inspectSnapshot(path),
   restoreSnapshot: async (options, progress) => (await import("./commands/restore.ts")).restoreFleet(options, progress),
+  listRepository: async (options, signal) =>
+    (await import("./commands/open-repository.ts")).listRepository(options, signal),
+  restoreBackup: async (options, progress, signal) =>
+    (await import("./commands/restore-backup.ts")).restoreFleetFromBackup(options, progress, signal),
   connect: async (files) => (await import("./commands/administrator.ts")).connectAsAdministrator(files),
   checkVolumeFile: async (path, purpose) => (await import("./commands/copy-volume.ts")).checkVolumeFile(path, purpose),
   copyVolume: async (files, request, progress, signal) =>

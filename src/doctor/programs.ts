@@ -74,7 +74,8 @@ export const programs: readonly Program[] = [
     versions: range("4.9", "4.35", "--version", "lego version v?"),
   },
   { name: "git", debianPackage: "git", use: "ManifestSources and gitRepo volumes" },
-  { name: "ssh", debianPackage: "openssh-client", use: "ManifestSources over SSH" },
+  { name: "ssh", debianPackage: "openssh-client", use: "ManifestSources over SSH, and backups over SFTP" },
+  { name: "restic", debianPackage: "restic", use: "backups", versions: range("0.14", "0.18", "version", "restic ") },
   { name: "mount.nfs", debianPackage: "nfs-common", use: "NFS volumes" },
 ];
 

@@ -68,6 +68,8 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("uplink") }),
   /** Requests on channel 0, and answers on channel 1; see `image-upload.ts`. */
   z.object({ type: z.literal("imageUpload") }),
+  /** See `backup-jobs.ts`. */
+  z.object({ type: z.literal("backup") }),
   /** The content of a volume as an archive on channel 1, with notes (`volume-copy.ts`) on channel 2. `live`: pods may use it. */
   z.object({ type: z.literal("volumeRead"), ...volumeTarget, partial: z.boolean(), live: z.boolean() }),
   /** An archive on channel 0 that replaces the content, with notes of the board on 1 and of the voter on 2. */

@@ -5,6 +5,7 @@ import type { Pod } from "../api/kinds/pod.ts";
 import { isPodFinished } from "../api/kinds/pod-state.ts";
 import type { StorageClass } from "../api/kinds/storage/storage-class.ts";
 import { claimsOfPod, foreignClaim } from "../api/pod-claims.ts";
+import { restoreRequestOf } from "../api/rules/backup/restoring.ts";
 import { dataSourceOf } from "../api/rules/volumes/data-source.ts";
 import { copyingAnnotation } from "../api/volume-names.ts";
 import type { NewVolume } from "./candidate.ts";
@@ -77,11 +78,14 @@ function originOf(
   return volume ?? `persistentvolumeclaim "${metadata.name}" waits for its data source "${source.claim}" to be bound`;
 }
 
-function whyNotUsable(pod: Pod, { metadata, spec }: PersistentVolumeClaim, lookup: ClaimLookup): string | undefined {
+function whyNotUsable(pod: Pod, claim: PersistentVolumeClaim, lookup: ClaimLookup): string | undefined {
+  const { metadata, spec } = claim;
   const { name, namespace = "", deletionTimestamp, annotations } = metadata;
   if (deletionTimestamp !== undefined) return `persistentvolumeclaim "${name}" is being deleted`;
   const copying = annotations?.[copyingAnnotation];
-  if (copying !== undefined) return `persistentvolumeclaim "${name}" is being copied (${copying})`;
+  // A claim that is restored gets its volume where its pod is placed, and the pod waits there.
+  const waitsOnBoard = spec.volumeName === undefined && restoreRequestOf(claim) !== undefined;
+  if (copying !== undefined && !waitsOnBoard) return `persistentvolumeclaim "${name}" is being copied (${copying})`;
   if (spec.accessModes?.includes("ReadWriteOncePod") !== true) return undefined;
   const isTaken = lookup
     .users(namespace, name)

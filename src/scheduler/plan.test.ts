@@ -274,6 +274,15 @@ describe("claimsOf", () => {
       classes: [],
       expected: 'persistentvolumeclaim "data" is being copied (moving to b2).',
     },
+    {
+      story: "a claim without a volume that waits for a backup",
+      claim: makeClaim("data", {
+        metadata: { annotations: { "bramble.io/copying": "restoring from backup nightly/3f9a01c2" } },
+        spec: { storageClassName: "local" },
+      }),
+      classes: [makeStorageClass("local")],
+      expected: "",
+    },
   ])("$story", ({ claim, origin, classes, expected }) => {
     const decision = claimsOf(user, {
       claim: (_, name) => (name === "origin" ? makeClaim(name, { spec: { volumeName: origin } }) : claim),

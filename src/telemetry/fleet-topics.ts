@@ -1,6 +1,6 @@
 /** The current payload of each topic of the fleet, from informers and from boards' measurements. */
-
 import { alertReceiverResource } from "../api/kinds/bramble/alert-receiver.ts";
+import { backupScheduleResource } from "../api/kinds/bramble/backup-schedule.ts";
 import { deviceResource } from "../api/kinds/bramble/device.ts";
 import { manifestSourceResource } from "../api/kinds/bramble/manifest-source.ts";
 import { telemetryExportResource } from "../api/kinds/bramble/telemetry-export.ts";
@@ -10,6 +10,7 @@ import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../ap
 import { podResource } from "../api/kinds/pod.ts";
 import { storageClassResource } from "../api/kinds/storage/storage-class.ts";
 import { formatTime } from "../api/meta/time.ts";
+import { backupTimeOf } from "../api/rules/backup/claim-backup.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { boardLabel } from "../api/volume-names.ts";
 import { objectKey } from "../client/object-cache.ts";
@@ -65,6 +66,7 @@ export class FleetTopics {
       storageClasses: informers.for(storageClassResource),
       devices: informers.for(deviceResource),
       sources: informers.for(manifestSourceResource),
+      backups: informers.for(backupScheduleResource),
       receivers: informers.for(alertReceiverResource),
       exports: informers.for(telemetryExportResource),
     };
@@ -103,6 +105,7 @@ export class FleetTopics {
       allClaims: Array.from(claims.cache.values()),
       devices: Array.from(this.informers.devices.cache.values()),
       sources: Array.from(this.informers.sources.cache.values()),
+      backups: Array.from(this.informers.backups.cache.values()),
       outlets: [...receivers.cache.values(), ...exports.cache.values()],
     };
   }
@@ -160,6 +163,11 @@ export class FleetTopics {
     const { volumes, storageClasses } = this.informers;
     const volume = volumes.cache.get(volumeName);
     const nowMs = this.#options.clock.nowMs();
+    const backupTime = backupTimeOf(
+      claim,
+      volume?.metadata.labels?.[boardLabel],
+      this.informers.backups.cache.values(),
+    );
     const copies = this.copiesOf(volume).map(({ ageMs, ...copy }) => ({
       ...copy,
       ...(ageMs !== undefined && { time: formatTime(nowMs - ageMs) }),
@@ -167,6 +175,7 @@ export class FleetTopics {
     return {
       ...claimTelemetry(claim, volume, storageClasses.cache.get(storageClassName)),
       ...(copies.length > 0 && { copies }),
+      ...(backupTime !== undefined && { backupTime }),
     };
   }
 

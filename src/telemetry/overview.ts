@@ -1,5 +1,6 @@
 /** The answer to `bramble status`: the same verdicts and problems as in the topics, computed on request. */
 import { parseTime } from "../api/meta/time.ts";
+import { backupTimeOf } from "../api/rules/backup/claim-backup.ts";
 import { boardLabel } from "../api/volume-names.ts";
 import { objectKey } from "../client/object-cache.ts";
 import type { ClaimOverview, Overview } from "../protocol/telemetry/overview.ts";
@@ -32,16 +33,21 @@ export function overviewOf(topics: FleetTopics, known: Attentions, board: string
 }
 
 function claimsOf(topics: FleetTopics, { presence, nowMs }: FleetView): ClaimOverview[] {
-  const { claims, volumes } = topics.informers;
+  const { claims, volumes, backups } = topics.informers;
   const isOnline = (node: string) => presence(node).state !== "offline";
   const offlineMs = (node: string) => Math.max(0, nowMs - (parseTime(presence(node).since ?? "") ?? nowMs));
   return Array.from(claims.cache.values())
     .sort((one, other) => objectKey(one).localeCompare(objectKey(other)))
-    .flatMap(({ metadata, spec }) => {
+    .flatMap((claim) => {
+      const { metadata, spec } = claim;
       const volume = volumes.cache.get(spec.volumeName ?? "");
       if ((volume?.spec.local ?? volume?.spec.hostPath) === undefined) return [];
       const node = volume?.metadata.labels?.[boardLabel];
       const copies = topics.copiesOf(volume).map((copy) => ({ ...copy, isOnline: isOnline(copy.node) }));
-      return [{ ...place(metadata), node, copies, ...(node && !isOnline(node) && { offlineMs: offlineMs(node) }) }];
+      const backupMs = parseTime(backupTimeOf(claim, node, backups.cache.values()) ?? "");
+      const backup = backupMs !== undefined && { backupAgeMs: Math.max(0, nowMs - backupMs) };
+      return [
+        { ...place(metadata), node, copies, ...backup, ...(node && !isOnline(node) && { offlineMs: offlineMs(node) }) },
+      ];
     });
 }

@@ -23,6 +23,9 @@ export function followObjects(topics: FleetTopics, touch: (touched: Iterable<Tel
     if (owner !== undefined) yield { about: "workload", ...place(pod.metadata), ...owner };
   });
   follow(informers.claims, ({ metadata }) => [{ about: "claim", ...place(metadata) }]);
+  follow(informers.backups, ({ status: { claims = [] } }) =>
+    claims.map((claim) => ({ about: "claim", ...place(claim) })),
+  );
   follow(informers.storageClasses, function* () {
     for (const { metadata } of informers.claims.cache.values()) yield { about: "claim", ...place(metadata) };
   });

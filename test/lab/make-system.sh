@@ -8,11 +8,12 @@ declare -A suites=([debian-12]=bookworm [debian-13]=trixie [debian-testing]=test
 suite=${suites[$1]} root=/var/cache/bramble-systems/$1
 packages=(
   docker.io 'docker-cli?' containerd runc nftables iptables conntrack iproute2 iputils-arping wireguard-tools unbound haproxy
-  lego util-linux mount patchelf
+  lego restic util-linux mount patchelf
 )
 programs=(
   dockerd docker docker-init docker-proxy containerd containerd-shim-runc-v2 ctr runc nft xtables-nft-multi conntrack ip ss
-  bridge tc arping wg unbound unbound-checkconf unbound-control haproxy lego mount umount findmnt losetup nsenter unshare
+  bridge tc arping wg unbound unbound-checkconf unbound-control haproxy lego restic mount umount findmnt losetup nsenter
+  unshare
 )
 
 # Copies a program, and points the copy to the suite's loader and libraries.

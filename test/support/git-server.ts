@@ -4,10 +4,11 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:https";
-import { type AddressInfo, createServer as createTcpServer } from "node:net";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { startSshServer } from "./ssh-server.ts";
 
 /** By path: the content, a link's target, or null to delete it. */
 export type FileChanges = Readonly<Record<string, string | Uint8Array | { readonly link: string } | null>>;
@@ -75,27 +76,9 @@ export async function openGitServer(address = "127.0.0.1") {
     },
     /** Needs root. Its one key may only fetch this repository. */
     async startSsh() {
-      for (const name of ["host", "user", "stranger"]) run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", name);
-      const probe = createTcpServer().listen(0, address);
-      await once(probe, "listening");
-      const { port } = probe.address() as AddressInfo;
-      await once(probe.close(), "close");
-      mkdirSync("/run/sshd", { recursive: true });
-      const settings = [
-        ...[`ListenAddress=${address}:${port}`, `HostKey=${home}/host`, `AuthorizedKeysFile=${home}/user.pub`],
-        ...["StrictModes=no", "PidFile=none", "PasswordAuthentication=no", "DisableForwarding=yes", "UsePAM=yes"],
-        ...["AcceptEnv=GIT_PROTOCOL", `ForceCommand=git upload-pack ${home}/fleet.git`],
-      ];
-      const sshd = spawn("/usr/sbin/sshd", ["-De", "-f", "/dev/null", ...settings.flatMap((each) => ["-o", each])]);
-      stack.defer(() => void sshd.kill());
-      await once(sshd.stderr, "data");
-      sshd.stderr.resume();
-      const knownAs = (name: string) => `[${address}]:${port} ${read(`${name}.pub`)}`;
-      return {
-        url: `ssh://root@${address}:${port}/fleet.git`,
-        secret: { "ssh-privatekey": read("user"), known_hosts: knownAs("host") },
-        stranger: { "ssh-privatekey": read("stranger"), known_hosts: knownAs("stranger") },
-      };
+      const settings = ["AcceptEnv=GIT_PROTOCOL", `ForceCommand=git upload-pack ${home}/fleet.git`];
+      const { port, secret, stranger } = stack.use(await startSshServer(home, address, settings));
+      return { url: `ssh://root@${address}:${port}/fleet.git`, secret, stranger };
     },
     [Symbol.dispose]: () => stack.dispose(),
   };

@@ -15,6 +15,7 @@ const stable: AdapterFiles = {
     "src/platform/host/network/{docker-forward-filter,lan-answers,policies,services}.root.test.ts",
     "src/platform/host/volumes/board-mounts.root.test.ts",
     "src/platform/ingress/{ingress-proxy,paths}.root.test.ts",
+    "src/platform/restic/*.root.test.ts",
   ],
 };
 

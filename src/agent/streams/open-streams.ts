@@ -14,7 +14,7 @@ import { StreamAcceptor } from "./stream-acceptor.ts";
 import type { StreamContext } from "./stream-context.ts";
 
 export interface StreamPorts
-  extends Pick<StreamContext, "hardware" | "devices" | "uplink" | "receiveImage" | "keptLogs"> {
+  extends Pick<StreamContext, "hardware" | "devices" | "uplink" | "receiveImage" | "serveBackup" | "keptLogs"> {
   readonly carrier: HomeStreamCarrier;
   readonly dialler: PodDialler;
   readonly meter: BoardMeter;

@@ -46,6 +46,11 @@ async function serve(
       stream.accept();
       await context.receiveImage({ input: stream.read(0), write: (bytes) => stream.write(1, bytes) }, signal);
       return stream.end({ type: "closed" });
+    case "backup":
+      if (context.serveBackup === undefined) throw new StreamRefusal("NotFound", "this board makes no backups");
+      stream.accept();
+      await context.serveBackup(stream, signal);
+      return stream.end({ type: "closed" });
     case "log":
       return serveLog(context, stream, request, signal);
     case "logRuns":

@@ -2,6 +2,7 @@
 
 import type { UploadLink } from "../../images/upload/upload-link.ts";
 import type { Logger } from "../../lib/logger.ts";
+import type { BoardStream } from "../../protocol/board-stream.ts";
 import type { PodDialler, Runtime } from "../ports.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import type { UsageMeter } from "../usage/usage-meter.ts";
@@ -23,6 +24,8 @@ export interface StreamContext {
   readonly uplink?: () => Promise<string>;
   /** Serves `bramble image load`; undefined if the board takes no images. */
   readonly receiveImage?: (link: UploadLink, signal: AbortSignal) => Promise<void>;
+  /** Carries out a job of `backup-jobs.ts`; undefined if the board makes no backups. */
+  readonly serveBackup?: (stream: BoardStream, signal: AbortSignal) => Promise<void>;
   /** The directory with the logs of removed containers; undefined if none are kept. */
   readonly keptLogs?: () => Promise<string>;
   readonly slice: () => SliceView;

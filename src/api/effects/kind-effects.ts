@@ -88,6 +88,7 @@ const effects: Readonly<Record<string, KindEffect>> = {
   "runtimeclasses.node.k8s.io": { usedBy: "the API server, when pods are created; the boards' engines" },
   "endpointslices.discovery.k8s.io": { usedBy: "the leader writes them for each Service" },
   "alertreceivers.bramble.io": { usedBy: "the leader sends alerts and heartbeats to them" },
+  "backupschedules.bramble.io": { usedBy: "the leader has the boards save the state and the claims" },
   "devices.bramble.io": { usedBy: "boards offer them as resources, and pass them to the containers that ask" },
   "imagepins.bramble.io": { usedBy: "the voters write them; boards run the builds that they name" },
   "manifestsources.bramble.io": { usedBy: "the leader applies the manifests of their repositories and folders" },

@@ -70,6 +70,7 @@ describe("columns", () => {
     LimitRange: "Name Created At",
     ResourceQuota: "Name Request Limit Age",
     AlertReceiver: "Name Type Address/wide Open Silenced until Age Delivery",
+    BackupSchedule: "Name Schedule Repository/wide Last Backup State Age Message",
     Device: "Name Nodes Shared Namespaces Age Match Message/wide",
     ImagePin: "Name Image Build Origin Architectures Age",
     ManifestSource: "Name From/wide Revision State Age Message",

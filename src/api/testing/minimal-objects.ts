@@ -39,6 +39,7 @@ const imageBuild = { image: "docker.io/library/shop:1", digest: `sha256:${"a".re
 /** By `apiVersion/kind`. */
 export const minimalObjects: Readonly<Record<string, object>> = {
   "bramble.io/v1/AlertReceiver": { metadata: fleet, spec: { type: "ntfy", url: "https://ntfy.example/home" } },
+  "bramble.io/v1/BackupSchedule": { metadata: fleet, spec: { repository: "sftp:pi@nas:/backups", secretName: "nas" } },
   "bramble.io/v1/Device": { metadata: fleet, spec: { path: "/dev/ttyUSB0" } },
   "bramble.io/v1/ImagePin": { metadata, spec: { ...imageBuild, origin: "pulled" } },
   "bramble.io/v1/ManifestSource": { metadata, spec: { folder: "/srv/fleet", serviceAccountName: "deployer" } },

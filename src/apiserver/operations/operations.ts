@@ -1,5 +1,6 @@
 /** The operations of `/bramble/v1/`, apart from HTTP. */
 import { ApiError } from "../../api/api-error.ts";
+import { backupListPath, backupObjectsPath } from "../../protocol/backup-catalogue.ts";
 import {
   encryptionKeysPath,
   encryptionPath,
@@ -42,6 +43,8 @@ export type OperationsOptions = RejoinOptions &
   WriteSnapshotOptions &
   RotateKeyOptions & {
     readonly providerTokens: Pick<ProviderTokens, "report">;
+    /** Each takes the body of its request. They throw `ApiError`. */
+    readonly backups: Readonly<Record<"list" | "objects", (body: unknown) => Promise<unknown>>>;
     /** `board` is undefined for an administrator. Throws `ApiError`. */
     readonly overview: (board: string | undefined) => Promise<Overview>;
   };
@@ -78,6 +81,8 @@ export function createOperations(options: OperationsOptions): Operations {
     [`GET ${encryptionPath}`]: async () => json(await encryptionStatus(options.store)),
     [`GET ${encryptionKeysPath}`]: async () => json({ keys: options.keyring.text }),
     [`POST ${signInPath}`]: async (body) => json(await reportSignIn(options.providerTokens, body)),
+    [`POST ${backupListPath}`]: async (body) => json(await options.backups.list(body)),
+    [`POST ${backupObjectsPath}`]: async (body) => json(await options.backups.objects(body)),
     [`GET ${snapshotPath}`]: async () => ({
       type: "bytes",
       contentType: snapshotContentType,

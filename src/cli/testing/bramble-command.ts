@@ -51,6 +51,8 @@ const noActions: CliActions = {
   saveSnapshot: unexpected,
   inspectSnapshot: unexpected,
   restoreSnapshot: unexpected,
+  listRepository: unexpected,
+  restoreBackup: unexpected,
 };
 
 const stillContext: CliContext = {

@@ -14,9 +14,10 @@ export function claimsTable(claims: readonly ClaimOverview[]): string {
     claim.name,
     boardText(claim),
     copiesText(claim),
+    claim.backupAgeMs === undefined ? "none" : `${shortDuration(claim.backupAgeMs)} old`,
     lossText(claim),
   ]);
-  return textTable([["NAMESPACE", "CLAIM", "BOARD", "COPIES", "LOST WITH THE BOARD"], ...rows]);
+  return textTable([["NAMESPACE", "CLAIM", "BOARD", "COPIES", "BACKUP", "LOST WITH THE BOARD"], ...rows]);
 }
 
 /** The complete copies, the newest one first. */
@@ -46,6 +47,7 @@ function copiesText({ copies }: ClaimOverview): string {
 
 function lossText(claim: ClaimOverview): string {
   const [newest] = completeCopies(claim);
-  if (newest === undefined) return "everything";
+  if (newest === undefined)
+    return claim.backupAgeMs === undefined ? "everything" : lackedText(claim, claim.backupAgeMs);
   return newest.ageMs === undefined ? "the changes since its last copy" : lackedText(claim, newest.ageMs);
 }

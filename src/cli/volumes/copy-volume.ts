@@ -111,7 +111,7 @@ async function requireHeld(session: ObjectSession, claim: PersistentVolumeClaim)
 }
 
 /** One write decides where the volume is. */
-async function assign(session: ObjectSession, { metadata }: PersistentVolume, board: string): Promise<void> {
+export async function assign(session: ObjectSession, { metadata }: PersistentVolume, board: string): Promise<void> {
   await patch(session, persistentVolumeResource, metadata, {
     metadata: { uid: metadata.uid, labels: { [boardLabel]: board } },
     spec: { nodeAffinity: affinityTo(board) },

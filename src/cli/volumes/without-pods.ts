@@ -23,6 +23,8 @@ interface Reason {
   readonly why: string;
   /** Where the pods will run. */
   readonly board?: string;
+  /** The claim is not released afterwards: its volume has no data until somebody else does that. */
+  readonly outlasts?: boolean;
 }
 
 /**
@@ -45,7 +47,7 @@ export async function withoutPods<T>(
       await Promise.all(pods.map((pod, index) => stopPod(session, pod, away[index] === true, signal)));
       return await patiently(session, signal, () => action(signal));
     } finally {
-      await release(session, claim);
+      if (reason.outlasts !== true) await release(session, claim);
     }
   });
 }

@@ -1,15 +1,39 @@
 /** Data that a board has put aside gets a volume and a claim of its own, so that every tool for claims can look at it. */
-import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
+import { ApiError } from "../../api/api-error.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
 import { asideName, type FormerBoard } from "../../api/rules/volumes/copy-plan.ts";
 import { affinityTo } from "../../api/rules/volumes/volume-board.ts";
 import { asideOfAnnotation, boardLabel, localProvisioner, provisionedByAnnotation } from "../../api/volume-names.ts";
+import type { ApiClient } from "../../client/api-client.ts";
+import { isAlreadyExists } from "../../client/refusal.ts";
 import { localVolumeFinalizer } from "../volumes/names.ts";
 
 /** Leaves room for the board's name. */
 const claimNameLengthMax = 160;
 
-export function asideObjects(
+/** May be repeated. Resolves with the place of the data, for messages. */
+export async function keepAside(
+  client: ApiClient,
+  of: PersistentVolume,
+  former: FormerBoard,
+  signal: AbortSignal,
+): Promise<string> {
+  const { volume, claim } = asideObjects(of, former);
+  await client.create(persistentVolumeResource, volume, signal).catch((error: unknown) => {
+    if (!isAlreadyExists(error)) throw error;
+  });
+  let place = `the claim ${claim.metadata.name}`;
+  await client.create(persistentVolumeClaimResource, claim, signal).catch((error: unknown) => {
+    if (isAlreadyExists(error)) return;
+    // A quota may refuse it, or its namespace may be gone.
+    if (!(error instanceof ApiError) || ![403, 404, 422].includes(error.code)) throw error;
+    place = `the volume ${volume.metadata.name}, whose claim was refused: ${error.message}`;
+  });
+  return place;
+}
+
+function asideObjects(
   { metadata, spec }: PersistentVolume,
   former: FormerBoard,
 ): { readonly volume: PersistentVolume; readonly claim: PersistentVolumeClaim } {

@@ -1,6 +1,5 @@
 /** Keeps the plan of each volume's copies, ends pods that have lost their volume, and tells the claim how its copies are. */
 
-import { ApiError } from "../../api/api-error.ts";
 import { eventResource } from "../../api/kinds/event.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
@@ -9,13 +8,7 @@ import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { storageClassResource } from "../../api/kinds/storage/storage-class.ts";
 import { findCondition, withCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import {
-  boardsOfPlan,
-  type CopyPlan,
-  copyPlanAnnotation,
-  copyPlanOf,
-  type FormerBoard,
-} from "../../api/rules/volumes/copy-plan.ts";
+import { boardsOfPlan, type CopyPlan, copyPlanAnnotation, copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
 import { copyReportsOf } from "../../api/rules/volumes/copy-report.ts";
 import { copiedCondition, copySettingsOf } from "../../api/rules/volumes/copy-settings.ts";
 import { storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
@@ -27,13 +20,12 @@ import { defineController, watch } from "../../client/define-controller.ts";
 import { endPod } from "../../client/end-pod.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
 import { objectKey } from "../../client/object-cache.ts";
-import { isAlreadyExists } from "../../client/refusal.ts";
 import { canonicalJson } from "../../lib/canonical-json.ts";
 import { AwayBoards } from "../away-boards.ts";
 import { byClaimKey } from "../indexes.ts";
 import { StatusWriter } from "../status-writer.ts";
 import { copiesFinalizer, localVolumeFinalizer } from "../volumes/names.ts";
-import { asideObjects } from "./aside.ts";
+import { keepAside } from "./aside.ts";
 import { type CopyCondition, copyCondition, unsupported } from "./condition.ts";
 import { type CopyFacts, isReady } from "./facts.ts";
 import { type FleetObjects, gatherFacts, mayWrite } from "./gather-facts.ts";
@@ -80,7 +72,10 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     const facts = gatherFacts({ volume, claim, pods: users, roundMs: roundMsOf(volume) }, fleetObjects());
     const decision = planCopies(facts);
     if (decision === undefined) return done;
-    for (const former of decision.asides) await keepAside(volume, claim, former, signal);
+    for (const former of decision.asides) {
+      const message = `${former.board} has put its data aside, in ${await keepAside(client, volume, former, signal)}`;
+      recorder.record(claim ?? volume, { type: "Warning", reason: "DataPutAside", message });
+    }
     if (await write(volume, facts, decision, signal)) {
       if (decision.news !== undefined) recorder.record(claim ?? volume, decision.news);
       return again;
@@ -136,27 +131,6 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     const written = await client.mergePatch(persistentVolumeResource, { name }, patch, signal);
     await volumes.caughtUp(written.metadata.resourceVersion, signal);
     return true;
-  }
-
-  async function keepAside(
-    of: PersistentVolume,
-    ofClaim: PersistentVolumeClaim | undefined,
-    former: FormerBoard,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { volume, claim } = asideObjects(of, former);
-    await client.create(persistentVolumeResource, volume, signal).catch((error: unknown) => {
-      if (!isAlreadyExists(error)) throw error;
-    });
-    let place = `the claim ${claim.metadata.name}`;
-    await client.create(persistentVolumeClaimResource, claim, signal).catch((error: unknown) => {
-      if (isAlreadyExists(error)) return;
-      // A quota may refuse it, or its namespace may be gone.
-      if (!(error instanceof ApiError) || ![403, 404, 422].includes(error.code)) throw error;
-      place = `the volume ${volume.metadata.name}, whose claim was refused: ${error.message}`;
-    });
-    const message = `${former.board} has put its data aside, in ${place}`;
-    recorder.record(ofClaim ?? of, { type: "Warning", reason: "DataPutAside", message });
   }
 
   /** A board that is away cannot confirm the end of its pod. */

@@ -1,7 +1,7 @@
 /** Restores a fleet from a snapshot: the same CA and objects, this board as its only voter, and a new administrator. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { parseKeyring } from "../../apiserver/encryption/keyring.ts";
+import { type EncryptionKey, parseKeyring } from "../../apiserver/encryption/keyring.ts";
 import { decryptValue, keyIdOf } from "../../apiserver/encryption/value-cipher.ts";
 import { boardRecordKey, recordOf } from "../../apiserver/joining/board-record.ts";
 import type { SnapshotHeader } from "../../apiserver/operations/snapshot-file.ts";
@@ -13,12 +13,12 @@ import { FleetDirectory, type FleetFiles } from "../../platform/host/fleet-direc
 import { LevelStateBackend } from "../../platform/level/level-state-backend.ts";
 import { bootstrapFromSnapshot } from "../../replication/bootstrap-from-snapshot.ts";
 import type { VoterId } from "../../replication/ports.ts";
-import type { StoreReader } from "../../store/types.ts";
+import type { Mutation, StoreReader } from "../../store/types.ts";
 import { serversOnLan } from "../board/lan-discovery.ts";
 import { fleetKeyKey } from "../voter/fleet-key.ts";
 import { quarantine } from "../voter/quarantine.ts";
 import { foundingFiles } from "./founding-files.ts";
-import { describeBoard, type Machine, newVoterId, thisMachine } from "./new-board.ts";
+import { describeBoard, newVoterId, thisMachine } from "./new-board.ts";
 import { readKeys, readSnapshot } from "./snapshot-files.ts";
 
 const answerMsMax = 3_000;
@@ -30,19 +30,28 @@ interface NewVoter {
   readonly voterId: VoterId;
 }
 
+/** For a snapshot that comes out of a backup. */
+interface StateSource {
+  /** Its name in messages. */
+  readonly title?: string;
+  /** Further changes of the restored state, whose secrets are encrypted with `keys`. `node` is this board. */
+  readonly amend?: (reader: StoreReader, node: string, keys: readonly EncryptionKey[]) => Promise<readonly Mutation[]>;
+}
+
 /** Throws `UsageError`, having founded nothing, for a damaged file, and where a fleet would travel back in time. */
 export async function restoreFleet(
   options: RestoreOptions,
   progress: (line: string) => void,
-  machine: Machine = thisMachine,
+  { title = options.path, amend }: StateSource = {},
 ): Promise<RestoredFleet> {
   const { dataDir, path, ports } = options;
   const directory = new FleetDirectory(dataDir);
   await directory.requireEmpty();
   const { header, state } = await readSnapshot(path);
   const encryptionKeys = await readKeys(path);
-  progress(`${path} is valid: the fleet ${header.fleet} at revision ${header.revision}, saved ${header.time}`);
-  const { node, address } = describeBoard(options, machine);
+  const keys = encryptionKeys === undefined ? [] : parseKeyring(encryptionKeys);
+  progress(`${title} is valid: the fleet ${header.fleet} at revision ${header.revision}, saved ${header.time}`);
+  const { node, address } = describeBoard(options, thisMachine);
   const voter: NewVoter = { fleet: options.fleet ?? header.fleet, node, address, voterId: newVoterId(node) };
   if (voter.fleet === header.fleet) {
     // Voters may have moved since the snapshot was taken.
@@ -60,9 +69,12 @@ export async function restoreFleet(
       term: header.term,
       member: { id: voter.voterId, node, address: `${address}:${ports.mqtt}` },
       async change(reader) {
-        files = await certify(reader, header, voter, options, encryptionKeys);
+        files = await certify(reader, header, voter, options, keys);
         const record = JSON.stringify(recordOf(files.pki.certificatePem));
-        return [{ type: "put", key: boardRecordKey(node), value: record }];
+        return [
+          { type: "put", key: boardRecordKey(node), value: record },
+          ...((await amend?.(reader, node, keys)) ?? []),
+        ];
       },
     });
     progress(`${header.stateBytes} bytes of state written; new revisions start above ${revision}`);
@@ -81,12 +93,12 @@ async function certify(
   { caPem, podCidr, serviceCidr }: SnapshotHeader,
   voter: NewVoter,
   { ports, path }: RestoreOptions,
-  encryptionKeys: string | undefined,
+  keyring: readonly EncryptionKey[],
 ): Promise<FleetFiles> {
   const caKey = await reader.get(fleetKeyKey);
   if (caKey === undefined)
     throw new UsageError("the snapshot is of a fleet that never started: create a new fleet with `bramble init`");
-  const keys = new Map((encryptionKeys === undefined ? [] : parseKeyring(encryptionKeys)).map((key) => [key.id, key]));
+  const keys = new Map(keyring.map((key) => [key.id, key]));
   const id = keyIdOf(caKey.value);
   if (id !== undefined && !keys.has(id)) {
     throw new UsageError(

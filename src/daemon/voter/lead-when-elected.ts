@@ -8,6 +8,9 @@ import { ensureServiceAccountKey } from "../../apiserver/authentication/service-
 import { ensureBootstrapObjects, ensureServiceRange } from "../../apiserver/bootstrap-objects.ts";
 import type { Keyring } from "../../apiserver/encryption/keyring.ts";
 import { ensurePrimary } from "../../apiserver/encryption/primary-key.ts";
+import type { BackupPorts } from "../../backups/ports.ts";
+import { claimRestoreController } from "../../backups/restore-controller.ts";
+import { backupScheduleController } from "../../backups/schedule-controller.ts";
 import type { FleetPresence } from "../../boards/presence/fleet-presence.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
@@ -38,6 +41,7 @@ export interface LeaderOptions {
   readonly keyring: Keyring;
   readonly apiServer: ApiServer;
   readonly boardStreams: BoardStreams;
+  readonly backups: BackupPorts;
   readonly presence: FleetPresence;
   readonly metrics: MetricRegistry;
   readonly fail: (error: unknown) => void;
@@ -105,6 +109,8 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
     }),
     certificateSignerController(context, clientSigner(options.store, board.credentials.current.caPem, context.clock)),
     manifestSourceController(context, manifestSourcePorts(board, apiServer, term)),
+    backupScheduleController(context, options.backups),
+    claimRestoreController(context, options.backups),
     schedulerController(context, lookUpImage),
   ];
   await runControllers(context, controllers, signal);

@@ -122,6 +122,7 @@ export async function serveVoterApi(
     log: log.with({ room: "joining" }),
   };
   const joining = createJoinService(joiningOptions);
+  const jobPorts = { boards: boardStreams, node: identity.node };
   const assets = await openDashboardAssets();
   serveHttp(http, {
     apiServer: server,
@@ -136,6 +137,10 @@ export async function serveVoterApi(
       store: replicated,
       providerTokens: server.access.providerTokens,
       overview,
+      backups: {
+        list: async (body) => (await import("./read-backups.ts")).listBackups(client, jobPorts, body),
+        objects: async (body) => (await import("./read-backups.ts")).readBackupObjects(client, jobPorts, body),
+      },
       keyring,
       caPem,
       version: bramble.version,

@@ -11,6 +11,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { MetricRegistry } from "../../lib/metrics.ts";
 import type { TelemetryBroker } from "../../platform/mqtt/telemetry/telemetry-broker.ts";
 import type { Board } from "../board/board.ts";
+import { backupPorts } from "./backup-ports.ts";
 import { leadWhenElected } from "./lead-when-elected.ts";
 import { lookUpImage } from "./look-up-image.ts";
 import type { VoterApi } from "./voter-api.ts";
@@ -82,6 +83,7 @@ export function startVoterWork(
     keyring,
     apiServer: api.server,
     boardStreams: api.boardStreams,
+    backups: backupPorts(board, state, api.boardStreams),
     presence,
     metrics,
     fail,

@@ -43,6 +43,7 @@ const columns: readonly Column<ClaimState>[] = [
   { key: "size", words: "Capacity", sortBy: sizeOf, isLargestFirst: true },
   { key: "board", words: "Node", sortBy: ({ node }) => node },
   { key: "copies", words: "Copies", sortBy: ({ copies = [] }) => copies.length },
+  { key: "backup", words: "Backup", sortBy: ({ backupTime }) => backupTime },
   { key: "class", words: "Storage class", sortBy: ({ storageClass }) => storageClass },
   { key: "age", words: "Age", sortBy: ({ created }) => -Date.parse(created) },
 ];
@@ -84,6 +85,13 @@ function Claims({ claims }: { readonly claims: readonly ClaimState[] }) {
             </td>
             <td class="cell-copies" data-label="Copies">
               <Copies claim={claim} />
+            </td>
+            <td class="cell-backup" data-label="Backup">
+              {claim.backupTime === undefined ? (
+                <span class="nothing">none</span>
+              ) : (
+                <Ago atMs={Date.parse(claim.backupTime)} />
+              )}
             </td>
             <td class="cell-class" data-label="Storage class">
               {claim.storageClass ?? <span class="nothing">–</span>}

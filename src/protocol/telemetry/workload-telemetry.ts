@@ -134,6 +134,7 @@ export const claimTelemetrySchema = z.object({
   storageClass: z.string().optional(),
   node: z.string().optional().meta({ description: "The board with the volume." }),
   copies: z.array(claimCopySchema).optional().meta({ description: "Its copies on other boards." }),
+  backupTime: z.iso.datetime().optional().meta({ description: "Its newest backup has everything up to this time." }),
   created: z.iso.datetime(),
 });
 export type ClaimTelemetry = z.infer<typeof claimTelemetrySchema>;

@@ -31,6 +31,7 @@ const subjects: ReadonlyMap<string | undefined, AlertSubject> = new Map([
   ["claim", "storage"],
   ["copy", "storage"],
   ["volume", "storage"],
+  ["backup", "storage"],
   ["receiver", "monitoring"],
   ["export", "monitoring"],
 ]);

@@ -1,5 +1,5 @@
 /** Computes all current problems that need a person's attention, anew after each change. */
-
+import type { BackupSchedule } from "../../api/kinds/bramble/backup-schedule.ts";
 import type { Device } from "../../api/kinds/bramble/device.ts";
 import type { ManifestSource } from "../../api/kinds/bramble/manifest-source.ts";
 import type { Node } from "../../api/kinds/node.ts";
@@ -12,6 +12,7 @@ import { byVerdict, isFailingVerdict, verdictText } from "../../protocol/telemet
 import { type BoardPresence, isOfflineIn } from "../topics/fleet-view.ts";
 import { type Application, isOwnApplication } from "../verdicts/application.ts";
 import { containerFailure } from "../verdicts/container-failure.ts";
+import { backupTrouble } from "./backup-troubles.ts";
 import { boardTroubles, type HeardMetrics } from "./board-troubles.ts";
 import { copyTrouble } from "./copy-troubles.ts";
 import { emptyServices } from "./empty-services.ts";
@@ -39,6 +40,7 @@ export interface TroubleView {
   readonly allClaims?: readonly PersistentVolumeClaim[];
   readonly devices?: readonly Device[];
   readonly sources: readonly ManifestSource[];
+  readonly backups?: readonly BackupSchedule[];
   readonly outlets: readonly Outlet[];
   readonly nowMs: number;
 }
@@ -149,6 +151,11 @@ function findInOtherObjects(view: TroubleView, found: Findings): void {
   for (const device of view.devices ?? []) note(found, `device.${device.metadata.name}`, missingDevice(device));
   for (const source of view.sources)
     note(found, `source.${source.metadata.namespace}.${source.metadata.name}`, sourceTrouble(source));
+  for (const schedule of view.backups ?? []) {
+    const { trouble, recheckMs } = backupTrouble(schedule, view.nowMs);
+    note(found, `backup.${schedule.metadata.name}`, trouble);
+    recheck(found, recheckMs);
+  }
   for (const outlet of view.outlets) {
     const [id, trouble] = outletTrouble(outlet);
     note(found, id, trouble);

@@ -36,6 +36,7 @@ import type { BoardTelemetry, HomeTelemetryCarrier } from "../../../protocol/tel
 import type { Board } from "../board.ts";
 import type { BoardPartContext, RunningPart } from "../board-part.ts";
 import { meshGauge } from "../read-slice.ts";
+import type { BackupJobServer } from "../serve-backup-job.ts";
 
 /** A pod waits no longer for names: it may need none. */
 const namesMsMax = 5_000;
@@ -59,6 +60,7 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
   const [images, uplink] = [found.images.value, found.uplink.value];
   assert(images !== undefined && uplink !== undefined, "images and the uplink start before the pods");
   const carrier = countingCarrier(context);
+  let backupJobs: Promise<BackupJobServer> | undefined;
   const agent = await startAgent(
     { ...context, log: log.with({ room: "agent" }) },
     {
@@ -74,6 +76,10 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
         devices: async () => JSON.stringify({ devices: await (await deviceFiles()).scan() }),
         ...{ carrier, dialler: podDialler(clock), meter: boardMeter, metrics, hardware, keptLogs },
         ...{ receiveImage: images.receive, uplink: async () => JSON.stringify(await uplink.current()) },
+        serveBackup: async (stream, signal) => {
+          backupJobs ??= import("../serve-backup-job.ts").then(({ openBackupJobs }) => openBackupJobs(context));
+          return (await backupJobs)(stream, signal);
+        },
       },
       manifests: manifestSources(board.staticPods),
       dataSpace: () => readDiskSpace(dataDir),

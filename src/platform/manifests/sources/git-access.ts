@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { isHttps } from "../../../api/kinds/bramble/manifest-source-spec.ts";
 import { type RepositoryRequest, SourceError } from "../../../controllers/manifest-source/ports.ts";
 import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import { isolatedSsh } from "../../host/isolated-ssh.ts";
 
 export interface GitAccess {
   readonly config: Readonly<Record<string, string>>;
@@ -29,7 +30,12 @@ export function gitAccess({ git, secret }: RepositoryRequest, directory: string)
     const [key, hosts] = [textOf("ssh-privatekey"), textOf("known_hosts")];
     if (key === undefined) throw fault("lacks the key ssh-privatekey: add the private key, without a passphrase");
     if (hosts === undefined) throw fault("lacks the key known_hosts: add what `ssh-keyscan` prints for the server");
-    return sshAccess(key, hosts, directory);
+    const { command, files } = isolatedSsh(key, hosts, directory);
+    return {
+      config: { "ssh.variant": "ssh" },
+      environment: { GIT_ALLOW_PROTOCOL: "ssh", GIT_SSH_COMMAND: command },
+      files,
+    };
   }
   const [user = "git", password, ca] = [textOf("username"), textOf("token") ?? textOf("password"), textOf("ca.crt")];
   if (git.secretName !== undefined && password === undefined && ca === undefined)
@@ -44,23 +50,5 @@ export function gitAccess({ git, secret }: RepositoryRequest, directory: string)
     },
     environment: { GIT_ALLOW_PROTOCOL: "https", SOURCE_USER: user, SOURCE_PASSWORD: password ?? "" },
     files: ca === undefined ? {} : { [caFile]: `${ca}\n` },
-  };
-}
-
-/** Uses no key, known host or setting of the board. */
-function sshAccess(key: string, hosts: string, directory: string): GitAccess {
-  const [keyFile, hostsFile] = [join(directory, "key"), join(directory, "known_hosts")];
-  const options = [
-    ...[`IdentityFile=${keyFile}`, "IdentitiesOnly=yes", "IdentityAgent=none", "PreferredAuthentications=publickey"],
-    ...[`UserKnownHostsFile=${hostsFile}`, "GlobalKnownHostsFile=/dev/null", "StrictHostKeyChecking=yes"],
-    ...["UpdateHostKeys=no", "BatchMode=yes", "ConnectTimeout=20", "ServerAliveInterval=20"],
-  ];
-  return {
-    config: { "ssh.variant": "ssh" },
-    environment: {
-      GIT_ALLOW_PROTOCOL: "ssh",
-      GIT_SSH_COMMAND: `ssh -F /dev/null ${options.map((option) => `-o '${option}'`).join(" ")}`,
-    },
-    files: { [keyFile]: `${key}\n`, [hostsFile]: `${hosts}\n` },
   };
 }

@@ -1,0 +1,23 @@
+/** Reads API objects out of a snapshot, without a store. */
+import type { ApiObject } from "../../api/meta/object-meta.ts";
+import { decodeSnapshot } from "../../store/snapshot-codec.ts";
+import { parseKeyring } from "../encryption/keyring.ts";
+import { decryptValue } from "../encryption/value-cipher.ts";
+import { decodeObject } from "../storage/object-codec.ts";
+import { decodeSnapshotFile } from "./snapshot-file.ts";
+
+/** A Namespace and the objects in it. `keys` is the text of the snapshot's keyring. Throws if the file is damaged. */
+export function objectsOfNamespace(file: Uint8Array, keys: string | undefined, namespace: string): ApiObject[] {
+  const keyring = keys === undefined ? [] : parseKeyring(keys);
+  const find = (id: string) => keyring.find((key) => key.id === id);
+  const latest = new Map(
+    decodeSnapshot(decodeSnapshotFile(file).state).versions.map((version) => [version.key, version]),
+  );
+  return Array.from(latest.values()).flatMap(({ key, overlay, modRevision }) => {
+    const [, root, , , place, name] = key.split("/");
+    const isWanted =
+      key === `/registry/core/namespaces/${namespace}` ||
+      (root === "registry" && place === namespace && name !== undefined);
+    return isWanted && overlay !== undefined ? decodeObject(decryptValue(key, overlay, { find }), modRevision) : [];
+  });
+}

@@ -1,0 +1,22 @@
+/** Long work of a controller that a change of its object makes pointless. */
+export class Cancellations {
+  readonly #running = new Map<string, AbortController>();
+
+  /** Resolves with undefined if the work was cancelled. One key has one piece of work at a time. */
+  async run<T>(key: string, signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {
+    const own = new AbortController();
+    this.#running.set(key, own);
+    try {
+      return await work(AbortSignal.any([signal, own.signal]));
+    } catch (thrown) {
+      if (own.signal.aborted) return undefined;
+      throw thrown;
+    } finally {
+      this.#running.delete(key);
+    }
+  }
+
+  cancel(key: string): void {
+    this.#running.get(key)?.abort(new Error("the object has changed"));
+  }
+}

@@ -1,0 +1,114 @@
+/** Changes a restored state so that it fits new boards, whatever their names and their number. Pure. */
+import {
+  type BackupSchedule,
+  backedUpCondition,
+  backupNowAnnotation,
+  placeOfRepository,
+} from "../api/kinds/bramble/backup-schedule.ts";
+import { isMirrorPod } from "../api/kinds/mirror-pod.ts";
+import type { Node } from "../api/kinds/node.ts";
+import type { PersistentVolume } from "../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "../api/kinds/pod-state.ts";
+import type { ApiObject } from "../api/meta/object-meta.ts";
+import { controllerOf } from "../api/meta/owner.ts";
+import { formatTime } from "../api/meta/time.ts";
+import { isPassingClaim } from "../api/rules/backup/claim-backup.ts";
+import { waitingClaim } from "../api/rules/backup/waiting-claim.ts";
+import { copyPlanOf } from "../api/rules/volumes/copy-plan.ts";
+import { boardLabel } from "../api/volume-names.ts";
+import { objectKey, parseObjectKey } from "../client/object-cache.ts";
+import type { Backup } from "../protocol/backup-catalogue.ts";
+
+export interface RestoredObjects {
+  readonly nodes: readonly Node[];
+  readonly pods: readonly Pod[];
+  readonly claims: readonly PersistentVolumeClaim[];
+  readonly volumes: readonly PersistentVolume[];
+  readonly schedules: readonly BackupSchedule[];
+}
+
+export interface NewFleet {
+  readonly backup: Backup;
+  /** The board of the only voter. */
+  readonly node: string;
+  /** Where the repository is now. */
+  readonly repository: string;
+  readonly allowSystemDisk: boolean;
+  /** Boards that still have their data. */
+  readonly keptBoards: readonly string[];
+  /** The old fleet may still be running. */
+  readonly isCopy: boolean;
+}
+
+export interface FleetChanges {
+  readonly put: readonly ApiObject[];
+  readonly remove: readonly ApiObject[];
+  readonly lostBoards: readonly string[];
+  /** `<namespace>/<name>` of the claims that wait for their data. */
+  readonly waiting: readonly string[];
+  /** Of the claims of lost boards that have a copy on a kept one. They stay as they are. */
+  readonly copied: readonly string[];
+  /** Of the claims whose volumes were made by hand on a board. */
+  readonly byHand: readonly string[];
+}
+
+/**
+ * The Nodes of lost boards go, so that their names are free, and with them their pods and volumes. The claims stay, and wait
+ * for their data wherever their pods are placed.
+ */
+export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): FleetChanges {
+  const { backup, keptBoards } = fleet;
+  const isLost = (board: string | undefined) => board !== undefined && !keptBoards.includes(board);
+  const nodes = objects.nodes.filter(({ metadata }) => isLost(metadata.name));
+  const pods = objects.pods.filter((pod) => isLost(pod.spec.nodeName) && !isPodFinished(pod));
+  // No controller would create these again.
+  const isAlone = (pod: Pod) => controllerOf(pod) === undefined && !isMirrorPod(pod) && !isTerminating(pod);
+  const claimsOn = (volumes: readonly PersistentVolume[]) =>
+    objects.claims.filter(({ spec }) => volumes.some(({ metadata }) => metadata.name === spec.volumeName));
+  const stranded = objects.volumes.filter(({ metadata }) => isLost(metadata.labels?.[boardLabel]));
+  // Its copy on a kept board is newer than the backup.
+  const isCopied = (volume: PersistentVolume) => copyPlanOf(volume)?.keepers.some((board) => !isLost(board)) === true;
+  const volumes = stranded.filter((volume) => !isCopied(volume));
+  const byHand = objects.volumes.filter(
+    ({ metadata, spec }) => metadata.labels?.[boardLabel] === undefined && (spec.local ?? spec.hostPath) !== undefined,
+  );
+  const waiting = claimsOn(volumes).filter((claim) => !isPassingClaim(claim));
+  return {
+    put: [
+      ...pods
+        .filter(isAlone)
+        .map((pod) => ({ ...pod, spec: { ...pod.spec, nodeName: undefined }, status: { phase: "Pending" } })),
+      ...waiting.map((claim) => waitingClaim(claim, { schedule: backup.schedule, backup: backup.id })),
+      ...objects.schedules.map((schedule) => restoredSchedule(schedule, fleet)),
+    ],
+    remove: [...nodes, ...pods.filter((pod) => !isAlone(pod)), ...volumes, ...claimsOn(volumes).filter(isPassingClaim)],
+    lostBoards: nodes.map(({ metadata }) => metadata.name),
+    waiting: waiting.map(objectKey),
+    copied: claimsOn(stranded.filter(isCopied)).map(objectKey),
+    byHand: claimsOn(byHand).map(objectKey),
+  };
+}
+
+/** The state was saved in the middle of its schedule's run, and knows nothing of that run's end. */
+function restoredSchedule(schedule: BackupSchedule, fleet: NewFleet): BackupSchedule {
+  const { backup, node, repository, isCopy } = fleet;
+  const spec = { ...schedule.spec, ...(isCopy && { suspend: true }) };
+  if (schedule.metadata.name !== backup.schedule) return { ...schedule, spec };
+  const isOnDisk = repository.startsWith("/");
+  const board = isOnDisk ? node : undefined;
+  const allowSystemDisk = isOnDisk && fleet.allowSystemDisk ? true : undefined;
+  const { generation: observedGeneration } = schedule.metadata;
+  const [time, message] = [formatTime(backup.timeMs), `the fleet was restored from the backup ${backup.id}`];
+  return {
+    ...schedule,
+    spec: { ...spec, repository, board, allowSystemDisk },
+    status: {
+      ...{ observedGeneration, request: schedule.metadata.annotations?.[backupNowAnnotation] },
+      ...{ repository: placeOfRepository({ repository, board }), lastBackup: backup.id, lastBackupTime: time },
+      claims: backup.claims.map(({ claim, bytes }) => ({ namespace: "", ...parseObjectKey(claim), time, bytes })),
+      conditions: [{ type: backedUpCondition, status: "True", reason: "Restored", message, lastTransitionTime: time }],
+    },
+  };
+}

@@ -1,0 +1,67 @@
+/** Decides which snapshots a repository no longer needs. Pure. */
+import type { BackupScheduleSpec } from "../api/kinds/bramble/backup-schedule.ts";
+import type { TimeZone } from "../api/rules/cron-job/time-zone.ts";
+import {
+  type Backup,
+  type BackupOwner,
+  backupsOf,
+  claimAsOf,
+  isOwnedBy,
+  ownerTag,
+  type ResticSnapshot,
+  shortId,
+} from "../protocol/backup-catalogue.ts";
+
+export interface Retention {
+  readonly owner: BackupOwner;
+  readonly keep: BackupScheduleSpec["keep"];
+  /** The chosen claims, `<namespace>/<name>`. */
+  readonly claims: readonly string[];
+  /** Claims that wait for their data, with the backups that they name. */
+  readonly awaited: readonly { readonly claim: string; readonly backup: string }[];
+  readonly nowMs: number;
+  readonly timeZone: TimeZone;
+}
+
+const dayMs = 86_400_000;
+
+/**
+ * The rules count for each claim by itself, so runs that could not save a claim never push its good backups out. Backups
+ * from the future, made under a wrong clock, count for nothing and stay.
+ */
+export function snapshotsToForget(snapshots: readonly ResticSnapshot[], retention: Retention): string[] {
+  const { owner, claims, awaited, nowMs } = retention;
+  const all = backupsOf(snapshots);
+  const own = all.filter(isOwnedBy(owner));
+  const past = own.filter(({ timeMs }) => timeMs <= nowMs);
+  const histories = claims.map((claim) =>
+    past.filter((backup) => backup.claims.some((saved) => saved.claim === claim)),
+  );
+  const kept = [
+    ...own.filter(({ timeMs }) => timeMs > nowMs),
+    ...[past, ...histories].flatMap((history) => keptOf(history, retention)),
+    ...own.filter(({ id }) => awaited.some(({ backup }) => backup === id)),
+    ...awaited.flatMap(({ backup, claim }) => claimAsOf(all, backup, claim)?.backup ?? []),
+  ];
+  const needed = new Set(kept.flatMap(({ id, claims }) => [id, ...claims.map(({ snapshot }) => snapshot)]));
+  return snapshots
+    .filter(({ id, tags }) => tags?.includes(ownerTag(owner)) === true && !needed.has(shortId(id)))
+    .map(({ id }) => shortId(id));
+}
+
+/** `history` has the newest first. */
+function keptOf(history: readonly Backup[], { keep, timeZone }: Retention): Backup[] {
+  const lastOfEach = (count: number | undefined, periodOf: (day: number) => number | string) => {
+    const periods = Map.groupBy(history, ({ timeMs }) => periodOf(Math.floor((timeMs + timeZone(timeMs)) / dayMs)));
+    return Array.from(periods.values())
+      .slice(0, count ?? 0)
+      .flatMap((backups) => backups.slice(0, 1));
+  };
+  return [
+    ...history.slice(0, keep.last),
+    ...lastOfEach(keep.daily, (day) => day),
+    // 1970 began on a Thursday.
+    ...lastOfEach(keep.weekly, (day) => Math.floor((day + 3) / 7)),
+    ...lastOfEach(keep.monthly, (day) => new Date(day * dayMs).toISOString().slice(0, 7)),
+  ];
+}

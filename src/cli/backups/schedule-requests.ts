@@ -1,0 +1,58 @@
+/** Finds a BackupSchedule, lists its backups and starts one. */
+import {
+  type BackupSchedule,
+  backupNowAnnotation,
+  backupScheduleResource,
+  decidingCondition,
+} from "../../api/kinds/bramble/backup-schedule.ts";
+import { ApiClient } from "../../client/api-client.ts";
+import { UsageError } from "../../lib/errors.ts";
+import { type Backup, backupListPath, backupListSchema } from "../../protocol/backup-catalogue.ts";
+import type { ObjectSession } from "../objects/object-session.ts";
+import { askEveryMs, insist, patch, read } from "../volumes/volume-requests.ts";
+
+/** Without a name, the only one. */
+export async function scheduleCalled(session: ObjectSession, name: string | undefined): Promise<BackupSchedule> {
+  if (name !== undefined) return read(session, backupScheduleResource, name);
+  const { items } = await new ApiClient(session.api).list(backupScheduleResource);
+  const [only] = items;
+  if (only === undefined)
+    throw new UsageError(
+      "the fleet has no BackupSchedule: create one; `kubectl explain backupschedule.spec` describes it",
+    );
+  if (items.length === 1) return only;
+  throw new UsageError(
+    `the fleet has several BackupSchedules: name one of ${items.map(({ metadata }) => metadata.name).join(", ")} with --schedule`,
+  );
+}
+
+/** All that its repository has, newest first. */
+export async function listBackups(session: ObjectSession, { metadata }: BackupSchedule): Promise<Backup[]> {
+  const body = { schedule: metadata.name };
+  return backupListSchema.parse(await session.ask({ method: "POST", path: backupListPath, body })).backups;
+}
+
+/** Throws `UsageError` unless everything is saved. The backup goes on if the command is interrupted. */
+export async function backUpNow(session: ObjectSession, scheduleName: string | undefined): Promise<void> {
+  const { io } = session;
+  const { name } = (await scheduleCalled(session, scheduleName)).metadata;
+  const annotations = { [backupNowAnnotation]: new Date(io.nowMs()).toISOString() };
+  await patch(session, backupScheduleResource, { name }, { metadata: { annotations } });
+  let said: string | undefined;
+  for (;;) {
+    const schedule = await insist(session, () => read(session, backupScheduleResource, name));
+    const { request, running, lastBackup } = schedule.status;
+    const { status, reason, message } = decidingCondition(schedule) ?? {};
+    // Somebody else may have asked meanwhile, and that backup is as good.
+    if (
+      request === schedule.metadata.annotations?.[backupNowAnnotation] ||
+      (reason === "ClockNotSet" && running === undefined)
+    ) {
+      if (status !== "True") throw new UsageError(message ?? "the request was withdrawn");
+      return io.out(`Backup ${lastBackup}: ${message}.\n`);
+    }
+    if (running !== undefined && running !== said) io.err(`${running}\n`);
+    said = running;
+    await io.pause(askEveryMs);
+  }
+}

@@ -1,0 +1,103 @@
+/** This board's volumes in backups: finds their directories, and replaces their content. */
+import { readdir, rename, rm } from "node:fs/promises";
+import { dirname } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import type { Agent } from "../../agent/start-agent.ts";
+import { makeDirectories, makeDirectory } from "../../agent/volumes/make-path.ts";
+import {
+  besides,
+  incomingPrefix,
+  isThere,
+  ownPath,
+  settleReplaced,
+  shortageOf,
+} from "../../agent/volumes/own-directory.ts";
+import { asideName } from "../../api/rules/volumes/copy-plan.ts";
+import { KeyedMutex } from "../../lib/keyed-mutex.ts";
+import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
+import { syncDirectory } from "../../platform/host/write-durably.ts";
+import { fetchVolume } from "../../platform/restic/fetch-volume.ts";
+import type { Restic } from "../../platform/restic/restic.ts";
+import { saveVolume } from "../../platform/restic/save-volume.ts";
+import { BackupError, type JobOf, type JobResult } from "../../protocol/backup-jobs.ts";
+
+export interface BackupVolumes extends Pick<Agent, "holdStill"> {
+  readonly node: string;
+  /** `<data directory>/volumes` */
+  readonly volumesDirectory: string;
+  /** Whether a pod of this board has the PersistentVolume, or waits for it. */
+  readonly isUsed: (volume: string) => boolean;
+}
+
+/** Pods that were stopped for a restore may take this long to end. */
+const endingMsMax = 120_000;
+const checkMs = 500;
+/** A restore that was broken off may still be clearing up when the next one begins. */
+const restores = new KeyedMutex();
+
+/** Throws `BackupError`. */
+export async function saveClaim(
+  restic: Restic,
+  job: JobOf<"saveClaim">,
+  volumes: BackupVolumes,
+): Promise<JobResult<"saveClaim">> {
+  const directory = await directoryOf(job, volumes);
+  if (!(await isThere(directory)))
+    throw new BackupError(
+      "VolumeMissing",
+      `its board has no directory ${directory}: start its pod if it is new, or else restore it`,
+    );
+  return saveVolume(restic, directory, { ...job, holdStill: (lastPass) => volumes.holdStill(job.claim, lastPass) });
+}
+
+/** The volume is unchanged until all of the data is on the disk. Its former data is put aside. Throws `BackupError`. */
+export async function restoreClaim(
+  restic: Restic,
+  job: JobOf<"restoreClaim">,
+  volumes: BackupVolumes,
+  signal: AbortSignal,
+): Promise<JobResult<"restoreClaim">> {
+  const directory = await directoryOf(job, volumes);
+  const place = besides(directory, incomingPrefix);
+  return restores.run(directory, async () => {
+    await rm(place, { recursive: true, force: true });
+    const shortage = await shortageOf(dirname(directory), job.bytes);
+    if (shortage !== undefined) throw new BackupError("DiskFull", shortage);
+    await makeDirectory(place, 0o700);
+    try {
+      const fetched = await fetchVolume(restic, job.snapshot, place);
+      // A volume without a directory is mounted nowhere, although pods may wait for it.
+      if (await isThere(directory)) await untilUnused(job.volume, volumes, signal);
+      signal.throwIfAborted();
+      const hadData = (await isThere(directory)) && (await readdir(directory)).length > 0;
+      if (hadData) await rename(directory, asideName(directory, { board: volumes.node, epoch: job.aside }));
+      await rename(fetched, directory);
+      await syncDirectory(dirname(directory));
+      return { hadData };
+    } finally {
+      await rm(place, { recursive: true, force: true });
+    }
+  });
+}
+
+async function directoryOf(
+  job: { readonly volume: string; readonly path: string },
+  { volumesDirectory }: BackupVolumes,
+): Promise<string> {
+  const directory = ownPath(job, volumesDirectory);
+  if (directory === undefined)
+    throw new BackupError("CreatedByHand", "its volume was created by hand: copy its data yourself");
+  await makeDirectories(volumesDirectory, 0o700);
+  await boardMounts.requireAnswer(dirname(directory));
+  if (!(await isThere(dirname(directory))))
+    throw new BackupError("DiskMissing", `${dirname(directory)} does not exist on its board: mount the disk`);
+  await settleReplaced(directory);
+  return directory;
+}
+
+async function untilUnused(volume: string, { isUsed }: BackupVolumes, signal: AbortSignal): Promise<void> {
+  for (let waitedMs = 0; isUsed(volume); waitedMs += checkMs) {
+    if (waitedMs >= endingMsMax) throw new BackupError("VolumeInUse", "a pod still uses its volume: delete the pod");
+    await pause(checkMs, undefined, { signal });
+  }
+}

@@ -1,0 +1,122 @@
+/** Carries out a voter's job for a backup on this board (`protocol/backup-jobs.ts`). Loaded with the first one. */
+import { createReadStream } from "node:fs";
+import { join } from "node:path";
+import { unreachable } from "../../lib/assert.ts";
+import { withDiskRemedy } from "../../lib/disk-faults.ts";
+import { gatewayOf } from "../../network/render/links.ts";
+import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
+import { fetchState, saveState } from "../../platform/restic/fleet-state.ts";
+import { requireRepositoryDisk } from "../../platform/restic/repository-disk.ts";
+import {
+  checkRepository,
+  forgetSnapshots,
+  listSnapshots,
+  openRepository,
+} from "../../platform/restic/repository-work.ts";
+import { Restic, removeScratch } from "../../platform/restic/restic.ts";
+import { serveRepository } from "../../platform/restic/serve-repository.ts";
+import {
+  BackupError,
+  type BackupJob,
+  backupJobSchema,
+  type JobOutcome,
+  type JobResult,
+  jobLine,
+  readJobLine,
+} from "../../protocol/backup-jobs.ts";
+import type { BoardStream } from "../../protocol/board-stream.ts";
+import { type BackupVolumes, restoreClaim, saveClaim } from "./backup-volumes.ts";
+import type { BoardPartContext } from "./board-part.ts";
+
+export interface BackupBoard extends BackupVolumes {
+  readonly dataDirectory: string;
+  /** Tells this board's temporary files from those of other boards on the same machine. */
+  readonly id: string;
+  /** The board's address in the mesh; undefined before it has one. */
+  readonly meshAddress: () => string | undefined;
+}
+
+type JobStream = Pick<BoardStream, "read" | "write" | "finish">;
+export type BackupJobServer = (stream: JobStream, signal: AbortSignal) => Promise<void>;
+
+export async function openBackupJobs({ node, board, desired, found }: BoardPartContext): Promise<BackupJobServer> {
+  const view = () => desired.slice.value.view;
+  const pods = () => {
+    if (found.pods.value === undefined) throw new BackupError("BoardAway", `board ${node} is starting: wait for it`);
+    return found.pods.value;
+  };
+  const self: BackupBoard = {
+    ...{ node, dataDirectory: board.directory.path, volumesDirectory: join(board.directory.path, "volumes") },
+    id: `${node}-${certificateSha256(board.credentials.current.caPem).slice(0, 8)}`,
+    meshAddress() {
+      const podCidr = view().node(node)?.spec.podCIDR;
+      return podCidr === undefined ? undefined : gatewayOf(podCidr).address;
+    },
+    isUsed: (volume) => pods().isVolumeUsed(volume),
+    holdStill: (claim, lastPass) => pods().holdStill(claim, lastPass),
+  };
+  await removeScratch(self.id);
+  return (stream, signal) => serveBackupJob(self, stream, signal);
+}
+
+/** Resolves when the job is over. */
+export async function serveBackupJob(board: BackupBoard, stream: JobStream, signal: AbortSignal): Promise<void> {
+  const job = backupJobSchema.parse(await readJobLine(stream.read(0)));
+  using served = new DisposableStack();
+  const outcome = await carryOut(board, job, { stream, served, signal }).then(
+    (result): JobOutcome => ({ type: "done", result }),
+    (thrown: unknown): JobOutcome =>
+      thrown instanceof BackupError
+        ? { type: "failed", reason: thrown.reason, message: thrown.message }
+        : { type: "failed", reason: "BoardFailed", message: `on board ${board.node}: ${withDiskRemedy(thrown)}` },
+  );
+  stream.finish(2);
+  await stream.write(1, jobLine(outcome));
+  stream.finish(1);
+  if (job.type === "serve" && !signal.aborted)
+    await new Promise((resolve) => signal.addEventListener("abort", resolve));
+}
+
+async function carryOut(
+  board: BackupBoard,
+  job: BackupJob,
+  { stream, served, signal }: { stream: JobStream; served: DisposableStack; signal: AbortSignal },
+): Promise<JobResult<BackupJob["type"]>> {
+  const { repository } = job;
+  if (repository.address.startsWith("/")) await requireRepositoryDisk(repository, board.dataDirectory);
+  if (job.type === "serve") {
+    const host = board.meshAddress();
+    if (host === undefined)
+      throw new BackupError(
+        "BoardAway",
+        `board ${board.node} has no network for pods yet: see \`bramble status\` on it`,
+      );
+    return { address: served.use(await serveRepository(repository.address, host)).address };
+  }
+  await using restic = await Restic.open(repository, board.id, signal);
+  switch (job.type) {
+    case "open":
+      return { snapshots: await openRepository(restic, job.mayCreate) };
+    case "list":
+      return { snapshots: await listSnapshots(restic, job.timeoutMs) };
+    case "saveClaim":
+      return await saveClaim(restic, job, board);
+    case "restoreClaim":
+      return await restoreClaim(restic, job, board, signal);
+    case "saveState":
+      return { snapshot: await saveState(restic, job.labels, { state: stream.read(2), keys: job.keys }) };
+    case "readState": {
+      const { path, keys } = await fetchState(restic, job.snapshot);
+      for await (const chunk of createReadStream(path)) await stream.write(2, chunk);
+      return { keys };
+    }
+    case "forget":
+      await forgetSnapshots(restic, job.snapshots);
+      return {};
+    case "check":
+      await checkRepository(restic, job.readsAll);
+      return {};
+    default:
+      return unreachable(job);
+  }
+}

@@ -1,0 +1,118 @@
+/** Restores a whole fleet from a repository: its state now, and each claim when its first pod has a board. */
+import { randomUUID } from "node:crypto";
+import { backupScheduleResource } from "../../api/kinds/bramble/backup-schedule.ts";
+import { destinationNamespace } from "../../api/kinds/bramble/destination.ts";
+import { nodeResource } from "../../api/kinds/node.ts";
+import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
+import { podResource } from "../../api/kinds/pod.ts";
+import { type Secret, secretResource } from "../../api/kinds/secret.ts";
+import type { ApiObject } from "../../api/meta/object-meta.ts";
+import { formatTime } from "../../api/meta/time.ts";
+import type { Resource } from "../../api/resource.ts";
+import { findResourceOfKind } from "../../api/resources.ts";
+import type { EncryptionKey } from "../../apiserver/encryption/keyring.ts";
+import { readPrimary } from "../../apiserver/encryption/primary-key.ts";
+import { decryptValue, encryptValue } from "../../apiserver/encryption/value-cipher.ts";
+import { decodeObject, encodeObject } from "../../apiserver/storage/object-codec.ts";
+import { collectionPrefix, objectKey } from "../../apiserver/storage/object-key.ts";
+import { type FleetChanges, planLostBoards, type RestoredObjects } from "../../backups/lost-boards.ts";
+import type { BackupRestoreOptions, FleetFromBackup } from "../../cli/cli-actions.ts";
+import { assert } from "../../lib/assert.ts";
+import { UsageError } from "../../lib/errors.ts";
+import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
+import { fetchState } from "../../platform/restic/fleet-state.ts";
+import { isOnSystemDisk } from "../../platform/restic/repository-disk.ts";
+import { listSnapshots } from "../../platform/restic/repository-work.ts";
+import { backupsOf, chooseBackup, claimAsOf } from "../../protocol/backup-catalogue.ts";
+import type { Repository } from "../../protocol/backup-jobs.ts";
+import type { Mutation, StoreReader } from "../../store/types.ts";
+import { openRepository } from "./open-repository.ts";
+import { restoreFleet } from "./restore.ts";
+
+/** Throws `UsageError` and `BackupError`, having founded nothing. */
+export async function restoreFleetFromBackup(
+  options: BackupRestoreOptions,
+  progress: (line: string) => void,
+  signal: AbortSignal,
+): Promise<FleetFromBackup> {
+  const { repository, keptBoards, dataDir } = options;
+  await new FleetDirectory(dataDir).requireEmpty();
+  await using restic = await openRepository(options, signal);
+  const backups = backupsOf(await listSnapshots(restic));
+  const backup = chooseBackup(backups, options.backup);
+  const { path } = await fetchState(restic, backup.id);
+  const allowSystemDisk = repository.startsWith("/") && (await isOnSystemDisk(repository, dataDir));
+  const isCopy = (options.fleet ?? backup.fleet) !== backup.fleet;
+  let changes: FleetChanges | undefined;
+  const restored = await restoreFleet({ ...options, path }, progress, {
+    title: `the backup ${backup.id}`,
+    async amend(reader, node, keys) {
+      const objects = await readObjects(reader);
+      const stranger = keptBoards.find(
+        (name) => name === node || !objects.nodes.some(({ metadata }) => metadata.name === name),
+      );
+      if (stranger !== undefined)
+        throw new UsageError(`--keep-board ${stranger} is no other board of the backup: correct the name`);
+      changes = planLostBoards(objects, { backup, node, repository, allowSystemDisk, keptBoards, isCopy });
+      const { secretName = "" } =
+        objects.schedules.find(({ metadata }) => metadata.name === backup.schedule)?.spec ?? {};
+      const own = options.cordon ? [cordonedNode(node, backup.timeMs)] : [];
+      const mutations: Mutation[] = [
+        ...changes.remove.map((object) => ({ type: "delete" as const, key: keyOf(object) })),
+        ...[...changes.put, ...own].map((object) => ({
+          type: "put" as const,
+          key: keyOf(object),
+          value: encodeObject(object),
+        })),
+        ...(await renewSecret(reader, secretName, restic.repository, keys)),
+      ];
+      // This board may have the name of a lost one.
+      return Array.from(new Map(mutations.map((mutation) => [mutation.key, mutation])).values());
+    },
+  });
+  assert(changes !== undefined, "a restored state has been amended");
+  const { lostBoards, waiting, copied, byHand } = changes;
+  const claims = waiting.map((claim) => ({ claim, timeMs: claimAsOf(backups, backup.id, claim)?.backup.timeMs }));
+  return { ...restored, backup, lostBoards, claims, copied, byHand };
+}
+
+async function readObjects(reader: StoreReader): Promise<RestoredObjects> {
+  const all = async <T extends ApiObject>(resource: Resource<T>) => {
+    const { items } = await reader.range({ prefix: collectionPrefix(resource, undefined) });
+    return items.map(({ value, modRevision }) => decodeObject(value, modRevision) as T);
+  };
+  return {
+    ...{ nodes: await all(nodeResource), pods: await all(podResource), schedules: await all(backupScheduleResource) },
+    ...{ claims: await all(persistentVolumeClaimResource), volumes: await all(persistentVolumeResource) },
+  };
+}
+
+/** The credentials that have just opened the repository may be newer than those in the backup. */
+async function renewSecret(
+  reader: StoreReader,
+  name: string,
+  { credentials }: Repository,
+  keys: readonly EncryptionKey[],
+): Promise<Mutation[]> {
+  const key = objectKey(secretResource, { namespace: destinationNamespace, name });
+  const stored = await reader.get(key);
+  if (stored === undefined) return [];
+  const find = (id: string | undefined) => keys.find((each) => each.id === id);
+  const secret = decodeObject(decryptValue(key, stored.value, { find }), stored.modRevision) as Secret;
+  const given = Object.entries(credentials).map(([name, text]) => [name, Buffer.from(text).toString("base64")]);
+  const renewed: Secret = { ...secret, data: { ...secret.data, ...Object.fromEntries(given) } };
+  const [value, primary] = [encodeObject(renewed), find(await readPrimary(reader))];
+  return [{ type: "put", key, value: primary === undefined ? value : encryptValue(key, value, primary) }];
+}
+
+function cordonedNode(name: string, createdMs: number): ApiObject {
+  const metadata = { name, uid: randomUUID(), creationTimestamp: formatTime(createdMs) };
+  return nodeResource.schema.parse({ apiVersion: "v1", kind: "Node", metadata, spec: { unschedulable: true } });
+}
+
+function keyOf({ apiVersion, kind, metadata }: ApiObject): string {
+  const resource = findResourceOfKind(apiVersion, kind);
+  assert(resource !== undefined, "only built-in kinds are amended");
+  return objectKey(resource, metadata);
+}

@@ -1,0 +1,74 @@
+/** What is done to a repository as a whole: opening, listing, removing and checking. */
+import { readdir } from "node:fs/promises";
+import { z } from "zod";
+import { type ResticSnapshot, resticSnapshotSchema } from "../../protocol/backup-catalogue.ts";
+import { BackupError } from "../../protocol/backup-jobs.ts";
+import type { Restic } from "./restic.ts";
+
+const openMsMax = 120_000;
+/** restic 0.14 has no exit status for it, and asks the same question whatever keeps it from the repository's first file. */
+const missingPattern = /does not exist|no such file/i;
+
+/** Takes no lock, so it works on a repository that is full, locked or read-only. Throws `BackupError`, like all below. */
+export async function listSnapshots(restic: Restic, timeoutMs = openMsMax): Promise<ResticSnapshot[]> {
+  const { output } = await restic.run(["snapshots", "--json", "--no-lock"], { timeoutMs }).catch((thrown: unknown) => {
+    if (!isReason(thrown, "RepositoryFailed") || !missingPattern.test(thrown.message)) throw thrown;
+    const message = `there is no repository at ${restic.repository.place}: check the address, and that its disk is mounted`;
+    throw new BackupError("RepositoryMissing", message);
+  });
+  return z.array(resticSnapshotSchema).nullable().parse(JSON.parse(output.toString())) ?? [];
+}
+
+/** Creates the repository if there is none and that is allowed. Removes the locks of programs that have ended. */
+export async function openRepository(restic: Restic, mayCreate: boolean): Promise<ResticSnapshot[]> {
+  try {
+    const snapshots = await listSnapshots(restic);
+    await restic.run(["unlock"], { timeoutMs: openMsMax });
+    return snapshots;
+  } catch (thrown) {
+    if (!isReason(thrown, "RepositoryMissing")) throw thrown;
+    if (!mayCreate)
+      throw new BackupError(
+        thrown.reason,
+        `${thrown.message}; to begin a new one, delete the schedule and create it again`,
+      );
+  }
+  await requireNoOtherFiles(restic);
+  await restic.run(["init"], { timeoutMs: openMsMax });
+  return [];
+}
+
+/** What an interrupted `restic init` or a new file system may have left. */
+const harmlessNames = ["data", "index", "keys", "locks", "snapshots", "lost+found"];
+
+async function requireNoOtherFiles({ repository: { address, place } }: Restic): Promise<void> {
+  const names = address.startsWith("/") ? await readdir(address).catch(() => []) : [];
+  if (names.every((name) => harmlessNames.includes(name))) return;
+  throw new BackupError(
+    "RepositoryMissing",
+    `${place} has other files, and no repository: name a directory of its own`,
+  );
+}
+
+export async function forgetSnapshots(restic: Restic, snapshots: readonly string[]): Promise<void> {
+  await restic.run(["forget", "--quiet", ...snapshots]);
+  await restic.run(["prune", "--quiet"]).catch((thrown: unknown) => {
+    if (!isReason(thrown, "DiskFull")) throw thrown;
+    // This only deletes files.
+    return restic.run(["prune", "--quiet", "--max-repack-size=0"]);
+  });
+}
+
+/** Reads all of the repository's structure, and all of its data or a random twentieth. */
+export async function checkRepository(restic: Restic, readsAll: boolean): Promise<void> {
+  await restic
+    .run(["check", "--quiet", readsAll ? "--read-data" : "--read-data-subset=5%"])
+    .catch((thrown: unknown) => {
+      if (!isReason(thrown, "RepositoryFailed")) throw thrown;
+      throw new BackupError("CheckFailed", `${thrown.message}; \`restic check --read-data\` tells what is damaged`);
+    });
+}
+
+function isReason(thrown: unknown, reason: string): thrown is BackupError {
+  return thrown instanceof BackupError && thrown.reason === reason;
+}

@@ -1,0 +1,169 @@
+/**
+ * Backups to a disk on b3, which is neither the leader nor the board of the claim, and all three ways back.
+ *
+ * @module-tag long
+ * @module-tag first-try
+ */
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { runCommand, runLongCommand } from "../../src/platform/host/run-command.ts";
+import { type Lab, upLab } from "./lab.ts";
+import { brambleProgram, startBramble } from "./lab-board.ts";
+import { writeLabKubeconfig } from "./lab-kubeconfig.ts";
+import { boardPaths } from "./lab-names.ts";
+import { boardNamed } from "./lab-record.ts";
+import { removeLab } from "./remove-lab.ts";
+
+const [name, newName] = ["test-backup", "test-restored"];
+const patiently = { timeout: 90_000, interval: 1_000 };
+const home = mkdtempSync(join(tmpdir(), "bramble-backup-"));
+const [disk, passwordFile] = [join(home, "usb"), join(home, "password")];
+const repository = join(disk, "backups");
+let lab: Lab;
+
+const kubectl = (line: string, object?: object) => lab.kubectl(line.split(" "), object && JSON.stringify(object));
+const bramble = (line: string) => runLongCommand([brambleProgram, ...line.split(" "), "--kubeconfig", lab.kubeconfig]);
+const inPod = (script: string) => lab.kubectl(["exec", "-n", "shop", "ledger-0", "--", "sh", "-c", script]);
+const state = () => kubectl("get backupschedule nightly --no-headers");
+
+/** It writes each number to two files, in order, and tells of every start at which they are missing or out of step. */
+const ledger = `
+  cd /data; a=$(tail -n1 a); b=$(tail -n1 b)
+  if [ -z "$a" ]; then echo empty >>starts; elif [ $((a - b)) -gt 1 ] || [ $((b - a)) -gt 0 ]; then echo torn >>starts; else echo whole >>starts; fi
+  trap exit TERM; while :; do a=$((a + 1)); echo $a >>a; echo $a >>b; sleep 0.05; done`;
+const statefulSet = {
+  ...{ apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "ledger", namespace: "shop" } },
+  spec: {
+    selector: { matchLabels: { app: "ledger" } },
+    volumeClaimTemplates: [
+      {
+        metadata: { name: "data" },
+        spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "10Mi" } } },
+      },
+    ],
+    template: {
+      metadata: { labels: { app: "ledger" } },
+      spec: {
+        volumes: [{ name: "tls", secret: { secretName: "site" } }],
+        containers: [
+          {
+            ...{ name: "ledger", image: "bramble/hello:1", command: ["sh", "-c", ledger] },
+            envFrom: [{ secretRef: { name: "login" } }],
+            volumeMounts: [
+              { name: "data", mountPath: "/data" },
+              { name: "tls", mountPath: "/tls" },
+            ],
+          },
+        ],
+      },
+    },
+  },
+};
+
+async function expectLedgerIsBack(): Promise<void> {
+  await expect.poll(() => inPod("cat /data/starts /data/note"), patiently).toBe("empty\nwhole\nsaved\n");
+  expect(await inPod('echo "$token"; cat /tls/tls.crt')).toBe(`letmein\n${readFileSync(join(home, "crt"), "utf8")}`);
+}
+
+beforeAll(async () => {
+  await Promise.all([name, newName].map(removeLab));
+  mkdirSync(disk);
+  await runCommand(["mount", "-t", "tmpfs", "-o", "size=64m", "usb", disk]);
+  writeFileSync(passwordFile, "\uFEFFcorrect horse\r\n");
+  const certificate =
+    "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=shop -keyout key -out crt";
+  execFileSync("openssl", certificate.split(" "), { cwd: home, stdio: "ignore" });
+  lab = await upLab({ name, boards: 3, voters: 1, bramble: true, say: () => {} });
+  await kubectl("cordon b1 b3");
+  await kubectl("create namespace shop");
+  await kubectl("create secret generic login -n shop --from-literal=token=letmein");
+  await kubectl(`create secret tls site -n shop --cert=${home}/crt --key=${home}/key`);
+  await kubectl("apply -f -", statefulSet);
+}, 240_000);
+
+afterAll(async () => {
+  await Promise.all([name, newName].map(removeLab));
+  await runCommand(["umount", "--lazy", disk]);
+  rmSync(home, { recursive: true });
+});
+
+it("tells of a missing Secret, and saves as soon as that is there", async () => {
+  await expect.poll(() => inPod("cat /data/starts && echo saved >/data/note"), patiently).toBe("empty\n");
+  const spec = { repository, board: "b3", secretName: "backups", keep: { last: 1 } };
+  await kubectl("apply -f -", {
+    apiVersion: "bramble.io/v1",
+    kind: "BackupSchedule",
+    metadata: { name: "nightly" },
+    spec,
+  });
+  await expect.poll(state, patiently).toContain("CredentialsMissing");
+  const status = () =>
+    lab
+      .on("b1")([brambleProgram, "status"])
+      .catch(({ stdout }) => String(stdout));
+  await expect.poll(status, patiently).toContain("A backup of the schedule nightly has failed");
+  await kubectl(`create secret generic backups -n kube-system --from-file=${passwordFile}`);
+  await expect.poll(state, patiently).toContain("the fleet's state and 1 claim are saved");
+  expect(await bramble("backup list")).toMatch(/^BACKUP .*\n\w{8} .* test-backup +nightly .* shop\/data-ledger-0\n$/);
+}, 120_000);
+
+it("keeps the last good backup of a claim that has come up empty, and restores it", async () => {
+  await inPod("echo changed >/data/note");
+  await kubectl("scale statefulset ledger -n shop --replicas=0");
+  await expect.poll(() => kubectl("get pods -n shop -o name"), patiently).toBe("");
+  const volumes = `${boardPaths(name, "b2").bramble}/volumes`;
+  await runCommand(["sh", "-c", `mv ${volumes}/pvc-*/* ${home}`]);
+  await expect(bramble("backup now")).rejects.toThrow("its volume has no files, but its last backup has");
+  await kubectl("scale statefulset ledger -n shop --replicas=1");
+  await expect.poll(() => inPod("cat /data/starts"), patiently).toBe("empty\n");
+  expect(await bramble("backup restore claim data-ledger-0 -n shop")).toContain(
+    "its former data is in the claim data-ledger-0-aside-b2-",
+  );
+  await expectLedgerIsBack();
+}, 180_000);
+
+it("brings a deleted namespace back", async () => {
+  await runLongCommand([brambleProgram, "delete", "namespace", "shop", "--kubeconfig", lab.kubeconfig]);
+  expect(await bramble("backup restore namespace shop")).toContain("The namespace shop is restored");
+  await expectLedgerIsBack();
+}, 180_000);
+
+it("tells of a board that is away, and restores its claim on another", async () => {
+  await lab.kill("b2");
+  await expect.poll(() => kubectl("get node b2 --no-headers"), patiently).toContain("NotReady");
+  await expect(bramble("backup now")).rejects.toThrow("board b2 is not connected");
+  expect(await bramble("volume status")).toMatch(/data-ledger-0 +b2 \(offline\) +none +\w+ old +the changes of/);
+  await kubectl("uncordon b3");
+  expect(await bramble("backup restore claim data-ledger-0 -n shop --to b3 --force")).toContain("its volume on b3 has");
+  await expectLedgerIsBack();
+}, 180_000);
+
+it("restores the fleet on one new board, after all boards are destroyed", async () => {
+  await inPod("sed -i /whole/d /data/starts");
+  await bramble("backup now");
+  const authority = readFileSync(join(boardPaths(name, "b1").bramble, "pki/ca.crt"), "utf8");
+  await removeLab(name);
+
+  lab = await upLab({ name: newName, boards: 1, voters: 1, bramble: false, say: () => {} });
+  const [board, dataDir] = [boardNamed(lab.record, "b1"), boardPaths(newName, "b1").bramble];
+  const restore = `backup restore fleet --repository ${repository} --password-file ${passwordFile} --cordon`;
+  const printed = await lab.on("b1")([
+    brambleProgram,
+    ...`${restore} --name kitchen --address ${board.address} --data-dir ${dataDir}`.split(" "),
+  ]);
+  expect(printed).toContain("new ones may take their names: b1, b2, b3");
+  await startBramble(lab.record, board);
+  writeLabKubeconfig(lab.record, join(dataDir, "admin.kubeconfig"));
+  await expect
+    .poll(() => kubectl("get nodes --no-headers"), patiently)
+    .toMatch(/^kitchen +Ready,SchedulingDisabled .*\n$/);
+  // With `last: 1`, this would push the claim's only backup out if it counted.
+  expect(await bramble("backup now")).toContain("shop/data-ledger-0 is not: it waits for its data");
+  await kubectl("uncordon kitchen");
+  await expectLedgerIsBack();
+  expect(readFileSync(join(dataDir, "pki/ca.crt"), "utf8")).toBe(authority);
+  expect(await bramble("backup now")).toContain("the fleet's state and 1 claim are saved");
+}, 300_000);
