@@ -9,7 +9,11 @@ export interface Installed {
   /** Complete in the other slot, and not yet started. */
   readonly staged?: string;
   /** `running` has not been confirmed. If nothing confirms it in time, `previous` runs again. */
-  readonly trial?: { readonly note: string };
+  readonly trial?: {
+    readonly note: string;
+    /** Of a program: since its start, and when the starter kills it. */
+    readonly time?: { readonly elapsedMs: number; readonly limitMs: number };
+  };
   /** The last trial failed. Stays until the next `start`. */
   readonly returned?: { readonly from: string; readonly cause: string; readonly note: string };
 }

@@ -12,6 +12,8 @@ export const releaseFile = z.looseObject({
   architecture: z.string().optional(),
   /** Of a system: the boards that it is for, as RAUC's `compatible` names them. */
   compatible: z.string().optional(),
+  /** Of a program: the oldest package whose starter and systemd units it can run under. */
+  packageMin: z.string().optional(),
   size: z.number().int().nonnegative(),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
 });

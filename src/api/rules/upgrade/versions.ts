@@ -1,0 +1,27 @@
+/**
+ * Versions of Bramble: `0.6.0` for a release, and `0.6.0.20270102093000` for a build between it and the next. They are numbers
+ * and dots only, so dpkg and the starter order them as this does, and they fit into names and labels.
+ */
+
+const versionPattern = /^(0|[1-9]\d{0,14})(\.(0|[1-9]\d{0,14})){2,3}$/;
+
+export function isVersion(text: string): boolean {
+  return versionPattern.test(text);
+}
+
+/** Negative if `one` is older than `other`, positive if it is newer. Text that is no version is older than every version. */
+export function compareVersions(one: string, other: string): number {
+  const [ones, others] = [numbersOf(one), numbersOf(other)];
+  const place = [0, 1, 2, 3].find((index) => ones[index] !== others[index]);
+  return place === undefined ? 0 : Math.sign((ones[place] ?? -1) - (others[place] ?? -1));
+}
+
+/** The version in a Node's `kubeletVersion`, `v1.34.0+bramble.0.6.0`; undefined if it has none. */
+export function versionOfKubelet(kubeletVersion: string): string | undefined {
+  const [, version = ""] = kubeletVersion.split("+bramble.");
+  return isVersion(version) ? version : undefined;
+}
+
+function numbersOf(text: string): readonly number[] {
+  return isVersion(text) ? text.split(".").map(Number) : [];
+}
