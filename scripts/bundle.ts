@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { type BuildOptions, build, type Plugin, transform } from "esbuild";
 import { leanPackages } from "./lean-packages.ts";
+import { buildVersion } from "./releasing/build-version.ts";
 
 const root = join(import.meta.dirname, "..");
 
@@ -13,8 +14,11 @@ function headCommit(): string {
   return status === 0 ? JSON.stringify(stdout.trim()) : "undefined";
 }
 
+/** What every program that this process bundles calls itself. */
+export const bundledVersion = buildVersion(root);
+
 const shared = {
-  define: { bundledCommit: headCommit() },
+  define: { bundledCommit: headCommit(), bundledVersion: JSON.stringify(bundledVersion) },
   bundle: true,
   platform: "node",
   target: "node24",
