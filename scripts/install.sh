@@ -158,7 +158,7 @@ if [ -n "$sums" ]; then
     stop "SHA256SUMS is not the one that --sums names: do not use these files"
 fi
 if have dpkg; then wanted=$(sed -n "s/^[0-9a-f]\{64\}  \(bramble_.*_$debian\.deb\)\$/\1/p" "$scratch/SHA256SUMS"); else
-  wanted="bramble-linux-$arch bramble.service bramble-pods.service config.yaml"
+  wanted="bramble-linux-$arch bramble-starter bramble.service bramble-pods.service config.yaml"
 fi
 [ -n "$wanted" ] || stop "this release has no package for $debian: use one that has"
 for file in $wanted; do
@@ -167,7 +167,7 @@ for file in $wanted; do
     stop "$file is not what SHA256SUMS says: it was cut short or changed; fetch it again"
   note "$file is as SHA256SUMS says"
 done
-if have dpkg; then dpkg-deb --fsys-tarfile "$scratch/$wanted" | tar -xO ./usr/bin/bramble >"$scratch/bramble"; else
+if have dpkg; then dpkg-deb --fsys-tarfile "$scratch/$wanted" | tar -xO ./usr/lib/bramble/bramble >"$scratch/bramble"; else
   cp "$scratch/bramble-linux-$arch" "$scratch/bramble"
 fi
 chmod 755 "$scratch/bramble"
@@ -276,7 +276,7 @@ fi
 step "program"
 if have dpkg; then
   if [ "$(dpkg-query --show --showformat='${Version}' bramble 2>/dev/null)" = "$(dpkg-deb --field "$scratch/$wanted" Version)" ] &&
-    cmp -s /usr/bin/bramble "$scratch/bramble"; then
+    cmp -s /usr/lib/bramble/bramble "$scratch/bramble"; then
     note "$version is installed already"
   else
     patiently dpkg --install --force-confold "$scratch/$wanted" ||
@@ -286,11 +286,19 @@ if have dpkg; then
   bramble=/usr/bin/bramble
 else
   bramble=/usr/local/bin/bramble
-  if ! cmp -s "$bramble" "$scratch/bramble"; then
-    mkdir -p "${bramble%/*}"
-    # In one step: it may be running.
-    cp "$scratch/bramble" "$bramble.new" && mv "$bramble.new" "$bramble"
-  fi
+  replaced=0
+  # In one step each: they may be running.
+  place() {
+    ! cmp -s "$2" "$3" || return 0
+    install -D -m "$1" "$2" "$3.new"
+    sync "$3.new"
+    mv "$3.new" "$3"
+    replaced=1
+  }
+  echo "${version#bramble }" >"$scratch/version"
+  place 755 "$scratch/bramble" /usr/local/lib/bramble/bramble
+  place 644 "$scratch/version" /usr/local/lib/bramble/version
+  place 755 "$scratch/bramble-starter" "$bramble"
   mkdir -p /etc/bramble
   [ -e /etc/bramble/config.yaml ] || cp "$scratch/config.yaml" /etc/bramble/config.yaml
   if [ -d /etc/systemd/system ]; then
@@ -301,10 +309,13 @@ else
       systemctl daemon-reload
       systemctl enable --quiet bramble
       systemctl enable --quiet --now bramble-pods
+      [ $replaced = 0 ] || systemctl try-restart bramble || stop "bramble does not start: see journalctl -u bramble"
     fi
   fi
   note "installed $version as $bramble"
 fi
+current=$("$bramble" version)
+[ "$current" = "$version" ] || note "this board stays on $current, which its fleet installed"
 
 # --- The fleet.
 

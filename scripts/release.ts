@@ -1,12 +1,15 @@
 /** The command line of `scripts/release`. */
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { Command, Option } from "commander";
 import { messageOf } from "../src/lib/errors.ts";
+import { readSecretKey } from "../src/platform/upgrade/key-files.ts";
+import { listRelease } from "../src/platform/upgrade/list-release.ts";
+import { bundledVersion } from "./bundle.ts";
 import { type Architecture, architectures } from "./releasing/architectures.ts";
-import { writeChecksums } from "./releasing/checksums.ts";
 import { type Compression, makeDebianPackage } from "./releasing/debian-package.ts";
+import { packageMin } from "./releasing/package-min.ts";
 import { runTool } from "./releasing/run-tool.ts";
 import { makeSingleExecutable } from "./releasing/single-executable.ts";
 import { apiReadyMs, versionMs } from "./releasing/start-times.ts";
@@ -16,19 +19,24 @@ const root = join(import.meta.dirname, "..");
 interface Flags {
   readonly arch?: Architecture["name"];
   readonly out: string;
+  readonly key?: string;
   readonly compression: Compression;
   readonly figures: boolean;
 }
 
 await new Command("release")
-  .description("Builds what people install: an executable and a Debian package for each architecture, and checksums.")
+  .description("Builds what people install: an executable and a Debian package for each architecture, and their list.")
   .addOption(new Option("--arch <name>", "for one architecture only").choices(architectures.map(({ name }) => name)))
   .option("--out <dir>", "where to put it", join(root, "dist/release"))
+  .option("--key <file>", "the secret key to sign it with")
   .addOption(new Option("--compression <kind>", "of the packages; gzip is quick").choices(["xz", "gzip"]).default("xz"))
   .option("--no-figures", "do not measure how long they take to start")
   .action(async (flags: Flags) => {
     const { arch, out } = flags;
     const wanted = architectures.filter(({ name }) => arch === undefined || name === arch);
+    const key = flags.key === undefined ? undefined : await readSecretKey(flags.key);
+    if (flags.key !== undefined && resolve(flags.key).startsWith(`${resolve(out)}/`))
+      throw new Error(`${flags.key} is in ${out}, which is emptied first: keep the key elsewhere`);
     // What an earlier release left there is not of this one.
     rmSync(out, { recursive: true, force: true });
     mkdirSync(out, { recursive: true });
@@ -36,11 +44,17 @@ await new Command("release")
     try {
       for (const architecture of wanted) await release(architecture, scratch, flags);
       // What `install.sh` places by itself where there is no dpkg, and itself, so that the directory is all it takes.
+      copyFileSync(join(root, "packaging/starter"), join(out, "bramble-starter"));
       copyFileSync(join(root, "packaging/bramble.service"), join(out, "bramble.service"));
       copyFileSync(join(root, "packaging/bramble-pods.service"), join(out, "bramble-pods.service"));
       copyFileSync(join(root, "config/bramble.yaml"), join(out, "config.yaml"));
       copyFileSync(join(root, "scripts/install.sh"), join(out, "install.sh"));
-      writeChecksums(out);
+      await listRelease(out, { version: bundledVersion, packageMin, key });
+      const signed =
+        key === undefined
+          ? "not signed: fleets need --key, or 'bramble release sign'"
+          : `signed with the key ${key.publicKey.id}`;
+      console.log(`release ${bundledVersion}, ${signed}`);
     } finally {
       rmSync(scratch, { recursive: true, force: true });
     }
@@ -55,23 +69,24 @@ async function release(architecture: Architecture, scratch: string, flags: Flags
   const { out, compression, figures } = flags;
   const executable = join(out, `bramble-linux-${architecture.name}`);
   const notices = await makeSingleExecutable(architecture, scratch, executable);
-  console.log(`${basename(executable).padEnd(28)} ${megabytes(executable)}`);
-  const sourceDateEpoch = Number(
-    process.env["SOURCE_DATE_EPOCH"] ?? (await runTool(["git", "log", "-1", "--format=%ct"])),
-  );
+  console.log(`${basename(executable).padEnd(40)} ${megabytes(executable)}`);
+  const committed = () => runTool(["git", "-C", root, "log", "-1", "--format=%ct"]);
+  // Unpacked sources have no git, and their files have the commit's time.
+  const unpacked = () => Math.floor(statSync(join(root, "package.json")).mtimeMs / 1_000);
+  const sourceDateEpoch = Number(process.env["SOURCE_DATE_EPOCH"] ?? (await committed().catch(unpacked)));
   const file = await makeDebianPackage(
-    { architecture, executable, notices, compression, sourceDateEpoch },
+    { architecture, executable, version: bundledVersion, notices, compression, sourceDateEpoch },
     join(scratch, `${architecture.name}-package`),
     out,
   );
-  console.log(`${basename(file).padEnd(28)} ${megabytes(file)}`);
+  console.log(`${basename(file).padEnd(40)} ${megabytes(file)}`);
   if (!figures) return;
   const emulated = process.arch === architecture.name ? "" : " (emulated)";
   console.log(
-    `${"  bramble version".padEnd(28)} ${milliseconds(await versionMs(architecture, executable))}${emulated}`,
+    `${"  bramble version".padEnd(40)} ${milliseconds(await versionMs(architecture, executable))}${emulated}`,
   );
   const readyMs = await apiReadyMs(architecture, executable);
-  if (readyMs !== undefined) console.log(`${"  exec to API ready".padEnd(28)} ${milliseconds(readyMs)}`);
+  if (readyMs !== undefined) console.log(`${"  exec to API ready".padEnd(40)} ${milliseconds(readyMs)}`);
 }
 
 function megabytes(path: string): string {

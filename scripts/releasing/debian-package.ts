@@ -13,7 +13,6 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
-import packageJson from "../../package.json" with { type: "json" };
 import type { Architecture } from "./architectures.ts";
 import { runTool } from "./run-tool.ts";
 
@@ -24,15 +23,12 @@ export type Compression = "xz" | "gzip";
 export interface PackageOptions {
   readonly architecture: Architecture;
   readonly executable: string;
+  readonly version: string;
   /** The licences of what is in the executable. */
   readonly notices: string;
   readonly compression: Compression;
   /** Seconds since 1970: no file in the package is younger, so that the same commit gives the same package. */
   readonly sourceDateEpoch: number;
-}
-
-export function packageFileName({ debian }: Architecture): string {
-  return `bramble_${packageJson.version}_${debian}.deb`;
 }
 
 /** Writes the package into `out`; `tree` is a directory for its files, made anew. */
@@ -45,9 +41,10 @@ export async function makeDebianPackage(options: PackageOptions, tree: string, o
   };
   const read = (path: string) => readFileSync(join(root, path));
 
-  mkdirSync(join(tree, "usr/bin"), { recursive: true, mode: 0o755 });
-  cpSync(options.executable, join(tree, "usr/bin/bramble"));
-  chmodSync(join(tree, "usr/bin/bramble"), 0o755);
+  place("usr/bin/bramble", read("packaging/starter"), 0o755);
+  place("usr/lib/bramble/version", `${options.version}\n`);
+  cpSync(options.executable, join(tree, "usr/lib/bramble/bramble"));
+  chmodSync(join(tree, "usr/lib/bramble/bramble"), 0o755);
   place("lib/systemd/system/bramble.service", read("packaging/bramble.service"));
   place("lib/systemd/system/bramble-pods.service", read("packaging/bramble-pods.service"));
   // Enabled by the package itself, because nobody has a reason to disable it.
@@ -61,14 +58,14 @@ export async function makeDebianPackage(options: PackageOptions, tree: string, o
 
   const installed = filesBelow(tree);
   const kilobytes = installed.reduce((sum, path) => sum + Math.ceil(statSync(join(tree, path)).size / 1024), 0);
-  place("DEBIAN/control", controlOf(options.architecture, kilobytes));
+  place("DEBIAN/control", controlOf(options, kilobytes));
   place("DEBIAN/conffiles", "/etc/bramble/config.yaml\n");
   place("DEBIAN/md5sums", installed.map((path) => `${md5(join(tree, path))}  ${path}\n`).join(""));
   for (const script of ["preinst", "postinst", "prerm", "postrm"]) {
     place(`DEBIAN/${script}`, read(`packaging/debian/${script}`), 0o755);
   }
 
-  const file = join(out, packageFileName(options.architecture));
+  const file = join(out, `bramble_${options.version}_${options.architecture.debian}.deb`);
   const epoch = `SOURCE_DATE_EPOCH=${options.sourceDateEpoch}`;
   await runTool(["find", tree, "-exec", "touch", "--no-dereference", `--date=@${options.sourceDateEpoch}`, "{}", "+"]);
   await runTool([
@@ -80,10 +77,10 @@ export async function makeDebianPackage(options: PackageOptions, tree: string, o
 }
 
 /** Policy's limit for a line of the synopsis is 80 characters. */
-function controlOf({ debian }: Architecture, installedKilobytes: number): string {
+function controlOf({ architecture, version }: PackageOptions, installedKilobytes: number): string {
   return `Package: bramble
-Version: ${packageJson.version}
-Architecture: ${debian}
+Version: ${version}
+Architecture: ${architecture.debian}
 Maintainer: The Bramble developers <bramble@localhost>
 Installed-Size: ${installedKilobytes}
 Depends: libc6 (>= 2.28), libstdc++6 (>= 9), libgcc-s1, iproute2, wireguard-tools, nftables, util-linux, procps

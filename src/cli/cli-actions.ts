@@ -13,6 +13,7 @@ import type { Random } from "../lib/random.ts";
 import type { BoardHardware } from "../protocol/board-hardware.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
+import type { ReleaseActions } from "./release-commands.ts";
 
 export interface BoardPorts {
   /** HTTPS. */
@@ -284,7 +285,7 @@ export interface RestoredFleet extends NewBoard {
 }
 
 /** Each throws `UsageError` for a problem that a person can solve, and then has changed nothing. */
-export interface CliActions {
+export interface CliActions extends ReleaseActions {
   init(options: InitOptions): Promise<NewBoard>;
   join(options: JoinOptions): Promise<NewBoard>;
   /** Sets up a board that was started from a flashed card, and joins its fleet, retrying without limit. */

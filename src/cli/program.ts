@@ -26,6 +26,7 @@ import { addReportCommand } from "./monitoring/report-command.ts";
 import { addUplinkCommand } from "./monitoring/uplink-command.ts";
 import { addObjectCommands } from "./objects/object-commands.ts";
 import { addProgramCommands } from "./program-commands.ts";
+import { addReleaseCommands } from "./release-commands.ts";
 import { bareProgram } from "./run-command.ts";
 import { addTelemetryCommands } from "./telemetry-commands.ts";
 
@@ -61,6 +62,7 @@ export function buildProgram(actions: CliActions, io: CliContext): Command {
   program.commandsGroup("Applications and other objects, as with kubectl:");
   addObjectCommands(program, actions, io);
   program.commandsGroup("This program:");
+  addReleaseCommands(program, actions, io);
   addProgramCommands(program, io);
   explainMistakes(program);
   return program;

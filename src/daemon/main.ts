@@ -33,6 +33,10 @@ const actions: CliActions = {
   reset: async (options) => (await import("./commands/reset.ts")).resetBoard(options),
   leave: async (options, progress) => (await import("./commands/leave.ts")).leaveFleet(options, progress),
   uninstall: async (options, progress) => (await import("./commands/uninstall.ts")).uninstallBramble(options, progress),
+  makeReleaseKey: async (secretPath, publicPath) =>
+    (await import("../platform/upgrade/key-files.ts")).writeNewKey(secretPath, publicPath),
+  signRelease: async (directory, options) =>
+    (await import("./commands/sign-release.ts")).signRelease(directory, options),
   ownNode: async (dataDir, options) => (await import("./commands/own-node.ts")).readOwnNode(dataDir, options),
   ownHealth: async (dataDir) => (await import("./commands/own-node.ts")).readOwnHealth(dataDir),
   staticPodProblems: async (dataDir) => {

@@ -15,7 +15,7 @@ let deb: string;
 beforeAll(async () => {
   const [architecture] = architectures;
   if (architecture === undefined) throw new Error("there is no architecture");
-  const options = { architecture, executable: "/bin/true", notices: "", sourceDateEpoch: 0 };
+  const options = { architecture, executable: "/bin/true", version: "0.6.0", notices: "", sourceDateEpoch: 0 };
   deb = await makeDebianPackage({ ...options, compression: "gzip" }, tree, scratch);
 });
 afterAll(() => rmSync(scratch, { recursive: true }));

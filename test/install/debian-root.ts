@@ -17,6 +17,7 @@ const packages = [
   "wireguard-tools",
   "wireguard-go",
   "unbound",
+  "haproxy",
   "nftables",
   "conntrack",
   "iptables",

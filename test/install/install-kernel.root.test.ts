@@ -17,7 +17,7 @@ function write(path: string, text: string): void {
 
 beforeAll(async () => {
   const program = `exec "${process.execPath}" "${checkout}/src/daemon/main.ts" "$@" --data-dir "${place}/data"`;
-  write("package/usr/bin/bramble", `#!/bin/sh\n[ "$1" = doctor ] || exit 0\n${program}\n`);
+  write("package/usr/lib/bramble/bramble", `#!/bin/sh\n[ "$1" = doctor ] || exit 0\n${program}\n`);
   write("package/DEBIAN/control", "Package: bramble\nVersion: 1.0.0\nArchitecture: all\n");
   write("programs/dpkg", "#!/bin/sh\nexit 1\n");
   write(

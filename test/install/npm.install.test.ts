@@ -58,7 +58,7 @@ async function expectToWork(program: string): Promise<void> {
   const bramble = (...words: string[]) => board([program, ...words]);
   // Over the checkout, on this board alone.
   await board(["mount", "-t", "tmpfs", "none", repository]);
-  expect(await bramble("version")).toMatch(/^bramble \d+\.\d+\.\d+\n$/);
+  expect(await bramble("version")).toMatch(/^bramble \d+(\.\d+){2,3}\n$/);
   await bramble("init", "--address", boardAddress(lab.record.subnet, 1));
   const run = ["setsid", program, "run"];
   await board(["sh", "-c", '"$@" >>/run/bramble.log 2>&1 </dev/null & echo $! >/run/bramble.pid', "sh", ...run]);

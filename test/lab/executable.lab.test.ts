@@ -48,7 +48,7 @@ const comesTrue = (what: string, asking: () => Promise<string>) =>
 describe("the single executable", () => {
   it("needs nothing beside it to say its version", async () => {
     expect(await runCommand(["env", "--ignore-environment", executable, "version"])).toMatch(
-      /^bramble \d+\.\d+\.\d+\n$/,
+      /^bramble \d+(\.\d+){2,3}\n$/,
     );
   });
 

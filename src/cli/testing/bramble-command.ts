@@ -31,6 +31,8 @@ const noActions: CliActions = {
   reset: unexpected,
   leave: unexpected,
   uninstall: unexpected,
+  makeReleaseKey: unexpected,
+  signRelease: unexpected,
   ownNode: unexpected,
   ownHealth: async () => undefined,
   staticPodProblems: async () => [],

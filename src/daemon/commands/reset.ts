@@ -6,6 +6,7 @@ import { pauseImage } from "../../agent/pause-image/pause-name.ts";
 import { label } from "../../agent/pod/observed-pod.ts";
 import { RuntimeUnavailableError } from "../../agent/ports.ts";
 import type { ResetOptions } from "../../cli/cli-actions.ts";
+import { defaultDataDir } from "../../cli/shared-options.ts";
 import { TerminalError, UsageError } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import {
@@ -22,6 +23,7 @@ import { removeIngressProxy } from "../../platform/ingress/ingress-proxy.ts";
 import { boardCipher } from "../../platform/level/board-cipher.ts";
 import { LevelSliceStore } from "../../platform/level/level-slice-store.ts";
 import { removeNames } from "../../platform/names/start-names.ts";
+import { programDirectory } from "../../platform/upgrade/program-directory.ts";
 import { ingressDirectory } from "../board/parts/ingress.ts";
 import { removeData } from "./remove-data.ts";
 
@@ -33,6 +35,9 @@ export async function resetBoard({ dataDir, keepsData = false, keepsPods = false
   if (!keepsPods) await removePods(keepsData);
   await removeServers(dataDir, ports.wireguard);
   await removeData({ dataDir, keepsData, keepsPods }, boardMounts);
+  // They are the service's. After it has forgotten its fleet, it runs the package's version again.
+  if (dataDir === defaultDataDir && !keepsData && !keepsPods)
+    await rm(programDirectory, { recursive: true, force: true });
 }
 
 /** Ends all that runs for pods without bramble: the proxy, the name server and the network. */

@@ -31,6 +31,8 @@ describe("uninstalling", () => {
   it("removes what was placed without a package, and nothing of others", async () => {
     const ours = [
       "usr/local/bin/bramble",
+      "usr/local/lib/bramble/bramble",
+      "var/lib/bramble-program/0.6.1/bramble",
       "etc/systemd/system/bramble.service",
       "etc/systemd/system/bramble.service.d/own.conf",
       "etc/systemd/system/multi-user.target.wants/bramble.service",

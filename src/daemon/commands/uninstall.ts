@@ -6,11 +6,14 @@ import type { UninstallOptions } from "../../cli/cli-actions.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { CommandError, type RunCommand, runCommand } from "../../platform/host/run-command.ts";
+import { programDirectory } from "../../platform/upgrade/program-directory.ts";
 import { resetBoard } from "./reset.ts";
 
-/** Where `install.sh` puts them on a system without dpkg, and the configuration on every one. */
+/** Where `install.sh` puts them on a system without dpkg, and the configuration and upgrades on every one. */
 const placed = {
-  executable: "usr/local/bin/bramble",
+  starter: "usr/local/bin/bramble",
+  program: "usr/local/lib/bramble",
+  upgrades: programDirectory,
   unit: "etc/systemd/system/bramble.service",
   podsUnit: "etc/systemd/system/bramble-pods.service",
   dropIns: "etc/systemd/system/bramble.service.d",
@@ -53,9 +56,10 @@ export async function uninstallBramble(
     await run(["dpkg", "--purge", "bramble"]);
   }
   progress("removing what is left of the installation");
-  for (const name of ["enabled", "podsEnabled", "unit", "podsUnit", "executable"] as const)
+  for (const name of ["enabled", "podsEnabled", "unit", "podsUnit", "starter"] as const)
     await rm(path(name), { force: true });
-  for (const name of ["dropIns", "configuration"] as const) await rm(path(name), { recursive: true, force: true });
+  for (const name of ["program", "upgrades", "dropIns", "configuration"] as const)
+    await rm(path(name), { recursive: true, force: true });
   // It stays if other units are in it.
   await rmdir(dirname(path("podsEnabled"))).catch(() => {});
   for (const unit of keptOff) await letStartAgain(join(root, `etc/systemd/system/${unit}.service.d`), unit, run);

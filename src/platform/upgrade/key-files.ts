@@ -1,0 +1,28 @@
+/** The files of a key that signs releases. */
+import { readFile, stat } from "node:fs/promises";
+import { messageOf, UsageError } from "../../lib/errors.ts";
+import { textOfBytes } from "../../lib/text-of-bytes.ts";
+import { generateKey, parseSecretKey, type SecretKey } from "../../upgrade/minisign.ts";
+import { requireNewFile } from "../host/new-file.ts";
+import { writeDurably } from "../host/write-durably.ts";
+
+const keyBytesMax = 4_096;
+
+/** Returns the key's id. Throws `UsageError`, having written nothing, if one of the files exists. */
+export async function writeNewKey(secretPath: string, publicPath: string): Promise<string> {
+  for (const path of [secretPath, publicPath]) await requireNewFile(path);
+  const { publicKey, publicFile, secretFile } = generateKey();
+  await writeDurably(secretPath, secretFile);
+  await writeDurably(publicPath, publicFile, 0o644);
+  return publicKey.id;
+}
+
+/** Throws `UsageError`. */
+export async function readSecretKey(path: string): Promise<SecretKey> {
+  try {
+    if ((await stat(path)).size > keyBytesMax) throw new UsageError("it is too large for a key");
+    return parseSecretKey(textOfBytes(await readFile(path)));
+  } catch (cause) {
+    throw new UsageError(`cannot sign with ${path}: ${messageOf(cause)}`, { cause });
+  }
+}
