@@ -28,6 +28,8 @@ const packages = [
 ];
 const bootMs = 120_000;
 const lan = "bramble-install";
+/** Before a command, runs it on the systems' network. */
+export const onLan = ["nsenter", `--net=/run/netns/${lan}`] as const;
 
 export interface DebianRoot {
   readonly name: string;
@@ -37,6 +39,8 @@ export interface DebianRoot {
   run(...command: string[]): Promise<string>;
   /** Every file it has, but for what lives in memory. */
   files(): Promise<string[]>;
+  /** Waits until the system has shut down by itself, and boots it again. */
+  followReboot(): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -61,6 +65,7 @@ export async function layLan(): Promise<void> {
   await runTool(["ip", "netns", "add", lan]);
   await runTool(["ip", "-n", lan, "link", "add", "br0", "type", "bridge"]);
   await runTool(["ip", "-n", lan, "link", "set", "br0", "up"]);
+  await runTool(["ip", "-n", lan, "address", "add", "10.98.77.254/24", "dev", "br0"]);
 }
 
 export async function removeLan(): Promise<void> {
@@ -78,13 +83,62 @@ export async function bootDebian(archive: string, scratch: string, index: number
   writeFileSync(join(directory, "etc/hostname"), `${name}\n`);
   rmSync(join(directory, "etc/localtime"), { force: true });
   symlinkSync(`/usr/share/zoneinfo/${testTimeZone}`, join(directory, "etc/localtime"));
+  const boot = () => startSystem({ name, namespace, address, directory, logPath: join(scratch, `${name}.log`) });
+  let system = await boot();
+
+  return {
+    name,
+    address,
+    directory,
+    run: (...command) => enter(system.init, command),
+    async files() {
+      const found = await enter(system.init, [
+        "find",
+        "/",
+        "-xdev",
+        "-not",
+        "-path",
+        "/tmp/*",
+        "-not",
+        "-path",
+        "/release*",
+      ]);
+      return found
+        .split("\n")
+        .filter((path) => path !== "")
+        .sort();
+    },
+    async followReboot() {
+      await system.ended;
+      system = await boot();
+    },
+    async stop() {
+      // Nspawn alone would leave them all running; their first process takes the others with it, and nspawn follows.
+      if (system.isRunning()) process.kill(system.init, "SIGKILL");
+      await system.ended;
+      await runTool(["ip", "netns", "delete", namespace]).catch(() => {});
+      rmSync(directory, { recursive: true, force: true });
+    },
+  };
+}
+
+function enter(init: number, command: readonly string[]): Promise<string> {
+  return runTool(["nsenter", `--target=${init}`, "--all", "sh", "-c", 'exec 2>&1; exec "$@"', "sh", ...command]);
+}
+
+/** With a new network namespace, as after a boot. `init` is the system's first process. */
+async function startSystem(
+  system: Readonly<Record<"name" | "namespace" | "address" | "directory" | "logPath", string>>,
+) {
+  const { name, namespace, address, directory, logPath } = system;
   await plug(namespace, name, address);
 
-  const logPath = join(scratch, `${name}.log`);
   const log = openSync(logPath, "a");
   const child = spawn(
-    "systemd-nspawn",
+    "nsenter",
     [
+      // Started outside of the namespace, it would show the machine's links in the system's /sys.
+      ...[`--net=/run/netns/${namespace}`, "systemd-nspawn"],
       ...["--quiet", "--directory", directory, "--boot", "--register=no", "--keep-unit", `--machine=${name}`],
       ...["--capability=all", "--system-call-filter=add_key keyctl bpf @mount @keyring", "--bind=/dev/net/tun"],
       ...[
@@ -103,8 +157,6 @@ export async function bootDebian(archive: string, scratch: string, index: number
   );
   closeSync(log);
   const ended = once(child, "exit");
-  const enter = (init: number, command: readonly string[]) =>
-    runTool(["nsenter", `--target=${init}`, "--all", "sh", "-c", 'exec 2>&1; exec "$@"', "sh", ...command]);
 
   let init = 0;
   await waitUntil(`${name} boots (see ${logPath})`, bootMs, async () => {
@@ -121,32 +173,13 @@ export async function bootDebian(archive: string, scratch: string, index: number
   // Nspawn shows the controllers to look at only; an engine makes groups in them.
   const controllers = "for group in /sys/fs/cgroup/*/; do mount -o remount,rw,bind $group || true; done";
   await enter(init, ["sh", "-c", controllers]);
-
-  return {
-    name,
-    address,
-    directory,
-    run: (...command) => enter(init, command),
-    async files() {
-      const found = await enter(init, ["find", "/", "-xdev", "-not", "-path", "/tmp/*", "-not", "-path", "/release*"]);
-      return found
-        .split("\n")
-        .filter((path) => path !== "")
-        .sort();
-    },
-    async stop() {
-      // Nspawn alone would leave them all running; their first process takes the others with it, and nspawn follows.
-      if (init === 0) child.kill("SIGKILL");
-      else process.kill(init, "SIGKILL");
-      await ended;
-      await runTool(["ip", "netns", "delete", namespace]).catch(() => {});
-      rmSync(directory, { recursive: true, force: true });
-    },
-  };
+  return { init, ended, isRunning: () => child.exitCode === null && child.signalCode === null };
 }
 
 async function plug(namespace: string, port: string, address: string): Promise<void> {
   await runTool(["ip", "netns", "delete", namespace]).catch(() => {});
+  // The kernel removes the links of a namespace some time after it.
+  await runTool(["ip", "-n", lan, "link", "delete", port]).catch(() => {});
   await runTool(["ip", "netns", "add", namespace]);
   const ends = ["type", "veth", "peer", "name", port, "netns", lan];
   await runTool(["ip", "link", "add", "name", "host0", "netns", namespace, ...ends]);
