@@ -42,9 +42,12 @@ import { deviceResource } from "./kinds/bramble/device.ts";
 import { imagePinResource } from "./kinds/bramble/image-pin.ts";
 import { loadedImageResource } from "./kinds/bramble/loaded-image.ts";
 import { manifestSourceResource } from "./kinds/bramble/manifest-source.ts";
+import { rebootResource } from "./kinds/bramble/reboot.ts";
+import { releaseTrustResource } from "./kinds/bramble/release-trust.ts";
 import { rolloutPolicyResource } from "./kinds/bramble/rollout-policy.ts";
 import { rolloutStateResource } from "./kinds/bramble/rollout-state.ts";
 import { telemetryExportResource } from "./kinds/bramble/telemetry-export.ts";
+import { upgradeResource } from "./kinds/bramble/upgrade.ts";
 import { certificateSigningRequestResource } from "./kinds/certificates/certificate-signing-request.ts";
 import { componentStatusResource } from "./kinds/component-status.ts";
 import { configMapResource } from "./kinds/config-map.ts";
@@ -171,9 +174,12 @@ export const resources: readonly AnyResource[] = [
   imagePinResource,
   loadedImageResource,
   manifestSourceResource,
+  rebootResource,
+  releaseTrustResource,
   rolloutPolicyResource,
   rolloutStateResource,
   telemetryExportResource,
+  upgradeResource,
   ...olderVersions,
 ];
 

@@ -92,9 +92,12 @@ const effects: Readonly<Record<string, KindEffect>> = {
   "imagepins.bramble.io": { usedBy: "the voters write them; boards run the builds that they name" },
   "manifestsources.bramble.io": { usedBy: "the leader applies the manifests of their repositories and folders" },
   "loadedimages.bramble.io": { usedBy: "the leader chooses boards that keep them; pods run them without a registry" },
+  "reboots.bramble.io": { usedBy: "the leader lets their boards reboot, one at a time" },
+  "releasetrusts.bramble.io": { usedBy: "boards take their first keys from it, and later ones if they are signed" },
   "rolloutpolicies.bramble.io": { usedBy: "the leader rolls out the workloads that name them in stages and hours" },
   "rolloutstates.bramble.io": { usedBy: "the leader writes them; the controllers of workloads keep within them" },
   "telemetryexports.bramble.io": { usedBy: "the leader publishes the public topics on their brokers" },
+  "upgrades.bramble.io": { usedBy: "the leader orders the boards' turns; each board checks, installs and confirms" },
   "flowschemas.flowcontrol.apiserver.k8s.io": { usedBy: "clients only: all requests have the same priority" },
   "prioritylevelconfigurations.flowcontrol.apiserver.k8s.io": {
     usedBy: "clients only: all requests have the same priority",

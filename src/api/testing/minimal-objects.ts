@@ -46,9 +46,15 @@ export const minimalObjects: Readonly<Record<string, object>> = {
     metadata: { name: loadedImageName(imageBuild.image) },
     spec: { ...imageBuild, receivedBy: "b1" },
   },
+  "bramble.io/v1/Reboot": { metadata: fleet, spec: { nodeNames: ["b1"] } },
+  "bramble.io/v1/ReleaseTrust": {
+    metadata: { name: "fleet" },
+    spec: { changes: [{ list: JSON.stringify({ serial: 1, keys: ["RW".padEnd(56, "A")] }) }] },
+  },
   "bramble.io/v1/RolloutPolicy": { metadata: fleet, spec: { stages: [{ name: "all" }] } },
   "bramble.io/v1/RolloutState": { metadata, status: { version: "5d8f", phase: "Complete" } },
   "bramble.io/v1/TelemetryExport": { metadata: fleet, spec: { url: "mqtt://192.168.1.5" } },
+  "bramble.io/v1/Upgrade": { metadata: { name: "fleet" }, spec: { version: "1.0.0", list: "{}", signature: "s" } },
   "networking.k8s.io/v1/IPAddress": {
     metadata: { name: "10.43.0.7" },
     spec: { parentRef: { resource: "services", name: "web" } },

@@ -28,7 +28,7 @@ export const copiesMax = 1_000;
 /** False while fewer boards have the image than should; its message says why. */
 export const copiedCondition = "Copied";
 
-const layerSchema = define(
+export const imageLayerSchema = define(
   `${prefix}.ImageLayer`,
   "A layer, as the boards store it.",
   { diffID: digestSchema, digest: digestSchema, size: int64Value },
@@ -37,7 +37,7 @@ const layerSchema = define(
 
 const platformSchema = define(`${prefix}.ImagePlatform`, "The image for one architecture.", {
   architecture: requiredText,
-  layers: z.array(layerSchema).default([]),
+  layers: z.array(imageLayerSchema).default([]),
 });
 export type ImagePlatform = z.infer<typeof platformSchema>;
 

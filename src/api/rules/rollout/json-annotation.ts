@@ -9,7 +9,11 @@ export function jsonAnnotation<T>(
   schema: z.ZodType<T>,
 ): T | undefined {
   const text = metadata.annotations?.[key];
-  if (text === undefined) return undefined;
+  return text === undefined ? undefined : parseJson(text, schema);
+}
+
+/** Undefined if the text cannot be read. */
+export function parseJson<T>(text: string, schema: z.ZodType<T>): T | undefined {
   try {
     return schema.safeParse(JSON.parse(text)).data;
   } catch {

@@ -130,6 +130,17 @@ export const defaultClusterRoles: readonly ClusterRole[] = [
     rule([...readVerbs, ...writeVerbs], "bramble.io", "loadedimages"),
     rule(["list"], "", "nodes"),
   ]),
+  // The first keys decide whose programs the boards run as root, so `releasetrusts` are written by administrators only.
+  clusterRole("bramble:upgrader", [
+    rule([...readVerbs, ...writeVerbs], "bramble.io", "upgrades"),
+    rule(readVerbs, "bramble.io", "releasetrusts rolloutpolicies"),
+    rule(["list"], "", "nodes"),
+  ]),
+  clusterRole("bramble:rebooter", [
+    rule([...readVerbs, ...writeVerbs], "bramble.io", "reboots"),
+    rule(readVerbs, "bramble.io", "rolloutpolicies"),
+    rule(["list"], "", "nodes"),
+  ]),
   clusterRole("system:discovery", [pathRule(`/api /api/* /apis /apis/* ${healthPaths} /openapi /openapi/*`)]),
   clusterRole("system:public-info-viewer", [pathRule(healthPaths)]),
   clusterRole("system:basic-user", [

@@ -1,0 +1,90 @@
+import { z } from "zod";
+import { defineResource } from "../../define-resource.ts";
+import { labelSelectorSchema } from "../../meta/label-selector.ts";
+import { objectMetaSchema } from "../../meta/object-meta.ts";
+import { define, definitionPrefix, flag, requiredText, text, textList } from "../../meta/schema.ts";
+import { typeMeta } from "../../meta/type-meta.ts";
+import { ageColumn, nameColumn } from "../../printing.ts";
+import type { Resource } from "../../resource.ts";
+import { matchesLabelSelector } from "../../selectors/label-selector.ts";
+import { required } from "../../validation/cause.ts";
+import { validateLabelSelector } from "../../validation/label-selector.ts";
+import type { Node } from "../node.ts";
+import { brambleGroup } from "./destination.ts";
+
+const prefix = definitionPrefix.bramble;
+
+const boardSchema = define(
+  `${prefix}.RebootBoard`,
+  "How far one board is.",
+  {
+    name: requiredText,
+    bootID: text,
+    state: z.enum(["Waiting", "Rebooting", "Done", "Skipped", "Failed", "Missing"]),
+    ordered: flag,
+    message: text,
+  },
+  {
+    bootID: "The boot that is to end.",
+    state: "`Missing`: the board has not come back. No other board reboots until it does.",
+    ordered: "The board may reboot now.",
+  },
+);
+export type RebootBoard = z.infer<typeof boardSchema>;
+
+const rebootSchema = define(
+  `${prefix}.Reboot`,
+  "Reboots boards, one at a time. `bramble reboot` makes it.",
+  {
+    ...typeMeta("bramble.io/v1", "Reboot"),
+    metadata: objectMetaSchema,
+    spec: define(
+      `${prefix}.RebootSpec`,
+      "Which boards, and when.",
+      { nodeNames: textList, nodeSelector: labelSelectorSchema.optional(), whenRequired: flag, policy: text },
+      {
+        nodeNames: "These boards.",
+        nodeSelector: "Boards with these labels; all if it is empty.",
+        whenRequired: "Not once, but whenever one of the boards has the file /run/reboot-required.",
+        policy: "The RolloutPolicy within whose hours for switching the boards reboot.",
+      },
+    ),
+    status: define(
+      `${prefix}.RebootStatus`,
+      "How far the reboots are.",
+      {
+        phase: z.enum(["Watching", "Running", "Stopped", "Complete"]).optional(),
+        message: text,
+        boards: z.array(boardSchema).optional(),
+      },
+      { phase: "`Watching`: no board requires a reboot. `Stopped`: a board is missing." },
+    ).default({}),
+  },
+  { spec: "Which boards, and when.", status: "How far the reboots are." },
+);
+export type Reboot = z.infer<typeof rebootSchema>;
+
+export function choosesBoard({ spec: { nodeNames, nodeSelector } }: Reboot, { metadata }: Node): boolean {
+  if (nodeNames?.includes(metadata.name)) return true;
+  return nodeSelector !== undefined && matchesLabelSelector(nodeSelector, metadata.labels);
+}
+
+export const rebootResource: Resource<Reboot> = defineResource<Reboot>({
+  ...brambleGroup,
+  kind: "Reboot",
+  plural: "reboots",
+  namespaced: false,
+  schema: rebootSchema,
+  columns: [
+    nameColumn,
+    { name: "Phase", description: "How far it is.", cell: ({ status }) => status.phase ?? "" },
+    ageColumn,
+    { name: "Message", description: "What it waits for.", cell: ({ status }) => status.message ?? "" },
+  ],
+  desired: ({ spec }) => spec,
+  initialStatus: () => ({}),
+  validate: ({ spec: { nodeNames = [], nodeSelector } }) =>
+    nodeSelector === undefined && nodeNames.length === 0
+      ? [required("spec.nodeNames", "name boards, or give spec.nodeSelector; {} selects all")]
+      : validateLabelSelector(nodeSelector, "spec.nodeSelector"),
+});

@@ -1,0 +1,85 @@
+import { z } from "zod";
+import { count, define, definitionPrefix, flag, requiredText, text } from "../../meta/schema.ts";
+import { upgradeSteps } from "../../rules/upgrade/orders.ts";
+
+const prefix = definitionPrefix.bramble;
+
+/** No stage of a RolloutPolicy can have this name. */
+export const votersStage = "Voters";
+
+const boardSchema = define(
+  `${prefix}.UpgradeBoard`,
+  "How far one board is.",
+  {
+    name: requiredText,
+    stage: text,
+    from: text,
+    file: text,
+    state: z.enum([
+      "Checking",
+      "Refused",
+      "Skipped",
+      "Away",
+      "Waiting",
+      "Fetching",
+      "Staging",
+      "Switching",
+      "Done",
+      "Failed",
+      "Returned",
+      "Missing",
+    ]),
+    message: text,
+    step: z.enum(upgradeSteps).optional(),
+    order: count,
+  },
+  {
+    from: "The version that the board had.",
+    file: "The file of the release that is for this board.",
+    state:
+      "`Failed`: the release could not be installed. `Returned`: it did not pass its trial. `Missing`: the board has not come back from its restart.",
+    step: "How far the board may go.",
+    order: "Counts the changes of `step`. The board's answer names the one that it has seen.",
+  },
+);
+export type UpgradeBoard = z.infer<typeof boardSchema>;
+
+const stageSchema = define(`${prefix}.UpgradeStage`, "A stage of plain boards.", { name: requiredText, passed: flag });
+export type UpgradeStage = z.infer<typeof stageSchema>;
+
+export const upgradeStatusSchema = define(
+  `${prefix}.UpgradeStatus`,
+  "How far the upgrade is.",
+  {
+    phase: z.enum(["Checking", "Refused", "Running", "Paused", "Stopped", "Complete", "GoingBack", "Undone"]).optional(),
+    message: text,
+    observedGeneration: count.optional(),
+    attempt: count.optional(),
+    back: flag,
+    approval: text,
+    stages: z.array(stageSchema).optional(),
+    boards: z.array(boardSchema).optional(),
+  },
+  {
+    phase: "`Refused`: a check has failed, and nothing has changed. `Stopped`: the release has failed on a board.",
+    message: "What the upgrade waits for, or why it has ended.",
+    attempt: "The one that the boards' states belong to.",
+    back: "The boards' states are about going back.",
+    approval: "The stage that waits for a person.",
+    stages: "In their order. The voters follow the last one.",
+    boards: "Those that the fleet had when the upgrade began, in their order.",
+  },
+);
+export type UpgradeStatus = z.infer<typeof upgradeStatusSchema>;
+
+/** Whether the upgrade would go on by itself, or after `resume`, so that another one must wait. */
+export function isUnderWay({ phase = "Checking", boards = [] }: UpgradeStatus): boolean {
+  const hasEnded = ["Refused", "Stopped", "Complete", "Undone"].includes(phase);
+  return !hasEnded || boards.some(({ state }) => state === "Switching");
+}
+
+/** `3 of 5` */
+export function boardsDoneText({ boards = [] }: UpgradeStatus): string {
+  const taking = boards.filter(({ state }) => state !== "Skipped");
+  return `${taking.filter(({ state }) => state === "Done").length} of ${taking.length}`;
+}
