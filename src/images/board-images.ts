@@ -65,6 +65,12 @@ export class BoardImages {
     await (await import("./upload/receive-upload.ts")).receiveUpload(this.#board, link, signal);
   }
 
+  /** The path of a blob that the board has whole. It stays only while its build is kept. */
+  async findBlob(digest: string): Promise<string | undefined> {
+    const { store } = this.#board;
+    return (await store.held(digest)).isWhole ? store.pathOf(digest) : undefined;
+  }
+
   /** From now on the board keeps these builds. Those that it lacks are copied meanwhile, and `onChange` is called. */
   async keep(builds: readonly HeldBuild[]): Promise<Kept> {
     const { catalogue, uses } = this.#board;

@@ -24,16 +24,23 @@ function keepersOf({ spec, status }: LoadedImage): readonly string[] {
   return [...(status.keepers ?? []), ...(isChosen ? [] : [spec.receivedBy])];
 }
 
-const imageForBoards = memoize((loaded: LoadedImage): SliceObject => {
+const imageForBoards = memoize((loaded: LoadedImage) => reduced(loaded, keepersOf(loaded)));
+
+/** For a board that is to get a copy although the leader has not chosen it. */
+export function imageForKeeper(loaded: LoadedImage, board: string): SliceObject {
+  return reduced(loaded, [board]);
+}
+
+function reduced(loaded: LoadedImage, keepers: readonly string[]): SliceObject {
   const { apiVersion, kind, metadata, status } = loaded;
   const { image, digest, size, receivedBy } = loaded.spec;
   const known = (status.builds ?? []).map(({ holders = [], ...build }) => ({ ...build, holders }));
   const holders = known.find((build) => build.digest === digest)?.holders ?? [];
   const last = { digest, size, holders: holders.length === 0 ? [receivedBy] : holders };
   const builds = [last, ...known.filter((build) => build.digest !== digest)];
-  const spec: SliceImage = { image, builds, keepers: [...keepersOf(loaded)] };
+  const spec: SliceImage = { image, builds, keepers: [...keepers] };
   return { apiVersion, kind, metadata: { name: metadata.name, resourceVersion: contentVersion(spec) }, spec };
-});
+}
 
 const pinForBoards = memoize(
   ({ apiVersion, kind, metadata, spec: { origin, digest, size } }: ImagePin): SliceObject => {

@@ -23,6 +23,7 @@ import type { SharedInformers } from "../../client/shared-informers.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { deviceSource } from "../devices/device-source.ts";
 import { imageSource } from "../images/image-source.ts";
+import { upgradeSource } from "../upgrade/upgrade-source.ts";
 import { boardValues } from "./board-values.ts";
 import { Peers } from "./peers.ts";
 import { mapsOfAllBoards, type SliceSource } from "./plan.ts";
@@ -142,6 +143,7 @@ export function informerSource(
     voters,
     imagesFor: imageSource(informers, touch),
     devicesFor: deviceSource(informers, touchAll),
+    upgradesFor: upgradeSource(informers, touchAll),
     namespace: (name) => namespaces.cache.get(name),
     policiesIn: (namespace) => policiesByNamespace.get(namespace),
   };

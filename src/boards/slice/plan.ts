@@ -47,6 +47,7 @@ export interface SliceSource {
   /** LoadedImages and ImagePins, reduced. */
   imagesFor(board: string, pods: readonly Pod[]): readonly SliceObject[];
   devicesFor?(board: string): readonly SliceObject[];
+  upgradesFor?(board: string): readonly SliceObject[];
 }
 
 export const mapsOfAllBoards = [fleetNamesMap, imageSettingsMap];
@@ -75,6 +76,7 @@ export function planSlice(board: string, source: SliceSource): Slice {
   }
   for (const object of source.imagesFor(board, source.podsOn(board))) add(object);
   for (const object of source.devicesFor?.(board) ?? []) add(object);
+  for (const object of source.upgradesFor?.(board) ?? []) add(object);
   for (const pod of source.podsOn(board)) {
     add(podForBoard(pod));
     const namespace = pod.metadata.namespace ?? "";

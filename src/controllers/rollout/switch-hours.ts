@@ -8,13 +8,13 @@ import { timeZoneAnnotation, waitForHours } from "../../api/rules/rollout/next-v
 export type ClosedFor = (node: Node | undefined) => string | undefined;
 
 /** `nowMs` is undefined while the clock may be wrong. */
-export function closedBy(hours: RolloutHours | undefined, nowMs: number | undefined, zones: TimeZones): ClosedFor {
-  if (!hours?.switch?.length) return () => undefined;
+export function closedBy(hours: RolloutHours | undefined, nowMs: number | undefined, zones: TimeZones, purpose: "fetch" | "switch" = "switch"): ClosedFor {
+  if (!hours?.[purpose]?.length) return () => undefined;
   const byZone = new Map<string, string | undefined>();
   return (node) => {
     const name = hours.timeZone ?? node?.metadata.annotations?.[timeZoneAnnotation] ?? "UTC";
     if (!byZone.has(name))
-      byZone.set(name, waitForHours("switch", hours, { nowMs, zone: zones(isTimeZone(name) ? name : "UTC") })?.message);
+      byZone.set(name, waitForHours(purpose, hours, { nowMs, zone: zones(isTimeZone(name) ? name : "UTC") })?.message);
     return byZone.get(name);
   };
 }

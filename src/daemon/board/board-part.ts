@@ -30,6 +30,8 @@ export interface BoardPartContext extends BoardContext<ReturnType<typeof openAge
 export interface ImageServices {
   readonly fetch: FetchImage;
   readonly receive: (link: UploadLink, signal: AbortSignal) => Promise<void>;
+  /** The path of a blob that the board has whole. */
+  readonly findBlob: (digest: string) => Promise<string | undefined>;
   /** The disk is filling up. */
   readonly dropCache: () => Promise<void>;
 }

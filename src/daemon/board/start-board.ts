@@ -24,6 +24,7 @@ import { startBoardNames } from "./parts/names.ts";
 import { startBoardNetwork } from "./parts/network.ts";
 import { startPods } from "./parts/pods.ts";
 import { startPrograms } from "./parts/programs.ts";
+import { startUpgrade } from "./parts/upgrade.ts";
 import { startUplink } from "./parts/uplink.ts";
 
 /** Started in this order, and stopped in reverse. Parts that follow Services or policies come before the pods. */
@@ -45,6 +46,7 @@ const boardParts: readonly BoardPart[] = [
   startHardware,
   startPrograms,
   startFirewall,
+  startUpgrade,
 ];
 
 /** Disposing of it leaves the pods running. */

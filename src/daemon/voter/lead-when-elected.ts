@@ -15,6 +15,7 @@ import { certificateSignerController } from "../../controllers/certificate-signe
 import type { ApiServersSource } from "../../controllers/kubernetes-service/reconcile.ts";
 import { manifestSourceController } from "../../controllers/manifest-source/reconcile.ts";
 import { makeControllers, runControllers } from "../../controllers/start-controllers.ts";
+import { upgradeController } from "../../controllers/upgrade/reconcile.ts";
 import { backoffMs } from "../../lib/backoff.ts";
 import { delay } from "../../lib/clock.ts";
 import { hostOf } from "../../lib/endpoint.ts";
@@ -24,17 +25,19 @@ import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
 import { acmeAuthority } from "../../platform/ingress/acme-authority.ts";
 import { certificateFault } from "../../platform/ingress/certificates.ts";
 import type { BoardStreams } from "../../protocol/board-stream.ts";
-import type { ReplicatedStore } from "../../replication/ports.ts";
+import type { ReplicatedStore, VoterOperations } from "../../replication/ports.ts";
 import { schedulerController } from "../../scheduler/scheduler.ts";
 import type { Board } from "../board/board.ts";
 import { clientSigner, handOverFleetKey, recordOwnKey } from "./fleet-key.ts";
 import { lastLines } from "./last-lines.ts";
 import { lookUpImage } from "./look-up-image.ts";
 import { manifestSourcePorts } from "./manifest-source-ports.ts";
+import { upgradePorts } from "./upgrade-ports.ts";
 
 export interface LeaderOptions {
   readonly board: Board;
   readonly store: ReplicatedStore;
+  readonly operations: VoterOperations;
   readonly keyring: Keyring;
   readonly apiServer: ApiServer;
   readonly boardStreams: BoardStreams;
@@ -105,6 +108,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
     }),
     certificateSignerController(context, clientSigner(options.store, board.credentials.current.caPem, context.clock)),
     manifestSourceController(context, manifestSourcePorts(board, apiServer, term)),
+    upgradeController(context, upgradePorts(board, options.store, options.operations)),
     schedulerController(context, lookUpImage),
   ];
   await runControllers(context, controllers, signal);

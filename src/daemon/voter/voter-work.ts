@@ -79,6 +79,7 @@ export function startVoterWork(
   const leading = leadWhenElected({
     board,
     store,
+    operations: replicated,
     keyring,
     apiServer: api.server,
     boardStreams: api.boardStreams,

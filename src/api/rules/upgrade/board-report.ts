@@ -3,8 +3,11 @@ import { z } from "zod";
 import { memoize } from "../../../lib/memoize.ts";
 import type { Node } from "../../kinds/node.ts";
 import { jsonAnnotation } from "../rollout/json-annotation.ts";
+import { compareVersions, versionOfKubelet } from "./versions.ts";
 
 export const upgradeAnnotation = "bramble.io/upgrade";
+/** The first release with the part `upgrade`. */
+const firstVersion = "0.6.0";
 
 const answerSchema = z.object({
   /** The id of the order. */
@@ -33,8 +36,8 @@ const answerSchema = z.object({
 export type UpgradeAnswer = z.infer<typeof answerSchema>;
 
 const reportSchema = z.object({
-  /** Of the list of keys that the board keeps. */
-  serial: z.int().optional(),
+  /** Those that the board trusts. */
+  keys: z.array(z.string()).optional(),
   /** Of a board image with two slots. */
   compatible: z.string().optional(),
   answers: z.array(answerSchema).optional(),
@@ -49,11 +52,12 @@ export const upgradeReportOf = memoize(
 
 /** Of the program that the board runs. */
 export function programVersionOf({ status }: Node): string {
-  return status.nodeInfo.kubeletVersion.replace(/^.*?\+bramble\./, "");
+  return versionOfKubelet(status.nodeInfo.kubeletVersion) ?? "unknown";
 }
 
-/** Why the board takes no orders; undefined if it does. All builds without numbered releases call themselves 0.1.0. */
+/** Why the board takes no orders; undefined if it does. */
 export function whyTakesNoOrders(node: Node): string | undefined {
-  if (programVersionOf(node) !== "0.1.0") return undefined;
-  return "it runs 0.1.0, which can neither upgrade nor reboot itself: install a later release on it by hand, once";
+  const version = versionOfKubelet(node.status.nodeInfo.kubeletVersion);
+  if (version === undefined || compareVersions(version, firstVersion) >= 0) return undefined;
+  return `it runs ${version}, which can neither upgrade nor reboot itself: install ${firstVersion} or later on it by hand, once`;
 }

@@ -99,6 +99,10 @@ export class ImageWork {
     return this.#using(() => this.#images.receive(link, signal));
   }
 
+  findBlob(digest: string): Promise<string | undefined> {
+    return this.#images.findBlob(digest);
+  }
+
   async dropCache(): Promise<void> {
     if (this.#isEmpty && this.#users === 0) return;
     this.#isDiskShort = true;

@@ -16,6 +16,7 @@ export async function startImages(context: BoardPartContext): Promise<RunningPar
   found.images.send({
     fetch: async (request, signal) => (await open()).fetch(request, signal),
     receive: async (link, signal) => (await open()).receive(link, signal),
+    findBlob: async (digest) => (await work)?.findBlob(digest),
     dropCache: async () => (await work)?.dropCache(),
   });
   desired.slice.follow(({ view }) => {

@@ -1,0 +1,137 @@
+/** Computes an Upgrade's next status, which is also the boards' orders. Pure. */
+import type { Upgrade } from "../../api/kinds/bramble/upgrade.ts";
+import type { UpgradeBoard, UpgradeStatus } from "../../api/kinds/bramble/upgrade-status.ts";
+import { whyTakesNoOrders } from "../../api/rules/upgrade/board-report.ts";
+import { checkName, type UpgradeStep } from "../../api/rules/upgrade/orders.ts";
+import { closedBy } from "../rollout/switch-hours.ts";
+import { oneStage } from "../rollout/terms.ts";
+import { type FleetState, missingPolicyText, namesText, presenceOf, unwellVoters } from "./fleet-state.ts";
+import { lineUp } from "./line-up.ts";
+import { hasFailed, isNewRound, isSwitching, type ObservedBoard, observeBoard } from "./observe-board.ts";
+import { isPending, openStages } from "./open-stages.ts";
+import { holdingStep, type Turns, takeTurns } from "./take-turns.ts";
+
+export interface UpgradeFacts {
+  /** For how long this leader has seen the board's state unchanged. */
+  stateMs(board: string): number;
+  /** The same of the attempt. */
+  readonly attemptMs: number;
+  /** A board that reboots. */
+  readonly rebooting: string | undefined;
+}
+
+export interface UpgradePlan {
+  readonly status: UpgradeStatus;
+  /** The voter that is to lead, so that this one can restart. */
+  readonly handOverTo: string | undefined;
+}
+
+type Course = Pick<UpgradeStatus, "phase" | "message" | "approval" | "stages"> & Partial<Omit<Turns, "message">>;
+
+const checkMsMax = 30_000;
+
+export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeFacts): UpgradePlan {
+  const { metadata, spec, status } = upgrade;
+  const policy = spec.policy === undefined ? undefined : fleet.policy(spec.policy);
+  const observedGeneration = metadata.generation;
+  if (status.boards === undefined && spec.policy !== undefined && policy === undefined) {
+    const message = missingPolicyText(spec.policy);
+    return { status: { phase: "Refused", message, observedGeneration }, handOverTo: undefined };
+  }
+  const { stages = [], boards: before = [] } =
+    status.boards === undefined ? lineUp(policy?.spec.stages?.length ? policy.spec.stages : oneStage, fleet) : status;
+  const boards = before.flatMap((board) => {
+    const node = fleet.nodes.get(board.name);
+    return node === undefined ? [] : [observeBoard(upgrade, board, node, facts.stateMs(board.name))];
+  });
+  const begun = { ...upgrade, status: { ...status, stages: [...stages] } };
+  const { steps, handOverTo, ...course } = checksOf(begun, boards, fleet, facts) ?? courseOf(begun, boards, fleet, facts);
+  return {
+    status: {
+      ...{ observedGeneration, attempt: spec.attempt, ...(spec.back && { back: true }), stages: [...stages], ...course },
+      boards: boards.map((board) => withStep(board, steps?.get(board.name), upgrade)),
+    },
+    handOverTo,
+  };
+}
+
+/** Undefined once the checks have passed. A refusal lasts, so that nothing begins when nobody expects it any more. */
+function checksOf(upgrade: Upgrade, boards: readonly ObservedBoard[], fleet: FleetState, facts: UpgradeFacts) {
+  const { metadata, spec, status } = upgrade;
+  const { phase = "Checking", message } = status;
+  if (spec.back) return undefined;
+  const isSettled = !isNewRound(upgrade) && (phase === "Refused" || (phase === "Complete" && metadata.name === checkName));
+  if (isSettled) return { phase, message } satisfies Course as Course;
+  if (phase !== "Checking" && phase !== "Refused" && metadata.name !== checkName) return undefined;
+  const refused = (why: string): Course => ({ phase: "Refused", message: why });
+  const isLate = !isNewRound(upgrade) && facts.attemptMs >= checkMsMax;
+  const silent = boards.filter((board) => board.state === "Checking" || isSwitching(board)).map(({ name }) => name);
+  if (silent.length > 0 && !isLate) return { phase: "Checking", message: `asking ${namesText(silent)}` } as Course;
+  for (const { node } of fleet.voters) {
+    const own = fleet.nodes.get(node);
+    const obstacle = own && whyTakesNoOrders(own);
+    if (obstacle !== undefined) return refused(`the voter ${node} cannot pass the upgrade on: ${obstacle}`);
+  }
+  const refusing = boards.filter(({ state }) => state === "Refused");
+  if (refusing.length > 0) return refused(causeText(refusing));
+  if (silent.length > 0) return refused(`no answer from ${namesText(silent)}: see bramble status on each, or skip them`);
+  const unwell = unwellVoters(fleet);
+  if (unwell.length > 0) {
+    const why = `all voters must be Ready and caught up, unlike ${namesText(unwell)}: see bramble voters list`;
+    const mayRecover = !isLate && unwell.every((voter) => presenceOf(fleet.nodes.get(voter)) === "ready");
+    return mayRecover ? ({ phase: "Checking", message: why } as Course) : refused(why);
+  }
+  return metadata.name === checkName ? ({ phase: "Complete", message: "the checks have passed" } as Course) : undefined;
+}
+
+function courseOf({ spec, status }: Upgrade, boards: readonly ObservedBoard[], fleet: FleetState, facts: UpgradeFacts): Course {
+  const failed = boards.filter(hasFailed);
+  if (failed.length > 0) return { phase: "Stopped", message: causeText(failed) };
+  const policy = spec.policy === undefined ? undefined : fleet.policy(spec.policy)?.spec;
+  const rules = policy?.stages ?? [];
+  const open = openStages({ ...facts, stages: status.stages ?? [], boards, rules, approved: spec.approved ?? [] }, fleet);
+  const stages = spec.back ? (status.stages ?? []) : [...open.stages];
+  if (!boards.some(isPending) && (spec.back || open.wait === undefined))
+    return { phase: spec.back ? "Undone" : "Complete", stages, message: endText(boards, spec) };
+  if (spec.paused) return { phase: "Paused", stages, message: "no further board begins until: bramble upgrade resume" };
+  const phase = spec.back ? "GoingBack" : "Running";
+  if (!spec.back && spec.policy !== undefined && policy === undefined)
+    return { phase, message: missingPolicyText(spec.policy) };
+  // Going back does not wait for hours.
+  const hours = spec.back ? undefined : policy?.hours;
+  const closedFor = (purpose: "fetch" | "switch") => closedBy(hours, fleet.timeMs, fleet.zones, purpose);
+  const closedForFetching = hours?.fetch?.length ? closedFor("fetch") : undefined;
+  const opened = spec.back ? { stages, closed: new Set<string>() } : open;
+  const turnFacts = { ...facts, spec, boards, open: opened, closedForSwitching: closedFor("switch"), closedForFetching };
+  return { phase, stages, ...takeTurns(turnFacts, fleet), ...(!spec.back && open.approval && { approval: open.approval }) };
+}
+
+function withStep(observed: ObservedBoard, given: UpgradeStep | undefined, upgrade: Upgrade): UpgradeBoard {
+  const { node: _node, answer: _answer, step: before, ...board } = observed;
+  if (board.state === "Done" || board.state === "Skipped") return board;
+  const step = given ?? (upgrade.spec.back ? "check" : holdingStep(observed));
+  const order = board.order + Number(step !== before || isNewRound(upgrade));
+  return { ...board, step, order, ...(step === "start" && { state: "Switching" }) };
+}
+
+function causeText(boards: readonly UpgradeBoard[]): string {
+  const [first] = boards;
+  const alike = boards.filter(({ message }) => message === first?.message);
+  const others = boards.length - alike.length;
+  const more = others === 0 ? "" : `; bramble upgrade status has the causes of ${others} more`;
+  return `${namesText(alike.map(({ name }) => name))}: ${first?.message}${more}`;
+}
+
+function endText(boards: readonly UpgradeBoard[], { version, back }: Upgrade["spec"]): string {
+  const named = (state: UpgradeBoard["state"], what: string) => {
+    const names = boards.filter((board) => board.state === state).map(({ name }) => name);
+    return names.length === 0 ? [] : [`${what}: ${namesText(names)}`];
+  };
+  const done = boards.filter(({ state }) => state === "Done").length;
+  return [
+    `${done} of ${boards.length} boards ${back ? "are without" : "run"} ${version}`,
+    ...named("Away", "to follow when they return"),
+    ...named("Refused", "to follow when they can"),
+    ...named("Skipped", "skipped"),
+  ].join("; ");
+}

@@ -1,0 +1,27 @@
+/** The voters, as the leader's controller of upgrades and reboots needs them. */
+import type { UpgradePorts } from "../../controllers/upgrade/reconcile.ts";
+import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
+import type { ReplicatedStore, VoterOperations } from "../../replication/ports.ts";
+import type { Board } from "../board/board.ts";
+
+/** Entries that may be on their way to a voter while clients write. */
+const lagMax = 100;
+
+export function upgradePorts({ time }: Board, store: ReplicatedStore, operations: VoterOperations): UpgradePorts {
+  const voters = () => store.members.filter(({ role }) => role === "voter");
+  return {
+    timeMs: () => time.scheduleMs,
+    timeZones: boardTimeZones(),
+    voters() {
+      const { progress } = operations;
+      return voters().map(({ id, node }) => {
+        const lag = progress?.recentlyHeard.has(id) ? progress.lastIndex - (progress.matchIndex.get(id) ?? 0) : undefined;
+        return { node, isLeader: id === store.self, isCaughtUp: lag !== undefined && lag <= lagMax };
+      });
+    },
+    async handOver(board, signal) {
+      const next = voters().find(({ node }) => node === board);
+      if (next !== undefined) await operations.transferLeadership(next.id, signal);
+    },
+  };
+}
