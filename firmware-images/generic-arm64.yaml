@@ -28,4 +28,5 @@ root:
   why: Nothing in it changes between two flashings, and many of these boards boot from cards too.
 caveats:
   - The device tree is the firmware's own; a board whose firmware has none or an old one may lack devices.
-  - Not built yet, and not seen on a board of any maker. Its way of starting is that of virt, which is booted.
+  - Not built yet, and not seen on a board of any maker. Its way of starting is tried under QEMU, with a tiny root.
+  - The card has one slot, so bramble upgrade replaces the program but not the system.

@@ -8,6 +8,7 @@ kernel:
   modules: [bcm2835, sdhci_iproc]
 boot:
   method: raspberry-pi
+  uBoot: rpi_3
   firmwareFiles: [bootcode.bin, start.elf, fixup.dat, start_cd.elf, fixup_cd.dat]
   deviceTrees:
     - bcm2837-rpi-3-a-plus.dtb
@@ -23,10 +24,11 @@ commandLine:
   - cgroup_memory=1
   - cma=64M
   - rootwait
-partitions: { table: dos, bootMib: 256, rootMib: 1280, dataMib: 192 }
+partitions: { table: dos, bootMib: 256, rootMib: 2048, dataMib: 192 }
 root:
   readMostly: true
   why: Its card is the weakest part of the board, and power goes without notice.
 caveats:
   - Not built yet, and not seen on a board. What it is made from is that of pi-4, which is built and read back.
   - 1 GB of memory; it can be a voter of a small fleet, better not of a busy one.
+  - U-Boot and its two slots were tried under QEMU only. Try a system upgrade on a board within reach first.

@@ -16,15 +16,17 @@ kernel:
     - sd_mod
 boot:
   method: raspberry-pi
+  uBoot: rpi_4
   firmwareFiles: [start4.elf, fixup4.dat, start4cd.elf, fixup4cd.dat]
   deviceTrees: [bcm2711-rpi-4-b.dtb, bcm2711-rpi-400.dtb, bcm2711-rpi-cm4-io.dtb]
 firmwarePackages: [firmware-brcm80211]
 packages: [wpasupplicant, wireless-regdb]
 consoles: ["ttyS1,115200", tty0]
 commandLine: [cgroup_enable=memory, cgroup_memory=1, rootwait]
-partitions: { table: dos, bootMib: 256, rootMib: 1280, dataMib: 192 }
+partitions: { table: dos, bootMib: 256, rootMib: 2048, dataMib: 192 }
 root:
   readMostly: true
   why: Its card is the weakest part of the board, and power goes without notice.
 caveats:
   - Built and read back here, not seen on a board.
+  - U-Boot and its two slots were tried under QEMU only. Try a system upgrade on a board within reach first.

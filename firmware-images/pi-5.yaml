@@ -27,3 +27,4 @@ root:
 caveats:
   - Not built yet, and not seen on a board. Update the board's own boot program (rpi-eeprom-update) before.
   - Debian 13 with a kernel of its backports, which Debian's security team does not look after.
+  - The card has one slot, so bramble upgrade replaces the program but not the system.

@@ -6,10 +6,12 @@ kernel:
   package: linux-image-arm64
   modules: [virtio_pci, virtio_mmio, virtio_blk]
 boot:
-  method: uefi
-  loader: systemd-boot
+  # Start QEMU with -bios /usr/lib/u-boot/qemu_arm64/u-boot.bin, of the package u-boot-qemu.
+  method: u-boot
 consoles: ["ttyAMA0"]
-partitions: { table: gpt, bootMib: 128, rootMib: 1152, dataMib: 192 }
+# An emulated boot takes many minutes.
+trialSeconds: 1800
+partitions: { table: dos, bootMib: 64, rootMib: 1280, dataMib: 192 }
 root:
   readMostly: true
   why: The tests are to meet what the other boards have.

@@ -13,7 +13,7 @@ import {
   type MappedRange,
   withoutRanges,
 } from "./block-map.ts";
-import { type Layout, type Partition, partitionTable } from "./layout.ts";
+import { type Layout, mibBytes, type Partition, partitionTable } from "./layout.ts";
 import type { PartitionFiles } from "./make-partitions.ts";
 import type { Recipe } from "./recipe.ts";
 import { runProgram } from "./run-program.ts";
@@ -36,16 +36,22 @@ export async function assembleImage(
     input: partitionTable(recipe, layout),
     log,
   });
-  for (const partition of layout.partitions) await copyInto(target, files[partition.role], partition);
+  for (const partition of layout.partitions) {
+    if (partition.role !== "spare") await copyInto(target, files[partition.role], partition);
+  }
 }
 
 /** Returns the map's text. What the file systems do not use is left out; everything else is in, zeros too. */
 export async function mapImage(image: string, layout: Layout, files: PartitionFiles): Promise<string> {
   const holes: BlockRange[] = [];
-  for (const { role, offsetBytes } of layout.partitions) {
+  for (const { role, offsetBytes, sizeBytes } of layout.partitions) {
     if (role === "boot") continue;
     const first = offsetBytes / blockBytes;
-    const free = freeBlocksOf(await runCommand(["dumpe2fs", files[role]]));
+    // Zeros at the start of the empty slot hide the system that a used card may have there.
+    const free =
+      role === "spare"
+        ? [{ first: mibBytes / blockBytes, last: sizeBytes / blockBytes - 1 }]
+        : freeBlocksOf(await runCommand(["dumpe2fs", files[role]]));
     holes.push(...free.map((range) => ({ first: range.first + first, last: range.last + first })));
   }
   const last = Math.ceil(layout.imageBytes / blockBytes) - 1;

@@ -1,14 +1,14 @@
 /** All that `scripts/build-image` does, step by step. */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { UsageError } from "../../src/lib/errors.ts";
 import { assembleImage, checksumLine, compressImage, mapImage } from "./assemble-image.ts";
 import { layoutOf } from "./layout.ts";
-import { makeInitrd } from "./make-initrd.ts";
+import { bundleName, makeBundle } from "./make-bundle.ts";
 import { makePartitions } from "./make-partitions.ts";
-import { dressRoot, kernelOf, makeRoot } from "./make-root.ts";
-import { readRecipe } from "./recipe.ts";
+import { dressRoot, installBramble, makeDebianRoot } from "./make-root.ts";
+import { hasSlots, readRecipe } from "./recipe.ts";
 import { requireBuilder } from "./require-builder.ts";
 
 export interface BuildRequest {
@@ -18,7 +18,7 @@ export interface BuildRequest {
   readonly deb: string;
   /** Keeps the root file system, and finds one there again; a directory of its own, removed in the end, without. */
   readonly work?: string;
-  /** Whether to leave the image uncompressed, for who boots it right away. */
+  /** Whether to leave the image uncompressed and to compress the bundle lightly, for use on this machine. */
   readonly raw: boolean;
   readonly say: (line: string) => void;
 }
@@ -27,6 +27,10 @@ export interface BuiltImage {
   readonly image: string;
   readonly blockMap: string;
   readonly checksums: string;
+  /** Of bramble's package, and so of the system. */
+  readonly version: string;
+  /** With two slots: the same system for `bramble upgrade`, beside bramble's package. */
+  readonly bundle?: string;
 }
 
 /** Throws `UsageError` for what a person can mend. */
@@ -43,34 +47,31 @@ export async function buildImage({ board, out, deb, work, raw, say }: BuildReque
   mkdirSync(workplace, { recursive: true });
   const step = steps(say);
   try {
-    const root = join(workplace, "root");
-    const complete = join(workplace, "root.complete");
-    if (existsSync(complete)) {
-      say(`using the root file system in ${root}`);
-      dressRoot(recipe, root);
-    } else {
-      rmSync(root, { recursive: true, force: true });
-      await step(`Debian ${recipe.debian.suite} for ${recipe.title} (minutes; see ${log})`, () =>
-        makeRoot(recipe, root, resolve(deb), log),
-      );
-      writeFileSync(complete, "");
-    }
-    const initrd = join(workplace, "initrd.img");
-    const layout = layoutOf(recipe.partitions);
-    const files = await step("file systems", async () => {
-      makeInitrd(recipe, kernelOf(root).modules, join(root, "bin/busybox"), initrd);
-      return makePartitions(recipe, layout, { root, initrd, work: workplace, log });
-    });
+    const root = await step(`Debian ${recipe.debian.suite} for ${recipe.title} (minutes; see ${log})`, () =>
+      makeDebianRoot(recipe, workplace, log),
+    );
+    const version = await step(basename(deb), () => installBramble(root, deb, log));
+    dressRoot(recipe, root);
+    const layout = layoutOf(recipe);
+    const files = await step("file systems", () => makePartitions(recipe, version, { root, work: workplace, log }));
     await step("image", () => assembleImage(recipe, layout, files, image, log));
     const blockMap = `${image}.bmap`;
     await step("block map", async () => writeFileSync(blockMap, await mapImage(image, layout, files)));
     const flashable = raw ? image : await step("compressing", () => compressImage(image, log));
     const checksums = `${flashable}.sha256`;
     writeFileSync(checksums, (await checksumLine(flashable)) + (await checksumLine(blockMap)));
+    const bundle = hasSlots(recipe) ? join(dirname(deb), bundleName(board)) : undefined;
+    if (bundle !== undefined) {
+      await step("bundle", () => makeBundle({ compatible: board, version, isQuick: raw }, files.root, bundle, log));
+    }
     for (const file of Object.values(files)) rmSync(file);
     say(`${flashable} ${mib(statSync(flashable).size)}, ${mib(layout.imageBytes)} on the card before it grows`);
+    if (bundle !== undefined) {
+      say(`${bundle} ${mib(statSync(bundle).size)} upgrades boards that run this image, once it is signed:`);
+      say(`  bramble release sign ${dirname(bundle)} --key KEY`);
+    }
     for (const caveat of recipe.caveats) say(`note: ${caveat.trim()}`);
-    return { image: flashable, blockMap, checksums };
+    return { image: flashable, blockMap, checksums, version, ...(bundle !== undefined && { bundle }) };
   } finally {
     if (work === undefined) rmSync(workplace, { recursive: true, force: true });
   }

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { layoutOf, mibBytes, partitionTable } from "./layout.ts";
-import { readRecipe } from "./recipe.ts";
+import { counterOffsetsBytes, layoutOf, mibBytes, partitionTable } from "./layout.ts";
+import { hasSlots, knownBoards, readRecipe } from "./recipe.ts";
 
 const partitions = fc.record({
   table: fc.constantFrom("dos", "gpt"),
@@ -13,13 +13,16 @@ const partitions = fc.record({
 describe("a layout", () => {
   it("gives every partition its size, aligned, apart from the others and within the image", () => {
     fc.assert(
-      fc.property(partitions, (wanted) => {
-        const { partitions: placed, imageBytes } = layoutOf(wanted);
-        let endBytes = 0;
+      fc.property(partitions, fc.constantFrom(...knownBoards().map(readRecipe)), (wanted, recipe) => {
+        const { partitions: placed, imageBytes } = layoutOf({ ...recipe, partitions: wanted });
+        expect(placed.map(({ role }) => role).join()).toBe(
+          hasSlots(recipe) ? "boot,root,spare,data" : "boot,root,data",
+        );
+        let endBytes = hasSlots(recipe) ? counterOffsetsBytes[1] + 4 * mibBytes : 0;
         for (const { offsetBytes, sizeBytes, role } of placed) {
           expect(offsetBytes % (4 * mibBytes)).toBe(0);
           expect(offsetBytes).toBeGreaterThanOrEqual(endBytes);
-          expect(sizeBytes).toBe(wanted[`${role}Mib`] * mibBytes);
+          expect(sizeBytes).toBe(wanted[`${role === "spare" ? "root" : role}Mib`] * mibBytes);
           endBytes = offsetBytes + sizeBytes;
         }
         // GPT's second table: 33 sectors.
@@ -31,14 +34,14 @@ describe("a layout", () => {
 
   it("is told to sfdisk in sectors, with types that firmware looks for", () => {
     const pi = readRecipe("pi-4");
-    expect(partitionTable(pi, layoutOf(pi.partitions)).split("\n").slice(0, 4)).toEqual([
+    expect(partitionTable(pi, layoutOf(pi)).split("\n").slice(0, 4)).toEqual([
       "label: dos",
       "unit: sectors",
       "",
-      "start=8192, size=524288, type=c, bootable",
+      "start=24576, size=524288, type=c, bootable",
     ]);
-    const virt = readRecipe("virt");
-    expect(partitionTable(virt, layoutOf(virt.partitions))).toContain(
+    const generic = readRecipe("generic-arm64");
+    expect(partitionTable(generic, layoutOf(generic))).toContain(
       "type=C12A7328-F81F-11D2-BA4B-00A0C93EC93B, name=bramble-boot",
     );
   });

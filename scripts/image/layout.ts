@@ -1,5 +1,5 @@
 /** Where an image's partitions lie: arithmetic, and the words for `sfdisk`. Pure. */
-import type { Recipe } from "./recipe.ts";
+import { hasSlots, type Recipe } from "./recipe.ts";
 
 export const mibBytes = 1024 * 1024;
 const sectorBytes = 512;
@@ -8,37 +8,46 @@ const alignmentMib = 4;
 /** The second table of GPT, at the disk's end. */
 const backupTableMib = 1;
 
+/**
+ * Where a card with two slots has the copies of its boot counter, outside all partitions and each in an erase block of its own.
+ * `boot.cmd` and the script `slots` have the same numbers.
+ */
+export const counterOffsetsBytes = [4 * mibBytes, 8 * mibBytes] as const;
+
 export interface Partition {
-  readonly role: "boot" | "root" | "data";
-  readonly number: number;
+  /** `root` is slot A, and `spare` is slot B, which is empty until the first upgrade. */
+  readonly role: "boot" | "root" | "spare" | "data";
   readonly offsetBytes: number;
   readonly sizeBytes: number;
 }
 
 export interface Layout {
   readonly imageBytes: number;
-  readonly partitions: readonly [boot: Partition, root: Partition, data: Partition];
+  readonly partitions: readonly [boot: Partition, root: Partition, ...Partition[]];
 }
 
-/** Boot, root, data, in this order: the last one can grow. */
-export function layoutOf({ table, bootMib, rootMib, dataMib }: Recipe["partitions"]): Layout {
-  let nextMib = alignmentMib;
-  const place = (role: Partition["role"], number: number, sizeMib: number): Partition => {
-    const partition = { role, number, offsetBytes: nextMib * mibBytes, sizeBytes: sizeMib * mibBytes };
+/** The data partition is the last one, so that it can grow. */
+export function layoutOf(recipe: Pick<Recipe, "boot" | "partitions">): Layout {
+  const { table, bootMib, rootMib, dataMib } = recipe.partitions;
+  let nextMib = alignmentMib + (hasSlots(recipe) ? counterOffsetsBytes[1] / mibBytes : 0);
+  const place = (role: Partition["role"], sizeMib: number): Partition => {
+    const partition = { role, offsetBytes: nextMib * mibBytes, sizeBytes: sizeMib * mibBytes };
     nextMib = alignedUp(nextMib + sizeMib);
     return partition;
   };
-  const partitions = [place("boot", 1, bootMib), place("root", 2, rootMib), place("data", 3, dataMib)] as const;
-  const endMib = partitions[2].offsetBytes / mibBytes + dataMib;
-  return { imageBytes: (endMib + (table === "gpt" ? backupTableMib : 0)) * mibBytes, partitions };
+  const [boot, root] = [place("boot", bootMib), place("root", rootMib)];
+  const spare = hasSlots(recipe) ? [place("spare", rootMib)] : [];
+  const data = place("data", dataMib);
+  const imageBytes = data.offsetBytes + data.sizeBytes + (table === "gpt" ? backupTableMib * mibBytes : 0);
+  return { imageBytes, partitions: [boot, root, ...spare, data] };
 }
 
 /** EFI's own types, so that firmware finds the loader; and Linux. */
 const types = {
-  dos: { uefi: "ef", "raspberry-pi": "c", linux: "83" },
+  dos: { uefi: "ef", fat: "c", linux: "83" },
   gpt: {
     uefi: "C12A7328-F81F-11D2-BA4B-00A0C93EC93B",
-    "raspberry-pi": "EBD0A0A2-B9E5-4433-87C0-68B6B72699C7",
+    fat: "EBD0A0A2-B9E5-4433-87C0-68B6B72699C7",
     linux: "0FC63DAF-8483-4772-8E79-3D69D8477DE4",
   },
 } as const;
@@ -46,7 +55,7 @@ const types = {
 /** What `sfdisk` reads. */
 export function partitionTable({ partitions: { table }, boot }: Recipe, layout: Layout): string {
   const lines = layout.partitions.map(({ role, offsetBytes, sizeBytes }) => {
-    const type = types[table][role === "boot" ? boot.method : "linux"];
+    const type = types[table][role !== "boot" ? "linux" : boot.method === "uefi" ? "uefi" : "fat"];
     const fields = [`start=${offsetBytes / sectorBytes}`, `size=${sizeBytes / sectorBytes}`, `type=${type}`];
     if (table === "gpt") fields.push(`name=bramble-${role}`);
     else if (role === "boot") fields.push("bootable");

@@ -11,11 +11,13 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { UsageError } from "../../src/lib/errors.ts";
-import { bootTexts, initrdName, kernelName } from "./boot-texts.ts";
-import { type Layout, mibBytes } from "./layout.ts";
+import { bootTexts, initrdName, kernelName, uBootName } from "./boot-texts.ts";
+import { layoutOf, mibBytes } from "./layout.ts";
+import { makeInitrd } from "./make-initrd.ts";
 import { kernelOf } from "./make-root.ts";
-import { type Recipe, recipesDirectory } from "./recipe.ts";
+import { hasSlots, type Recipe, recipesDirectory } from "./recipe.ts";
 import { runProgram } from "./run-program.ts";
+import { fitForSlot } from "./slot-files.ts";
 
 export interface PartitionFiles {
   readonly boot: string;
@@ -26,11 +28,15 @@ export interface PartitionFiles {
 /** Throws `UsageError` where something does not fit, or is not there. */
 export async function makePartitions(
   recipe: Recipe,
-  layout: Layout,
-  { root, initrd, work, log }: { root: string; initrd: string; work: string; log: string },
+  version: string,
+  { root, work, log }: { root: string; work: string; log: string },
 ): Promise<PartitionFiles> {
+  const initrd = join(work, "initrd.img");
+  makeInitrd(recipe, kernelOf(root).modules, join(root, "bin/busybox"), initrd);
+  if (hasSlots(recipe)) fitForSlot(recipe, version, root, initrd);
   const files = { boot: join(work, "boot.part"), root: join(work, "root.part"), data: join(work, "data.part") };
-  for (const { role, sizeBytes } of layout.partitions) {
+  for (const { role, sizeBytes } of layoutOf(recipe).partitions) {
+    if (role === "spare") continue;
     rmSync(files[role], { force: true });
     writeFileSync(files[role], "");
     truncateSync(files[role], sizeBytes);
@@ -52,7 +58,7 @@ async function makeExt4(file: string, label: string, options: readonly string[],
   );
 }
 
-/** What lies on the boot partition: the kernel, what starts it, and the file that a person fills in. */
+/** What lies on the boot partition: what starts the kernel, with one slot the kernel too, and the file that a person fills in. */
 async function makeBoot(
   recipe: Recipe,
   { root, initrd, work, log }: { root: string; initrd: string; work: string; log: string },
@@ -66,12 +72,25 @@ async function makeBoot(
   };
   try {
     const kernel = kernelOf(root);
-    place(kernel.image, kernelName);
-    place(initrd, initrdName);
+    if (hasSlots(recipe)) {
+      const script = join(recipesDirectory, "u-boot/boot.cmd");
+      await runProgram(["mkimage", "-A", "arm64", "-T", "script", "-C", "none", "-d", script, join(tree, "boot.scr")], {
+        log,
+      });
+    } else {
+      place(kernel.image, kernelName);
+      place(initrd, initrdName);
+    }
     if (boot.method === "raspberry-pi") {
       for (const name of boot.firmwareFiles) place(join(root, "usr/lib/raspi-firmware", name), name);
       for (const name of boot.deviceTrees) place(join(kernel.deviceTrees, name), name);
-    } else place(join(root, "usr/lib/systemd/boot/efi/systemd-bootaa64.efi"), "EFI/BOOT/BOOTAA64.EFI");
+      if (boot.uBoot !== undefined) {
+        place(join(root, "usr/lib/u-boot", boot.uBoot, uBootName), uBootName);
+        for (const name of boot.deviceTrees) await forbidPrompt(join(tree, name), log);
+      }
+    } else if (boot.method === "uefi") {
+      place(join(root, "usr/lib/systemd/boot/efi/systemd-bootaa64.efi"), "EFI/BOOT/BOOTAA64.EFI");
+    }
     for (const { path, text } of bootTexts(recipe)) {
       mkdirSync(dirname(join(tree, path)), { recursive: true });
       writeFileSync(join(tree, path), text);
@@ -90,6 +109,11 @@ async function makeBoot(
   } finally {
     rmSync(tree, { recursive: true });
   }
+}
+
+/** U-Boot stops at its prompt for any byte on the serial pins, such as a GPS receiver's, unless its device tree says otherwise. */
+export async function forbidPrompt(deviceTree: string, log: string): Promise<void> {
+  await runProgram(["fdtput", "--auto-path", "--type", "i", deviceTree, "--", "/config", "bootdelay", "-2"], { log });
 }
 
 function requireSpace(tree: string, target: string): void {

@@ -1,7 +1,19 @@
 /** Makes a board's root file system in a directory: Debian's packages, bramble's, and the files of `firmware-images/system`. */
-import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  copyFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { UsageError } from "../../src/lib/errors.ts";
+import { runCommand } from "../../src/platform/host/run-command.ts";
 import { type Recipe, recipesDirectory } from "./recipe.ts";
 import { rootCommand } from "./root-packages.ts";
 import { runProgram } from "./run-program.ts";
@@ -26,11 +38,41 @@ const masked = [
   "unbound-resolvconf.service",
 ];
 
-/** Runs programs of the board's architecture, by emulation where that is another. Throws `UsageError`. */
-export async function makeRoot(recipe: Recipe, root: string, deb: string, log: string): Promise<void> {
+/** Debian's arm64 programs sign their return addresses on newer processors, which is very slow to emulate. */
+const emulation = { QEMU_CPU: "cortex-a72" };
+
+/**
+ * Installs Debian's packages in `work`, unless an earlier run has installed the same ones there, and returns the root's
+ * directory. Runs programs of the board's architecture, by emulation where that is another. Throws `UsageError`.
+ */
+export async function makeDebianRoot(recipe: Recipe, work: string, log: string): Promise<string> {
+  const [root, stamp] = [join(work, "root"), join(work, "root.complete")];
+  const madeFrom = JSON.stringify(rootCommand(recipe, "root"));
+  if (existsSync(stamp) && readFileSync(stamp, "utf8") === madeFrom) return root;
+  mkdirSync(work, { recursive: true });
+  await runProgram(["rm", "-rf", "--one-file-system", stamp, root], { log });
   // The kernel's own scripts would make an initrd, in emulation, for a quarter of an hour.
-  await runProgram(rootCommand(recipe, root, deb), { log, env: { INITRD: "No" } });
-  dressRoot(recipe, root);
+  await runProgram([...rootCommand(recipe, root), ...(await mirrorOptions())], {
+    log,
+    env: { ...emulation, INITRD: "No" },
+  });
+  writeFileSync(stamp, madeFrom);
+  return root;
+}
+
+/** How this machine's apt is set up to reach its mirror: mmdebstrap does not read those settings itself. */
+export async function mirrorOptions(): Promise<string[]> {
+  const settings = await runCommand(["apt-config", "dump", "Acquire::Check-Valid-Until", "Acquire::http::Proxy"]);
+  return settings.split("\n").flatMap((line) => (line === "" ? [] : [`--aptopt=${line}`]));
+}
+
+/** Installs bramble's package over the one that the root may have, and returns its version. */
+export async function installBramble(root: string, deb: string, log: string): Promise<string> {
+  const inRoot = "/tmp/bramble.deb";
+  copyFileSync(deb, join(root, inRoot));
+  await runProgram(["chroot", root, "dpkg", "--install", inRoot], { log, env: emulation });
+  rmSync(join(root, inRoot));
+  return (await runCommand(["dpkg-deb", "--field", deb, "Version"])).trim();
 }
 
 /** All that is not packages; repeating it changes nothing. */

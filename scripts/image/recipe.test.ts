@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { stringify } from "yaml";
 import { readBootFile } from "../../src/cli/boot-file.ts";
-import { bootTexts, commandLine } from "./boot-texts.ts";
+import { bootTexts, commandLine, slotArguments } from "./boot-texts.ts";
 import { layoutOf } from "./layout.ts";
-import { knownBoards, parseRecipe, readRecipe, recipesDirectory } from "./recipe.ts";
+import { hasSlots, knownBoards, parseRecipe, readRecipe, recipesDirectory } from "./recipe.ts";
 import { packagesOf, rootCommand, sourcesOf } from "./root-packages.ts";
 
 const recipe = {
@@ -24,12 +24,30 @@ describe("the recipes of firmware-images", () => {
     expect(knownBoards()).toEqual(["generic-arm64", "pi-3", "pi-4", "pi-5", "pi-zero-2-w", "virt"]);
   });
 
-  it.each(knownBoards())("%s is whole, and its partitions fit on a card of 4 GB", (board) => {
+  it.each(knownBoards())("%s is whole, and its partitions fit on a card of 8 GB, or of 4 GB with one slot", (board) => {
     const read = readRecipe(board);
-    expect(layoutOf(read.partitions).imageBytes).toBeLessThan(3.7e9);
-    expect(bootTexts(read).map(({ path }) => path)).toContain(
-      read.boot.method === "uefi" ? "loader/entries/bramble.conf" : "config.txt",
+    expect(layoutOf(read).imageBytes).toBeLessThan(hasSlots(read) ? 5e9 : 3.7e9);
+  });
+
+  it("have two slots where Debian's U-Boot can count tries", () => {
+    expect(knownBoards().filter((board) => hasSlots(readRecipe(board)))).toEqual([
+      "pi-3",
+      "pi-4",
+      "pi-zero-2-w",
+      "virt",
+    ]);
+  });
+
+  it("start U-Boot on a Pi with two slots, whose kernels bring their own arguments, and the kernel itself with one", () => {
+    const texts = (board: string) =>
+      bootTexts(readRecipe(board))
+        .map(({ text }) => text)
+        .join("");
+    expect(texts("pi-4")).toMatch(/\nkernel=u-boot.bin\nconsole=ttyS1,115200 console=tty0\n$/);
+    expect(slotArguments(readRecipe("pi-4")).text).toMatch(
+      /^slot_args=bramble.root=.* panic=10 .*trial_seconds=270\n$/,
     );
+    expect(texts("pi-5")).toMatch(/\nkernel=kernel.img\ninitramfs initrd.img followkernel\nconsole=.* panic=10 /);
   });
 
   it.each(knownBoards().filter((board) => board.startsWith("pi-")))(
@@ -74,6 +92,7 @@ describe("a recipe", () => {
     [{ ...recipe, commandLine: ["a b"] }, "one word"],
     [{ ...recipe, root: { readMostly: true } }, "root.why"],
     [{ ...recipe, partitions: { ...recipe.partitions, rootMib: 12 } }, "partitions.rootMib"],
+    [{ ...recipe, boot: { method: "u-boot" }, root: { readMostly: false, why: "because" } }, "root.readMostly"],
     [{ ...recipe, board: "c" }, "must be called c.yaml"],
   ])("is refused with the place of the mistake: %#", (mistaken, expected) => {
     expect(() => parseRecipe(stringify(mistaken), "b.yaml")).toThrow(expected);
@@ -89,6 +108,6 @@ describe("a recipe", () => {
     const read = readRecipe("pi-5");
     expect(packagesOf(read)).toContain("linux-image-arm64/trixie-backports");
     expect(sourcesOf(read)).toContainEqual(expect.stringContaining("debian-security trixie-security"));
-    expect(rootCommand(read, "/r", "/d.deb").slice(-7, -4)).toEqual([expect.any(String), "trixie", "/r"]);
+    expect(rootCommand(read, "/r").slice(-7, -4)).toEqual([expect.any(String), "trixie", "/r"]);
   });
 });

@@ -19,6 +19,8 @@ const raspberryPiBootSchema = z.strictObject({
   firmwareFiles: z.array(fileName),
   /** Of the kernel's package, in its directory `broadcom`. */
   deviceTrees: z.array(fileName).min(1),
+  /** A build in the package u-boot-rpi. With it the card has two slots; without it the firmware starts the kernel. */
+  uBoot: fileName.optional(),
   /** More lines for `config.txt`. */
   config: z.array(z.string().regex(/^[^\n]+$/)).default([]),
 });
@@ -27,6 +29,9 @@ const uefiBootSchema = z.strictObject({
   /** systemd-boot, as the medium's default loader, for firmware that has no entries of its own. */
   loader: z.literal("systemd-boot"),
 });
+
+/** The board's own firmware is U-Boot, and runs the card's script. The card has two slots. */
+const uBootSchema = z.strictObject({ method: z.literal("u-boot") });
 
 export const recipeSchema = z.strictObject({
   /** As `scripts/build-image` takes it, and the file's own name. */
@@ -40,16 +45,19 @@ export const recipeSchema = z.strictObject({
     /** What the card or disk is reached with, in the first file system; what they need is found out. */
     modules: z.array(word).min(1),
   }),
-  boot: z.discriminatedUnion("method", [raspberryPiBootSchema, uefiBootSchema]),
+  boot: z.discriminatedUnion("method", [raspberryPiBootSchema, uefiBootSchema, uBootSchema]),
   /** For radios and the like, from non-free-firmware. */
   firmwarePackages: z.array(debianPackage).default([]),
   packages: z.array(debianPackage).default([]),
   /** Where the kernel speaks, as `console=` takes it; the last one is `/dev/console`. */
   consoles: z.array(word).min(1),
   commandLine: z.array(word).default([]),
+  /** With two slots: a new system that is not confirmed this long after its boot returns to the old one. */
+  trialSeconds: z.int().positive().default(270),
   partitions: z.strictObject({
     table: z.enum(["dos", "gpt"]),
     bootMib: mib.min(64),
+    /** Of each slot. A flashed card keeps it, so it must hold the systems of years to come. */
     rootMib: mib.min(256),
     /** As flashed; it grows to the end of the card at the first boot. */
     dataMib: mib.min(64),
@@ -65,6 +73,11 @@ export const recipeSchema = z.strictObject({
 export type Recipe = z.infer<typeof recipeSchema>;
 export type Boot = Recipe["boot"];
 
+/** Whether the card has two slots for systems, between which U-Boot chooses. */
+export function hasSlots({ boot }: Pick<Recipe, "boot">): boolean {
+  return boot.method === "u-boot" || (boot.method === "raspberry-pi" && boot.uBoot !== undefined);
+}
+
 /** Throws `UsageError` that names each mistake and where it is. */
 export function parseRecipe(text: string, file: string): Recipe {
   const mistake = (what: string) => new UsageError(`${file} is no recipe: ${what}`);
@@ -78,6 +91,9 @@ export function parseRecipe(text: string, file: string): Recipe {
   if (!parsed.success) throw mistake(z.prettifyError(parsed.error).replaceAll(/\s*\n\s*/g, " "));
   if (`${parsed.data.board}.yaml` !== file) {
     throw mistake(`it says that it is for '${parsed.data.board}', so it must be called ${parsed.data.board}.yaml`);
+  }
+  if (hasSlots(parsed.data) && !parsed.data.root.readMostly) {
+    throw mistake("an upgrade replaces a whole slot, so root.readMostly must be true where U-Boot starts the system");
   }
   return parsed.data;
 }

@@ -1,5 +1,5 @@
 /** The Debian packages of an image, and the command that makes a root file system of them. Pure. */
-import type { Recipe } from "./recipe.ts";
+import { type Boot, hasSlots, type Recipe } from "./recipe.ts";
 
 /** What every board gets. */
 const basePackages = [
@@ -46,8 +46,6 @@ const leftOut = [
 const archive = "/debian";
 
 export function packagesOf({ debian, boot, kernel, firmwarePackages, packages }: Recipe): string[] {
-  const forBoot =
-    boot.method === "uefi" ? ["systemd-boot-efi"] : boot.firmwareFiles.length > 0 ? ["raspi-firmware"] : [];
   const from = kernel.suite === undefined ? "" : `/${kernel.suite}`;
   // Debian 12 has the engine's client in docker.io itself.
   const client = debian.suite === "bookworm" ? [] : ["docker-cli"];
@@ -55,10 +53,19 @@ export function packagesOf({ debian, boot, kernel, firmwarePackages, packages }:
     ...basePackages,
     ...client,
     initrdProgram,
-    ...forBoot,
+    ...bootPackages(boot),
+    ...(hasSlots({ boot }) ? ["rauc", "rauc-service", "openssl"] : []),
     `${kernel.package}${from}`,
     ...firmwarePackages,
     ...packages,
+  ];
+}
+
+function bootPackages(boot: Boot): string[] {
+  if (boot.method !== "raspberry-pi") return boot.method === "uefi" ? ["systemd-boot-efi"] : [];
+  return [
+    ...(boot.firmwareFiles.length > 0 ? ["raspi-firmware"] : []),
+    ...(boot.uBoot === undefined ? [] : ["u-boot-rpi"]),
   ];
 }
 
@@ -74,9 +81,8 @@ export function sourcesOf({ debian: { suite, mirror }, kernel }: Recipe): string
   ];
 }
 
-/** `directory` must not exist. `INITRD=No` must be in the environment. `deb` is bramble's own package. */
-export function rootCommand(recipe: Recipe, directory: string, deb: string): [string, ...string[]] {
-  const debInRoot = "/tmp/bramble.deb";
+/** `directory` must not exist. `INITRD=No` must be in the environment. */
+export function rootCommand(recipe: Recipe, directory: string): [string, ...string[]] {
   return [
     "mmdebstrap",
     "--arch=arm64",
@@ -86,10 +92,6 @@ export function rootCommand(recipe: Recipe, directory: string, deb: string): [st
     '--aptopt=Acquire::Languages "none"',
     ...leftOut.map((path) => `--dpkgopt=path-exclude=${path}`),
     `--include=${packagesOf(recipe).join(",")}`,
-    `--customize-hook=copy-in ${deb} /tmp`,
-    `--customize-hook=mv "$1"/tmp/*.deb "$1"${debInRoot}`,
-    `--customize-hook=chroot "$1" dpkg --install ${debInRoot}`,
-    `--customize-hook=rm "$1"${debInRoot}`,
     recipe.debian.suite,
     directory,
     ...sourcesOf(recipe),

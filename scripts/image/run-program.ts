@@ -16,6 +16,9 @@ const packageOf: Readonly<Record<string, string>> = {
   mke2fs: "e2fsprogs",
   dumpe2fs: "e2fsprogs",
   tune2fs: "e2fsprogs",
+  resize2fs: "e2fsprogs",
+  mkimage: "u-boot-tools",
+  fdtput: "device-tree-compiler",
   zstd: "zstd",
   "dpkg-deb": "dpkg",
 };

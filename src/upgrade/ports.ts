@@ -11,7 +11,7 @@ export interface Installed {
   /** `running` has not been confirmed. If nothing confirms it in time, `previous` runs again. */
   readonly trial?: {
     readonly note: string;
-    /** Of a program: since its start, and when the starter kills it. */
+    /** Since the program's start or the system's boot, and when the board returns by itself. */
     readonly time?: { readonly elapsedMs: number; readonly limitMs: number };
   };
   /** The last trial failed. Stays until the next `start`. */

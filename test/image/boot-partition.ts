@@ -10,8 +10,8 @@ export interface BootPartition {
   list(): Promise<string[]>;
 }
 
-export function bootPartitionOf(image: string, { partitions }: Recipe): BootPartition {
-  const place = `${image}@@${layoutOf(partitions).partitions[0].offsetBytes}`;
+export function bootPartitionOf(image: string, recipe: Recipe): BootPartition {
+  const place = `${image}@@${layoutOf(recipe).partitions[0].offsetBytes}`;
   return {
     read: (path) => runCommand(["mtype", "-i", place, `::${path}`]),
     async write(path, text) {

@@ -13,7 +13,7 @@ import { runCommand } from "../../src/platform/host/run-command.ts";
 import { bootPartitionOf } from "./boot-partition.ts";
 
 const recipe = readRecipe("pi-4");
-const layout = layoutOf(recipe.partitions);
+const layout = layoutOf(recipe);
 const out = join(import.meta.dirname, "../../dist/images");
 const scratch = mkdtempSync(join(tmpdir(), "bramble-pi-4-"));
 const card = join(scratch, "card.img");
@@ -44,6 +44,7 @@ describe("the image for the Raspberry Pi 4", () => {
   it("is written by its block map, over what was on the card before, to whole file systems", async () => {
     await runProgram(["bmaptool", "--quiet", "copy", "--bmap", built.blockMap, built.image, card], { log });
     for (const { role, offsetBytes, sizeBytes } of layout.partitions) {
+      if (role === "spare") continue;
       const part = join(scratch, role);
       const range = { start: offsetBytes, end: offsetBytes + sizeBytes - 1 };
       await pipeline(createReadStream(card, range), createWriteStream(part));
@@ -54,17 +55,17 @@ describe("the image for the Raspberry Pi 4", () => {
   it("has what the board's firmware asks for on its boot partition", async () => {
     const boot = bootPartitionOf(card, recipe);
     const names = await boot.list();
-    for (const name of ["start4.elf", "fixup4.dat", "bcm2711-rpi-4-b.dtb", "kernel.img", "initrd.img", "cmdline.txt"]) {
+    for (const name of ["start4.elf", "fixup4.dat", "bcm2711-rpi-4-b.dtb", "u-boot.bin", "boot.scr", "cmdline.txt"]) {
       expect(names).toContain(name);
     }
     const config = await boot.read("config.txt");
-    for (const line of ["arm_64bit=1", "kernel=kernel.img", "initramfs initrd.img followkernel"]) {
+    for (const line of ["arm_64bit=1", "kernel=u-boot.bin"]) {
       expect(config.split("\n")).toContain(line);
     }
-    expect(await boot.read("cmdline.txt")).toMatch(/^console=\S+ console=tty0 .*cgroup_enable=memory.*\n$/);
+    expect(await boot.read("cmdline.txt")).toMatch(/^console=\S+ console=tty0\n$/);
     const table = await runCommand(["sfdisk", "--dump", card]);
     expect(table).toContain("label: dos");
-    expect(table).toMatch(/start= *8192, size= *524288, type=c, bootable/);
+    expect(table).toMatch(/start= *24576, size= *524288, type=c, bootable/);
   });
 
   it("carries bramble, the engine and the radio's firmware, and nobody's keys", async () => {
@@ -74,6 +75,8 @@ describe("the image for the Raspberry Pi 4", () => {
     expect(await listed("/usr/lib/firmware/brcm")).toContain("brcmfmac43455-sdio.raspberrypi,4-model-b.txt");
     expect(await listed("/etc/ssh")).not.toContain("ssh_host_");
     const read = async (path: string) => runCommand(["debugfs", "-R", `cat ${path}`, join(scratch, "root")]);
+    expect(await listed("/boot/bramble")).toMatch(/\/kernel\.img\//);
+    expect(await read("/boot/bramble/args.env")).toContain("cgroup_enable=memory");
     expect(await read("/etc/machine-id")).toBe("");
     expect(await read("/etc/bramble-image")).toBe("pi-4: Raspberry Pi 4\n");
   });

@@ -228,7 +228,7 @@ async function hasCondition(kind: string, name: string): Promise<boolean> {
 
 /** Of the root partition's bytes as they lie on the card. */
 async function rootDigest(): Promise<string> {
-  const [, root] = layoutOf(recipe.partitions).partitions;
+  const [, root] = layoutOf(recipe).partitions;
   const hash = createHash("sha256");
   const range = { start: root.offsetBytes, end: root.offsetBytes + root.sizeBytes - 1 };
   for await (const chunk of createReadStream(card, range)) hash.update(chunk);

@@ -6,9 +6,8 @@ import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { writeInitrd } from "../../scripts/image/make-initrd.ts";
-import { kernelOf } from "../../scripts/image/make-root.ts";
+import { kernelOf, mirrorOptions } from "../../scripts/image/make-root.ts";
 import { runProgram } from "../../scripts/image/run-program.ts";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
 import { addressOf, laptopAddress, type System } from "./systems.ts";
 
 export const cacheDirectory = process.env["BRAMBLE_SYSTEMS_CACHE"] ?? "/var/cache/bramble-virtual-machines";
@@ -102,12 +101,6 @@ function bootstrapCommand(system: System, root: string): [string, ...string[]] {
     system.suite,
     root,
   ];
-}
-
-/** How this machine's apt is set up to reach its mirror: mmdebstrap does not read those settings itself. */
-async function mirrorOptions(): Promise<string[]> {
-  const settings = await runTool(["apt-config", "dump", "Acquire::Check-Valid-Until", "Acquire::http::Proxy"]);
-  return settings.split("\n").flatMap((line) => (line === "" ? [] : [`--aptopt=${line}`]));
 }
 
 const download = `rm -f "$1"/var/cache/apt/archives/*.deb
