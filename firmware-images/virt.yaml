@@ -8,6 +8,8 @@ kernel:
 boot:
   # Start QEMU with -bios /usr/lib/u-boot/qemu_arm64/u-boot.bin, of the package u-boot-qemu.
   method: u-boot
+# Not used here: with it, the tests boot a tiny root as generic-arm64 is booted.
+packages: [systemd-boot-efi]
 consoles: ["ttyAMA0"]
 # An emulated boot takes many minutes.
 trialSeconds: 1800

@@ -7,7 +7,9 @@ import { lanNamespace, namespacePath } from "../lab/lab-names.ts";
 import { bridge } from "../lab/link-shape.ts";
 
 const port = "virt-lan";
-const firmware = "/usr/share/qemu-efi-aarch64/QEMU_EFI.fd";
+export const uBoot = "/usr/lib/u-boot/qemu_arm64/u-boot.bin";
+/** QEMU's options for the board itself. */
+export const machine = "-machine virt -cpu cortex-a72 -smp 1 -m 1024 -nographic -monitor none -serial stdio".split(" ");
 /** Emulation on a busy machine turns seconds into minutes. */
 const commandMsMax = 180_000;
 const outputBytesMax = 64 * 1024 * 1024;
@@ -34,15 +36,15 @@ export function startVirtualBoard(lab: string, disk: string, console: string): V
     [
       `--net=${namespacePath(lanNamespace(lab))}`,
       "qemu-system-aarch64",
-      ..."-machine virt -cpu cortex-a72 -smp 2 -m 1024 -no-reboot -nographic -monitor none -serial stdio".split(" "),
+      ...machine,
       "-bios",
-      firmware,
+      uBoot,
       "-drive",
       `file=${disk},if=virtio,format=raw`,
       "-netdev",
       `tap,id=lan,ifname=${port},script=no,downscript=no`,
       "-device",
-      `virtio-net-pci,netdev=lan,mac=${hardwareAddress}`,
+      `virtio-net-pci,netdev=lan,mac=${hardwareAddress},romfile=`,
       "-device",
       "virtio-rng-pci",
     ],
