@@ -14,6 +14,7 @@ import type { BoardHardware } from "../protocol/board-hardware.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
 import type { ReleaseActions } from "./release-commands.ts";
+import type { UpgradeActions } from "./upgrade/upgrade-actions.ts";
 
 export interface BoardPorts {
   /** HTTPS. */
@@ -285,7 +286,7 @@ export interface RestoredFleet extends NewBoard {
 }
 
 /** Each throws `UsageError` for a problem that a person can solve, and then has changed nothing. */
-export interface CliActions extends ReleaseActions {
+export interface CliActions extends ReleaseActions, UpgradeActions {
   init(options: InitOptions): Promise<NewBoard>;
   join(options: JoinOptions): Promise<NewBoard>;
   /** Sets up a board that was started from a flashed card, and joins its fleet, retrying without limit. */

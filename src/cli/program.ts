@@ -29,6 +29,8 @@ import { addProgramCommands } from "./program-commands.ts";
 import { addReleaseCommands } from "./release-commands.ts";
 import { bareProgram } from "./run-command.ts";
 import { addTelemetryCommands } from "./telemetry-commands.ts";
+import { addRebootCommand } from "./upgrade/reboot-command.ts";
+import { addUpgradeCommands } from "./upgrade/upgrade-commands.ts";
 
 /** Throws for every mistake; nothing here ends the process. */
 export function runProgram(args: readonly string[], actions: CliActions, io: CliContext): Promise<void> {
@@ -53,6 +55,8 @@ export function buildProgram(actions: CliActions, io: CliContext): Command {
   addUplinkCommand(program, actions, io);
   addTelemetryCommands(program, actions, io);
   addAlertCommands(program, actions, io);
+  addUpgradeCommands(program, actions, io);
+  addRebootCommand(program, actions, io);
   addVoterCommands(program, actions, io);
   addBoardsCommands(program, actions, io);
   addEncryptionCommands(program, actions, io);

@@ -10,14 +10,17 @@ export interface Acceptor extends BoardModel {
   readonly keys: readonly string[];
 }
 
-export type Acceptance = { readonly file: ReleaseFile } | { readonly state: "unfit" | "refused"; readonly message: string };
+export type Acceptance =
+  | { readonly file: ReleaseFile }
+  | { readonly state: "unfit" | "refused"; readonly message: string };
 
 export function acceptRelease(order: UpgradeOrder, board: Acceptor): Acceptance {
   const { version, target } = order;
   const refused = (message: string) => ({ state: "refused", message }) as const;
   const verified = verifyRelease(order, board.keys.map(parsePublicKey));
   if ("refusal" in verified) return refused(verified.message);
-  if (verified.list.version !== version) return refused(`the signed list is of ${verified.list.version}, not of ${version}`);
+  if (verified.list.version !== version)
+    return refused(`the signed list is of ${verified.list.version}, not of ${version}`);
   if (compareVersions(version, board.running) < 0)
     return refused(`it runs ${board.running}, and installs no older release: use bramble upgrade back, or a newer one`);
   const file = fileFor(verified.list, target, board);

@@ -23,9 +23,7 @@ const noteSchema = z.object({
 });
 export type TrialNote = z.infer<typeof noteSchema>;
 
-export type TrialVerdict =
-  | { readonly type: "confirm" | "wait" }
-  | { readonly type: "giveUp"; readonly cause: string };
+export type TrialVerdict = { readonly type: "confirm" | "wait" } | { readonly type: "giveUp"; readonly cause: string };
 
 /** Longer than a program that crashes after a minute lives. */
 const steadyMs = 70_000;
@@ -43,7 +41,11 @@ export function readNote(text: string): TrialNote {
 }
 
 /** Gives up shortly before the slots would, because only this process can name the cause. */
-export function judgeTrial(target: UpgradeTarget, trial: NonNullable<Installed["trial"]>, board: BoardCondition): TrialVerdict {
+export function judgeTrial(
+  target: UpgradeTarget,
+  trial: NonNullable<Installed["trial"]>,
+  board: BoardCondition,
+): TrialVerdict {
   const { elapsedMs, limitMs } = trial.time ?? { elapsedMs: board.uptimeMs, limitMs: defaultLimitMs };
   const cause = flawOf(target, readNote(trial.note), board);
   if (cause !== undefined) return elapsedMs >= (limitMs * 15) / 16 ? { type: "giveUp", cause } : { type: "wait" };

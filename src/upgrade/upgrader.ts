@@ -86,7 +86,11 @@ export class Upgrader {
     const { running, returned } = installed;
     if ((running === version) !== isBack) return { state: "done", running };
     if (returned !== undefined && readNote(returned.note).round === round)
-      return { state: "returned", running, message: `${returned.from} was undone, and ${running} runs again: ${returned.cause}` };
+      return {
+        state: "returned",
+        running,
+        message: `${returned.from} was undone, and ${running} runs again: ${returned.cause}`,
+      };
     if (this.#failure?.round === round) return { state: "failed", running, message: this.#failure.message };
     if (isBack) return { running, ...this.#goBack(order, found.slots, installed) };
     const accepted = acceptRelease(order, { ...found, architecture: this.#options.architecture, running, keys });
@@ -116,7 +120,8 @@ export class Upgrader {
     if (step === "fetch") return { state: "fetched" };
     const act = async (signal: AbortSignal) => {
       this.#staged = undefined;
-      await using plain = digest === `sha256:${file.sha256}` ? undefined : await this.#options.unpack(path, file.size, signal);
+      await using plain =
+        digest === `sha256:${file.sha256}` ? undefined : await this.#options.unpack(path, file.size, signal);
       await slots.stage(version, file, plain?.path ?? path, signal);
       this.#staged = file.sha256;
     };

@@ -49,7 +49,14 @@ describe("a card with two slots", () => {
     await fillSlotB("good");
     expect(bootsIn(await powerOn())).toEqual(["A"]);
     await board.run("mkdir -p /var/lib/app '/my data' /etc/systemd/network");
-    const kept = ["/var/lib/bramble/identity", "/var/lib/app/db", "/my data/x", "/etc/hostname", "/etc/systemd/network/1 0", "/etc/own"];
+    const kept = [
+      "/var/lib/bramble/identity",
+      "/var/lib/app/db",
+      "/my data/x",
+      "/etc/hostname",
+      "/etc/systemd/network/1 0",
+      "/etc/own",
+    ];
     for (const path of [...kept, "/etc/version"]) await board.run(`echo mine >'${path}'`);
     await board.run(String.raw`printf '\357\273\277/etc/own \r\n# /etc/version\r\n/' >/etc/bramble/copied-paths`);
     expect(await board.run("/usr/lib/bramble-image/copy-settings A B")).toBe("");
@@ -109,19 +116,37 @@ describe("a card with two slots", () => {
     expect(await counterCopy(0)).toEqual(await counterCopy(1));
   });
 
-  it.each([0, 1] as const)("is upgraded although the sectors of copy %i can be neither read nor written", async (copy) => {
-    await fillSlotB("good");
-    const rule = (event: string) => `[inject-error]\nevent = "${event}"\nerrno = "5"\nsector = "${counterOffsetsBytes[copy] / 512}"\n`;
-    writeFileSync(at("faults"), rule("read_aio") + rule("write_aio"));
-    await powerOn(["-bios", uBoot, "-drive", `file=blkdebug:${at("faults")}:${card},if=virtio,format=raw,werror=report`]);
-    expect(bootsIn(await startTrial())).toEqual(["B on trial"]);
-    await board.run(`${slots} set-state B good`);
-    expect(bootsIn(await board.reboot())).toEqual(["B"]);
-    expect(await counterCopy(copy)).toEqual(Buffer.alloc(4096));
-  });
+  it.each([0, 1] as const)(
+    "is upgraded although the sectors of copy %i can be neither read nor written",
+    async (copy) => {
+      await fillSlotB("good");
+      const rule = (event: string) =>
+        `[inject-error]\nevent = "${event}"\nerrno = "5"\nsector = "${counterOffsetsBytes[copy] / 512}"\n`;
+      writeFileSync(at("faults"), rule("read_aio") + rule("write_aio"));
+      await powerOn([
+        "-bios",
+        uBoot,
+        "-drive",
+        `file=blkdebug:${at("faults")}:${card},if=virtio,format=raw,werror=report`,
+      ]);
+      expect(bootsIn(await startTrial())).toEqual(["B on trial"]);
+      await board.run(`${slots} set-state B good`);
+      expect(bootsIn(await board.reboot())).toEqual(["B"]);
+      expect(await counterCopy(copy)).toEqual(Buffer.alloc(4096));
+    },
+  );
 
   it("boots through noise on the serial line, with the device tree prepared as a Pi's is", async () => {
-    await runCommand(["qemu-system-aarch64", ...machine, "-nic", "none", "-bios", uBoot, "-machine", `dumpdtb=${at("tree")}`]);
+    await runCommand([
+      "qemu-system-aarch64",
+      ...machine,
+      "-nic",
+      "none",
+      "-bios",
+      uBoot,
+      "-machine",
+      `dumpdtb=${at("tree")}`,
+    ]);
     await forbidPrompt(at("tree"), log);
     await runCommand(["fdtput", "--type", "s", at("tree"), "/chosen", "bootargs", "from=firmware"]);
     board = new TinyBoard(["-bios", uBoot, "-dtb", at("tree"), ...drive], log);
@@ -144,7 +169,9 @@ describe("a card with one slot", () => {
     await powerOn(["-bios", "/usr/share/qemu-efi-aarch64/QEMU_EFI.fd", ...drive]);
     await board.run("echo mine >/etc/version");
     await board.reboot();
-    expect(await board.run("cat /etc/version /data/changes/etc/version /system/etc/version")).toBe("mine\nmine\ngeneric");
+    expect(await board.run("cat /etc/version /data/changes/etc/version /system/etc/version")).toBe(
+      "mine\nmine\ngeneric",
+    );
   });
 });
 
@@ -178,7 +205,9 @@ async function startTrial(slot = "B"): Promise<string> {
 
 /** The slots that U-Boot chose. */
 function bootsIn(shown: string): string[] {
-  return [...shown.matchAll(/booting slot ([AB]) ?(bramble.trial)?/g)].map(([, slot, trial]) => `${slot}${trial ? " on trial" : ""}`);
+  return [...shown.matchAll(/booting slot ([AB]) ?(bramble.trial)?/g)].map(
+    ([, slot, trial]) => `${slot}${trial ? " on trial" : ""}`,
+  );
 }
 
 async function overwrite(offsetBytes: number, bytes: Buffer): Promise<void> {

@@ -109,10 +109,11 @@ function logRunsRight({ target, method }: RequestLine): RequestAttributes | unde
   return { type: "resource", verb: "get", ...place, name: target.query["pod"] ?? "", fields: new Map() };
 }
 
-/** Sending an image to a board needs the right to give it a name afterwards. */
+/** Sending an image to a board needs the right to give it a name afterwards, or to start an upgrade with it. */
 function uploadRight({ target }: RequestLine): RequestAttributes | undefined {
   if (uploadBoard(target.path) === undefined) return undefined;
-  const place = { group: "bramble.io", version: "v1", resource: "loadedimages", subresource: "", namespace: "" };
+  const resource = target.query["for"] === "upgrade" ? "upgrades" : "loadedimages";
+  const place = { group: "bramble.io", version: "v1", resource, subresource: "", namespace: "" };
   return { type: "resource", verb: "create", ...place, name: "", fields: new Map() };
 }
 

@@ -82,6 +82,11 @@ export async function loadImage(
     io.out("Running pods keep the build that they have: restart their workloads with `bramble rollout restart`.\n");
 }
 
+/** The board that is best suited to get something new, and to pass it on. */
+export function chooseReceiver(nodes: readonly Node[]): string {
+  return planUpload("", [], nodes, undefined).board;
+}
+
 /** The board that has the former build needs only the differences from it. Pure. */
 function planUpload(image: string, loaded: readonly LoadedImage[], nodes: readonly Node[], wanted: string | undefined) {
   const ready = nodes.filter(({ status }) => isConditionTrue(status.conditions, "Ready"));

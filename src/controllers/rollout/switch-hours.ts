@@ -8,7 +8,12 @@ import { timeZoneAnnotation, waitForHours } from "../../api/rules/rollout/next-v
 export type ClosedFor = (node: Node | undefined) => string | undefined;
 
 /** `nowMs` is undefined while the clock may be wrong. */
-export function closedBy(hours: RolloutHours | undefined, nowMs: number | undefined, zones: TimeZones, purpose: "fetch" | "switch" = "switch"): ClosedFor {
+export function closedBy(
+  hours: RolloutHours | undefined,
+  nowMs: number | undefined,
+  zones: TimeZones,
+  purpose: "fetch" | "switch" = "switch",
+): ClosedFor {
   if (!hours?.[purpose]?.length) return () => undefined;
   const byZone = new Map<string, string | undefined>();
   return (node) => {

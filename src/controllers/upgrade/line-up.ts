@@ -29,6 +29,7 @@ export function lineUp(policyStages: readonly RolloutStage[], fleet: FleetState)
     for (const { name } of own) boards.push({ name, stage: stage.name, state: "Checking", order: 0 });
   }
   for (const name of names.slice(plain.length)) boards.push({ name, stage: votersStage, state: "Checking", order: 0 });
-  for (const { name } of free) boards.push({ name, state: "Skipped", message: "no stage of the policy has it", order: 0 });
+  for (const { name } of free)
+    boards.push({ name, state: "Skipped", message: "no stage of the policy has it", order: 0 });
   return { stages, boards };
 }

@@ -37,7 +37,9 @@ export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts
     .filter(({ state }) => state === "Waiting")
     .sort((one, other) => rankOf(one.name, fleet) - rankOf(other.name, fleet));
   if (begun === undefined && waiting.length === 0)
-    return reboot.spec.whenRequired ? planned("Watching", "no board waits for a reboot") : planned("Complete", endText(boards));
+    return reboot.spec.whenRequired
+      ? planned("Watching", "no board waits for a reboot")
+      : planned("Complete", endText(boards));
   const closedFor = hoursOf(reboot, fleet);
   const next = begun ?? waiting.find(({ name }) => closedFor(name) === undefined) ?? waiting[0];
   if (next === undefined) return planned("Running", "");
@@ -75,12 +77,18 @@ function listed(reboot: Reboot, fleet: FleetState): readonly RebootBoard[] {
 function observe(before: RebootBoard, node: Node, fleet: FleetState, { stateMs }: RebootFacts): RebootBoard {
   const { name, bootID, state } = before;
   if (state === "Done" || state === "Skipped" || state === "Failed") return before;
-  const now = (next: RebootBoard["state"], message?: string) => ({ name, bootID, state: next, ...(message && { message }) });
+  const now = (next: RebootBoard["state"], message?: string) => ({
+    name,
+    bootID,
+    state: next,
+    ...(message && { message }),
+  });
   const [presence, hasRebooted] = [presenceOf(node), bootOf(node) !== bootID];
   const own = upgradeReportOf(node).reboot;
   const obstacle = whyTakesNoOrders(node) ?? (own?.bootID === bootID ? own?.obstacle : undefined);
   if (!hasRebooted && obstacle !== undefined) return now("Failed", obstacle);
-  if (state === "Waiting") return hasRebooted ? now("Done") : presence === "away" ? now("Skipped", "it is away") : before;
+  if (state === "Waiting")
+    return hasRebooted ? now("Done") : presence === "away" ? now("Skipped", "it is away") : before;
   if (hasRebooted && presence === "ready") {
     // A quick board is never seen to be away, so the time also counts from the first report of its new boot.
     return fleet.presenceMs(name) >= settleMs ? now("Done") : now("Rebooting");

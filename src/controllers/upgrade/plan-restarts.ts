@@ -27,7 +27,9 @@ export function planRestarts(
 ): RestartsPlan {
   const ageOf = stopwatches.read(timedValues(before, state), monotonicMs);
   const fleet = { ...state, presenceMs: (board: string) => ageOf(`presence/${board}`) };
-  const timesOf = ({ metadata: { uid } }: Upgrade | Reboot) => ({ stateMs: (board: string) => ageOf(`${uid}/${board}`) });
+  const timesOf = ({ metadata: { uid } }: Upgrade | Reboot) => ({
+    stateMs: (board: string) => ageOf(`${uid}/${board}`),
+  });
   let handOverTo: string | undefined;
   const upgrades = before.upgrades.map((upgrade) => {
     const facts = { ...timesOf(upgrade), attemptMs: ageOf(`${upgrade.metadata.uid}`) };

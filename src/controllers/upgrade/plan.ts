@@ -45,10 +45,17 @@ export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeF
     return node === undefined ? [] : [observeBoard(upgrade, board, node, facts.stateMs(board.name))];
   });
   const begun = { ...upgrade, status: { ...status, stages: [...stages] } };
-  const { steps, handOverTo, ...course } = checksOf(begun, boards, fleet, facts) ?? courseOf(begun, boards, fleet, facts);
+  const { steps, handOverTo, ...course } =
+    checksOf(begun, boards, fleet, facts) ?? courseOf(begun, boards, fleet, facts);
   return {
     status: {
-      ...{ observedGeneration, attempt: spec.attempt, ...(spec.back && { back: true }), stages: [...stages], ...course },
+      ...{
+        observedGeneration,
+        attempt: spec.attempt,
+        ...(spec.back && { back: true }),
+        stages: [...stages],
+        ...course,
+      },
       boards: boards.map((board) => withStep(board, steps?.get(board.name), upgrade)),
     },
     handOverTo,
@@ -60,7 +67,8 @@ function checksOf(upgrade: Upgrade, boards: readonly ObservedBoard[], fleet: Fle
   const { metadata, spec, status } = upgrade;
   const { phase = "Checking", message } = status;
   if (spec.back) return undefined;
-  const isSettled = !isNewRound(upgrade) && (phase === "Refused" || (phase === "Complete" && metadata.name === checkName));
+  const isSettled =
+    !isNewRound(upgrade) && (phase === "Refused" || (phase === "Complete" && metadata.name === checkName));
   if (isSettled) return { phase, message } satisfies Course as Course;
   if (phase !== "Checking" && phase !== "Refused" && metadata.name !== checkName) return undefined;
   const refused = (why: string): Course => ({ phase: "Refused", message: why });
@@ -74,7 +82,8 @@ function checksOf(upgrade: Upgrade, boards: readonly ObservedBoard[], fleet: Fle
   }
   const refusing = boards.filter(({ state }) => state === "Refused");
   if (refusing.length > 0) return refused(causeText(refusing));
-  if (silent.length > 0) return refused(`no answer from ${namesText(silent)}: see bramble status on each, or skip them`);
+  if (silent.length > 0)
+    return refused(`no answer from ${namesText(silent)}: see bramble status on each, or skip them`);
   const unwell = unwellVoters(fleet);
   if (unwell.length > 0) {
     const why = `all voters must be Ready and caught up, unlike ${namesText(unwell)}: see bramble voters list`;
@@ -84,12 +93,20 @@ function checksOf(upgrade: Upgrade, boards: readonly ObservedBoard[], fleet: Fle
   return metadata.name === checkName ? ({ phase: "Complete", message: "the checks have passed" } as Course) : undefined;
 }
 
-function courseOf({ spec, status }: Upgrade, boards: readonly ObservedBoard[], fleet: FleetState, facts: UpgradeFacts): Course {
+function courseOf(
+  { spec, status }: Upgrade,
+  boards: readonly ObservedBoard[],
+  fleet: FleetState,
+  facts: UpgradeFacts,
+): Course {
   const failed = boards.filter(hasFailed);
   if (failed.length > 0) return { phase: "Stopped", message: causeText(failed) };
   const policy = spec.policy === undefined ? undefined : fleet.policy(spec.policy)?.spec;
   const rules = policy?.stages ?? [];
-  const open = openStages({ ...facts, stages: status.stages ?? [], boards, rules, approved: spec.approved ?? [] }, fleet);
+  const open = openStages(
+    { ...facts, stages: status.stages ?? [], boards, rules, approved: spec.approved ?? [] },
+    fleet,
+  );
   const stages = spec.back ? (status.stages ?? []) : [...open.stages];
   if (!boards.some(isPending) && (spec.back || open.wait === undefined))
     return { phase: spec.back ? "Undone" : "Complete", stages, message: endText(boards, spec) };
@@ -102,8 +119,20 @@ function courseOf({ spec, status }: Upgrade, boards: readonly ObservedBoard[], f
   const closedFor = (purpose: "fetch" | "switch") => closedBy(hours, fleet.timeMs, fleet.zones, purpose);
   const closedForFetching = hours?.fetch?.length ? closedFor("fetch") : undefined;
   const opened = spec.back ? { stages, closed: new Set<string>() } : open;
-  const turnFacts = { ...facts, spec, boards, open: opened, closedForSwitching: closedFor("switch"), closedForFetching };
-  return { phase, stages, ...takeTurns(turnFacts, fleet), ...(!spec.back && open.approval && { approval: open.approval }) };
+  const turnFacts = {
+    ...facts,
+    spec,
+    boards,
+    open: opened,
+    closedForSwitching: closedFor("switch"),
+    closedForFetching,
+  };
+  return {
+    phase,
+    stages,
+    ...takeTurns(turnFacts, fleet),
+    ...(!spec.back && open.approval && { approval: open.approval }),
+  };
 }
 
 function withStep(observed: ObservedBoard, given: UpgradeStep | undefined, upgrade: Upgrade): UpgradeBoard {

@@ -44,7 +44,9 @@ export function upgradeController(context: ControllerContext, ports: UpgradePort
   async function keepImages(upgrade: Upgrade | undefined, signal: AbortSignal): Promise<void> {
     const wanted = releaseImages(upgrade);
     for (const image of [...images.cache.values()]) {
-      const isWanted = wanted.some(({ spec }) => spec.image === image.spec.image && spec.receivedBy === image.spec.receivedBy);
+      const isWanted = wanted.some(
+        ({ spec }) => spec.image === image.spec.image && spec.receivedBy === image.spec.receivedBy,
+      );
       if (isReleaseImage(image.spec.image) && !isWanted) await client.remove(loadedImageResource, image, {}, signal);
     }
     for (const image of wanted)

@@ -1,6 +1,6 @@
 /** Reads images from archives or from this machine's engine, and sends them to a board. */
 import { createReadStream } from "node:fs";
-import { mkdtemp, rm, stat } from "node:fs/promises";
+import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fullImageName, isImageName } from "../../api/rules/images/image-name.ts";
 import type { ImageUpload, OpenedImages, SentImage } from "../../cli/cli-actions.ts";
@@ -13,11 +13,9 @@ import { oneLine } from "../../lib/one-line.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import { openUploadLink } from "../../platform/host/clients/upload-socket.ts";
 import { isInstalled } from "../../platform/host/run-command.ts";
+import { makeScratch, whileScratchFits } from "../../platform/host/scratch-directory.ts";
 import { outputOf, unpackWith } from "../../platform/images/unpack-with.ts";
 import { administratorTransport } from "./administrator.ts";
-
-/** Not /tmp, which is memory on many boards. */
-const scratchParent = () => process.env["TMPDIR"] || "/var/tmp";
 
 /** Throws `UsageError`. */
 export async function openImages(
@@ -25,12 +23,7 @@ export async function openImages(
   name: string | undefined,
   signal: AbortSignal,
 ): Promise<OpenedImages> {
-  const scratch = await mkdtemp(join(scratchParent(), "bramble-image-")).catch((cause: unknown) => {
-    throw new UsageError(
-      `${scratchParent()} cannot be written (${messageOf(cause)}): set TMPDIR to another directory`,
-      { cause },
-    );
-  });
+  const scratch = await makeScratch("bramble-image-");
   const remove = () => rm(scratch, { recursive: true, force: true });
   try {
     const byName = new Map<string, ArchiveImage[]>();
@@ -115,15 +108,11 @@ async function send(images: readonly ArchiveImage[], upload: ImageUpload, scratc
   const { files, board, known, onProgress } = upload;
   const { server, user } = await administratorTransport(files);
   using client = new UploadClient(board, () => openUploadLink({ ...user, server: `https://${server}` }, board));
-  try {
-    const { index, platforms } = await sendImage(images, {
-      ...{ ...upload, client, scratch, unpackWith },
-      known: new Map(known.flatMap(({ layers }) => layers.map((layer) => [layer.diffID, layer]))),
-      onProgress: ({ what, doing, bytes, totalBytes }) => onProgress(`${what}: ${doing}`, bytes, totalBytes),
-    });
-    return { ...index, platforms, sentBytes: client.bytes };
-  } catch (cause) {
-    if (!hasErrorCode(cause, "ENOSPC")) throw cause;
-    throw new UsageError(`${scratchParent()} is full: set TMPDIR to a larger disk`, { cause });
-  }
+  const sending = sendImage(images, {
+    ...{ ...upload, client, scratch, unpackWith },
+    known: new Map(known.flatMap(({ layers }) => layers.map((layer) => [layer.diffID, layer]))),
+    onProgress: ({ what, doing, bytes, totalBytes }) => onProgress(`${what}: ${doing}`, bytes, totalBytes),
+  });
+  const { index, platforms } = await whileScratchFits(sending);
+  return { ...index, platforms, sentBytes: client.bytes };
 }

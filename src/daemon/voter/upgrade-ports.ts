@@ -15,7 +15,9 @@ export function upgradePorts({ time }: Board, store: ReplicatedStore, operations
     voters() {
       const { progress } = operations;
       return voters().map(({ id, node }) => {
-        const lag = progress?.recentlyHeard.has(id) ? progress.lastIndex - (progress.matchIndex.get(id) ?? 0) : undefined;
+        const lag = progress?.recentlyHeard.has(id)
+          ? progress.lastIndex - (progress.matchIndex.get(id) ?? 0)
+          : undefined;
         return { node, isLeader: id === store.self, isCaughtUp: lag !== undefined && lag <= lagMax };
       });
     },

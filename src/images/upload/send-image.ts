@@ -9,10 +9,11 @@ import { blobSchema, hashesAnswerSchema, heldAnswerSchema, imageBytesMax } from 
 import { type Compression, compressionOf, gzipped, unpacked } from "../archive/compression.ts";
 import { tooLarge } from "../archive/open-archive.ts";
 import type { ArchiveImage, ArchiveLayer } from "../archive/read-images.ts";
-import { blobOf, collect, digestOf, type FileRange, newHash, readRange, writeHashed } from "../bytes.ts";
+import { collect, digestOf, type FileRange, newHash, readRange, writeHashed } from "../bytes.ts";
 import { makeDifference } from "../delta/make-difference.ts";
 import { type Descriptor, indexText, manifestText, mediaTypes } from "../manifests.ts";
 import type { Blob, UnpackWith } from "../ports.ts";
+import { sendBlob, sendDocument } from "./send-file.ts";
 import type { UploadClient } from "./upload-client.ts";
 
 export interface SendProgress {
@@ -82,14 +83,6 @@ function baseFor({ platform, layers }: ArchiveImage, at: number, former: readonl
   const gone = before.filter(({ diffID }) => !layers.some((layer) => layer.diffID === diffID));
   const inPlace = before.length === layers.length ? gone.find((layer) => layer === before[at]) : undefined;
   return inPlace ?? gone.toSorted((one, other) => other.size - one.size)[0];
-}
-
-async function sendDocument(client: UploadClient, content: string | Buffer): Promise<Blob> {
-  const bytes = Buffer.from(content);
-  const blob = blobOf(bytes);
-  if ((await client.ask({ type: "held", blob }, heldAnswerSchema)).bytes < blob.size)
-    await client.ask({ type: "blob", blob, bytes: blob.size }, anything, { chunks: [bytes], onSent: () => {} });
-  return blob;
 }
 
 class LayerSender {
@@ -169,24 +162,18 @@ class LayerSender {
     const path = join(scratch, "packed");
     const { size: bytes } = await writeHashed(path, difference);
     const request = { type: "difference", diffID: this.#layer.diffID, size: plain.size, bytes } as const;
-    return client.ask(request, blobSchema, this.#body({ path, start: 0, size: bytes }, 0));
+    return client.ask(request, blobSchema, {
+      chunks: readRange({ path, start: 0, size: bytes }),
+      onSent: this.#onSent(bytes),
+    });
   }
 
-  async #sendWhole(packed: FileRange, digest: string): Promise<Blob> {
-    const { client } = this.#options;
-    const blob = { digest, size: packed.size };
-    const { bytes: from } = await client.ask({ type: "held", blob }, heldAnswerSchema);
-    if (from < blob.size)
-      await client.ask({ type: "blob", blob, bytes: blob.size - from }, anything, this.#body(packed, from));
-    return blob;
+  #sendWhole(packed: FileRange, digest: string): Promise<Blob> {
+    return sendBlob(this.#options.client, packed, digest, this.#onSent(packed.size));
   }
 
-  #body({ path, start, size }: FileRange, from: number) {
-    return {
-      chunks: readRange({ path, start: start + from, size: size - from }),
-      onSent: (bytes: number) =>
-        this.#options.onProgress({ what: this.#what, doing: "sending", bytes: from + bytes, totalBytes: size }),
-    };
+  #onSent(totalBytes: number) {
+    return (bytes: number) => this.#options.onProgress({ what: this.#what, doing: "sending", bytes, totalBytes });
   }
 
   async *#read(range: FileRange, doing: SendProgress["doing"]): AsyncIterable<Uint8Array> {

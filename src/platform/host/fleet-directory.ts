@@ -12,6 +12,7 @@ import { syncDirectory, writeDurably } from "./write-durably.ts";
 
 /** In the data directory. */
 export const clockFloorFile = "clock.json";
+export const keptKeysFile = "release-keys.json";
 
 export interface BoardPki {
   readonly caPem: string;

@@ -3,12 +3,12 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type KeyList, readKeyList } from "../../api/rules/upgrade/key-list.ts";
 import { hasErrorCode, UsageError } from "../../lib/errors.ts";
-import { keptKeysName } from "../host/fleet-directory.ts";
+import { keptKeysFile } from "../host/fleet-directory.ts";
 import { writeDurably } from "../host/write-durably.ts";
 
 /** Undefined if the board has none. Throws for a damaged file: a board without keys would take any. */
 export async function readKeptKeys(dataDir: string): Promise<KeyList | undefined> {
-  const path = join(dataDir, keptKeysName);
+  const path = join(dataDir, keptKeysFile);
   const text = await readFile(path, "utf8").catch((thrown: unknown) => {
     if (!hasErrorCode(thrown, "ENOENT")) throw thrown;
   });
@@ -18,5 +18,5 @@ export async function readKeptKeys(dataDir: string): Promise<KeyList | undefined
 }
 
 export function writeKeptKeys(dataDir: string, list: KeyList): Promise<void> {
-  return writeDurably(join(dataDir, keptKeysName), `${JSON.stringify(list, undefined, 2)}\n`);
+  return writeDurably(join(dataDir, keptKeysFile), `${JSON.stringify(list, undefined, 2)}\n`);
 }

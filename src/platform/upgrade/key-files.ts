@@ -2,7 +2,7 @@
 import { readFile, stat } from "node:fs/promises";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { textOfBytes } from "../../lib/text-of-bytes.ts";
-import { generateKey, parseSecretKey, type SecretKey } from "../../upgrade/minisign.ts";
+import { generateKey, type PublicKey, parsePublicKey, parseSecretKey, type SecretKey } from "../../upgrade/minisign.ts";
 import { requireNewFile } from "../host/new-file.ts";
 import { writeDurably } from "../host/write-durably.ts";
 
@@ -17,12 +17,24 @@ export async function writeNewKey(secretPath: string, publicPath: string): Promi
   return publicKey.id;
 }
 
-/** Throws `UsageError`. */
+/** Throws `UsageError`, as the next one does. */
 export async function readSecretKey(path: string): Promise<SecretKey> {
   try {
-    if ((await stat(path)).size > keyBytesMax) throw new UsageError("it is too large for a key");
-    return parseSecretKey(textOfBytes(await readFile(path)));
+    return parseSecretKey(await keyText(path));
   } catch (cause) {
     throw new UsageError(`cannot sign with ${path}: ${messageOf(cause)}`, { cause });
   }
+}
+
+export async function readPublicKey(path: string): Promise<PublicKey> {
+  try {
+    return parsePublicKey(await keyText(path));
+  } catch (cause) {
+    throw new UsageError(`cannot trust ${path}: ${messageOf(cause)}`, { cause });
+  }
+}
+
+async function keyText(path: string): Promise<string> {
+  if ((await stat(path)).size > keyBytesMax) throw new UsageError("it is too large for a key");
+  return textOfBytes(await readFile(path));
 }

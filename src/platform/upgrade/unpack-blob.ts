@@ -15,7 +15,9 @@ export async function unpackBlob(blob: string, path: string, bytesMax: number, s
     }
   }
   try {
-    await pipeline(createReadStream(blob), createGunzip(), limited, createWriteStream(path, { mode: 0o600 }), { signal });
+    await pipeline(createReadStream(blob), createGunzip(), limited, createWriteStream(path, { mode: 0o600 }), {
+      signal,
+    });
   } catch (thrown) {
     await remove();
     throw thrown;

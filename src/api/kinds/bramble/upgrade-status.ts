@@ -51,7 +51,9 @@ export const upgradeStatusSchema = define(
   `${prefix}.UpgradeStatus`,
   "How far the upgrade is.",
   {
-    phase: z.enum(["Checking", "Refused", "Running", "Paused", "Stopped", "Complete", "GoingBack", "Undone"]).optional(),
+    phase: z
+      .enum(["Checking", "Refused", "Running", "Paused", "Stopped", "Complete", "GoingBack", "Undone"])
+      .optional(),
     message: text,
     observedGeneration: count.optional(),
     attempt: count.optional(),
@@ -82,4 +84,12 @@ export function isUnderWay({ phase = "Checking", boards = [] }: UpgradeStatus): 
 export function boardsDoneText({ boards = [] }: UpgradeStatus): string {
   const taking = boards.filter(({ state }) => state !== "Skipped");
   return `${taking.filter(({ state }) => state === "Done").length} of ${taking.length}`;
+}
+
+/** What a person can do about an upgrade that does not go on by itself. */
+export function upgradeRemedy({ phase, back }: UpgradeStatus): string | undefined {
+  if (phase === "Refused") return "Nothing has changed. Remove the cause, then run: bramble upgrade resume";
+  if (phase !== "Stopped") return undefined;
+  const again = "Try again with bramble upgrade resume, or go on without a board with resume --skip BOARD";
+  return back ? again : `${again}; bramble upgrade back undoes the upgrade on all boards`;
 }

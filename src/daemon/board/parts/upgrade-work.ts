@@ -67,6 +67,7 @@ function conditionOf({ desired, membership, health, reporter }: BoardPartContext
 
 /** The service lacks CAP_SYS_BOOT. A process that systemd has not started may be in a container, or on somebody's desk. */
 async function reboot(): Promise<void> {
-  if (!process.env["NOTIFY_SOCKET"]) throw new Error("bramble does not run as a service of systemd there: reboot it by hand");
+  if (!process.env["NOTIFY_SOCKET"])
+    throw new Error("bramble does not run as a service of systemd there: reboot it by hand");
   await runCommand(["systemctl", "reboot"]);
 }

@@ -9,9 +9,18 @@ import { openVoterSocket } from "./voter-socket.ts";
 const pingEveryMs = 10_000;
 
 /** Throws `ApiError` and `UsageError`. */
-export async function openUploadLink(user: KubeconfigUser, board: string): Promise<UploadLink & Disposable> {
+export async function openUploadLink(
+  user: KubeconfigUser,
+  board: string,
+  purpose?: "upgrade",
+): Promise<UploadLink & Disposable> {
   const opened = Promise.withResolvers<void>();
-  const socket = openVoterSocket(user, `${uploadsPath}${encodeURIComponent(board)}`, [], opened.reject);
+  const socket = openVoterSocket(
+    user,
+    `${uploadsPath}${encodeURIComponent(board)}${purpose ? `?for=${purpose}` : ""}`,
+    [],
+    opened.reject,
+  );
   const messages = on(socket, "message", { close: ["close"] });
   socket.once("open", opened.resolve);
   await opened.promise;

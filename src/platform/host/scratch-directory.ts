@@ -1,0 +1,23 @@
+/** A directory for a command's large temporary files. Both functions throw `UsageError`. */
+import { mkdtemp } from "node:fs/promises";
+import { join } from "node:path";
+import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
+
+/** Not /tmp, which is memory on many boards. */
+const scratchParent = () => process.env["TMPDIR"] || "/var/tmp";
+
+export function makeScratch(prefix: string): Promise<string> {
+  return mkdtemp(join(scratchParent(), prefix)).catch((cause: unknown) => {
+    throw new UsageError(
+      `${scratchParent()} cannot be written (${messageOf(cause)}): set TMPDIR to another directory`,
+      { cause },
+    );
+  });
+}
+
+export function whileScratchFits<T>(work: Promise<T>): Promise<T> {
+  return work.catch((cause: unknown) => {
+    if (!hasErrorCode(cause, "ENOSPC")) throw cause;
+    throw new UsageError(`${scratchParent()} is full: set TMPDIR to a larger disk`, { cause });
+  });
+}
