@@ -5,6 +5,7 @@ import { Command, InvalidArgumentError } from "commander";
 import { messageOf, UsageError } from "../src/lib/errors.ts";
 import { openLab, upLab } from "../test/lab/lab.ts";
 import { enterBoard } from "../test/lab/lab-board.ts";
+import { ownBuild } from "../test/lab/lab-builds.ts";
 import { checkLabName, kubeconfigPath } from "../test/lab/lab-names.ts";
 import { boardNamed } from "../test/lab/lab-record.ts";
 import { labStatus } from "../test/lab/lab-status.ts";
@@ -17,6 +18,22 @@ const number = (text: string): number => {
     throw new InvalidArgumentError("it must be a number, 0 or more");
   return value;
 };
+
+/** `b2,b3=179ae1f9`, added to the earlier choices. */
+function builds(text: string, earlier: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
+  const [, boards, revision] = /^(.+)=(.+)$/.exec(text) ?? [];
+  if (boards === undefined || revision === undefined) throw new InvalidArgumentError("it must be like b2,b3=179ae1f9");
+  return { ...earlier, ...Object.fromEntries(boards.split(",").map((board) => [board, revision])) };
+}
+
+interface UpFlags {
+  readonly boards: number;
+  readonly voters?: number;
+  readonly voterOnly?: boolean;
+  readonly system?: readonly string[];
+  readonly build?: Readonly<Record<string, string>>;
+  readonly bramble: boolean;
+}
 
 const program = new Command("lab")
   .description("Fleets of boards on one machine, each board with its own engine.")
@@ -34,8 +51,10 @@ verb("up", "start a lab and wait until all its boards are Ready")
     "--system <[boards=]name...>",
     `whose programs all boards run, or some, as in b2,b3=debian-13: ${systemNames.join(", ")} (default: this machine's)`,
   )
+  .option("--voter-only", "the last voter only votes, like a NAS: without an engine or root")
+  .option("--build <boards=commit>", "boards that run the build of an earlier commit; may be repeated", builds)
   .option("--no-bramble", "engines on a LAN only")
-  .action(async (options: { boards: number; voters?: number; system?: string[]; bramble: boolean }) => {
+  .action(async (options: UpFlags) => {
     const voters = options.voters ?? (options.boards < 3 ? 1 : 3);
     const systems = options.system ?? [];
     const { kubeconfig } = await upLab({
@@ -43,6 +62,7 @@ verb("up", "start a lab and wait until all its boards are Ready")
       name: labName(),
       voters,
       systems,
+      builds: options.build ?? {},
       say: (line) => console.error(line),
     });
     if (options.bramble) console.log(kubeconfig);
@@ -74,6 +94,10 @@ verb("exec <board> <command...>", "run a command on a board: lab exec b1 -- dock
 
 verb("load <image>", "load an image into every engine: a tar file, one of this machine's engine, or 'hello'").action(
   (image: string) => lab().load(image),
+);
+
+verb("install <board> <commit>", `upgrade a board to the build of a commit, or to '${ownBuild}'`).action(
+  (board: string, commit: string) => lab().install(board, commit),
 );
 
 verb("kill <board>", "cut a board's power").action((board: string) => lab().kill(board));

@@ -82,6 +82,8 @@ export interface ApiServerOptions {
   readonly events?: EventStore;
   /** Opens streams to the boards, for their resource usage. */
   readonly boards?: BoardStreams;
+  /** Whether a voter answers; asked about those without a Node. */
+  readonly hearsVoter?: (id: string) => boolean;
   /** Reaches webhooks, aggregated APIs and OpenID Connect providers; without it, none can be reached. */
   readonly extensionTransport?: ExtensionTransport;
   /** Signs the certificate by which extensions know this server; without it, none is asked. */
@@ -107,9 +109,10 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const kinds = new ServedKinds(fleet);
   const converter = new VersionConverter(extensions, newUid);
   const context: ServerContext = {
-    measured: new MeasuredKinds(store, fleet, options.boards),
+    measured: new MeasuredKinds(store, fleet, options),
     objects: fleet,
     fleet,
+    members: () => store.members,
     access,
     extensions,
     clock,

@@ -1,6 +1,6 @@
 /** Registers the commands for this board, from founding or joining a fleet to removing the program. */
 
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { defaultServiceCidr } from "../api/services/service-range.ts";
 import { UsageError } from "../lib/errors.ts";
 import { parseJoinToken } from "../lib/join-token.ts";
@@ -42,6 +42,8 @@ interface InitFlags extends BoardFlags {
 interface JoinFlags extends BoardFlags {
   readonly token: ReturnType<typeof parseJoinToken>;
   readonly voter: boolean;
+  readonly voterOnly: boolean;
+  readonly ifNew: boolean;
   readonly label?: Readonly<Record<string, string>>;
 }
 
@@ -133,18 +135,26 @@ function addJoinCommand(program: Command, actions: CliActions, io: CliContext): 
     .argument("<server>", "address of any voter, with its API port when it is not 6443", serverValue)
     .requiredOption("--token <token>", "a token from `bramble token create`", parseJoinToken)
     .option("--voter", "make this board a voter; a fleet has 1, 3 or 5 voters", false)
+    .addOption(
+      new Option("--voter-only", "only vote: without pods, an engine or root, as on a NAS")
+        .default(false)
+        .conflicts("label"),
+    )
+    .option("--if-new", "do nothing if the data directory has a fleet already", false)
     .option("--label <key=value>", "a label for the new board; may be repeated", labelValue)
     .action(async (server: string, flags: JoinFlags) => {
-      const { token, voter, label: labels } = flags;
+      const { dataDir, token, voterOnly, label: labels } = flags;
+      if (flags.ifNew && (await actions.hasFleet(dataDir))) return io.out(`${dataDir} has a fleet already.\n`);
       const board = await actions.join({
         ...boardOf(flags),
         server,
         token,
-        voter,
+        voter: flags.voter || voterOnly,
+        ...(voterOnly && { voterOnly }),
         ...(labels !== undefined && { labels }),
       });
       if (board.voterCount !== undefined) warnOfVoterCount(board.voterCount, io);
-      io.out(`${joinedText(board)}\nStart it with:\n\n    ${startLine(flags.dataDir, io)}\n`);
+      io.out(`${joinedText(board)}\nStart it with:\n\n    ${startLine(dataDir, io)}\n`);
     });
 }
 

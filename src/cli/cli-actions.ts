@@ -48,6 +48,8 @@ export interface JoinOptions extends NewBoardOptions {
   readonly server: string;
   readonly token: JoinToken;
   readonly voter: boolean;
+  /** With `voter`: the machine only votes, and is no board. */
+  readonly voterOnly?: boolean;
   /** For the board's Node when it is made. */
   readonly labels?: Readonly<Record<string, string>>;
 }
@@ -129,6 +131,7 @@ export interface OwnNode {
   readonly fleet: string;
   readonly node: string;
   readonly voter: boolean;
+  readonly voterOnly?: boolean;
   /** The voter that answered, `10.99.0.1:6443`. */
   readonly server: string;
   readonly ready: boolean;
@@ -287,6 +290,7 @@ export interface RestoredFleet extends NewBoard {
 export interface CliActions {
   init(options: InitOptions): Promise<NewBoard>;
   join(options: JoinOptions): Promise<NewBoard>;
+  hasFleet(dataDir: string): Promise<boolean>;
   /** Sets up a board that was started from a flashed card, and joins its fleet, retrying without limit. */
   firstBoot(options: FirstBootOptions, progress: (line: string) => void): Promise<void>;
   /** Changes nothing, and never rejects. */

@@ -25,7 +25,7 @@ export async function showStatus(actions: CliActions, { dataDir, wait }: StatusF
   const deadlineMs = io.nowMs() + (wait ?? 0);
   let said = "";
   for (;;) {
-    const { isReady, text, overview } = await readStatus(actions, dataDir, wait === undefined);
+    const { isReady, text, overview, voterOnly } = await readStatus(actions, dataDir, wait === undefined);
     const rows = (await actions.ownHealth(dataDir)) ?? [];
     // The Node of a copy is the original's, which may well be Ready.
     const isWell = isReady && !rows.some(({ condition }) => condition === "Ready");
@@ -35,7 +35,9 @@ export async function showStatus(actions: CliActions, { dataDir, wait }: StatusF
       if (rows.length > 0) io.out(faultsText(rows));
       if (overview !== undefined) io.out(overviewText(overview));
       if (isWell) return;
-      throw new UsageError(`${reason}; see journalctl -u bramble`);
+      throw new UsageError(
+        `${reason}; see ${voterOnly ? "the log of its process or container" : "journalctl -u bramble"}`,
+      );
     }
     // Each reason is printed once, so that new output means a change.
     if (reason !== said) io.err(`waiting: ${reason}\n`);
@@ -49,13 +51,13 @@ async function readStatus(
   actions: CliActions,
   dataDir: string,
   withOverview: boolean,
-): Promise<{ isReady: boolean; text: string } & Pick<OwnNode, "overview">> {
+): Promise<{ isReady: boolean; text: string } & Pick<OwnNode, "overview" | "voterOnly">> {
   try {
     const own = await actions.ownNode(dataDir, { withOverview });
     const { overview } = own;
     if (own.ready) return { overview, isReady: true, text: `${describeNode(own)}, and Ready.\n` };
     return {
-      overview,
+      ...own,
       isReady: false,
       text: `${describeNode(own)}, but not Ready: ${own.reason || "no reason given"}`,
     };
@@ -90,6 +92,7 @@ function faultsText(rows: readonly HealthRow[]): string {
   return `This board has ${rows.length === 1 ? "a fault" : `${rows.length} faults`}:\n\n${lines.join("\n")}`;
 }
 
-function describeNode({ node, fleet, voter, server }: OwnNode): string {
-  return `${node} is ${voter ? "a voter" : "a board"} of the fleet ${fleet} (asked ${server})`;
+function describeNode({ node, fleet, voter, voterOnly, server }: OwnNode): string {
+  const role = voterOnly ? "a voter without pods" : voter ? "a voter" : "a board";
+  return `${node} is ${role} of the fleet ${fleet} (asked ${server})`;
 }

@@ -26,11 +26,11 @@ export async function showVoters(fleet: FleetConnection, output: OutputFormat, i
     io.out(`${JSON.stringify({ ...rest, voters, invited }, undefined, 2)}\n`);
     return;
   }
-  const rows = voters.map(({ node, id, address, role, leader, matchIndex, lag }) => [
+  const rows = voters.map(({ node, id, address, role, leader, matchIndex, lag, voterOnly }) => [
     node,
     id,
     address,
-    leader ? "leader" : role,
+    leader ? "leader" : role === "voter" && voterOnly !== undefined ? "voter-only" : role,
     matchIndex === undefined ? "" : String(matchIndex),
     lag === undefined ? "" : String(lag),
   ]);
@@ -81,7 +81,7 @@ export async function removeVoter(
     const successor = successorOf(before, leaving);
     if (successor === undefined)
       throw new UsageError(
-        `${reference} is the fleet's only voter: add another one first, or end the fleet with \`bramble reset --yes\` on each board`,
+        `${reference} is the fleet's only voter that can lead: add another one first, or end the fleet with \`bramble reset --yes\` on each board`,
       );
     io.err(`${leaving.node} is the leader: ${successor.node} takes over first\n`);
     await post(leaderApi(fleet, before), transferPath, { voter: successor.id });
@@ -132,9 +132,9 @@ export async function transferLeadership(
   done(output, io, reply, `${reference} is the leader`);
 }
 
-/** The most up-to-date voter. */
+/** The most up-to-date board among the voters. */
 function successorOf({ voters }: FleetVoters, leaving: VoterStatus): VoterStatus | undefined {
-  const candidates = voters.filter(({ id, role }) => role === "voter" && id !== leaving.id);
+  const candidates = voters.filter(({ id, role, voterOnly }) => role === "voter" && !voterOnly && id !== leaving.id);
   return candidates.toSorted((one, other) => (one.lag ?? Infinity) - (other.lag ?? Infinity))[0];
 }
 

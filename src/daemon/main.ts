@@ -17,6 +17,7 @@ const longCommand = setTimeout(useOptimizingCompilers, longCommandMs).unref();
 const actions: CliActions = {
   init: async (options) => (await import("./commands/init.ts")).initFleet(options),
   join: async (options) => (await import("./commands/join.ts")).joinFleet(options),
+  hasFleet: async (dataDir) => (await import("./commands/join.ts")).hasFleet(dataDir),
   firstBoot: async (options, progress) =>
     (await import("./first-boot/first-boot.ts")).firstBoot(
       options,
@@ -91,7 +92,18 @@ const context: CliContext = {
   err: (text) => process.stderr.write(text),
 };
 
-void runCli(process.argv.slice(2), actions, context).then((exitCode) => {
+async function main(): Promise<void> {
+  const { platform } = process;
+  const own = platform === "linux" ? actions : (await import("./client-actions.ts")).clientActions(actions, platform);
+  const exitCode = await runCli(process.argv.slice(2), own, context);
+  await Promise.all([process.stdout, process.stderr].map(flushed));
   // Connections that are kept alive for the next request must not keep a finished command alive.
   process.exit(exitCode);
-});
+}
+
+/** A slow pipe, and any terminal of Windows, takes the output later. A reader that has left is no error. */
+function flushed(stream: NodeJS.WriteStream): Promise<unknown> {
+  return new Promise((resolve) => stream.on("error", resolve).write("", resolve));
+}
+
+void main();

@@ -49,7 +49,7 @@ async function runMember(options: RunOptions, stop?: AbortSignal): Promise<void>
   const directory = new FleetDirectory(options.dataDir);
   const first = await directory.readIdentity();
   const log = pinoLogger(options.logLevel).with({ node: first.node });
-  await requireRunnable(first, directory, log);
+  if (!first.voterOnly) await requireRunnable(first, directory, log);
   const credentials = new BoardCredentials(await directory.readPki());
   const time = new FleetClock(systemClock, await clockFloor(credentials.current.certificatePem, directory));
   const fail = exitOnBugs(log);
@@ -65,6 +65,10 @@ async function runMember(options: RunOptions, stop?: AbortSignal): Promise<void>
     isFirst = false;
   };
   const run = { manager, fail, onStarted, signal: stopRequested.signal, movesMs: [] };
+  if (first.voterOnly) {
+    const { runVoterOnly } = await import("./voter-only/run-voter-only.ts");
+    await runVoterOnly(boardOf(options, { ...own, identity: first }), run);
+  }
   while (!run.signal.aborted && !existsSync(directory.copyMarkPath))
     await runUntilChange(boardOf(options, { ...own, identity: await directory.readIdentity() }), run);
   if (!run.signal.aborted) {

@@ -34,7 +34,14 @@ export function examine(facts: HostFacts): readonly Finding[] {
     checkIdentity,
     checkHealth,
   ];
-  return [...requirements, ...rest.flatMap((check) => check(facts))].toSorted(
-    (one, other) => rank[one.severity] - rank[other.severity],
-  );
+  return gravestFirst([...requirements, ...rest.flatMap((check) => check(facts))]);
+}
+
+/** A voter-only machine needs a disk and a clock, and nothing else of a board. */
+export function examineVoterOnly(facts: HostFacts): readonly Finding[] {
+  return gravestFirst([...checkClock(facts), ...checkStorage(facts)]);
+}
+
+function gravestFirst(findings: readonly Finding[]): readonly Finding[] {
+  return findings.toSorted((one, other) => rank[one.severity] - rank[other.severity]);
 }

@@ -81,7 +81,7 @@ export type RenewAnswer = z.infer<typeof renewAnswerSchema>;
 
 export const standingRequestSchema = z.object({ voterId });
 
-export const standingSchema = z.object({
+const standingFields = z.object({
   /** The voter asked about is a member. */
   isMember: z.boolean(),
   /** The board may be a voter: it is one already, or it is invited. */
@@ -89,7 +89,20 @@ export const standingSchema = z.object({
   /** The current time in milliseconds since 1970, if the voter's clock is synchronized. */
   timeMs: z.number().nonnegative().optional(),
 });
-export type Standing = z.infer<typeof standingSchema>;
+export type Standing = z.infer<typeof standingFields>;
+
+/** The name of `hasMembership` up to release 0.4.0, whose voters both send and require it. */
+const formerName = "hasSeat";
+
+export const standingSchema = z
+  .looseObject({})
+  .transform((answer): unknown => ({ hasMembership: answer[formerName], ...answer }))
+  .pipe(standingFields);
+
+/** As it is sent. */
+export function standingAnswer(standing: Standing): Standing {
+  return { ...standing, ...{ [formerName]: standing.hasMembership } };
+}
 
 const voterStatusSchema = z.object({
   id: z.string(),
@@ -98,6 +111,8 @@ const voterStatusSchema = z.object({
   address: z.string(),
   role: z.enum(["voter", "learner"]),
   leader: z.boolean(),
+  /** Of a machine that only votes: the version of its bramble, which no Node shows. */
+  voterOnly: z.object({ version: z.string() }).optional(),
   /** The last entry that it is known to hold; only the leader knows. */
   matchIndex: z.int().optional(),
   /** Entries between that and the end of the leader's log. */

@@ -4,12 +4,14 @@ import { alertReceiverResource } from "../api/kinds/bramble/alert-receiver.ts";
 import { deviceResource } from "../api/kinds/bramble/device.ts";
 import { manifestSourceResource } from "../api/kinds/bramble/manifest-source.ts";
 import { telemetryExportResource } from "../api/kinds/bramble/telemetry-export.ts";
+import { configMapResource } from "../api/kinds/config-map.ts";
 import { nodeResource } from "../api/kinds/node.ts";
 import { persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../api/kinds/persistent-volume-claim.ts";
 import { podResource } from "../api/kinds/pod.ts";
 import { storageClassResource } from "../api/kinds/storage/storage-class.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
+import { voterOnlyOf, voterOnlyPlace } from "../api/rules/voter-only.ts";
 import { boardLabel } from "../api/volume-names.ts";
 import { objectKey } from "../client/object-cache.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
@@ -25,10 +27,11 @@ import type { ClaimTelemetry } from "../protocol/telemetry/workload-telemetry.ts
 import { Applications } from "./applications.ts";
 import type { Attentions } from "./attention/attention-watch.ts";
 import type { TroubleView } from "./attention/plan.ts";
+import type { VoterOnlyView } from "./attention/voter-only-troubles.ts";
 import type { BoardStates } from "./availability/board-states.ts";
 import { claimTelemetry } from "./topics/claim.ts";
 import { fleetSummary } from "./topics/fleet-summary.ts";
-import type { FleetView } from "./topics/fleet-view.ts";
+import type { FleetView, FleetVoter } from "./topics/fleet-view.ts";
 import { nodeStatus } from "./topics/node-status.ts";
 import { podTelemetry } from "./topics/pod.ts";
 
@@ -41,6 +44,8 @@ export interface FleetTopicsOptions {
   readonly timeZones: TimeZones;
   readonly informers: SharedInformers;
   readonly facts: () => FleetFacts;
+  /** The time of a voter's last message, if that was too long ago. */
+  readonly silentSince?: (voterId: string) => number | undefined;
 }
 
 export class FleetTopics {
@@ -58,6 +63,7 @@ export class FleetTopics {
       ...this.applications.informers,
       nodes: informers.for(nodeResource),
       pods: informers.for(podResource),
+      configMaps: informers.for(configMapResource),
       claims: informers.for(persistentVolumeClaimResource),
       volumes: informers.for(persistentVolumeResource),
       storageClasses: informers.for(storageClassResource),
@@ -90,6 +96,7 @@ export class FleetTopics {
         return metrics && { metrics, heardMs };
       },
       isVoter: (node) => view.voters.some((voter) => voter.node === node),
+      voterOnly: view.voters.flatMap((voter) => this.#voterOnly(voter) ?? []),
       pods: Array.from(pods.cache.values()),
       applications: this.applications.all(view),
       services: Array.from(services.cache.values()),
@@ -150,6 +157,13 @@ export class FleetTopics {
           return undefined;
       }
     };
+  }
+
+  #voterOnly({ id, node }: FleetVoter): VoterOnlyView | undefined {
+    const stored = this.informers.configMaps.cache.get(objectKey({ metadata: voterOnlyPlace(node) }));
+    const record = stored && voterOnlyOf(stored);
+    if (record === undefined || record.voterId !== id) return undefined;
+    return { ...record, silentSinceMs: this.#options.silentSince?.(id) };
   }
 
   #claim(claim: PersistentVolumeClaim): ClaimTelemetry {

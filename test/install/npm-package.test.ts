@@ -24,7 +24,10 @@ it("the npm package holds the program, its page and no sources, and asks for the
   );
   expect(files.find(({ path }) => path === bin.bramble)?.mode).toBe(0o755);
   expect(
-    paths.filter((path) => !/^(dist\/(bramble\.(cjs|parts)|dashboard\/)|scripts\/bramble$|[^/]+$)/.test(path)),
+    paths.filter(
+      (path) =>
+        !/^(dist\/(bramble\.(cjs|parts)|dashboard\/)|scripts\/(bramble(\.cjs)?|postinstall\.cjs)$|[^/]+$)/.test(path),
+    ),
   ).toEqual([]);
   expect(dependencies).toHaveProperty("node");
 });

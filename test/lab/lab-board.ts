@@ -1,6 +1,6 @@
 /** One board of a lab: its power, its programs, and what is run on it. */
 import { spawn } from "node:child_process";
-import { closeSync, existsSync, mkdirSync, openSync, rmSync } from "node:fs";
+import { chownSync, closeSync, existsSync, mkdirSync, openSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { UsageError } from "../../src/lib/errors.ts";
 import { type RunCommand, runCommand, runCommandBehind } from "../../src/platform/host/run-command.ts";
@@ -8,6 +8,7 @@ import { ping } from "../support/private-docker.ts";
 import { serviceUnit, testTimeZone } from "../support/service-settings.ts";
 import { removeCgroups } from "./cgroups.ts";
 import { firstLine } from "./first-line.ts";
+import { ownBuild, programOf } from "./lab-builds.ts";
 import { boardNamespace, boardPaths, cgroupOf, namespacePath } from "./lab-names.ts";
 import { type LabBoard, type LabRecord, readLinkRecord } from "./lab-record.ts";
 import { programsOf } from "./lab-systems.ts";
@@ -18,8 +19,16 @@ import { waitUntil } from "./wait-until.ts";
 
 const engineReadyMs = 60_000;
 const inTimeZone = ["env", `TZ=${testTimeZone}`];
-const repository = join(import.meta.dirname, "../..");
-export const brambleProgram = join(repository, "scripts/bramble");
+export const brambleProgram = programOf(ownBuild);
+
+const nobody = 65_534;
+const asNobody = [`--reuid=${nobody}`, `--regid=${nobody}`, "--clear-groups", "--no-new-privs"];
+
+/** The board's `bramble` command, as the user that it runs as. */
+export function brambleOf(lab: LabRecord, board: LabBoard): readonly [string, ...string[]] {
+  const { program } = boardPaths(lab.name, board.name);
+  return board.voterOnly ? ["setpriv", ...asNobody, program] : [program];
+}
 
 const searchPath = () => `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin:/usr/bin:/bin`;
 
@@ -32,7 +41,8 @@ export async function powerOn(lab: LabRecord, board: LabBoard): Promise<void> {
   if (shape !== undefined) await shapeLink(lab, board, shape);
   if (plugged) await setPort(lab, board, "up");
   await startInit(lab, board);
-  await startEngine(lab, board);
+  if (board.voterOnly) chownSync(paths.bramble, nobody, nobody);
+  else await startEngine(lab, board);
   if (existsSync(join(paths.bramble, "identity.json"))) await startBramble(lab, board);
 }
 
@@ -73,12 +83,20 @@ export function runOn(lab: LabRecord, board: LabBoard): RunCommand {
   return (command, input) => runCommandBehind(...enterBoard(lab, board))(command, input);
 }
 
+/** The board runs this build from the next start of its bramble on. */
+export function installBuild(lab: LabRecord, board: LabBoard, build: string): void {
+  const { directory, program } = boardPaths(lab.name, board.name);
+  mkdirSync(directory, { recursive: true });
+  symlinkSync(programOf(build), `${program}.new`);
+  renameSync(`${program}.new`, program);
+}
+
 /** Runs the board's bramble under the settings of the packaged service, started again whenever it ends. */
 export async function startBramble(lab: LabRecord, board: LabBoard): Promise<void> {
   const { bramble } = boardPaths(lab.name, board.name);
   const asService = ["/usr/bin/python3", join(import.meta.dirname, "as-service.py"), serviceUnit];
-  const run = [brambleProgram, "run", "--data-dir", bramble, ...board.runOptions];
-  await startService(lab, board, "bramble", [...asService, ...run]);
+  const run = [...brambleOf(lab, board), "run", "--data-dir", bramble, ...board.runOptions];
+  await startService(lab, board, "bramble", board.voterOnly ? run : [...asService, ...run]);
 }
 
 /** The client of a board's engine, run on the machine. */

@@ -1,7 +1,7 @@
 /** Makes one fleet of a lab's boards: the first founds it, the others join it by token. */
 import { join } from "node:path";
 import { FleetApi } from "./fleet-api.ts";
-import { brambleProgram, runOn, startBramble } from "./lab-board.ts";
+import { brambleOf, runOn, startBramble } from "./lab-board.ts";
 import { writeLabKubeconfig } from "./lab-kubeconfig.ts";
 import { boardPaths } from "./lab-names.ts";
 import type { LabBoard, LabRecord } from "./lab-record.ts";
@@ -77,10 +77,11 @@ async function joinFleet(
   token: string,
   say: (line: string) => void,
 ): Promise<void> {
-  const voter = board.voter ? ["--voter"] : [];
+  const voter = board.voter ? [board.voterOnly ? "--voter-only" : "--voter"] : [];
   await bramble(lab, board, "join", founder.address, "--token", token, ...voter, ...ownOptions(lab, board));
   await startBramble(lab, board);
-  await waitUntilReady(lab, [board]);
+  if (board.voterOnly) await bramble(lab, board, "status", "--wait", `${readyMs / 1000}s`);
+  else await waitUntilReady(lab, [board]);
   say(`${board.name} joined${board.voter ? " as a voter" : ""}`);
 }
 
@@ -91,5 +92,5 @@ function ownOptions(lab: LabRecord, board: LabBoard): string[] {
 const dataOf = (lab: LabRecord, board: LabBoard): string => boardPaths(lab.name, board.name).bramble;
 
 function bramble(lab: LabRecord, board: LabBoard, ...args: string[]): Promise<string> {
-  return runOn(lab, board)([brambleProgram, ...args]);
+  return runOn(lab, board)([...brambleOf(lab, board), ...args]);
 }

@@ -16,7 +16,7 @@ export async function loadImage(lab: LabRecord, image: string): Promise<void> {
   const scratch = mkdtempSync(join(tmpdir(), "lab-image-"));
   try {
     const archive = await archiveOf(image, join(scratch, "image.tar"));
-    const boards = lab.boards.filter((board) => hasPower(lab, board));
+    const boards = lab.boards.filter((board) => !board.voterOnly && hasPower(lab, board));
     await Promise.all(boards.map((board) => dockerOf(lab, board)("load", "--quiet", "--input", archive)));
   } finally {
     rmSync(scratch, { recursive: true });

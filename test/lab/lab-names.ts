@@ -36,6 +36,8 @@ export function boardPaths(lab: string, board: string) {
     engineData: join(directory, "docker"),
     engineSocket: join(directory, "docker.sock"),
     bramble: join(directory, "bramble"),
+    /** A link to the `bramble` command of the board's build. */
+    program: join(directory, "program"),
     logs: join(directory, "log"),
   };
 }

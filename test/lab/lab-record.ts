@@ -11,6 +11,8 @@ const boardSchema = z.object({
   number: z.int().positive(),
   address: z.string(),
   voter: z.boolean(),
+  /** It stands for a NAS: no engine, and bramble without root. */
+  voterOnly: z.boolean().optional(),
   /** Whose programs it runs, as `debian-13`. */
   system: z.string().default(ownSystem),
   /** What its `bramble run` is told beside where its data is. */

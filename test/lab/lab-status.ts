@@ -23,11 +23,11 @@ async function rowOf(
     board.name,
     board.address,
     board.system,
-    board.voter ? "yes" : "no",
+    board.voterOnly ? "only" : board.voter ? "yes" : "no",
     power ? "on" : "off",
     (plugged ? "plugged" : "unplugged") + shaped,
     containers === undefined ? "-" : String(containers.split("\n").length - 1),
-    ready === undefined ? "unknown" : ready ? "Ready" : "NotReady",
+    board.voterOnly ? "-" : ready === undefined ? "unknown" : ready ? "Ready" : "NotReady",
   ];
 }
 

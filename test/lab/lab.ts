@@ -2,8 +2,10 @@
 import { existsSync } from "node:fs";
 import { UsageError } from "../../src/lib/errors.ts";
 import type { RunCommand } from "../../src/platform/host/run-command.ts";
+import { brambleProcess } from "./bramble-process.ts";
 import { kubectlOf } from "./kubectl.ts";
-import { cutPower, dockerOf, hasPower, powerOn, runOn } from "./lab-board.ts";
+import { cutPower, dockerOf, hasPower, installBuild, powerOn, runOn } from "./lab-board.ts";
+import { makeBuild, ownBuild } from "./lab-builds.ts";
 import { startFleet } from "./lab-fleet.ts";
 import { loadImage } from "./lab-images.ts";
 import { boardAddress, checkLabName, kubeconfigPath, labDirectory } from "./lab-names.ts";
@@ -27,6 +29,8 @@ export interface LabRequest {
   readonly boards: number;
   /** The first so many boards vote. */
   readonly voters: number;
+  /** The last of the voters only votes, like a NAS. */
+  readonly voterOnly?: boolean;
   /** Without, boards are engines on a LAN. */
   readonly bramble: boolean;
   /** The caller adds a registry, from which a Swarm on these engines pulls. */
@@ -37,6 +41,8 @@ export interface LabRequest {
   readonly runOptions?: Readonly<Record<string, readonly string[]>>;
   /** As `--system` takes them: `debian-13`, `b2,b3=debian-testing`. None: the machine's system. Default: `mixedSystems`. */
   readonly systems?: readonly string[];
+  /** Boards that run the build of another commit than this checkout's, by name. */
+  readonly builds?: Readonly<Record<string, string>>;
   readonly say: (line: string) => void;
 }
 
@@ -50,6 +56,8 @@ export interface Lab {
   /** Runs the client of a board's engine, on the machine. */
   docker(board: string, ...args: string[]): Promise<string>;
   load(image: string): Promise<void>;
+  /** Gives a board the build of a commit, or `ownBuild`, and ends its bramble as an upgrade does: it starts again by itself. */
+  install(board: string, revision: string): Promise<void>;
   kill(board: string): Promise<void>;
   start(board: string): Promise<void>;
   unplug(board: string): Promise<void>;
@@ -72,6 +80,7 @@ export async function upLab(request: LabRequest): Promise<Lab> {
   const names = Array.from({ length: boards }, (_, index) => `b${index + 1}`);
   const systems = chooseSystems(names, request.systems ?? mixedSystems(boards));
   await Promise.all([...new Set(systems.values())].map((system) => fetchSystem(system, say)));
+  const builds = await makeBuilds(names, request.builds ?? {}, say);
   if (existsSync(labDirectory(name))) {
     throw new UsageError(`Lab '${name}' is up or was left half made: scripts/lab down --name ${name}`);
   }
@@ -89,10 +98,12 @@ export async function upLab(request: LabRequest): Promise<Lab> {
       number: index + 1,
       address: boardAddress(subnet, index + 1),
       voter: index < voters,
+      voterOnly: request.voterOnly === true && index === voters - 1,
       runOptions: [...(runOptions[board] ?? [])],
     })),
   };
   writeLabRecord(record);
+  for (const board of record.boards) installBuild(record, board, builds.get(board.name) ?? ownBuild);
   await Promise.all(record.boards.map((board) => powerOn(record, board)));
   say(`${boards} boards have power`);
   await loadImage(record, "hello");
@@ -100,7 +111,22 @@ export async function upLab(request: LabRequest): Promise<Lab> {
   return labOf(record);
 }
 
-function checkRequest({ name, boards, voters }: LabRequest): void {
+/** Throws `UsageError` for an unknown board or commit. */
+async function makeBuilds(
+  boards: readonly string[],
+  revisions: Readonly<Record<string, string>>,
+  say: (line: string) => void,
+): Promise<ReadonlyMap<string, string>> {
+  const builds = new Map<string, string>();
+  for (const [board, revision] of Object.entries(revisions)) {
+    if (!boards.includes(board))
+      throw new UsageError(`--build names no board of this lab: it has ${boards.join(", ")}`);
+    builds.set(board, await makeBuild(revision, say));
+  }
+  return builds;
+}
+
+function checkRequest({ name, boards, voters, voterOnly }: LabRequest): void {
   checkLabName(name);
   if (process.getuid?.() !== 0) throw new UsageError("A lab needs root for its namespaces: run it with sudo");
   if (!Number.isInteger(boards) || boards < 1 || boards > boardsMax) {
@@ -109,6 +135,7 @@ function checkRequest({ name, boards, voters }: LabRequest): void {
   if (![1, 3, 5].includes(voters) || voters > boards) {
     throw new UsageError("--voters must be 1, 3 or 5, and no more than there are boards");
   }
+  if (voterOnly === true && voters === 1) throw new UsageError("--voter-only needs 3 or 5 voters");
 }
 
 /** A lab that is up. Throws `UsageError` where there is none of this name. */
@@ -137,6 +164,11 @@ function labOf(record: LabRecord): Lab {
     on: (name) => runOn(record, named(name)),
     docker: (name, ...args) => dockerOf(record, named(name))(...args),
     load: (image) => loadImage(record, image),
+    async install(name, revision) {
+      const board = named(name);
+      installBuild(record, board, await makeBuild(revision));
+      if (hasPower(record, board)) process.kill(brambleProcess(record.name, name), "SIGTERM");
+    },
     kill: (name) => cutPower(record, named(name)),
     async start(name) {
       const board = named(name);

@@ -5,8 +5,9 @@ import { basename, dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, it } from "vitest";
 import type { DockerRegistry } from "../support/docker-registry.ts";
 import { toolsDirectory } from "./kubectl.ts";
-import { openLab, upLab } from "./lab.ts";
+import { type LabRequest, openLab, upLab } from "./lab.ts";
 import { brambleProgram, dockerOf } from "./lab-board.ts";
+import { fileOf } from "./lab-builds.ts";
 import { loadImage } from "./lab-images.ts";
 import { kubeconfigOfNobody } from "./lab-kubeconfig.ts";
 import { startLabRegistry } from "./lab-registry.ts";
@@ -30,13 +31,19 @@ const noPodsEnd: Step = {
   eventually: true,
 };
 
+/** A fleet of two releases. */
+export interface Mix extends Pick<LabRequest, "builds" | "systems"> {
+  /** The commit whose sessions are played, where the voter that answers has that release's wording. */
+  readonly transcriptsOf?: string;
+}
+
 /**
  * Declares the tests of `transcripts/<session>.txt`, or of `docs/guides/<session>` where it ends in `.md`, in this order: later ones find what
  * earlier ones left. `lab` is the name of a lab of their own. Besides `kubectl` they find `bramble`, and `lab` for power and
  * cables, `visit` for a browser, and `await TEXT FILE`, which waits for a command in the background; its boards b1, b2 and b3
  * stand for 192.168.1.11, .12 and .13.
  */
-export function playSessions(lab: string, sessions: readonly string[]): void {
+export function playSessions(lab: string, sessions: readonly string[], { transcriptsOf, ...mix }: Mix = {}): void {
   const home = mkdtempSync(join(tmpdir(), "session-"));
   let env: Record<string, string> = {};
   let registry: DockerRegistry | undefined;
@@ -45,7 +52,7 @@ export function playSessions(lab: string, sessions: readonly string[]): void {
 
   beforeAll(async () => {
     await removeLab(lab);
-    env = await openShell(lab, home);
+    env = await openShell(lab, home, mix);
     if (sessions.includes(withRegistry)) registry = await startLabRegistry(openLab(lab));
   });
   afterAll(async () => {
@@ -57,8 +64,8 @@ export function playSessions(lab: string, sessions: readonly string[]): void {
   // A command that is repeated finds what it did the first time.
   describe.each(sessions)("at a shell, %s", { retry: 0 }, (session) => {
     const isGuide = session.endsWith(".md");
-    const path = isGuide ? join(root, "docs/guides", session) : join(import.meta.dirname, `transcripts/${session}.txt`);
-    const text = readFileSync(path, "utf8");
+    const path = isGuide ? `docs/guides/${session}` : `test/lab/transcripts/${session}.txt`;
+    const text = transcriptsOf === undefined ? readFileSync(join(root, path), "utf8") : fileOf(transcriptsOf, path);
     // Objects that the session before has deleted go before their pods do.
     beforeAll(() => playStep(basename(path), noPodsEnd, env));
     for (const step of isGuide ? parseGuide(text) : parseTranscript(text)) {
@@ -71,13 +78,13 @@ export function playSessions(lab: string, sessions: readonly string[]): void {
 }
 
 /** Starts the lab and returns the variables of a shell that speaks to it. */
-async function openShell(name: string, home: string): Promise<Record<string, string>> {
+async function openShell(name: string, home: string, mix: Mix): Promise<Record<string, string>> {
   // Sessions may write settings, which count when a board starts again.
   const settings = join(home, "board.yaml");
   writeFileSync(settings, "");
   const runOptions = Object.fromEntries(["b1", "b2", "b3"].map((board) => [board, ["--config", settings]]));
   const systems = mixedSystems(3, "b3=debian-testing");
-  const lab = await upLab({ name, boards: 3, voters: 3, bramble: true, runOptions, systems, say: () => {} });
+  const lab = await upLab({ name, boards: 3, voters: 3, bramble: true, runOptions, systems, ...mix, say: () => {} });
   const { record } = lab;
   // A second image to change to.
   await Promise.all(record.boards.map((board) => dockerOf(record, board)("tag", "bramble/hello:1", "bramble/hello:2")));

@@ -7,6 +7,7 @@ import type { AnyResource } from "../../api/resource.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { KeyedMutex } from "../../lib/keyed-mutex.ts";
 import type { Random } from "../../lib/random.ts";
+import type { Member } from "../../replication/ports.ts";
 import type { Compare, Mutation } from "../../store/types.ts";
 import type { Access } from "../authorization/create-access.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
@@ -18,6 +19,8 @@ import type { WebhookAnswers } from "./webhooks/admission-review.ts";
 export interface AdmissionContext {
   /** The store of all kinds but events. */
   readonly fleet: ObjectStore;
+  /** The voters. */
+  readonly members: () => readonly Member[];
   /** Authentication and authorization. */
   readonly access: Access;
   readonly clock: Clock;

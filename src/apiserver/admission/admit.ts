@@ -30,6 +30,7 @@ import { defaultStorageClass } from "./default-storage-class.ts";
 import { defaultTolerations } from "./default-tolerations.ts";
 import { limitBounds, limitDefaults } from "./limit-ranger.ts";
 import { contentFinalizer, protectNamespaces } from "./namespace-lifecycle.ts";
+import { respectOlderReleases } from "./older-releases.ts";
 import { podSecurity } from "./pod-security.ts";
 import { oneDefaultPriority, priorityOfPod } from "./priority-class.ts";
 import { chargeQuotas } from "./resource-quota.ts";
@@ -48,6 +49,7 @@ const mutatingSteps: readonly MutatingStep[] = [
   warnOfIngresses,
   warnOfDevices,
   warnOfMissingNames,
+  respectOlderReleases,
   nameRequester,
   contentFinalizer,
   defaultStorageClass,

@@ -9,6 +9,8 @@ export interface ExtensionRequest {
   /** A pod's address, or the host of a URL: a name or an address. */
   readonly host: string;
   readonly port: number;
+  /** The pod at `host`, for an adapter outside the pods' network. */
+  readonly pod?: { readonly board: string; readonly namespace: string; readonly pod: string; readonly uid: string };
   /** The name that the certificate must be valid for; `host` unless given. */
   readonly serverName?: string;
   /** The authorities that may have signed the certificate, as PEM; the system's unless given. */

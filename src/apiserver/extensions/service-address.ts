@@ -5,6 +5,7 @@ import { serviceResource } from "../../api/kinds/service.ts";
 import { objectKey } from "../storage/object-key.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { chooseAddress, findPort } from "../streams/proxy/service-backend.ts";
+import type { ExtensionRequest } from "./ports.ts";
 
 export interface ServiceName {
   readonly namespace: string;
@@ -18,7 +19,7 @@ export async function serviceAddress(
   objects: Pick<ObjectStore, "get">,
   { namespace, name, port }: ServiceName,
   turn: number,
-): Promise<{ readonly host: string; readonly port: number }> {
+): Promise<Pick<ExtensionRequest, "host" | "port" | "pod">> {
   const [service, endpoints] = await Promise.all([
     objects.get(objectKey(serviceResource, { namespace, name })),
     objects.get(objectKey(endpointsResource, { namespace, name })),
@@ -27,5 +28,7 @@ export async function serviceAddress(
   const wanted = findPort(service.object, String(port));
   const subsets = endpoints !== undefined && isEndpoints(endpoints.object) ? endpoints.object.subsets : undefined;
   const { address, number } = chooseAddress({ subsets }, name, wanted, turn);
-  return { host: address.ip, port: number };
+  const { ip: host, nodeName: board, targetRef: { kind, name: pod, uid } = {} } = address;
+  const isPod = kind === "Pod" && board !== undefined && pod !== undefined && uid !== undefined;
+  return { host, port: number, ...(isPod && { pod: { board, namespace, pod, uid } }) };
 }

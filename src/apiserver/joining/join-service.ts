@@ -22,6 +22,7 @@ import { createObjectStore, type ObjectStore } from "../storage/object-store.ts"
 import { boardRecordKey, parseBoardRecord, recordOf } from "./board-record.ts";
 import type { CertificateAuthority } from "./certificate-authority.ts";
 import { checkToken, credentialOf, tokenNamespace, tokenSecretName } from "./check-token.ts";
+import { readVoterOnly } from "./read-voter-only.ts";
 
 export interface JoinServiceOptions {
   readonly store: ReplicatedStore;
@@ -59,6 +60,7 @@ export function createJoinService(options: JoinServiceOptions): JoinService {
       await requireToken(objects, request, clock.nowMs());
       const authority = await options.openAuthority();
       const certificatePem = await certify(authority, fleet, request);
+      await spareVoterOnly(store, request);
       await claimName(objects, request.node, certificatePem);
       const { node, role, address } = request;
       if (role === "voter") await becomeMember(store, request, `${address}:${options.brokerPort}`);
@@ -110,6 +112,21 @@ async function certify(authority: CertificateAuthority, fleet: string, request: 
     if (thrown instanceof TerminalError) throw ApiError.badRequest(thrown.message);
     throw thrown;
   }
+}
+
+/**
+ * The name of a voter-only machine has no Node that would keep it. Only the machine itself may join under it again, after the
+ * loss of its data: as a voter, at its address. Throws `ApiError` (409) for any other.
+ */
+async function spareVoterOnly({ members, reader }: ReplicatedStore, { node, role, address }: JoinRequest) {
+  const member = members.find((each) => each.node === node);
+  if (member === undefined || (role === "voter" && hostOf(member.address) === address)) return;
+  if ((await readVoterOnly(reader, member)) === undefined) return;
+  throw ApiError.conflict(
+    nodeResource,
+    node,
+    `a voter-only machine has this name: join under a different name, or run \`bramble boards remove ${node}\` first`,
+  );
 }
 
 /**

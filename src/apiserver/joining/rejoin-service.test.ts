@@ -53,7 +53,10 @@ describe("a voter that lost its disk", () => {
     expect(recordOf(answer.certificatePem)).toEqual(recordOf(certificatePem));
     // Whoever did not hear the answer asks again.
     expect((await rejoin(options, caller, request)).members).toEqual(answer.members);
-    expect(await standing(options, caller, { voterId: former.id })).toEqual({ isMember: false, hasMembership: true });
+    expect(await standing(options, caller, { voterId: former.id })).toMatchObject({
+      isMember: false,
+      hasMembership: true,
+    });
   });
 });
 
@@ -61,7 +64,10 @@ describe("a board that is no voter", () => {
   it("becomes a voter once it was invited, and the invitation is used up", async () => {
     const { store, told, options, put } = await fleet();
     await expect(rejoin(options, caller, request)).rejects.toThrow(/bramble voters add b2/);
-    expect(await standing(options, caller, { voterId: former.id })).toEqual({ isMember: false, hasMembership: false });
+    expect(await standing(options, caller, { voterId: former.id })).toMatchObject({
+      isMember: false,
+      hasMembership: false,
+    });
     await put(invitationKey("b2"), "{}");
     expect((await rejoin(options, caller, request)).members).toHaveLength(2);
     expect(await store.reader.get(invitationKey("b2"))).toBeUndefined();

@@ -9,6 +9,7 @@ import {
   type RejoinRequest,
   rejoinRequestSchema,
   type Standing,
+  standingAnswer,
   standingRequestSchema,
 } from "../../protocol/operations-exchange.ts";
 import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
@@ -93,11 +94,11 @@ export async function standing(
   const own = store.members.filter((member) => member.node === node);
   const isInvited = (await store.reader.get(invitationKey(node))) !== undefined;
   const timeMs = trustedNowMs?.();
-  return {
+  return standingAnswer({
     isMember: own.some(({ id }) => id === parsed.value.voterId),
     hasMembership: own.length > 0 || isInvited,
     ...(timeMs !== undefined && { timeMs }),
-  };
+  });
 }
 
 /** Refuses a board whose name another board has now, and one that was neither a voter nor invited. */

@@ -10,6 +10,7 @@ import { OperationalError, UsageError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import { type FleetVoters, invitationSchema, voterReferenceSchema } from "../../protocol/operations-exchange.ts";
 import type { Member, ReplicatedStore, VoterId, VoterOperations } from "../../replication/ports.ts";
+import { readVoterOnly } from "../joining/read-voter-only.ts";
 import { invitationKey, invitationPrefix } from "../joining/voter-invitation.ts";
 import { objectKey } from "../storage/object-key.ts";
 
@@ -36,17 +37,18 @@ export async function listVoters({ store, fleet, apiPort }: VoterOperationsOptio
   const { leadership, progress } = store;
   const leader = leaderAmong(store);
   const invitations = await store.reader.range({ prefix: invitationPrefix });
+  const voters = store.members.map(async (member) => {
+    const matchIndex = progress?.matchIndex.get(member.id);
+    const known = matchIndex === undefined ? {} : { matchIndex, lag: (progress?.lastIndex ?? 0) - matchIndex };
+    const { version } = (await readVoterOnly(store.reader, member)) ?? {};
+    const only = version === undefined ? {} : { voterOnly: { version } };
+    return { ...member, leader: member.id === leader?.id, ...known, ...only };
+  });
   return {
     fleet,
     term: leadership.term,
     ...(leader === undefined ? {} : { leaderApi: apiOf(leader, apiPort) }),
-    voters: store.members
-      .map((member) => {
-        const matchIndex = progress?.matchIndex.get(member.id);
-        const known = matchIndex === undefined ? {} : { matchIndex, lag: (progress?.lastIndex ?? 0) - matchIndex };
-        return { ...member, leader: member.id === leader?.id, ...known };
-      })
-      .sort((one, other) => (one.id < other.id ? -1 : 1)),
+    voters: (await Promise.all(voters)).sort((one, other) => (one.id < other.id ? -1 : 1)),
     invited: invitations.items.map(({ key }) => key.slice(invitationPrefix.length)),
   };
 }
@@ -112,6 +114,8 @@ export async function transferLeadership(options: VoterOperationsOptions, body: 
   await requireLeader(options);
   const [next] = membersCalled(store.members, reference).filter(({ role }) => role === "voter");
   if (next === undefined) throw ApiError.notFound(subject, reference);
+  if ((await readVoterOnly(store.reader, next)) !== undefined)
+    throw ApiError.conflict(subject, reference, "it only votes, and would hand leadership back: name a board");
   try {
     await store.transferLeadership(next.id);
   } catch (thrown) {

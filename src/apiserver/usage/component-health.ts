@@ -10,19 +10,20 @@ const answerMsMax = 5_000;
 
 type Health = { readonly message: string } | { readonly error: string };
 
-/** `isReady` tells of a board whether it answers, as the leader sees it. */
+/** `answers` tells of a voter whether it answers. */
 export async function componentStatuses(
   store: ReplicatedStore,
-  isReady: (node: string) => Promise<boolean>,
+  answers: (voter: Member) => Promise<boolean>,
   signal: AbortSignal | undefined,
 ): Promise<ComponentStatus[]> {
   const leader = await answeringLeader(store, signal);
   const none = { error: "no voter leads: more than half of the voters must reach one another" };
   const onLeader = leader === undefined ? none : { message: `on ${leader.node}` };
   const voters = store.members.toSorted((one, other) => (one.id < other.id ? -1 : 1));
-  const healths = voters.map(async ({ id, node }): Promise<Health> => {
+  const healths = voters.map(async (voter): Promise<Health> => {
+    const { id, node } = voter;
     if (leader === undefined) return none;
-    if (id === leader.id || (await isReady(node))) return { message: `on ${node}` };
+    if (id === leader.id || (await answers(voter))) return { message: `on ${node}` };
     return { error: `the voter on ${node} does not answer` };
   });
   return [

@@ -16,7 +16,7 @@ import { type AnyResource, apiVersionOfResource } from "../../api/resource.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import type { BoardStreams } from "../../protocol/board-stream.ts";
 import type { BoardUsage, Usage } from "../../protocol/board-usage.ts";
-import type { ReplicatedStore } from "../../replication/ports.ts";
+import type { Member, ReplicatedStore } from "../../replication/ports.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { type ObjectStore, readCollection } from "../storage/object-store.ts";
 import { parseSelection, type Selection } from "../verbs/selection.ts";
@@ -33,16 +33,23 @@ interface MeasureRequest {
   readonly signal: AbortSignal | undefined;
 }
 
+interface MeasureOptions {
+  readonly boards?: BoardStreams;
+  readonly hearsVoter?: (id: string) => boolean;
+}
+
 export class MeasuredKinds {
   readonly #boards: BoardStreams | undefined;
   readonly #objects: ObjectStore;
   readonly #voter: ReplicatedStore;
+  readonly #hearsVoter: MeasureOptions["hearsVoter"];
 
   /** Without `boards` nothing is known of what they use. */
-  constructor(voter: ReplicatedStore, objects: ObjectStore, boards: BoardStreams | undefined) {
+  constructor(voter: ReplicatedStore, objects: ObjectStore, { boards, hearsVoter }: MeasureOptions) {
     this.#voter = voter;
     this.#objects = objects;
     this.#boards = boards;
+    this.#hearsVoter = hearsVoter;
   }
 
   /** Throws `ApiError` (400) for a malformed selector. */
@@ -72,7 +79,7 @@ export class MeasuredKinds {
     selection?: Selection,
   ): Promise<ApiObject[]> {
     if (resource.kind === componentStatusResource.kind) {
-      const statuses = await componentStatuses(this.#voter, (node) => this.#isReady(node), signal);
+      const statuses = await componentStatuses(this.#voter, (member) => this.#answers(member), signal);
       return name === undefined ? statuses : statuses.filter(({ metadata }) => metadata.name === name);
     }
     if (resource.kind === nodeMetricsResource.kind) {
@@ -99,9 +106,10 @@ export class MeasuredKinds {
     return (await readCollection(this.#objects, kind, namespace)).map(({ object }) => object);
   }
 
-  async #isReady(name: string): Promise<boolean> {
+  async #answers({ id, node: name }: Member): Promise<boolean> {
     const [node] = await this.#stored(nodeResource, undefined, name);
-    return node !== undefined && isConditionTrue(nodeResource.schema.parse(node).status.conditions, "Ready");
+    if (node === undefined) return this.#hearsVoter?.(id) ?? false;
+    return isConditionTrue(nodeResource.schema.parse(node).status.conditions, "Ready");
   }
 
   async #usages(nodes: readonly string[], signal: AbortSignal | undefined): Promise<Map<string, BoardUsage>> {

@@ -5,6 +5,7 @@ import type { AnyResource } from "../../api/resource.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { KeyedMutex } from "../../lib/keyed-mutex.ts";
 import type { Random } from "../../lib/random.ts";
+import type { Member } from "../../replication/ports.ts";
 import type { AdmissionRequest, Webhooks } from "../admission/admission.ts";
 import type { DefaultPriority } from "../admission/default-priority.ts";
 import type { ServiceHoldings } from "../admission/service-holdings.ts";
@@ -20,6 +21,8 @@ export interface ServerContext {
   readonly objects: ObjectStore;
   /** The store of all kinds but events, with the namespaces. */
   readonly fleet: ObjectStore;
+  /** The voters. */
+  readonly members: () => readonly Member[];
   /** Kinds that are measured for each request. */
   readonly measured: MeasuredKinds;
   /** Authentication and authorization. */

@@ -11,6 +11,7 @@ import { UsageError } from "../../lib/errors.ts";
 import type { CliActions, CliContext } from "../cli-actions.ts";
 import type { ProjectPaths } from "../objects/manifests.ts";
 import type { ComposeFlags } from "./compose-options.ts";
+import { projectPath, systemPath } from "./project-paths.ts";
 
 export interface ReadProject {
   readonly builds: readonly Build[];
@@ -26,12 +27,12 @@ export async function readProject(
   const own = await actions.boardOfFleet(flags);
   const board = flags.board ?? own?.name;
   const isOnBoard = own !== undefined && board === (own.name ?? board);
-  const absolute = (path: string) => resolve(path === "-" ? "standard input" : path);
+  const absolute = (path: string) => projectPath(resolve(path === "-" ? "standard input" : path));
   const load = () =>
     loadProject({
       files: filesOnDisk(absolute("-"), input),
       paths: [absolute(paths[0]), ...paths.slice(1).map(absolute)],
-      workingFolder: cwd(),
+      workingFolder: projectPath(cwd()),
       // The shell's own folder need not be the project's.
       environment: (name) => (name !== "PWD" && Object.hasOwn(env, name) ? env[name] : undefined),
       envFiles: flags.envFile?.map(absolute),
@@ -47,9 +48,15 @@ export async function readProject(
       "only root can read this board's name, which the project's folders need: use sudo, or name this board with --board",
     );
   return {
-    builds: project.services.flatMap((service) => buildOf(service, project) ?? []),
+    builds: project.services.flatMap((service) => buildOf(service, project) ?? []).map(withSystemPaths),
     convert: (builds) => convertProject(load(), { namespace: flags.namespace, board, isOnBoard, builds }),
   };
+}
+
+/** Those of the Dockerfile and of the context. */
+function withSystemPaths(build: Build): Build {
+  const args = build.args.map((word) => word.replace(/(?<=^|^--file=)\/.*/s, (path) => systemPath(path)));
+  return { ...build, args };
 }
 
 export function printNotes({ notes }: Converted, io: CliContext): void {
@@ -60,10 +67,10 @@ function filesOnDisk(inputPath: string, input: Uint8Array | undefined): ProjectF
   return {
     stat(path) {
       if (path === inputPath && input !== undefined) return { type: "file", size: input.length };
-      const found = statSync(path, { throwIfNoEntry: false });
+      const found = statSync(systemPath(path), { throwIfNoEntry: false });
       return found && { type: found.isFile() ? "file" : found.isDirectory() ? "folder" : "other", size: found.size };
     },
-    read: (path) => (path === inputPath && input !== undefined ? input : readFileSync(path)),
-    list: (path) => readdirSync(path),
+    read: (path) => (path === inputPath && input !== undefined ? input : readFileSync(systemPath(path))),
+    list: (path) => readdirSync(systemPath(path)),
   };
 }

@@ -1,7 +1,7 @@
 /** Reads manifests: files, directories, and standard input; YAML with several documents, JSON, and lists of objects. */
 
 import { readdirSync, readFileSync, statSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { dirname, join, relative, sep } from "node:path";
 import { composeFileNames, hasManifestKeys, isComposeFile } from "../../api/rules/compose/is-compose.ts";
 import { isManifestName, manifestObjects, type PlainObject } from "../../api/rules/manifests/manifest-object.ts";
 import { parseYaml } from "../../api-machinery/yaml/yaml-document.ts";
@@ -49,7 +49,7 @@ export function readInput(paths: readonly string[], { recursive = false, onlyCom
     for (const file of files) {
       const bytes = bytesOf(file);
       if (file === "-") input = bytes;
-      const isOfProject = usual.some((each) => !relative(dirname(each), file).startsWith("../"));
+      const isOfProject = usual.some((each) => !relative(dirname(each), file).startsWith(`..${sep}`));
       if (onlyCompose && file === path && hasManifestKeys(bytes))
         throw new UsageError(`${shownPath(file)} has manifests already: apply it as it is`);
       if (file === path && (onlyCompose || isComposeFile(file, bytes))) named.push(file);

@@ -24,6 +24,7 @@ const unexpected = () => Promise.reject(new Error("not expected to be called"));
 const noActions: CliActions = {
   init: unexpected,
   join: unexpected,
+  hasFleet: unexpected,
   firstBoot: unexpected,
   settingsFacts: async () => ({}),
   run: unexpected,

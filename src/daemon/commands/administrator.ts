@@ -1,6 +1,7 @@
 /** Finds the administrator's kubeconfig and connects the `bramble` command to the fleet with it. */
 import { readFile } from "node:fs/promises";
-import { delimiter } from "node:path";
+import { homedir } from "node:os";
+import { delimiter, join } from "node:path";
 import type { AdministratorFiles, ExecRequest, FleetConnection } from "../../cli/cli-actions.ts";
 import { FleetUnreachableError, messageOf, UsageError } from "../../lib/errors.ts";
 import { textOfBytes } from "../../lib/text-of-bytes.ts";
@@ -16,14 +17,18 @@ import { systemClock } from "../../platform/host/system-clock.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
 import { answeringVoter } from "../board/answering-voter.ts";
 
-/** Throws `UsageError` where this board has none: only voters have one. */
+/** By default a voter's own, and kubectl's on systems that cannot be boards. Throws `UsageError` where there is none. */
 export async function administratorKubeconfig({ dataDir, kubeconfig }: AdministratorFiles): Promise<KubeconfigFile> {
-  const path = kubeconfig ?? new FleetDirectory(dataDir).adminKubeconfigPath;
+  const [usual, remedy] =
+    process.platform === "linux"
+      ? [new FleetDirectory(dataDir).adminKubeconfigPath, "run this as root on a voter"]
+      : [join(homedir(), ".kube", "config"), "save what `bramble kubeconfig` prints on a voter there"];
+  const path = kubeconfig ?? usual;
   try {
     return { path, text: textOfBytes(await readFile(path)) };
   } catch (cause) {
     const unreadable = new UsageError(
-      `the administrator's kubeconfig cannot be read (${messageOf(cause)}): run this as root on a voter, or give --kubeconfig`,
+      `the administrator's kubeconfig cannot be read (${messageOf(cause)}): ${remedy}, or give --kubeconfig`,
       { cause },
     );
     throw kubeconfig === undefined ? new FleetUnreachableError(unreadable.message, { cause }) : unreadable;

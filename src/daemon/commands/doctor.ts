@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { defaultServiceCidr } from "../../api/services/service-range.ts";
 import type { DoctorOptions } from "../../cli/cli-actions.ts";
-import { examine } from "../../doctor/examine.ts";
+import { examine, examineVoterOnly } from "../../doctor/examine.ts";
 import { type AppliedFix, type DoctorReport, describeStep } from "../../doctor/finding.ts";
 import type { HostRoot } from "../../doctor/ports.ts";
 import { applyFix } from "../../platform/host/doctor/apply-fix.ts";
@@ -13,7 +13,7 @@ import { clockFloorFile, parseClockFloor } from "../../platform/host/fleet-direc
 import { systemClock } from "../../platform/host/system-clock.ts";
 import { clockFloorMs } from "../../platform/pki/validity.ts";
 import { type AskLan, askLan } from "../board/lan-discovery.ts";
-import { readMembership } from "./membership-facts.ts";
+import { isVoterOnly, readMembership } from "./membership-facts.ts";
 
 /** The board that is looked at; this machine, unless a test says otherwise. */
 export interface ExaminedBoard {
@@ -41,10 +41,12 @@ export async function examineBoard(
     const text = await root.text(join(dataDir, clockFloorFile));
     return Math.max(clockFloorMs, (text === undefined ? undefined : parseClockFloor(text)) ?? 0);
   };
+  const voterOnly = await isVoterOnly(root, dataDir);
   // It takes a while, and no fix changes it.
-  const membership = await readMembership(root, dataDir, ask);
+  const membership = voterOnly ? undefined : await readMembership(root, dataDir, ask);
   const look = async () => {
     const facts = await gatherHostFacts(root, { wanted, nowMs: nowMs(), floorMs: await floorMs() }, processContext);
+    if (voterOnly) return examineVoterOnly(facts);
     return examine({ ...facts, ...(membership !== undefined && { membership }) });
   };
   const before = await look();

@@ -36,6 +36,7 @@ export async function joinFleet(options: JoinOptions, machine: Machine = thisMac
       fleet: answer.fleet,
       node,
       ...(role.role === "voter" ? { voterId: role.voterId } : {}),
+      ...(options.voterOnly === true && { voterOnly: true }),
       address,
       ports,
       podCidr: answer.podCidr ?? defaultPodCidr,
@@ -51,6 +52,10 @@ export async function joinFleet(options: JoinOptions, machine: Machine = thisMac
   });
   const voterCount = answer.members.filter((member) => member.node !== node).length + 1;
   return { fleet: answer.fleet, node, address, voter, ...(voter && { voterCount }) };
+}
+
+export async function hasFleet(dataDir: string): Promise<boolean> {
+  return (await new FleetDirectory(dataDir).findIdentity()) !== undefined;
 }
 
 async function askToJoin(server: string, caPem: string, body: JoinRequest): Promise<JoinAnswer> {

@@ -37,6 +37,10 @@ export async function readMembership(
   };
 }
 
+export async function isVoterOnly(root: HostRoot, dataDir: string): Promise<boolean> {
+  return readIdentity(await root.text(join(dataDir, "identity.json")))?.voterOnly === true;
+}
+
 function readIdentity(text: string | undefined): BoardIdentity | undefined {
   try {
     return text === undefined ? undefined : parseIdentity(text, "");

@@ -1,6 +1,7 @@
 /** Reads images from archives or from this machine's engine, and sends them to a board. */
 import { createReadStream } from "node:fs";
 import { mkdtemp, rm, stat } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fullImageName, isImageName } from "../../api/rules/images/image-name.ts";
 import type { ImageUpload, OpenedImages, SentImage } from "../../cli/cli-actions.ts";
@@ -17,7 +18,7 @@ import { outputOf, unpackWith } from "../../platform/images/unpack-with.ts";
 import { administratorTransport } from "./administrator.ts";
 
 /** Not /tmp, which is memory on many boards. */
-const scratchParent = () => process.env["TMPDIR"] || "/var/tmp";
+const scratchParent = () => process.env["TMPDIR"] || (process.platform === "linux" ? "/var/tmp" : tmpdir());
 
 /** Throws `UsageError`. */
 export async function openImages(

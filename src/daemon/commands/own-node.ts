@@ -2,14 +2,17 @@
 import { z } from "zod";
 import { ApiError } from "../../api/api-error.ts";
 import type { OwnNode } from "../../cli/cli-actions.ts";
+import { successBody } from "../../client/reply.ts";
 import { hostOf } from "../../lib/endpoint.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { HealthRow } from "../../lib/parts/fault.ts";
+import type { BoardIdentity } from "../../platform/host/board-identity.ts";
 import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
 import { directoryRoot } from "../../platform/host/doctor/directory-root.ts";
-import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
+import { type BoardPki, FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { readHealthRecord } from "../../platform/host/health-record.ts";
-import { overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
+import { standingPath, standingSchema } from "../../protocol/operations-exchange.ts";
+import { type Overview, overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
 import { isFinal } from "../board/ask-voters.ts";
 import { serversOnLan } from "../board/lan-discovery.ts";
 
@@ -32,8 +35,10 @@ export async function readOwnHealth(dataDir: string): Promise<readonly HealthRow
 /** Asks one voter after the other. Throws `UsageError` where the board has no fleet, or no voter of it answers. */
 export async function readOwnNode(dataDir: string, { withOverview = false } = {}): Promise<OwnNode> {
   const directory = new FleetDirectory(dataDir);
-  const { fleet, node, address, voterId, voters, ports, sharedBroker } = await directory.readIdentity();
+  const identity = await directory.readIdentity();
+  const { fleet, node, address, voterId, voters, ports, sharedBroker } = identity;
   const pki = await directory.readPki();
+  if (identity.voterOnly) return readOwnVoter(identity, pki, withOverview);
   const own = voterId === undefined ? [] : [`${address}:${ports.api}`];
   const others = voters.map((broker) => `${hostOf(broker)}:${ports.api}`);
   const servers = async function* () {
@@ -51,10 +56,7 @@ export async function readOwnNode(dataDir: string, { withOverview = false } = {}
       if (reply.status === 404) return { ...own, ready: false, reason: "it has not registered with the fleet yet" };
       if (reply.status >= 400) throw ApiError.fromReply(reply.status, reply.body);
       const ready = nodeSchema.parse(reply.body).status.conditions.find(({ type }) => type === "Ready");
-      const answer = withOverview
-        ? await transport.request({ method: "GET", path: overviewPath }).catch(() => undefined)
-        : undefined;
-      const overview = overviewSchema.safeParse(answer?.body).data;
+      const overview = withOverview ? await readOverview(transport) : undefined;
       return { ...own, ready: ready?.status === "True", reason: ready?.message ?? "", overview };
     } catch (error) {
       // Every voter would say the same: the board was removed.
@@ -70,4 +72,28 @@ export async function readOwnNode(dataDir: string, { withOverview = false } = {}
       ? `the fleet ${fleet} cannot answer: ${refusal.message}`
       : `no voter of the fleet ${fleet} answers (${messageOf(refusal)}): check that bramble runs here and that the network is up`;
   throw new UsageError(`${problem}; \`bramble local pods\` lists the pods of this board`, { cause: refusal });
+}
+
+/** A voter-only machine has no Node. It is Ready when its own API answers with the leader's word that it is a member. */
+async function readOwnVoter(identity: BoardIdentity, pki: BoardPki, withOverview: boolean): Promise<OwnNode> {
+  const { fleet, node, voterId, ports } = identity;
+  const server = `127.0.0.1:${ports.api}`;
+  const own = { fleet, node, voter: voterId !== undefined, voterOnly: true, server };
+  const removed = { ...own, ready: false, reason: "it was removed from the voters" };
+  if (voterId === undefined) return removed;
+  const transport = new HttpsTransport({ server, ...pki });
+  try {
+    const reply = await transport.request({ method: "POST", path: standingPath, body: { voterId } });
+    if (!standingSchema.parse(successBody(reply)).isMember) return removed;
+    return { ...own, ready: true, reason: "", overview: withOverview ? await readOverview(transport) : undefined };
+  } catch (error) {
+    return { ...own, ready: false, reason: messageOf(error) };
+  } finally {
+    transport.close();
+  }
+}
+
+async function readOverview(transport: HttpsTransport): Promise<Overview | undefined> {
+  const answer = await transport.request({ method: "GET", path: overviewPath }).catch(() => undefined);
+  return overviewSchema.safeParse(answer?.body).data;
 }

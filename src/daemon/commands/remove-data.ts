@@ -29,10 +29,14 @@ export async function removeData(
   await mounts.unmountBelow(dataDir);
   const pods = join(dataDir, "pods");
   for (const uid of await podsWithFiles(pods)) await removePlaces(join(pods, uid));
-  if (keepsData) return;
+  if (!keepsData) await emptyDirectory(dataDir);
+}
+
+/** Removes the directory too, where it can. */
+export async function emptyDirectory(dataDir: string): Promise<void> {
   for (const name of await readdir(dataDir)) await rm(join(dataDir, name), { recursive: true, force: true });
   await rm(dataDir, { recursive: true }).catch((thrown: NodeJS.ErrnoException) => {
-    // A file system of its own: it stays, and is empty.
-    if (thrown.code !== "EBUSY") throw thrown;
+    // A file system of its own, or one that this user was given: it stays, and is empty.
+    if (!["EBUSY", "EACCES", "EROFS"].includes(thrown.code ?? "")) throw thrown;
   });
 }

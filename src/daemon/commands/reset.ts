@@ -21,15 +21,18 @@ import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
 import { removeIngressProxy } from "../../platform/ingress/ingress-proxy.ts";
 import { boardCipher } from "../../platform/level/board-cipher.ts";
 import { LevelSliceStore } from "../../platform/level/level-slice-store.ts";
+import { LevelStateBackend } from "../../platform/level/level-state-backend.ts";
 import { removeNames } from "../../platform/names/start-names.ts";
 import { ingressDirectory } from "../board/parts/ingress.ts";
-import { removeData } from "./remove-data.ts";
+import { emptyDirectory, removeData } from "./remove-data.ts";
 
 /** Throws `UsageError`, having changed nothing, where there is no fleet, where it runs, or where no engine answers. */
 export async function resetBoard({ dataDir, keepsData = false, keepsPods = false }: ResetOptions): Promise<void> {
   const directory = new FleetDirectory(dataDir);
-  const { ports } = await directory.readIdentity();
+  const { ports, voterOnly } = await directory.readIdentity();
   await requireStopped(directory);
+  // The machine's engine and network are none of bramble's business.
+  if (voterOnly) return keepsData ? undefined : emptyDirectory(dataDir);
   if (!keepsPods) await removePods(keepsData);
   await removeServers(dataDir, ports.wireguard);
   await removeData({ dataDir, keepsData, keepsPods }, boardMounts);
@@ -45,6 +48,7 @@ export async function removeServers(dataDir: string, listenPort: number): Promis
 /** Throws `UsageError` while `bramble run` uses the directory: a running board holds its slice. */
 export async function requireStopped(directory: FleetDirectory): Promise<void> {
   const { path: dataDir } = directory;
+  if ((await directory.findIdentity())?.voterOnly) return requireVoterStopped(dataDir);
   const cipher = boardCipher((await directory.readPki()).keyPem);
   try {
     const slice = await LevelSliceStore.open(join(dataDir, "slice"), cipher, silentLogger);
@@ -53,6 +57,15 @@ export async function requireStopped(directory: FleetDirectory): Promise<void> {
     // If the slice does not open for another reason, such as a full disk, no process uses it.
     if (!(cause instanceof TerminalError)) return;
     throw new UsageError(`bramble is running in ${dataDir}: stop it first`, { cause });
+  }
+}
+
+async function requireVoterStopped(dataDir: string): Promise<void> {
+  try {
+    await (await LevelStateBackend.open(join(dataDir, "state"))).close();
+  } catch (cause) {
+    if (cause instanceof TerminalError)
+      throw new UsageError(`bramble is running in ${dataDir}: stop it first`, { cause });
   }
 }
 

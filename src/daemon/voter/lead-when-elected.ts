@@ -24,9 +24,10 @@ import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
 import { acmeAuthority } from "../../platform/ingress/acme-authority.ts";
 import { certificateFault } from "../../platform/ingress/certificates.ts";
 import type { BoardStreams } from "../../protocol/board-stream.ts";
-import type { ReplicatedStore } from "../../replication/ports.ts";
+import type { ReplicatedStore, VoterOperations } from "../../replication/ports.ts";
 import { schedulerController } from "../../scheduler/scheduler.ts";
 import type { Board } from "../board/board.ts";
+import { handOver } from "../voter-only/hand-over.ts";
 import { clientSigner, handOverFleetKey, recordOwnKey } from "./fleet-key.ts";
 import { lastLines } from "./last-lines.ts";
 import { lookUpImage } from "./look-up-image.ts";
@@ -35,6 +36,8 @@ import { manifestSourcePorts } from "./manifest-source-ports.ts";
 export interface LeaderOptions {
   readonly board: Board;
   readonly store: ReplicatedStore;
+  /** For a voter-only machine, which hands leadership on. */
+  readonly replicated: ReplicatedStore & VoterOperations;
   readonly keyring: Keyring;
   readonly apiServer: ApiServer;
   readonly boardStreams: BoardStreams;
@@ -53,8 +56,13 @@ export function leadWhenElected(options: LeaderOptions): { stop(): Promise<void>
   const unsubscribe = options.store.onLeadership((leadership) => {
     if (leadership.role !== "leader" || stopping.signal.aborted) return;
     const signal = AbortSignal.any([leadership.signal, stopping.signal]);
-    // One term's work ends before the next one's begins, so that nothing runs twice in this process.
-    term = term.then(() => leadTerm(options, leadership.term, signal)).catch(options.fail);
+    const lead = () => {
+      // One term's work ends before the next one's begins, so that nothing runs twice in this process.
+      term = term.then(() => leadTerm(options, leadership.term, signal)).catch(options.fail);
+    };
+    const { identity, environment } = options.board;
+    if (identity.voterOnly) void handOver(options.replicated, environment, signal, lead);
+    else lead();
   });
   return {
     async stop() {

@@ -1,6 +1,7 @@
 /** A voter's share of its board's process: its ports and links first, then its state, its API and its work. */
 import type { ApiServer } from "../../apiserver/api-server.ts";
 import { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
+import type { ApiClient } from "../../client/api-client.ts";
 import { MetricRegistry } from "../../lib/metrics.ts";
 import { registerProcessMetrics } from "../../platform/host/measurements/process-metrics.ts";
 import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
@@ -15,6 +16,8 @@ import { startVoterWork, type VoterWork } from "./voter-work.ts";
 
 export interface Voter {
   readonly store: ReplicatedStore;
+  /** As an administrator in this process. */
+  readonly client: ApiClient;
   /** Further addresses of control brokers to try. */
   setFound(brokers: readonly string[]): void;
   /** Stops leading and serving, then writes the last checkpoint. */
@@ -83,6 +86,7 @@ async function startParts(
   opened.defer(() => stopping.abort(new Error("the board is stopping")));
   return {
     store: state.store,
+    client: api.client,
     setFound: (brokers) => links.setFound?.(brokers),
     stop: () => opened.disposeAsync(),
   };

@@ -1,6 +1,8 @@
 /** A voter's API: its server, the streams to its boards, and everything else that its HTTPS port offers. */
 import { randomUUID } from "node:crypto";
+import { configMapResource } from "../../api/kinds/config-map.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
+import { voterOnlyOf, voterOnlyPlace } from "../../api/rules/voter-only.ts";
 import { type ApiServer, createApiServer } from "../../apiserver/api-server.ts";
 import type { AuditOptions } from "../../apiserver/audit/audit-log.ts";
 import { EventExchange } from "../../apiserver/events/event-exchange.ts";
@@ -22,7 +24,9 @@ import { secureRandom } from "../../platform/host/secure-random.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
 import type { Board } from "../board/board.ts";
 import { bramble } from "../release.ts";
+import { BoardAgent } from "../voter-only/board-agent.ts";
 import { openStoredAuthority } from "./fleet-key.ts";
+import { hearVoters, type SilentSince } from "./heard-voters.ts";
 import { voterStreamCarrier } from "./voter-carriers.ts";
 import { tellInvited } from "./voter-invitations.ts";
 import type { VoterLinks } from "./voter-links.ts";
@@ -33,6 +37,7 @@ export interface VoterApi {
   /** As an administrator in this process. */
   readonly client: ApiClient;
   readonly boardStreams: VoterStreams;
+  readonly silentSince: SilentSince;
 }
 
 /** Takes the API's port; clients are asked to come again until `serveVoterApi`. Throws `UsageError` where it is taken. */
@@ -68,9 +73,11 @@ export function createVoterApi(
   opened.defer(() => exchange.close());
   const voters = voterStreamCarrier(id, transport, store);
   const boardStreams = new VoterStreams({ boards: links.boards, voters, clock, random, metrics });
-  const extensionTransport = new HttpsExtensionTransport();
+  const extensionTransport = new HttpsExtensionTransport(identity.voterOnly && { agent: new BoardAgent(boardStreams) });
   opened.defer(() => extensionTransport.close());
+  const silentSince = hearVoters(id, transport, clock);
   const server = createApiServer({
+    hearsVoter: (voterId) => silentSince(voterId) === undefined,
     extensionTransport,
     signFrontProxy: async () =>
       (await openStoredAuthority(store, credentials.current.caPem, clock, identity.serviceCidr)).signFrontProxy(),
@@ -87,7 +94,7 @@ export function createVoterApi(
   const client = new ApiClient(
     server.asTransport({ user: `system:voter:${identity.node}`, groups: ["system:masters"] }),
   );
-  return { server, client, boardStreams };
+  return { server, client, boardStreams, silentSince };
 }
 
 interface HttpParts extends Pick<OperationsOptions, "overview"> {
@@ -149,8 +156,12 @@ export async function serveVoterApi(
   });
 }
 
+/** Or the record that a voter-only machine has in its place. */
 async function deleteNode(client: ApiClient, name: string): Promise<void> {
   try {
+    const record = await client.find(configMapResource, voterOnlyPlace(name));
+    if (record !== undefined && voterOnlyOf(record) !== undefined)
+      await client.delete(configMapResource, record.metadata);
     await client.delete(nodeResource, { name });
   } catch (error) {
     if (!isNotFound(error)) throw error;

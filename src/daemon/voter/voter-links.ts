@@ -57,7 +57,8 @@ export async function openVoterLinks(board: Board, id: VoterId, removed: Removed
   const broker = await ControlBroker.start({
     fleet,
     voter: id,
-    address,
+    // In a container, the machine's address is not its own.
+    address: identity.voterOnly ? "0.0.0.0" : address,
     port: ports.mqtt,
     credentials: credentials.current,
     clock,
@@ -84,7 +85,8 @@ export async function openVoterLinks(board: Board, id: VoterId, removed: Removed
     broker: `${address}:${broker.port}`,
     serveBoards() {
       broker.serveBoards();
-      answering = answerOnLan(board, stopping.signal);
+      // A voter-only machine keeps its address, so nobody has to search for it.
+      if (!identity.voterOnly) answering = answerOnLan(board, stopping.signal);
     },
     setFound: (brokers) => transport.setFound(brokers),
     async close() {

@@ -5,6 +5,7 @@
  * knows. It quarantines its log and state, requests a new id from the other voters with its current certificate, and
  * starts with an empty log as a learner. The board's pods keep running.
  */
+import type { ApiClient } from "../../client/api-client.ts";
 import { backoffMs } from "../../lib/backoff.ts";
 import { delay } from "../../lib/clock.ts";
 import { messageOf, TerminalError, UsageError } from "../../lib/errors.ts";
@@ -75,6 +76,11 @@ export class VoterMembership {
   /** The voters as this one knows them; empty on any other board. */
   get members(): readonly Member[] {
     return this.#voter?.store.members ?? [];
+  }
+
+  /** The API of this board's voter, as an administrator; undefined while there is none. */
+  get client(): ApiClient | undefined {
+    return this.#voter?.client;
   }
 
   /** The fleet's CA, where this board is a voter that knows its key. */
@@ -198,7 +204,7 @@ export class VoterMembership {
 
   async #becomeBoard(reason: string): Promise<void> {
     const { identity, credentials, directory, environment } = this.#board;
-    environment.log.info("no longer a voter; the board keeps running its pods", { reason });
+    if (!identity.voterOnly) environment.log.info("no longer a voter; the board keeps running its pods", { reason });
     if (identity.voterId === undefined) return;
     const { voterId: _, ...rest } = identity;
     const voters = await this.#others();
@@ -207,6 +213,7 @@ export class VoterMembership {
     await directory.removeEncryptionKeys();
     await directory.removeAdminKubeconfig();
     this.#board = { ...this.#board, identity: plain };
+    if (identity.voterOnly) this.#fail(notAVoterAnyMore(identity));
   }
 
   /** Damaged data is quarantined, so that the next start does not use it. */
@@ -232,6 +239,13 @@ export class VoterMembership {
     const own = `${identity.address}:${identity.ports.mqtt}`;
     return Array.from(new Set(known)).filter((broker) => broker !== own);
   }
+}
+
+/** Nothing is left to do for a voter-only machine. */
+export function notAVoterAnyMore({ node, fleet }: BoardIdentity): UsageError {
+  return new UsageError(
+    `${node} was removed from the voters of the fleet ${fleet}: delete its data with \`bramble reset --yes\`, then it may join again`,
+  );
 }
 
 function isDamaged(error: unknown): boolean {

@@ -20,6 +20,7 @@ import type { FleetFacts } from "../../telemetry/fleet-topics.ts";
 import { Telemetry } from "../../telemetry/telemetry.ts";
 import type { Board } from "../board/board.ts";
 import { bramble } from "../release.ts";
+import type { SilentSince } from "./heard-voters.ts";
 import { voterTelemetryCarrier } from "./voter-carriers.ts";
 import type { VoterLinks } from "./voter-links.ts";
 
@@ -30,6 +31,7 @@ export interface VoterTelemetryOptions {
   readonly boards: VoterLinks["boards"];
   readonly shared?: VoterLinks["shared"];
   readonly client: ApiClient;
+  readonly silentSince: SilentSince;
   /** Of `client`, and not yet run. */
   readonly informers: SharedInformers;
 }
@@ -106,7 +108,7 @@ export function telemetryService(
 export function publishTelemetry(
   { identity, environment, telemetry }: Board,
   broker: TelemetryBroker,
-  { self, store, transport, boards, shared, client, informers }: VoterTelemetryOptions,
+  { self, store, transport, boards, shared, client, informers, silentSince }: VoterTelemetryOptions,
   signal: AbortSignal,
 ): Telemetry {
   const facts = (): FleetFacts => {
@@ -114,6 +116,11 @@ export function publishTelemetry(
     const leader = leadership.role === "leader" ? members.find(({ id }) => id === self) : leadership.leader;
     const node = leader === undefined ? {} : { node: leader.node };
     return { leadership: { ...node, term: leadership.term }, voters: members };
+  };
+  const voters = voterTelemetryCarrier(self, transport, store);
+  // Its reports tell the others that it takes part, which it does not while it can send but not receive.
+  const whileLed = (payload: Uint8Array) => {
+    if (facts().leadership.node !== undefined) voters.sendToOthers(payload);
   };
   const published = new Telemetry(
     {
@@ -126,6 +133,7 @@ export function publishTelemetry(
       client,
       informers,
       facts,
+      silentSince,
       onFactsChange(listener) {
         const ends = [store.onMembers(listener), store.onLeadership(listener)];
         return () => {
@@ -133,7 +141,7 @@ export function publishTelemetry(
         };
       },
       boards,
-      voters: voterTelemetryCarrier(self, transport, store),
+      voters: identity.voterOnly ? { ...voters, sendToOthers: whileLed } : voters,
     },
     signal,
   );

@@ -44,13 +44,22 @@ export function startVoterWork(
   const { directory, environment, time } = board;
   const { clock, log } = environment;
   const { id, store, replicated, keyring } = state;
-  const { client } = api;
+  const { client, silentSince } = api;
   const channel = new VoterPresence(id, links, store);
   const presence = new FleetPresence(channel, clock);
   const work: Environment = { ...environment, log: log.with({ room: "boards" }) };
   const informers = new SharedInformers(client, work);
   const { transport, shared, boards } = links;
-  const options = { self: id, store, transport, boards, client, informers, ...(shared !== undefined && { shared }) };
+  const options = {
+    self: id,
+    store,
+    transport,
+    boards,
+    client,
+    informers,
+    silentSince,
+    ...(shared !== undefined && { shared }),
+  };
   const published = publishTelemetry(board, telemetry, options, signal);
   registerVerdictMetrics(metrics, published);
   const serving = startBoards(
@@ -79,6 +88,7 @@ export function startVoterWork(
   const leading = leadWhenElected({
     board,
     store,
+    replicated,
     keyring,
     apiServer: api.server,
     boardStreams: api.boardStreams,

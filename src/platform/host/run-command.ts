@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { debianPackageOf } from "../../doctor/programs.ts";
 import { UsageError } from "../../lib/errors.ts";
@@ -78,6 +78,7 @@ function runIn(
  * service's or a user's path may lack them.
  */
 export function commandEnvironment(): NodeJS.ProcessEnv {
+  if (process.platform === "win32") return process.env;
   return { ...process.env, LC_ALL: "C", PATH: searchPath() };
 }
 
@@ -86,6 +87,10 @@ export function searchPath(): string {
 }
 
 export function isInstalled(program: string): boolean {
+  if (process.platform === "win32") {
+    const folders = (process.env["PATH"] ?? "").split(";").filter(Boolean);
+    return folders.some((folder) => existsSync(join(folder.replaceAll('"', ""), `${program}.exe`)));
+  }
   const directories = searchPath().split(":");
   return directories.some((directory) => {
     const found = directory === "" ? undefined : statSync(join(directory, program), { throwIfNoEntry: false });

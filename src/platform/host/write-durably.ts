@@ -17,6 +17,8 @@ export async function writeDurably(path: string, text: string, mode = 0o600): Pr
 
 /** Makes created, renamed and removed names in a directory survive a power cut. */
 export async function syncDirectory(path: string): Promise<void> {
+  // Windows refuses to flush a directory.
+  if (process.platform === "win32") return;
   const directory = await open(path, "r");
   try {
     await directory.sync();

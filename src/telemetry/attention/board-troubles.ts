@@ -32,7 +32,7 @@ export interface BoardUnderView {
 }
 
 /** A voter that restarts is back by then; one that stays away leaves the fleet with less to spare. */
-const voterAwayMs = 5 * 60_000;
+export const voterAwayMs = 5 * 60_000;
 /** An engine that restarts is back by then. */
 const notReadyMs = 60_000;
 /** Beyond it, tokens and certificates are judged wrongly. */
@@ -118,17 +118,25 @@ function faultsOf({ node, metrics, lasts }: BoardUnderView): readonly BoardFault
 }
 
 function faultTrouble({ node: { metadata }, metrics }: BoardUnderView, fault: BoardFault): readonly [string, Trouble] {
-  const { part = "", reason, message, remedy, condition, isCritical } = fault;
+  const { reason, message, condition, isCritical } = fault;
   const node = metadata.name;
   const [kind, title] = ownValue(hardwareKinds, reason) ?? [];
   const trouble: Trouble = {
     severity: isCritical === true || condition === "NetworkUnavailable" ? "critical" : "warning",
     title: title?.(node, metrics?.metrics) ?? `${node}: ${message}`,
-    advice: `${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}`,
+    advice: faultAdvice(fault),
     node,
   };
-  // The kind becomes part of a topic, where other characters have a meaning.
-  return [kind ?? `${part}-${reason}`.toLowerCase().replaceAll(/[^a-z0-9-]/g, ""), trouble];
+  return [kind ?? faultKind(fault), trouble];
+}
+
+/** It becomes part of a topic, where other characters have a meaning. */
+export function faultKind({ part = "", reason }: BoardFault): string {
+  return `${part}-${reason}`.toLowerCase().replaceAll(/[^a-z0-9-]/g, "");
+}
+
+export function faultAdvice({ remedy }: Fault): string {
+  return `${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}`;
 }
 
 function clockTroubles(node: string, { metrics, heardMs }: HeardMetrics): readonly (readonly [string, Trouble])[] {

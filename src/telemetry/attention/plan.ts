@@ -19,6 +19,7 @@ import { sourceTrouble } from "./source-troubles.ts";
 import { stagingTrouble } from "./staging-trouble.ts";
 import type { Trouble } from "./trouble.ts";
 import { unclaimedVolume } from "./unclaimed-volumes.ts";
+import { type VoterOnlyView, voterOnlyTroubles } from "./voter-only-troubles.ts";
 import { waitingPods } from "./waiting-pods.ts";
 import { podTrouble, rolloutTrouble, scheduleTrouble, verdictTrouble } from "./workload-troubles.ts";
 
@@ -27,6 +28,7 @@ export interface TroubleView {
   readonly presence: (node: string) => BoardPresence;
   readonly metrics: (node: string) => HeardMetrics | undefined;
   readonly isVoter: (node: string) => boolean;
+  readonly voterOnly?: readonly VoterOnlyView[];
   readonly pods: readonly Pod[];
   readonly applications: readonly Application[];
   readonly services: readonly Service[];
@@ -101,6 +103,11 @@ function findInBoards(view: TroubleView, found: Findings): void {
       lasts: (kind) => found.before.has(boardId(name, kind)),
     });
     for (const [kind, trouble] of troubles) note(found, boardId(name, kind), trouble);
+    recheck(found, recheckMs);
+  }
+  for (const voter of view.voterOnly ?? []) {
+    const { troubles, recheckMs } = voterOnlyTroubles(voter, view.nowMs);
+    for (const [kind, trouble] of troubles) note(found, `voter.${voter.node}.${kind}`, trouble);
     recheck(found, recheckMs);
   }
 }

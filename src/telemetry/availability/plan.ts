@@ -8,7 +8,7 @@ import type { Availability } from "../../protocol/telemetry/node-telemetry.ts";
 /** How often a voter repeats which boards it has: messages may be lost. */
 export const repeatEveryMs = 10_000;
 /** A voter's report is valid for this long. */
-const validMs = 25_000;
+export const reportValidMs = 25_000;
 /** A board that has left a voter counts as offline for this long; by then the leader has written its condition. */
 const goneMs = 30_000;
 
@@ -42,7 +42,7 @@ export function availabilityOf(
 ): Availability {
   const isLost = written.ready === undefined || written.ready === "Unknown";
   for (const { boards, heardMs } of voters.values()) {
-    if (!boards.has(board) || nowMs - heardMs > validMs) continue;
+    if (!boards.has(board) || nowMs - heardMs > reportValidMs) continue;
     if (!isLost || heardMs >= written.seenMs) return "online";
   }
   const left = leftMs.get(board);
@@ -69,7 +69,7 @@ export function withoutVoter(view: AvailabilityView, voter: string): Availabilit
 /** When silence alone may change an answer; undefined where it cannot. */
 export function nextChangeMs({ voters, leftMs }: AvailabilityView, nowMs: number): number | undefined {
   const moments = [
-    ...Array.from(voters.values(), ({ heardMs }) => heardMs + validMs + 1),
+    ...Array.from(voters.values(), ({ heardMs }) => heardMs + reportValidMs + 1),
     ...Array.from(leftMs.values(), (left) => left + goneMs),
   ].filter((moment) => moment > nowMs);
   return moments.length === 0 ? undefined : Math.min(...moments);

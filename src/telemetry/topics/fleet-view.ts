@@ -3,6 +3,7 @@ import type { Node } from "../../api/kinds/node.ts";
 import type { Availability } from "../../protocol/telemetry/node-telemetry.ts";
 
 export interface FleetVoter {
+  readonly id?: string;
   readonly node: string;
   /** Where its control broker listens, `10.99.0.1:8883`. */
   readonly address: string;

@@ -2,7 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import type { HostRoot } from "../../../doctor/ports.ts";
 import type { FleetClock } from "../../../lib/fleet-clock.ts";
-import type { Part } from "../../../lib/parts/part-loop.ts";
+import type { Part, PartContext } from "../../../lib/parts/part-loop.ts";
 import { isClockKept } from "../../../platform/host/doctor/clock-keeper.ts";
 import { directoryRoot } from "../../../platform/host/doctor/directory-root.ts";
 import type { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
@@ -31,7 +31,7 @@ export interface TimeOptions {
   readonly ask: () => Promise<number | undefined>;
 }
 
-export function startClock(context: BoardPartContext): RunningPart {
+export function startClock(context: PartContext & Pick<BoardPartContext, "board" | "membership">): RunningPart {
   const { time: clock, directory } = context.board;
   return startLoop(
     clockPart({ clock, root: directoryRoot("/"), directory, ask: () => context.membership.askTime() }),

@@ -3,6 +3,7 @@ import { accessSync, constants } from "node:fs";
 import { pulseMs, untilNext } from "../../../lib/clock.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { hardwareFaults } from "../../../lib/parts/hardware-faults.ts";
+import type { PartContext } from "../../../lib/parts/part-loop.ts";
 import { boardGauge } from "../../../platform/host/measurements/board-gauge.ts";
 import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
 
@@ -10,7 +11,7 @@ const checkMs = 9 * pulseMs;
 /** A weak supply shows only in moments of load. */
 const lowVoltageLastsMs = 300_000;
 
-export function startHardware(context: BoardPartContext): RunningPart {
+export function startHardware(context: PartContext & Pick<BoardPartContext, "board">): RunningPart {
   const { board, clock } = context;
   const gauge = boardGauge(board.directory.path);
   let faults: readonly Fault[] = [];

@@ -19,6 +19,8 @@ export interface ExtensionTransportOptions {
 const idleMsMax = 30_000;
 /** For each extension. */
 const idleConnectionsMax = 4;
+/** The options of the agent. */
+export const keptConnections = { keepAlive: true, maxFreeSockets: idleConnectionsMax, timeout: idleMsMax };
 
 export class HttpsExtensionTransport implements ExtensionTransport {
   readonly #agent: Agent;
@@ -28,7 +30,7 @@ export class HttpsExtensionTransport implements ExtensionTransport {
 
   constructor({ agent, lookup = lookupName, connectMsMax = 10_000 }: ExtensionTransportOptions = {}) {
     this.#connectMsMax = connectMsMax;
-    this.#agent = agent ?? new Agent({ keepAlive: true, maxFreeSockets: idleConnectionsMax, timeout: idleMsMax });
+    this.#agent = agent ?? new Agent(keptConnections);
     this.#lookupAny = lookup;
     this.#lookup = allowedLookup(lookup);
   }

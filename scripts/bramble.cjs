@@ -1,0 +1,35 @@
+#!/usr/bin/env node
+/**
+ * The command of npm's package on macOS and Windows. On Linux, the installation replaces it by `scripts/bramble`.
+ * It runs on the Node that npm runs on, which may be old.
+ */
+const { spawn } = require("node:child_process");
+const { existsSync } = require("node:fs");
+const { constants } = require("node:os");
+const { join } = require("node:path");
+
+const root = join(__dirname, "..");
+const program = join(root, "dist", "bramble.cjs");
+const needed = Number.parseInt(require("../package.json").dependencies.node, 10);
+
+if (Number.parseInt(process.versions.node, 10) >= needed) {
+  process.argv[1] = program;
+  require(program);
+} else runWithOwnNode();
+
+function runWithOwnNode() {
+  const name = process.platform === "win32" ? "node.exe" : "node";
+  // In a global installation it is the first, beside a project's other packages the second.
+  const node = ["node_modules", ".."].map((place) => join(root, place, "node", "bin", name)).find(existsSync);
+  if (node === undefined) {
+    console.error(
+      `bramble: its own Node is missing: install Node ${needed}, or install the package again and let npm run the scripts of its packages`,
+    );
+    process.exit(1);
+  }
+  const child = spawn(node, [program, ...process.argv.slice(2)], { stdio: "inherit" });
+  // The terminal sends Ctrl-C to both processes, and on Windows a signal from here would allow no cleaning up.
+  process.on("SIGINT", () => {});
+  for (const signal of ["SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));
+  child.on("exit", (status, signal) => process.exit(status ?? 128 + constants.signals[signal]));
+}

@@ -1,0 +1,45 @@
+/**
+ * A voter-only machine, such as a NAS, runs no pods and so has no Node. It describes itself in a ConfigMap instead, which
+ * voters of every release store.
+ */
+import type { HealthRow } from "../../lib/parts/fault.ts";
+import type { ConfigMap } from "../kinds/config-map.ts";
+import { healthAnnotation, healthOf, healthText } from "./board-health.ts";
+
+const label = "bramble.io/voter-only";
+
+export interface VoterOnly {
+  readonly node: string;
+  /** The record counts only while this voter is a member: a board may take the name later. */
+  readonly voterId: string;
+  /** Of its bramble. */
+  readonly version: string;
+  readonly health: readonly HealthRow[];
+}
+
+export function voterOnlyPlace(node: string): { readonly namespace: string; readonly name: string } {
+  return { namespace: "kube-system", name: `voter-${node}` };
+}
+
+export function voterOnlyRecord({ node, voterId, version, health }: VoterOnly): ConfigMap {
+  return {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: {
+      ...voterOnlyPlace(node),
+      labels: { [label]: node },
+      annotations: { [healthAnnotation]: healthText(health) },
+    },
+    data: { voterId, version },
+  };
+}
+
+/** Undefined for any other ConfigMap. */
+export function voterOnlyOf({ metadata, data }: Pick<ConfigMap, "metadata" | "data">): VoterOnly | undefined {
+  const node = metadata.labels?.[label];
+  const { voterId, version } = data ?? {};
+  if (node === undefined || voterId === undefined || version === undefined) return undefined;
+  const { namespace, name } = voterOnlyPlace(node);
+  if (metadata.namespace !== namespace || metadata.name !== name) return undefined;
+  return { node, voterId, version, health: healthOf({ metadata }) };
+}

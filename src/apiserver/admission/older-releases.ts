@@ -1,0 +1,71 @@
+/** In a fleet of two releases, nothing is stored that a voter would get wrong, and boards that are too old are named. */
+import { ApiError } from "../../api/api-error.ts";
+import { isNode } from "../../api/kinds/kind-guards.ts";
+import { nodeResource } from "../../api/kinds/node.ts";
+import type { ApiObject } from "../../api/meta/object-meta.ts";
+import { addedFeatures, formerTemplates } from "../../api/rules/upgrade/release-features.ts";
+import { compareVersions, versionOfKubelet } from "../../api/rules/upgrade/versions.ts";
+import { readVoterOnly } from "../joining/read-voter-only.ts";
+import { objectKey } from "../storage/object-key.ts";
+import { readCollection } from "../storage/object-store.ts";
+import type { AdmissionContext, MutatingStep, ObjectAdmissionRequest } from "./admission.ts";
+
+const namesMax = 5;
+
+export const respectOlderReleases: MutatingStep = (context, request) => {
+  const { resource, subresource, object, oldObject } = request;
+  if (subresource !== undefined || resource.isCustom === true) return object;
+  const [features, former] = [addedFeatures(object, oldObject), formerTemplates.of(object, oldObject)];
+  if (features.length === 0 && former === undefined) return object;
+  return judge(context, request, features, former);
+};
+
+async function judge(
+  context: AdmissionContext,
+  { resource, name, object, warn }: ObjectAdmissionRequest,
+  features: ReturnType<typeof addedFeatures>,
+  former: ApiObject | undefined,
+): Promise<ApiObject> {
+  const voters = await voterVersions(context);
+  for (const { name: feature, since, onOlderBoards } of features) {
+    const needs = `${feature} need release ${since} or newer`;
+    const older = olderThan(since, voters);
+    if (older !== undefined)
+      throw ApiError.forbidden(resource, name, `${needs} on every voter: first upgrade ${older}`);
+    if (onOlderBoards === undefined) continue;
+    const boards = olderThan(since, await boardVersions(context));
+    if (boards !== undefined) warn(`${needs}: upgrade ${boards}; until then, ${onOlderBoards}`);
+  }
+  return former !== undefined && olderThan(formerTemplates.before, voters) !== undefined ? former : object;
+}
+
+/** A machine that has not reported yet has no version, and holds nothing up. */
+type Versions = readonly (readonly [name: string, version: string | undefined])[];
+
+/** Their names for a message; undefined if there are none. */
+function olderThan(release: string, versions: Versions): string | undefined {
+  const names = versions.flatMap(([name, version]) =>
+    version !== undefined && compareVersions(version, release) < 0 ? name : [],
+  );
+  const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : "";
+  return names.length === 0 ? undefined : `${names.sort().slice(0, namesMax).join(", ")}${more}`;
+}
+
+function voterVersions({ fleet, members }: AdmissionContext): Promise<Versions> {
+  return Promise.all(
+    members().map(async (member) => {
+      const node = await fleet.get(objectKey(nodeResource, { name: member.node }));
+      const version = node ? versionOf(node.object) : (await readVoterOnly(fleet.reader, member))?.version;
+      return [member.node, version] as const;
+    }),
+  );
+}
+
+async function boardVersions({ fleet }: AdmissionContext): Promise<Versions> {
+  const nodes = await readCollection(fleet, nodeResource, undefined);
+  return nodes.map(({ object }) => [object.metadata.name, versionOf(object)]);
+}
+
+function versionOf(node: ApiObject): string | undefined {
+  return isNode(node) ? versionOfKubelet(node.status.nodeInfo.kubeletVersion) : undefined;
+}

@@ -1,0 +1,58 @@
+/**
+ * A voter-only machine wins elections like any voter: it may be the only one with the newest entries. But the leader's work
+ * belongs on a board, which has the programs for it, so it hands leadership on as soon as a board has its log.
+ */
+import { nodeResource } from "../../api/kinds/node.ts";
+import { objectKey } from "../../apiserver/storage/object-key.ts";
+import type { Environment } from "../../client/controller.ts";
+import { delay } from "../../lib/clock.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { Member, MemberProgress, ReplicatedStore, VoterOperations } from "../../replication/ports.ts";
+
+const retryMs = 1_000;
+/** Until so many attempts have failed, the leader's work does not begin here. */
+const attemptsBeforeWork = 3;
+
+type Store = ReplicatedStore & VoterOperations;
+
+/**
+ * Tries until `signal` aborts, as it does at the end of the term. Calls `onStuck` once if no board takes over soon: the
+ * fleet must not stay without its controllers. Never rejects.
+ */
+export async function handOver(
+  store: Store,
+  { clock, log }: Environment,
+  signal: AbortSignal,
+  onStuck: () => void,
+): Promise<void> {
+  for (let attempt = 1; !signal.aborted; attempt += 1) {
+    try {
+      await tryHandOver(store, signal);
+    } catch (error) {
+      if (!signal.aborted) log.debug("cannot hand leadership to a board yet", { reason: messageOf(error) });
+    }
+    await delay(clock, retryMs, signal).catch(() => {});
+    if (attempt !== attemptsBeforeWork || signal.aborted) continue;
+    log.warn("no board takes over, so this machine leads until one does");
+    onStuck();
+  }
+}
+
+async function tryHandOver(store: Store, signal: AbortSignal): Promise<void> {
+  // A majority has answered in this term afterwards.
+  await store.readBarrier(signal);
+  const boards: Member[] = [];
+  for (const member of store.members) {
+    if ((await store.reader.get(objectKey(nodeResource, { name: member.node }))) !== undefined) boards.push(member);
+  }
+  const successor = store.progress && successorAmong(boards, store.progress);
+  if (successor !== undefined) await store.transferLeadership(successor.id, signal);
+}
+
+/** The voter with the longest log among those that answer. */
+export function successorAmong(boards: readonly Member[], progress: MemberProgress): Member | undefined {
+  const held = ({ id }: Member) => progress.matchIndex.get(id) ?? 0;
+  return boards
+    .filter(({ id, role }) => role === "voter" && progress.recentlyHeard.has(id))
+    .sort((one, other) => held(other) - held(one))[0];
+}

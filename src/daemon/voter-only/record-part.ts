@@ -1,0 +1,38 @@
+/** Keeps the record by which the fleet knows a voter-only machine: its version and its health table. */
+import { configMapResource } from "../../api/kinds/config-map.ts";
+import { voterOnlyOf, voterOnlyPlace, voterOnlyRecord } from "../../api/rules/voter-only.ts";
+import type { HealthTable } from "../../lib/parts/health-table.ts";
+import type { Part } from "../../lib/parts/part-loop.ts";
+import { sameJson } from "../../lib/same-json.ts";
+import { bramble } from "../release.ts";
+import type { VoterMembership } from "../voter/voter-membership.ts";
+
+/** Somebody may have deleted it. Reading it writes nothing. */
+const checkEveryMs = 60_000;
+const withoutLeaderMs = 500;
+
+export function recordPart(
+  membership: Pick<VoterMembership, "identity" | "client" | "lacksLeader">,
+  health: Pick<HealthTable, "rows">,
+): Part {
+  return {
+    name: "record",
+    failure: {
+      reason: "VoterNotRecorded",
+      message: "the fleet does not know the version and the faults of this voter",
+      remedy: "let it write its ConfigMap in kube-system, which a quota or an admission policy may forbid",
+      condition: "Degraded",
+    },
+    async reconcile(_, signal) {
+      const { client, identity, lacksLeader } = membership;
+      const { node, voterId } = identity;
+      if (client === undefined || voterId === undefined || lacksLeader) return { againMs: withoutLeaderMs };
+      const record = voterOnlyRecord({ node, voterId, version: bramble.version, health: health.rows });
+      const stored = await client.find(configMapResource, voterOnlyPlace(node), signal);
+      if (stored === undefined) await client.create(configMapResource, record, signal);
+      else if (!sameJson(voterOnlyOf(stored), voterOnlyOf(record)))
+        await client.update(configMapResource, record, signal);
+      return { againMs: checkEveryMs };
+    },
+  };
+}

@@ -1,0 +1,49 @@
+/** The process of a voter-only machine: a voter, and the few parts of a board that a voter needs. */
+import { once } from "node:events";
+import { HealthTable } from "../../lib/parts/health-table.ts";
+import type { Board } from "../board/board.ts";
+import { type RunningPart, startLoop, together } from "../board/board-part.ts";
+import { certificatesPart } from "../board/parts/certificates.ts";
+import { startClock } from "../board/parts/clock.ts";
+import { startHardware } from "../board/parts/hardware.ts";
+import { bramble } from "../release.ts";
+import { notAVoterAnyMore, VoterMembership } from "../voter/voter-membership.ts";
+import { recordPart } from "./record-part.ts";
+
+export interface VoterOnlyRun {
+  readonly fail: (error: unknown) => void;
+  readonly onStarted: () => Promise<void>;
+  /** Aborts when the process is asked to stop. */
+  readonly signal: AbortSignal;
+}
+
+/** Resolves after the signal, when everything has stopped. Throws `UsageError`. */
+export async function runVoterOnly(board: Board, { fail, onStarted, signal }: VoterOnlyRun): Promise<void> {
+  const { identity, environment } = board;
+  const { log } = environment;
+  if (identity.voterId === undefined) throw notAVoterAnyMore(identity);
+  log.info("starting without pods", { version: bramble.version, fleet: identity.fleet, voter: identity.voterId });
+  const membership = await VoterMembership.open(board, fail);
+  const parts = startParts(board, membership);
+  await onStarted();
+  if (!signal.aborted) await once(signal, "abort");
+  log.info("stopping", { signal: signal.reason });
+  await parts.stop();
+  await membership.stop();
+}
+
+function startParts(board: Board, membership: VoterMembership): RunningPart {
+  const { clock, log } = board.environment;
+  const health = new HealthTable(clock);
+  const context = { board, membership, health, clock, log };
+  const voters = () => membership.members.map(({ address }) => address);
+  const record = startLoop(recordPart(membership, health), context);
+  health.onChange(() => record.wake());
+  return together(
+    health,
+    record,
+    startLoop(certificatesPart({ board, membership, voters }), context),
+    startClock(context),
+    startHardware(context),
+  );
+}

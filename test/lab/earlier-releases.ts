@@ -1,0 +1,8 @@
+/** The releases that work together with this checkout in one fleet, by their commits. */
+export const earlierReleases = [
+  { release: "0.3.0", commit: "179ae1f9" },
+  { release: "0.5.0", commit: "118da16b" },
+] as const;
+
+/** Release 0.3.0 has a rule that Debian 12's nft cannot give to newer kernels. */
+export const systemsOfMixedFleets = ["debian-13"];

@@ -1,0 +1,52 @@
+/** The builds of bramble that a lab's board can run: this checkout's, or that of an earlier commit. */
+import { execFile, execFileSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { messageOf, UsageError } from "../../src/lib/errors.ts";
+
+const run = promisify(execFile);
+const repository = join(import.meta.dirname, "../..");
+const cacheDirectory = "/var/cache/bramble-builds";
+
+/** The build in this checkout's `dist`. Every other build is named by its commit. */
+export const ownBuild = "checkout";
+
+/** The `bramble` command of a build that `makeBuild` has returned. */
+export function programOf(build: string): string {
+  return join(build === ownBuild ? repository : join(cacheDirectory, build), "scripts/bramble");
+}
+
+/**
+ * Builds a commit with the packages of its own lock file, unless the machine has that build, and returns the build's name.
+ * Several processes may ask at once. Throws `UsageError` where git does not know `revision`.
+ */
+export async function makeBuild(revision: string, say: (line: string) => void = () => {}): Promise<string> {
+  if (revision === ownBuild) return ownBuild;
+  const commit = await commitOf(revision);
+  const root = join(cacheDirectory, commit);
+  if (existsSync(`${root}.ready`)) return commit;
+  say(`building ${revision} in ${root}`);
+  try {
+    await run(join(import.meta.dirname, "make-build.sh"), [repository, commit, root]);
+  } catch (cause) {
+    throw new Error(`cannot build ${revision}: ${messageOf(cause)}`, { cause });
+  }
+  return commit;
+}
+
+/** The text of a file as it was in a commit. */
+export function fileOf(revision: string, path: string): string {
+  return execFileSync("git", ["show", `${revision}:${path}`], { cwd: repository, encoding: "utf8" });
+}
+
+async function commitOf(revision: string): Promise<string> {
+  try {
+    const args = ["rev-parse", "--verify", "--end-of-options", `${revision}^{commit}`];
+    return (await run("git", args, { cwd: repository })).stdout.trim();
+  } catch (cause) {
+    throw new UsageError(`This checkout has no commit '${revision}': in a shallow clone, run git fetch --unshallow`, {
+      cause,
+    });
+  }
+}
