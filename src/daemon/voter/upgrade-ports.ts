@@ -7,13 +7,13 @@ import type { Board } from "../board/board.ts";
 /** Entries that may be on their way to a voter while clients write. */
 const lagMax = 100;
 
-export function upgradePorts({ time }: Board, store: ReplicatedStore, operations: VoterOperations): UpgradePorts {
+export function upgradePorts({ time }: Board, store: ReplicatedStore & VoterOperations): UpgradePorts {
   const voters = () => store.members.filter(({ role }) => role === "voter");
   return {
     timeMs: () => time.scheduleMs,
     timeZones: boardTimeZones(),
     voters() {
-      const { progress } = operations;
+      const { progress } = store;
       return voters().map(({ id, node }) => {
         const lag = progress?.recentlyHeard.has(id)
           ? progress.lastIndex - (progress.matchIndex.get(id) ?? 0)
@@ -23,7 +23,7 @@ export function upgradePorts({ time }: Board, store: ReplicatedStore, operations
     },
     async handOver(board, signal) {
       const next = voters().find(({ node }) => node === board);
-      if (next !== undefined) await operations.transferLeadership(next.id, signal);
+      if (next !== undefined) await store.transferLeadership(next.id, signal);
     },
   };
 }

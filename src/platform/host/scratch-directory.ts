@@ -1,10 +1,11 @@
 /** A directory for a command's large temporary files. Both functions throw `UsageError`. */
 import { mkdtemp } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
 
 /** Not /tmp, which is memory on many boards. */
-const scratchParent = () => process.env["TMPDIR"] || "/var/tmp";
+const scratchParent = () => process.env["TMPDIR"] || (process.platform === "linux" ? "/var/tmp" : tmpdir());
 
 export function makeScratch(prefix: string): Promise<string> {
   return mkdtemp(join(scratchParent(), prefix)).catch((cause: unknown) => {
