@@ -68,7 +68,7 @@ async function readStatus(
 
 const problemsMax = 20;
 
-function overviewText({ applications, attention }: Overview): string {
+function overviewText({ applications, attention, upgrade }: Overview): string {
   const rows = applications.map(({ namespace, resource, name, verdict, ready, desired, addresses: [address = ""] }) => [
     ...[namespace, `${resource.replace(/s$/, "")}/${name}`, resource.endsWith("jobs") ? "-" : `${ready}/${desired}`],
     ...[oneLine(verdictText(verdict)), oneLine(address)],
@@ -78,7 +78,11 @@ function overviewText({ applications, attention }: Overview): string {
     .slice(0, problemsMax)
     .map(({ severity, title, advice }) => `${severity}: ${oneLine(title)}\n    ${oneLine(advice)}\n`);
   const more = attention.length > problemsMax ? `and ${attention.length - problemsMax} more\n` : "";
+  const isShown = upgrade !== undefined && upgrade.done < upgrade.total;
   return [
+    isShown
+      ? `\nUpgrade to ${oneLine(upgrade.version)}: ${upgrade.phase}, ${upgrade.done} of ${upgrade.total} boards done\n`
+      : "",
     rows.length === 0 ? "" : `\n${textTable([["NAMESPACE", "APPLICATION", "READY", "VERDICT", "ADDRESS"], ...rows])}`,
     problems.length === 0 ? "" : `\n${problems.join("")}${more}`,
   ].join("");

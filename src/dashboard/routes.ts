@@ -21,6 +21,7 @@ export type Route =
   | { readonly view: "storage" }
   | { readonly view: "attention" }
   | { readonly view: "add-board" }
+  | { readonly view: "upgrade" }
   /** An object to edit; absent for a new manifest. */
   | { readonly view: "apply"; readonly edited?: ObjectPlace };
 
@@ -57,6 +58,7 @@ function pathOf(route: Route): readonly string[] {
     }
     case "fleet":
     case "add-board":
+    case "upgrade":
     case "workloads":
     case "pods":
     case "mesh":
@@ -102,6 +104,7 @@ export function routeOf(hash: string): Route {
     case "storage":
     case "attention":
     case "add-board":
+    case "upgrade":
       return { view: first };
     default:
       return { view: "fleet" };

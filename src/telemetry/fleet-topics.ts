@@ -3,7 +3,9 @@
 import { alertReceiverResource } from "../api/kinds/bramble/alert-receiver.ts";
 import { deviceResource } from "../api/kinds/bramble/device.ts";
 import { manifestSourceResource } from "../api/kinds/bramble/manifest-source.ts";
+import { rebootResource } from "../api/kinds/bramble/reboot.ts";
 import { telemetryExportResource } from "../api/kinds/bramble/telemetry-export.ts";
+import { upgradeResource } from "../api/kinds/bramble/upgrade.ts";
 import { configMapResource } from "../api/kinds/config-map.ts";
 import { nodeResource } from "../api/kinds/node.ts";
 import { persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
@@ -11,12 +13,14 @@ import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../ap
 import { podResource } from "../api/kinds/pod.ts";
 import { storageClassResource } from "../api/kinds/storage/storage-class.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
+import { upgradeName } from "../api/rules/upgrade/orders.ts";
 import { voterOnlyOf, voterOnlyPlace } from "../api/rules/voter-only.ts";
 import { boardLabel } from "../api/volume-names.ts";
 import { objectKey } from "../client/object-cache.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { VolumeUse } from "../protocol/telemetry/carriers.ts";
+import type { UpgradeSummary } from "../protocol/telemetry/fleet-summary.ts";
 import {
   type NodeTopicName,
   nodeTopicNames,
@@ -30,7 +34,7 @@ import type { TroubleView } from "./attention/plan.ts";
 import type { VoterOnlyView } from "./attention/voter-only-troubles.ts";
 import type { BoardStates } from "./availability/board-states.ts";
 import { claimTelemetry } from "./topics/claim.ts";
-import { fleetSummary } from "./topics/fleet-summary.ts";
+import { fleetSummary, upgradeSummary } from "./topics/fleet-summary.ts";
 import type { FleetView, FleetVoter } from "./topics/fleet-view.ts";
 import { nodeStatus } from "./topics/node-status.ts";
 import { podTelemetry } from "./topics/pod.ts";
@@ -69,6 +73,8 @@ export class FleetTopics {
       storageClasses: informers.for(storageClassResource),
       devices: informers.for(deviceResource),
       sources: informers.for(manifestSourceResource),
+      upgrades: informers.for(upgradeResource),
+      reboots: informers.for(rebootResource),
       receivers: informers.for(alertReceiverResource),
       exports: informers.for(telemetryExportResource),
     };
@@ -107,8 +113,15 @@ export class FleetTopics {
       }),
       devices: Array.from(this.informers.devices.cache.values()),
       sources: Array.from(this.informers.sources.cache.values()),
+      upgrade: this.informers.upgrades.cache.get(upgradeName),
+      reboots: Array.from(this.informers.reboots.cache.values()),
       outlets: [...receivers.cache.values(), ...exports.cache.values()],
     };
+  }
+
+  upgrade(): UpgradeSummary | undefined {
+    const upgrade = this.informers.upgrades.cache.get(upgradeName);
+    return upgrade && upgradeSummary(upgrade);
   }
 
   /** Every topic that has a payload, except those of `attention`. */
@@ -133,7 +146,10 @@ export class FleetTopics {
     return (topic) => {
       switch (topic.about) {
         case "fleet":
-          return json(fleetSummary(view, informers.pods.cache.values(), attentions.size));
+          return json({
+            ...fleetSummary(view, informers.pods.cache.values(), attentions.size),
+            upgrade: this.upgrade(),
+          });
         case "fleetAvailability":
           return "online";
         case "node":

@@ -23,5 +23,9 @@ export function overviewOf(topics: FleetTopics, known: Attentions, board: string
       return { namespace, resource, name, verdict, ready, desired, addresses };
     });
   const attention = Array.from(planAttention(troubles, known).attentions, ([id, entry]) => ({ id, ...entry }));
-  return { applications, attention: attention.filter(({ node }) => seesAll || node === board) };
+  return {
+    applications,
+    attention: attention.filter(({ node }) => seesAll || node === board),
+    upgrade: topics.upgrade(),
+  };
 }

@@ -43,9 +43,11 @@ export function followObjects(topics: FleetTopics, touch: (touched: Iterable<Tel
   follow(informers.ingresses, workloadsBeside);
   for (const resource of workloadResources)
     follow<ApiObject>(informers[resource], ({ metadata }) => [{ about: "workload", resource, ...place(metadata) }]);
+  follow(informers.upgrades, () => [{ about: "fleet" }]);
   // They concern only `attention`, which every touch renews.
   follow(informers.devices, () => []);
   follow(informers.sources, () => []);
+  follow(informers.reboots, () => []);
   follow(informers.receivers, () => []);
   follow(informers.exports, () => []);
 }

@@ -116,7 +116,8 @@ export class Upgrader {
     if (step === "check") return { state: "checked" };
     if (digest === undefined)
       return { state: "refused", message: `${file.name} was not sent to the fleet: run bramble upgrade --to again` };
-    if (path === undefined) return { state: "fetching" };
+    const hindrance = this.#options.condition().faults.find(({ reason }) => reason === "ImageNotKept");
+    if (path === undefined) return { state: "fetching", message: hindrance?.message };
     if (step === "fetch") return { state: "fetched" };
     const act = async (signal: AbortSignal) => {
       this.#staged = undefined;

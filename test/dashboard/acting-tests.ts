@@ -206,4 +206,45 @@ export function actingTests(stage: () => Stage): void {
     await drain.getByText("pi-2 is drained").waitFor();
     await drain.getByRole("button", { name: "Close" }).click();
   });
+
+  it("shows how far an upgrade is, pauses and resumes it, and takes it back", async () => {
+    const { page, fixture } = stage();
+    const { fleet } = fixture.https;
+    const upgrades = "/apis/bramble.io/v1/upgrades";
+    const spec = { version: "1.1.0", list: "{}", signature: "s", policy: "careful" };
+    await page.goto(`${fixture.url}#/upgrade`);
+    await page.getByText("The fleet has no upgrade.").waitFor();
+    await fixture.create(upgrades, { metadata: { name: "fleet" }, spec });
+    const specNow = async () => (await fleet.get(`${upgrades}/fleet`)).body.spec;
+    const show = async (phase: string, message: string, shed: object) => {
+      const boards = [
+        { name: "kitchen", stage: "first", state: "Done", from: "1.0.0" },
+        { name: "shed", stage: "rest", from: "1.0.0", ...shed },
+        { name: "van", stage: "rest", state: "Away" },
+        { name: "pi-1", stage: "Voters", state: "Waiting", from: "1.0.0" },
+      ];
+      const { body } = await fleet.get(`${upgrades}/fleet`);
+      await fleet.send("PUT", `${upgrades}/fleet/status`, { ...body, status: { phase, message, boards } });
+      await page.getByRole("status").getByText(message).waitFor();
+    };
+    await show("Running", "it is the turn of shed", { state: "Switching" });
+    await page.getByRole("button", { name: "Pause" }).click();
+    await page.getByRole("button", { name: "Resume" }).click();
+    await expect.poll(specNow).toMatchObject({ paused: false, attempt: 0 });
+
+    const cause = "1.1.0 was undone, and 1.0.0 runs again: the program ended within 61 s of its start <b>";
+    await show("Stopped", `shed: ${cause}`, { state: "Returned", message: cause });
+    await page.getByRole("list", { name: "Stage rest" }).getByText(cause).waitFor();
+    await page.screenshot({ path: "/tmp/fleet-upgrade.png" }); // DEBUG
+    await page.getByRole("button", { name: "Try again" }).click();
+    await expect.poll(specNow).toMatchObject({ attempt: 1 });
+    await page.getByRole("button", { name: "Go back" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Go back" }).click();
+    await expect.poll(specNow).toMatchObject({ back: true });
+    await page.setViewportSize({ width: 390, height: 800 });
+    await page.screenshot({ path: "/tmp/fleet-upgrade-2.png" });
+    await page.goto(`${fixture.url}#/fleet`);
+    await page.waitForTimeout(800);
+    await page.screenshot({ path: "/tmp/fleet-upgrade-3.png" }); // DEBUG
+  });
 }

@@ -9,6 +9,7 @@ import { makeBuild, ownBuild } from "./lab-builds.ts";
 import { startFleet } from "./lab-fleet.ts";
 import { loadImage } from "./lab-images.ts";
 import { boardAddress, checkLabName, kubeconfigPath, labDirectory } from "./lab-names.ts";
+import { installPackage, type LabPackage } from "./lab-package.ts";
 import {
   boardNamed,
   type LabBoard,
@@ -43,6 +44,8 @@ export interface LabRequest {
   readonly systems?: readonly string[];
   /** Boards that run the build of another commit than this checkout's, by name. */
   readonly builds?: Readonly<Record<string, string>>;
+  /** Instead of builds: the boards run behind the starter, and can upgrade themselves. */
+  readonly package?: LabPackage;
   readonly say: (line: string) => void;
 }
 
@@ -103,7 +106,10 @@ export async function upLab(request: LabRequest): Promise<Lab> {
     })),
   };
   writeLabRecord(record);
-  for (const board of record.boards) installBuild(record, board, builds.get(board.name) ?? ownBuild);
+  for (const board of record.boards) {
+    if (request.package === undefined) installBuild(record, board, builds.get(board.name) ?? ownBuild);
+    else installPackage(name, board.name, request.package);
+  }
   await Promise.all(record.boards.map((board) => powerOn(record, board)));
   say(`${boards} boards have power`);
   await loadImage(record, "hello");

@@ -45,6 +45,7 @@ export async function startUpgrade(session: FleetSession, release: OpenedRelease
   const { phase, message = "", boards = [] } = (await askBoards(session, spec)).status;
   io.out(`Release ${version}, for the boards' ${target}:\n\n${boardTable(boards, "PLAN", planOf)}\n`);
   if (phase === "Refused") throw new UsageError(`the upgrade is refused, and nothing has changed: ${oneLine(message)}`);
+  warnOfThirdVersion(boards, version, session);
   const files = neededFiles(list, target, boards, nodes);
   if (files.length === 0) {
     if (!boards.some(({ state }) => state === "Done"))
@@ -58,7 +59,7 @@ export async function startUpgrade(session: FleetSession, release: OpenedRelease
   if (dryRun) {
     const sizes = files.map(({ name, size }) => `${name} (${byteText(size)})`).join(", ");
     io.out(
-      `The checks have passed. Without --dry-run, the fleet gets ${sizes}, and upgrades its boards in this order.\n`,
+      `Dry run: ${oneLine(message)}. Without --dry-run, the fleet gets ${sizes}, and upgrades its boards in this order.\n`,
     );
     return undefined;
   }
@@ -133,6 +134,14 @@ async function askBoards(session: FleetSession, spec: object): Promise<Upgrade> 
   if (hasSettled(checked)) return checked;
   throw new UsageError(
     "the leader has not checked the release: see `bramble voters list`, and whether it runs an older release",
+  );
+}
+
+function warnOfThirdVersion(boards: readonly UpgradeBoard[], version: string, { io }: FleetSession): void {
+  const others = new Set(boards.flatMap(({ from = version }) => (from === version ? [] : [from])));
+  if (others.size < 2) return;
+  io.err(
+    `Warning: the boards run ${oneLine([...others].join(" and "))}, and only neighbouring releases are tested together.\n`,
   );
 }
 

@@ -63,34 +63,41 @@ export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeF
 }
 
 /** Undefined once the checks have passed. A refusal lasts, so that nothing begins when nobody expects it any more. */
-function checksOf(upgrade: Upgrade, boards: readonly ObservedBoard[], fleet: FleetState, facts: UpgradeFacts) {
-  const { metadata, spec, status } = upgrade;
-  const { phase = "Checking", message } = status;
-  if (spec.back) return undefined;
-  const isSettled =
-    !isNewRound(upgrade) && (phase === "Refused" || (phase === "Complete" && metadata.name === checkName));
-  if (isSettled) return { phase, message } satisfies Course as Course;
-  if (phase !== "Checking" && phase !== "Refused" && metadata.name !== checkName) return undefined;
-  const refused = (why: string): Course => ({ phase: "Refused", message: why });
-  const isLate = !isNewRound(upgrade) && facts.attemptMs >= checkMsMax;
-  const silent = boards.filter((board) => board.state === "Checking" || isSwitching(board)).map(({ name }) => name);
-  if (silent.length > 0 && !isLate) return { phase: "Checking", message: `asking ${namesText(silent)}` } as Course;
+function checksOf(
+  upgrade: Upgrade,
+  boards: readonly ObservedBoard[],
+  fleet: FleetState,
+  facts: UpgradeFacts,
+): Course | undefined {
+  const { phase = "Checking", message } = upgrade.status;
+  const onlyChecks = upgrade.metadata.name === checkName;
+  if (!onlyChecks && (upgrade.spec.back || (phase !== "Checking" && phase !== "Refused"))) return undefined;
+  if (phase !== "Checking" && !isNewRound(upgrade)) return { phase, message };
+  const obstacle = obstacleOf(boards, fleet, !isNewRound(upgrade) && facts.attemptMs >= checkMsMax);
+  if (obstacle !== undefined || !onlyChecks) return obstacle;
+  return { phase: "Complete", message: ["the checks have passed", ...byHandText(fleet)].join("; ") };
+}
+
+/** Until it `isLate`, the checks wait for what may pass by itself. */
+function obstacleOf(boards: readonly ObservedBoard[], fleet: FleetState, isLate: boolean): Course | undefined {
+  const refused = (message: string): Course => ({ phase: "Refused", message });
+  const silent = namesText(
+    boards.filter((board) => board.state === "Checking" || isSwitching(board)).map(({ name }) => name),
+  );
+  if (silent !== "" && !isLate) return { phase: "Checking", message: `asking ${silent}` };
   for (const { node } of fleet.voters) {
     const own = fleet.nodes.get(node);
-    const obstacle = own && whyTakesNoOrders(own);
-    if (obstacle !== undefined) return refused(`the voter ${node} cannot pass the upgrade on: ${obstacle}`);
+    const why = own && whyTakesNoOrders(own);
+    if (why !== undefined) return refused(`the voter ${node} cannot pass the upgrade on: ${why}`);
   }
   const refusing = boards.filter(({ state }) => state === "Refused");
   if (refusing.length > 0) return refused(causeText(refusing));
-  if (silent.length > 0)
-    return refused(`no answer from ${namesText(silent)}: see bramble status on each, or skip them`);
+  if (silent !== "") return refused(`no answer from ${silent}: see bramble status on each, or skip them`);
   const unwell = unwellVoters(fleet);
-  if (unwell.length > 0) {
-    const why = `all voters must be Ready and caught up, unlike ${namesText(unwell)}: see bramble voters list`;
-    const mayRecover = !isLate && unwell.every((voter) => presenceOf(fleet.nodes.get(voter)) === "ready");
-    return mayRecover ? ({ phase: "Checking", message: why } as Course) : refused(why);
-  }
-  return metadata.name === checkName ? ({ phase: "Complete", message: "the checks have passed" } as Course) : undefined;
+  if (unwell.length === 0) return undefined;
+  const message = `all voters must be Ready and caught up, unlike ${namesText(unwell)}: see bramble voters list`;
+  const mayCatchUp = !isLate && unwell.every((voter) => presenceOf(fleet.nodes.get(voter)) === "ready");
+  return mayCatchUp ? { phase: "Checking", message } : refused(message);
 }
 
 function courseOf(
@@ -109,7 +116,11 @@ function courseOf(
   );
   const stages = spec.back ? (status.stages ?? []) : [...open.stages];
   if (!boards.some(isPending) && (spec.back || open.wait === undefined))
-    return { phase: spec.back ? "Undone" : "Complete", stages, message: endText(boards, spec) };
+    return {
+      phase: spec.back ? "Undone" : "Complete",
+      stages,
+      message: [...endText(boards, spec), ...byHandText(fleet)].join("; "),
+    };
   if (spec.paused) return { phase: "Paused", stages, message: "no further board begins until: bramble upgrade resume" };
   const phase = spec.back ? "GoingBack" : "Running";
   if (!spec.back && spec.policy !== undefined && policy === undefined)
@@ -151,7 +162,7 @@ function causeText(boards: readonly UpgradeBoard[]): string {
   return `${namesText(alike.map(({ name }) => name))}: ${first?.message}${more}`;
 }
 
-function endText(boards: readonly UpgradeBoard[], { version, back }: Upgrade["spec"]): string {
+function endText(boards: readonly UpgradeBoard[], { version, back }: Upgrade["spec"]): readonly string[] {
   const named = (state: UpgradeBoard["state"], what: string) => {
     const names = boards.filter((board) => board.state === state).map(({ name }) => name);
     return names.length === 0 ? [] : [`${what}: ${namesText(names)}`];
@@ -162,5 +173,10 @@ function endText(boards: readonly UpgradeBoard[], { version, back }: Upgrade["sp
     ...named("Away", "to follow when they return"),
     ...named("Refused", "to follow when they can"),
     ...named("Skipped", "skipped"),
-  ].join("; ");
+  ];
+}
+
+function byHandText({ voters, nodes }: FleetState): readonly string[] {
+  const names = voters.map(({ node }) => node).filter((node) => !nodes.has(node));
+  return names.length === 0 ? [] : [`voters without pods get a release by hand: ${namesText(names)}`];
 }

@@ -83,6 +83,7 @@ export function placeOf(item: AttentionState): { readonly to: Route; readonly wo
     const tab = command?.startsWith("bramble logs") === true ? "log" : "events";
     return { to: { view: "pod", namespace, name, tab }, words: `${tab === "log" ? "Log" : "Events"} of ${name}` };
   }
+  if (kind === "Upgrade") return { to: { view: "upgrade" }, words: "Upgrade" };
   if (kind === "Service") return { to: { view: "services" }, words: "Services" };
   if (kind === "PersistentVolumeClaim") return { to: { view: "storage" }, words: "Storage" };
   const resource = `${kind?.toLowerCase()}s`;

@@ -10,7 +10,7 @@ import { hrefOf } from "../routes.ts";
 import { type BoardStatus, boardStatusOf, isCurrent, lastMessageAtMs } from "../state/board-status.ts";
 import type { BoardState } from "../state/fleet-state.ts";
 import { shareOf } from "../state/metric-history.ts";
-import { attention, boardsByName, moment, workloads } from "../store.ts";
+import { attention, boardsByName, moment, summary, workloads } from "../store.ts";
 import { byUrgency, placeOf } from "./attention-view.tsx";
 import { HealthNotice } from "./board-view.tsx";
 import { FleetSummary } from "./fleet-summary.tsx";
@@ -46,6 +46,7 @@ export function FleetView() {
   const text = useSignal("");
   const wanted = useSignal<Wanted>("all");
   const at = moment();
+  const upgrade = summary.value?.upgrade;
   const boardStatuses = new Map(boardsByName.value.map((board) => [board.node, boardStatusOf(board, at)]));
   const troubled = Array.from(boardStatuses.values()).filter((boardStatus) => boardStatus !== "ready").length;
   const shown = boardsByName.value
@@ -56,9 +57,16 @@ export function FleetView() {
     <Page
       title="Fleet"
       aside={
-        <a class="button" href={hrefOf({ view: "add-board" })}>
-          Add a node
-        </a>
+        <div class="actions">
+          <a class="button" href={hrefOf({ view: "upgrade" })}>
+            {upgrade === undefined || upgrade.done === upgrade.total
+              ? "Upgrade"
+              : `Upgrade: ${upgrade.done} of ${upgrade.total}`}
+          </a>
+          <a class="button" href={hrefOf({ view: "add-board" })}>
+            Add a node
+          </a>
+        </div>
       }
     >
       <Urgent />

@@ -20,6 +20,7 @@ import { PodView } from "./pod-view.tsx";
 import { PodsView } from "./pods-view.tsx";
 import { ScopeBanner } from "./scope-banner.tsx";
 import { StorageView } from "./storage-view.tsx";
+import { UpgradeView } from "./upgrade-view.tsx";
 import { WorkloadView } from "./workload-view.tsx";
 import { WorkloadsView } from "./workloads-view.tsx";
 
@@ -91,6 +92,8 @@ function View({ route: { ...at } }: { readonly route: Route }) {
       return <AttentionView />;
     case "add-board":
       return <AddBoardView />;
+    case "upgrade":
+      return <UpgradeView />;
     case "apply":
       return <ApplyView key={hrefOf(at)} {...at} />;
   }
@@ -104,7 +107,7 @@ const places: readonly {
   /** The view is left out for users who may not see these. */
   readonly shows?: string;
 }[] = [
-  { to: { view: "fleet" }, icon: "fleet", words: "Fleet", also: ["board", "add-board"], shows: "nodes" },
+  { to: { view: "fleet" }, icon: "fleet", words: "Fleet", also: ["board", "add-board", "upgrade"], shows: "nodes" },
   { to: { view: "workloads" }, icon: "workloads", words: "Workloads", also: ["workload", "apply"] },
   { to: { view: "pods" }, icon: "pods", words: "Pods", also: ["pod"] },
   { to: { view: "services" }, icon: "mesh", words: "Network", also: ["ingresses", "mesh"] },

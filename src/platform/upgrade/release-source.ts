@@ -2,6 +2,7 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { unescape as decoded } from "node:querystring";
 import { releaseListName, signatureName } from "../../api/rules/upgrade/release-list.ts";
 import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
 
@@ -44,7 +45,7 @@ function webSource(text: string): ReleaseSource {
   if (base === null || !/^https?:$/.test(base.protocol))
     throw new UsageError("the release's URL cannot be used: give one that begins with https:// or http://");
   const { username, password } = base;
-  const login = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString("base64");
+  const login = Buffer.from(`${decoded(username)}:${decoded(password)}`).toString("base64");
   const headers = username === "" ? {} : { authorization: `Basic ${login}` };
   const namesFile = [releaseListName, signatureName].some((name) => base.pathname.endsWith(`/${name}`));
   const path = namesFile ? base.pathname.replace(/[^/]*$/, "") : base.pathname.replace(/\/?$/, "/");

@@ -1,6 +1,18 @@
 /** The state of the fleet as a whole. */
 import { z } from "zod";
 
+export const upgradeSummarySchema = z.object({
+  version: z.string(),
+  target: z.string().meta({ description: "`program` or `system`." }),
+  phase: z
+    .string()
+    .meta({ description: "Checking, Refused, Running, Paused, Stopped, Complete, GoingBack or Undone." }),
+  done: z.int().nonnegative().meta({ description: "The number of boards that have finished." }),
+  total: z.int().nonnegative().meta({ description: "Without boards that are skipped." }),
+  message: z.string().meta({ description: "What it waits for, or why it has ended." }),
+});
+export type UpgradeSummary = z.infer<typeof upgradeSummarySchema>;
+
 export const fleetSummarySchema = z.object({
   name: z.string().meta({ description: "The fleet's name." }),
   version: z.string().meta({ description: "The Bramble version of the voter that sends this." }),
@@ -26,5 +38,6 @@ export const fleetSummarySchema = z.object({
     failed: z.int().nonnegative(),
   }),
   problems: z.int().nonnegative().meta({ description: "The number of entries of `attention`." }),
+  upgrade: upgradeSummarySchema.optional().meta({ description: "The fleet's last upgrade, if it has had one." }),
 });
 export type FleetSummary = z.infer<typeof fleetSummarySchema>;

@@ -1,5 +1,6 @@
 /** The fleet's applications and problems in one answer, for commands that do not subscribe to topics. */
 import { z } from "zod";
+import { upgradeSummarySchema } from "./fleet-summary.ts";
 import { attentionSchema } from "./news.ts";
 import { verdictSchema } from "./verdict.ts";
 
@@ -19,5 +20,6 @@ export const overviewSchema = z.object({
     }),
   ),
   attention: z.array(attentionSchema.extend({ id: z.string() })),
+  upgrade: upgradeSummarySchema.optional(),
 });
 export type Overview = z.infer<typeof overviewSchema>;

@@ -28,6 +28,8 @@ export const endMs = 10_000;
 const subjects: ReadonlyMap<string | undefined, AlertSubject> = new Map([
   ["node", "boards"],
   ["device", "boards"],
+  ["upgrade", "boards"],
+  ["reboot", "boards"],
   ["claim", "storage"],
   ["volume", "storage"],
   ["receiver", "monitoring"],

@@ -1,6 +1,8 @@
 /** Computes all current problems that need a person's attention, anew after each change. */
 import type { Device } from "../../api/kinds/bramble/device.ts";
 import type { ManifestSource } from "../../api/kinds/bramble/manifest-source.ts";
+import type { Reboot } from "../../api/kinds/bramble/reboot.ts";
+import type { Upgrade } from "../../api/kinds/bramble/upgrade.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
@@ -19,6 +21,7 @@ import { sourceTrouble } from "./source-troubles.ts";
 import { stagingTrouble } from "./staging-trouble.ts";
 import type { Trouble } from "./trouble.ts";
 import { unclaimedVolume } from "./unclaimed-volumes.ts";
+import { rebootTrouble, upgradeTrouble } from "./upgrade-troubles.ts";
 import { type VoterOnlyView, voterOnlyTroubles } from "./voter-only-troubles.ts";
 import { waitingPods } from "./waiting-pods.ts";
 import { podTrouble, rolloutTrouble, scheduleTrouble, verdictTrouble } from "./workload-troubles.ts";
@@ -36,6 +39,8 @@ export interface TroubleView {
   readonly claims: readonly MeasuredClaim[];
   readonly devices?: readonly Device[];
   readonly sources: readonly ManifestSource[];
+  readonly upgrade?: Upgrade | undefined;
+  readonly reboots?: readonly Reboot[];
   readonly outlets: readonly Outlet[];
   readonly nowMs: number;
 }
@@ -147,6 +152,8 @@ function findInOtherObjects(view: TroubleView, found: Findings): void {
   for (const device of view.devices ?? []) note(found, `device.${device.metadata.name}`, missingDevice(device));
   for (const source of view.sources)
     note(found, `source.${source.metadata.namespace}.${source.metadata.name}`, sourceTrouble(source));
+  note(found, "upgrade.fleet", view.upgrade && upgradeTrouble(view.upgrade));
+  for (const reboot of view.reboots ?? []) note(found, `reboot.${reboot.metadata.name}`, rebootTrouble(reboot));
   for (const outlet of view.outlets) {
     const [id, trouble] = outletTrouble(outlet);
     note(found, id, trouble);

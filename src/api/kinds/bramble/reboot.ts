@@ -26,7 +26,7 @@ const boardSchema = define(
   },
   {
     bootID: "The boot that is to end.",
-    state: "`Missing`: the board has not come back. No other board reboots until it does.",
+    state: "`Missing`: the board has not come back, and the others wait until it does.",
     ordered: "The board may reboot now.",
   },
 );

@@ -80,10 +80,15 @@ export function isUnderWay({ phase = "Checking", boards = [] }: UpgradeStatus): 
   return !hasEnded || boards.some(({ state }) => state === "Switching");
 }
 
-/** `3 of 5` */
-export function boardsDoneText({ boards = [] }: UpgradeStatus): string {
+export function boardsDone({ boards = [] }: UpgradeStatus): { readonly done: number; readonly total: number } {
   const taking = boards.filter(({ state }) => state !== "Skipped");
-  return `${taking.filter(({ state }) => state === "Done").length} of ${taking.length}`;
+  return { done: taking.filter(({ state }) => state === "Done").length, total: taking.length };
+}
+
+/** `3 of 5` */
+export function boardsDoneText(status: UpgradeStatus): string {
+  const { done, total } = boardsDone(status);
+  return `${done} of ${total}`;
 }
 
 /** What a person can do about an upgrade that does not go on by itself. */

@@ -1,16 +1,27 @@
 /** How the command line and the dashboard steer an Upgrade. */
 import type { Upgrade } from "../../kinds/bramble/upgrade.ts";
 
+/** As much of it as the dashboard reads. */
+interface Steered {
+  readonly metadata: Pick<Upgrade["metadata"], "uid">;
+  readonly spec: Pick<Upgrade["spec"], "paused" | "attempt" | "skip" | "approved" | "back">;
+  readonly status: {
+    readonly phase?: string | undefined;
+    readonly approval?: string | undefined;
+    readonly boards?: readonly { readonly state: string }[] | undefined;
+  };
+}
+
 export type Steering = "pause" | "resume" | "approve" | "back";
 
 /** A merge patch for this very object, or why there is nothing to do. `skip` adds boards that stay as they are. */
-export function steeringPatch(upgrade: Upgrade, how: Steering, skip: readonly string[] = []): object | string {
+export function steeringPatch(upgrade: Steered, how: Steering, skip: readonly string[] = []) {
   const change = changeOf(upgrade, how, skip);
   return typeof change === "string" ? change : { metadata: { uid: upgrade.metadata.uid }, spec: change };
 }
 
 function changeOf(
-  { spec, status }: Upgrade,
+  { spec, status }: Steered,
   how: Steering,
   skip: readonly string[],
 ): Partial<Upgrade["spec"]> | string {

@@ -1,0 +1,171 @@
+/** A board with the real part `upgrade`. Its slots, starter, link and downloads are a model, in steps of one second. */
+import type { UpgradeReport } from "../../../src/api/rules/upgrade/board-report.ts";
+import type { KeyList } from "../../../src/api/rules/upgrade/key-list.ts";
+import type { UpgradeTarget } from "../../../src/api/rules/upgrade/orders.ts";
+import { silentLogger } from "../../../src/lib/logger.ts";
+import type { Fault, HealthRow } from "../../../src/lib/parts/fault.ts";
+import type { SliceObject } from "../../../src/protocol/board-link.ts";
+import { FollowedOrders } from "../../../src/upgrade/followed-orders.ts";
+import type { FoundSlots, Installed, Slots } from "../../../src/upgrade/ports.ts";
+
+export const flaws = ["exits", "hangs", "crashesLate", "hasFault", "isDeaf", "doesNotRun"] as const;
+/** Of a program; a system may also have the last two. */
+export type Flaw = (typeof flaws)[number] | "losesPod" | "hasNoEngine";
+
+export interface BoardContext {
+  readonly nowMs: number;
+  flawOf(version: string): Flaw | undefined;
+  onRestart(board: SimulatedBoard, why: "upgrade" | "reboot"): void;
+}
+
+const limitMs = { program: 80_000, system: 270_000 };
+const restartMs = { program: 3_000, system: 40_000 };
+const newFault: HealthRow = {
+  ...{ part: "names", reason: "NamesDown", message: "no name is resolved", remedy: "", condition: "Degraded" },
+  since: "1970-01-01T00:00:00Z",
+};
+
+export class SimulatedBoard {
+  readonly name: string;
+  architecture = "arm64";
+  /** What its slots hold. */
+  target: UpgradeTarget = "program";
+  installed: Installed = { running: "1.0.0" };
+  keys: KeyList | undefined;
+  freeBytes = 2 ** 30;
+  hasLink = true;
+  isRebootRequired = false;
+  rebootObstacle: string | undefined;
+  boots = 1;
+  readonly started: string[] = [];
+  readonly blobs = new Set<string>();
+  slice: readonly SliceObject[] = [];
+  isInStep = false;
+  report: UpgradeReport = {};
+  faults: readonly Fault[] = [];
+  readonly #fleet: BoardContext;
+  #orders: FollowedOrders | undefined;
+  #upAtMs = 0;
+  #dueMs = 0;
+  #cause: string | undefined;
+
+  constructor(name: string, fleet: BoardContext) {
+    this.name = name;
+    this.#fleet = fleet;
+  }
+
+  get isConnected(): boolean {
+    return this.hasLink && this.#isUp && this.#flaw !== "isDeaf" && this.#flaw !== "hangs";
+  }
+
+  /** It is down, or may go down again, because of an order. */
+  get isRestarting(): boolean {
+    return !this.#isUp || this.installed.trial !== undefined;
+  }
+
+  async tick(): Promise<void> {
+    const { nowMs } = this.#fleet;
+    if (!this.isConnected) this.isInStep = false;
+    if (!this.#isUp) return;
+    const cause = this.installed.trial && (this.#cause ?? this.#crash(nowMs - this.#upAtMs));
+    if (cause !== undefined) return this.#return(cause);
+    if (this.#flaw === "hangs") return;
+    const orders = this.#orders ?? this.#startProcess();
+    if (nowMs < this.#dueMs && !orders.hasNews()) return;
+    const { againMs = Number.POSITIVE_INFINITY, faults = [] } = await orders.reconcile(new AbortController().signal);
+    this.#dueMs = nowMs + againMs;
+    this.faults = faults;
+  }
+
+  get #isUp(): boolean {
+    return this.#fleet.nowMs >= this.#upAtMs;
+  }
+
+  get #flaw(): Flaw | undefined {
+    return this.#fleet.flawOf(this.installed.running);
+  }
+
+  #crash(uptimeMs: number): string | undefined {
+    if (this.#flaw === "exits" || (this.#flaw === "crashesLate" && uptimeMs >= 60_000)) return "the program ended";
+    return uptimeMs >= limitMs[this.target] ? "the program hung" : undefined;
+  }
+
+  #return(cause: string): void {
+    const { running: from, previous = "", trial } = this.installed;
+    this.installed = { running: previous, returned: { from, cause, note: trial?.note ?? "" } };
+    this.#goDown(this.target);
+  }
+
+  #goDown(what: UpgradeTarget): void {
+    this.#upAtMs = this.#fleet.nowMs + restartMs[what];
+    this.boots += Number(what === "system");
+    this.isRebootRequired &&= what === "program";
+    this.isInStep = false;
+    this.#orders = undefined;
+    this.#cause = undefined;
+  }
+
+  #startProcess(): FollowedOrders {
+    const none: FoundSlots = { unavailable: "it has no such slots" };
+    this.#dueMs = 0;
+    this.#orders = new FollowedOrders({
+      ...{ architecture: this.architecture, bootId: `boot-${this.boots}`, log: silentLogger },
+      slots: { program: none, system: none, [this.target]: { slots: this.#slots(), compatible: "pi-4" } },
+      slice: () => this.slice,
+      condition: () => ({
+        ...{ reachesFleet: this.isInStep, uptimeMs: this.#fleet.nowMs - this.#upAtMs },
+        hasEngine: this.#flaw !== "hasNoEngine",
+        faults: this.#flaw === "hasFault" ? [newFault] : [],
+        pods: [{ uid: "1", name: "default/web", isReady: this.#flaw !== "losesPod" }],
+      }),
+      report: (report) => {
+        this.report = report;
+      },
+      readKeys: async () => this.keys,
+      writeKeys: async (list) => {
+        this.keys = list;
+      },
+      freeBytes: async () => this.freeBytes,
+      findBlob: async (digest) => (this.blobs.has(digest) ? digest : undefined),
+      unpack: async (path) => ({ path, [Symbol.asyncDispose]: async () => {} }),
+      isRebootRequired: () => this.isRebootRequired,
+      reboot: async () => {
+        if (this.rebootObstacle !== undefined) throw new Error(this.rebootObstacle);
+        this.#fleet.onRestart(this, "reboot");
+        this.#goDown("system");
+      },
+    });
+    return this.#orders;
+  }
+
+  #slots(): Slots {
+    const time = () => ({ elapsedMs: this.#fleet.nowMs - this.#upAtMs, limitMs: limitMs[this.target] });
+    return {
+      read: async () => {
+        const { trial } = this.installed;
+        return { ...this.installed, ...(trial && { trial: { ...trial, time: time() } }) };
+      },
+      space: async ({ size }) => ({ needed: size, free: this.freeBytes }),
+      stage: async (version) => {
+        const { previous: _, ...rest } = this.installed;
+        if (this.#fleet.flawOf(version) === "doesNotRun") throw new Error("it does not run on this board");
+        this.installed = { ...rest, staged: version };
+      },
+      start: async (version, note) => {
+        const { running, staged, previous } = this.installed;
+        if (version !== staged && version !== previous) throw new Error(`${version} is not on this board`);
+        this.#fleet.onRestart(this, "upgrade");
+        this.started.push(version);
+        this.installed = { running: version, previous: running, trial: { note } };
+        this.#goDown(this.target);
+      },
+      confirm: async () => {
+        const { trial: _, ...confirmed } = this.installed;
+        this.installed = confirmed;
+      },
+      giveUp: async (cause) => {
+        this.#cause = cause;
+      },
+    };
+  }
+}

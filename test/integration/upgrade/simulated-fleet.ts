@@ -1,0 +1,231 @@
+/** Simulated boards under the real planner of upgrades and reboots, with late messages and changing leaders. */
+import { expect } from "vitest";
+import { type Reboot, rebootResource } from "../../../src/api/kinds/bramble/reboot.ts";
+import {
+  type KeyChange,
+  type ReleaseTrust,
+  releaseTrustResource,
+} from "../../../src/api/kinds/bramble/release-trust.ts";
+import { type RolloutPolicy, rolloutPolicyResource } from "../../../src/api/kinds/bramble/rollout-policy.ts";
+import { type Upgrade, upgradeResource } from "../../../src/api/kinds/bramble/upgrade.ts";
+import type { Node } from "../../../src/api/kinds/node.ts";
+import type { ApiObject } from "../../../src/api/meta/object-meta.ts";
+import type { Resource } from "../../../src/api/resource.ts";
+import { upgradeAnnotation } from "../../../src/api/rules/upgrade/board-report.ts";
+import { type Steering, steeringPatch } from "../../../src/api/rules/upgrade/steering.ts";
+import { fileToKeep, ordersFor } from "../../../src/boards/upgrade/board-orders.ts";
+import { makeNode } from "../../../src/client/testing/objects.ts";
+import { planRestarts } from "../../../src/controllers/upgrade/plan-restarts.ts";
+import { Stopwatches } from "../../../src/controllers/upgrade/stopwatches.ts";
+import { type Random, seededRandom } from "../../../src/lib/random.ts";
+import { generateKey, parseSecretKey, type SecretKey, signContent } from "../../../src/upgrade/minisign.ts";
+import { type Flaw, SimulatedBoard } from "./simulated-board.ts";
+
+export const newKey = () => parseSecretKey(generateKey().secretFile);
+export const ownerKey = newKey();
+
+export function keyChange(serial: number, key: SecretKey, signer?: SecretKey): KeyChange {
+  const list = JSON.stringify({ serial, keys: [key.publicKey.text] });
+  return { list, signature: signer && signContent(Buffer.from(list), signer, "keys") };
+}
+
+const files = [
+  { name: "for-arm64", kind: "program", architecture: "arm64" },
+  { name: "for-amd64", kind: "program", architecture: "amd64" },
+  { name: "for-pi-4", kind: "system", compatible: "pi-4" },
+].map((file, index) => ({ ...file, size: 100e6, sha256: `${index}`.repeat(64) }));
+
+/** The fields of an Upgrade's spec that describe a release. */
+export function signedRelease(version: string, key = ownerKey) {
+  const list = JSON.stringify({ version, files });
+  const carried = files.map(({ name, sha256 }) => {
+    const blob = { digest: `sha256:${sha256}`, size: 1 };
+    return { name, architecture: "any", ...blob, layer: { ...blob, diffID: blob.digest } };
+  });
+  return { version, list, signature: signContent(Buffer.from(list), key, version), files: carried, receivedBy: "v1" };
+}
+
+export interface Restart {
+  readonly board: string;
+  readonly why: "upgrade" | "reboot";
+  readonly atMs: number;
+  readonly wasLeader: boolean;
+}
+
+export class SimulatedFleet {
+  /** Thursday, 1 January 1970, 00:00. */
+  nowMs = 0;
+  isClockTrusted = true;
+  readonly random: Random;
+  /** `v1`… vote, `p1`… do not. */
+  readonly boards: readonly SimulatedBoard[];
+  leader = "v1";
+  readonly flaws = new Map<string, Flaw>();
+  readonly restarts: Restart[] = [];
+  /** Voters without a Node, and whether they answer. */
+  readonly voterOnly = new Map<string, boolean>();
+  readonly labels = new Map<string, Record<string, string>>();
+  upgrades: readonly Upgrade[] = [];
+  reboots: readonly Reboot[] = [];
+  trust: ReleaseTrust = this.#object(releaseTrustResource, "fleet", { changes: [keyChange(1, ownerKey)] });
+  #policy: RolloutPolicy | undefined;
+  #stopwatches = new Stopwatches();
+  readonly #nodes = new Map<string, Node>();
+  readonly #heard = new Map<string, { readonly atMs: number; readonly text: string }>();
+  readonly #blank = makeNode("blank");
+
+  constructor(voters: number, plain: number, seed = 1) {
+    const named = (letter: string, length: number) => Array.from({ length }, (_, index) => `${letter}${index + 1}`);
+    this.random = seededRandom(seed);
+    this.boards = [...named("v", voters), ...named("p", plain)].map((name) => new SimulatedBoard(name, this));
+  }
+
+  get status(): Upgrade["status"] {
+    return this.upgrades[0]?.status ?? {};
+  }
+
+  get versions(): string {
+    return this.boards.map(({ installed }) => installed.running).join(" ");
+  }
+
+  board(name: string): SimulatedBoard {
+    return this.boards.find((board) => board.name === name) ?? expect.unreachable(`no board ${name}`);
+  }
+
+  flawOf(version: string): Flaw | undefined {
+    return this.flaws.get(version);
+  }
+
+  /** Checks what must hold whenever a board restarts on an order. */
+  onRestart({ name }: SimulatedBoard, why: Restart["why"]): void {
+    const busy = this.boards.filter((board) => board.isRestarting).map((board) => board.name);
+    if (why === "reboot" || isVoter(name)) expect(busy, `beside ${name}`).toEqual([]);
+    const lastWhy = (board: string) => this.restarts.findLast((restart) => restart.board === board)?.why;
+    expect(
+      busy.filter((other) => isVoter(other) || lastWhy(other) === "reboot"),
+      `beside ${name}`,
+    ).toEqual([]);
+    expect(busy.length).toBeLessThan(
+      Math.max(1, Math.floor(this.boards.filter((each) => !isVoter(each.name)).length / 4)),
+    );
+    this.restarts.push({ board: name, why, atMs: this.nowMs, wasLeader: this.leader === name });
+  }
+
+  setPolicy(spec: object): void {
+    this.#policy = this.#object(rolloutPolicyResource, "careful", spec);
+  }
+
+  upgrade(spec: object, name = "fleet"): void {
+    this.upgrades = [
+      this.#object(upgradeResource, name, { ...signedRelease("1.1.0"), policy: this.#policy?.metadata.name, ...spec }),
+    ];
+  }
+
+  reboot(spec: object): void {
+    this.reboots = [...this.reboots, this.#object(rebootResource, `r${this.reboots.length}`, spec)];
+  }
+
+  /** Does nothing where the command would refuse. */
+  steer(how: Steering, skip?: readonly string[]): void {
+    this.upgrades = this.upgrades.map((upgrade) => {
+      const patch = steeringPatch(upgrade, how, skip);
+      return typeof patch === "string" ? upgrade : { ...upgrade, spec: { ...upgrade.spec, ...patch.spec } };
+    });
+  }
+
+  elect(voter: string): void {
+    this.leader = voter;
+    this.#stopwatches = new Stopwatches();
+  }
+
+  async run(seconds: number): Promise<void> {
+    for (let left = seconds; left > 0; left -= 1) await this.#tick();
+  }
+
+  /** For at least one second. */
+  async until(holds: () => boolean, secondsMax = 7_200): Promise<void> {
+    for (let left = secondsMax; left > 0; left -= 1) {
+      await this.#tick();
+      if (holds()) return;
+    }
+    expect.unreachable(
+      `not within ${secondsMax} s: ${JSON.stringify([this.status, this.reboots.map(({ status }) => status)])}`,
+    );
+  }
+
+  untilPhase(phase: Upgrade["status"]["phase"], secondsMax?: number): Promise<void> {
+    return this.until(() => this.status.phase === phase, secondsMax);
+  }
+
+  async #tick(): Promise<void> {
+    this.nowMs += 1_000;
+    for (const board of this.boards) await board.tick();
+    const voters = this.boards.filter(({ name }) => isVoter(name));
+    const present = voters.filter(({ isConnected }) => isConnected);
+    const votes = present.length + [...this.voterOnly.values()].filter(Boolean).length;
+    if (2 * votes <= voters.length + this.voterOnly.size) return;
+    if (!present.some(({ name }) => name === this.leader))
+      this.elect(present[this.random.below(present.length)]?.name ?? "");
+    for (const board of this.boards) this.#hear(board);
+    const all = [...voters.map(({ name, isConnected }) => [name, isConnected] as const), ...this.voterOnly];
+    const state = {
+      nodes: this.#nodes,
+      voters: all.map(([node, isCaughtUp]) => ({ node, isCaughtUp, isLeader: node === this.leader })),
+      ...{ policy: () => this.#policy, zones: () => () => 0, timeMs: this.isClockTrusted ? this.nowMs : undefined },
+    };
+    const plan = planRestarts(this, state, this.#stopwatches, this.nowMs);
+    ({ upgrades: this.upgrades, reboots: this.reboots } = plan);
+    if (plan.handOverTo !== undefined) this.elect(plan.handOverTo);
+    for (const board of this.boards) this.#tell(board);
+  }
+
+  #isLate(): boolean {
+    return this.random.below(3) === 0;
+  }
+
+  /** A board counts as away a few seconds after it was last heard. */
+  #hear(board: SimulatedBoard): void {
+    const { name, isConnected, boots, architecture, installed } = board;
+    const last = this.#heard.get(name);
+    const known = this.#nodes.get(name);
+    if (known && !isConnected && this.nowMs - (last?.atMs ?? 0) > 5_000 && last?.text !== "") {
+      this.#nodes.set(name, {
+        ...known,
+        status: { ...known.status, conditions: [{ type: "Ready", status: "Unknown" }] },
+      });
+      this.#heard.set(name, { atMs: 0, text: "" });
+    }
+    if (known && (!isConnected || this.#isLate())) return;
+    const report = JSON.stringify(board.report);
+    const text = `${report} ${boots} ${installed.running}`;
+    this.#heard.set(name, { atMs: this.nowMs, text });
+    if (text === last?.text) return;
+    const { metadata, status } = this.#blank;
+    const kubeletVersion = `v1.34.0+bramble.${installed.running}`;
+    this.#nodes.set(name, {
+      ...this.#blank,
+      metadata: {
+        ...metadata,
+        name,
+        labels: this.labels.get(name) ?? {},
+        annotations: { [upgradeAnnotation]: report },
+      },
+      status: { ...status, nodeInfo: { ...status.nodeInfo, architecture, kubeletVersion, bootID: `boot-${boots}` } },
+    });
+  }
+
+  #tell(board: SimulatedBoard): void {
+    const node = this.#nodes.get(board.name);
+    if (node === undefined || !board.isConnected || this.#isLate()) return;
+    board.slice = ordersFor(node, { upgrades: this.upgrades, reboots: this.reboots, trusts: [this.trust] });
+    board.isInStep = true;
+    const file = this.upgrades[0] && fileToKeep(this.upgrades[0], board.name);
+    if (file !== undefined && this.random.below(5) === 0) board.blobs.add(file.layer.digest);
+  }
+
+  #object<T extends ApiObject>({ kind, schema }: Resource<T>, name: string, spec: object): T {
+    return schema.parse({ apiVersion: "bramble.io/v1", kind, metadata: { name, uid: `${name}-${this.nowMs}` }, spec });
+  }
+}
+
+export const isVoter = (board: string) => board.startsWith("v");

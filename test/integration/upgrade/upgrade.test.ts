@@ -1,0 +1,280 @@
+import { describe, expect, it } from "vitest";
+import { releaseImages } from "../../../src/controllers/upgrade/release-images.ts";
+import { upgradeTrouble } from "../../../src/telemetry/attention/upgrade-troubles.ts";
+import type { Flaw } from "./simulated-board.ts";
+import { keyChange, newKey, ownerKey, SimulatedFleet, signedRelease } from "./simulated-fleet.ts";
+
+const order = ({ restarts }: SimulatedFleet) => restarts.map(({ board }) => board).join(" ");
+const fetched = ({ boards }: SimulatedFleet) => boards.filter(({ blobs }) => blobs.size > 0).map(({ name }) => name);
+const troubleOf = ({ upgrades: [upgrade] }: SimulatedFleet) => upgrade && upgradeTrouble(upgrade);
+
+describe("a good release", () => {
+  it("reaches plain boards, then voters, then the leader after it has handed over; then its files are let go", async () => {
+    const fleet = new SimulatedFleet(3, 2);
+    fleet.upgrade({});
+    await fleet.untilPhase("Running");
+    expect(releaseImages(fleet.upgrades[0])).not.toEqual([]);
+    await fleet.untilPhase("Complete");
+    expect(order(fleet)).toBe("p1 p2 v2 v3 v1");
+    expect(fleet.restarts.filter(({ wasLeader }) => wasLeader)).toEqual([]);
+    expect(fleet.status.message).toBe("5 of 5 boards run 1.1.0");
+    expect(releaseImages(fleet.upgrades[0])).toEqual([]);
+  });
+
+  it("upgrades a fleet of one board, and takes it back", async () => {
+    const fleet = new SimulatedFleet(1, 0);
+    fleet.upgrade({});
+    await fleet.untilPhase("Complete");
+    fleet.board("v1").blobs.clear();
+    fleet.steer("back");
+    await fleet.untilPhase("Undone");
+    expect(fleet.board("v1").started).toEqual(["1.1.0", "1.0.0"]);
+    expect(fetched(fleet)).toEqual([]);
+  });
+
+  it("tries each architecture's file on one board alone, and then on a quarter of the boards at a time", async () => {
+    const fleet = new SimulatedFleet(1, 12);
+    for (const name of ["p7", "p8", "p9"]) fleet.board(name).architecture = "amd64";
+    fleet.upgrade({});
+    await fleet.untilPhase("Complete");
+    const together = (board: string) => {
+      const own = fleet.restarts.find((restart) => restart.board === board)?.atMs ?? 0;
+      return fleet.restarts.filter(({ atMs }) => Math.abs(atMs - own) < 60_000).length;
+    };
+    expect([together("p1"), together("p7"), together("p3")]).toEqual([1, 1, 3]);
+  });
+
+  it("reaches a board that was away when it returns", async () => {
+    const fleet = new SimulatedFleet(1, 2);
+    await fleet.run(5);
+    fleet.board("p1").hasLink = false;
+    await fleet.run(10);
+    fleet.upgrade({});
+    await fleet.untilPhase("Complete");
+    expect(fleet.status.message).toBe("2 of 3 boards run 1.1.0; to follow when they return: p1");
+    expect(releaseImages(fleet.upgrades[0])).not.toEqual([]);
+    fleet.board("p1").hasLink = true;
+    await fleet.until(() => fleet.status.message === "3 of 3 boards run 1.1.0");
+  });
+
+  it("restarts no voter while another one is down, also one without a Node", async () => {
+    const fleet = new SimulatedFleet(2, 1);
+    fleet.voterOnly.set("nas", true);
+    fleet.upgrade({});
+    await fleet.untilPhase("Running");
+    fleet.voterOnly.set("nas", false);
+    await fleet.run(600);
+    expect(order(fleet)).toBe("p1");
+    expect(fleet.status.message).toBe("v2: the other voters must be Ready and caught up first: nas");
+    fleet.voterOnly.set("nas", true);
+    await fleet.untilPhase("Complete");
+  });
+
+  it("begins no further board while it is paused", async () => {
+    const fleet = new SimulatedFleet(1, 2);
+    fleet.upgrade({});
+    await fleet.until(() => order(fleet) === "p1");
+    fleet.steer("pause");
+    await fleet.run(600);
+    expect([fleet.status.phase, fleet.versions]).toEqual(["Paused", "1.0.0 1.1.0 1.0.0"]);
+    fleet.steer("resume");
+    await fleet.untilPhase("Complete");
+  });
+
+  it("follows the stages, waits and approvals of a policy", async () => {
+    const fleet = new SimulatedFleet(1, 4);
+    fleet.labels.set("p3", { site: "lab" }).set("p4", { site: "never" });
+    const others = { matchExpressions: [{ key: "site", operator: "DoesNotExist" }] };
+    const lab = { name: "lab", nodeSelector: { matchLabels: { site: "lab" } }, waitSeconds: 500 };
+    fleet.setPolicy({ stages: [lab, { name: "rest", nodeSelector: others, approval: true }] });
+    fleet.upgrade({});
+    await fleet.until(() => fleet.status.approval === "rest");
+    expect(fleet.nowMs).toBeGreaterThan(570_000);
+    await fleet.run(100);
+    expect(order(fleet)).toBe("p3");
+    fleet.steer("approve");
+    await fleet.untilPhase("Complete");
+    expect(order(fleet)).toBe("p3 p1 p2 v1");
+    expect(fleet.status.message).toContain("skipped: p4");
+  });
+
+  it("keeps to the hours, and waits while the clock may be wrong", async () => {
+    const fleet = new SimulatedFleet(1, 1);
+    fleet.setPolicy({ hours: { fetch: ["00:05-00:10"], switch: ["00:15-01:00"] } });
+    fleet.upgrade({});
+    await fleet.run(290);
+    expect([fetched(fleet), fleet.status.message]).toEqual([[], "p1: outside the hours for fetching (00:05-00:10)"]);
+    await fleet.run(600);
+    expect([fetched(fleet), order(fleet)]).toEqual([["v1", "p1"], ""]);
+    fleet.isClockTrusted = false;
+    await fleet.run(200);
+    expect([order(fleet), fleet.status.message]).toEqual(["", expect.stringContaining("the clock may be wrong")]);
+    fleet.isClockTrusted = true;
+    await fleet.untilPhase("Complete");
+  });
+
+  it("replaces the system of those boards that have slots for one", async () => {
+    const fleet = new SimulatedFleet(1, 2);
+    fleet.board("p2").target = "system";
+    fleet.upgrade({ target: "system" });
+    await fleet.untilPhase("Complete");
+    expect([fleet.versions, fleet.board("p2").boots]).toEqual(["1.0.0 1.0.0 1.1.0", 2]);
+  });
+});
+
+describe("a broken release", () => {
+  it.each<[Flaw, string]>([
+    ["exits", "the program ended"],
+    ["hangs", "the program hung"],
+    ["crashesLate", "the program ended"],
+    ["hasFault", "it had the new fault NamesDown: no name is resolved"],
+    ["isDeaf", "it did not reach the fleet's voters"],
+  ])("%s: is undone within 90 s, reaches no second board, and raises a problem", async (flaw, cause) => {
+    const fleet = new SimulatedFleet(3, 8);
+    fleet.flaws.set("1.1.0", flaw);
+    fleet.upgrade({});
+    await fleet.until(() => fleet.restarts.length > 0);
+    await fleet.until(() => !fleet.board("p1").isRestarting, 90);
+    await fleet.run(200);
+    expect([order(fleet), fetched(fleet)]).toEqual(["p1", ["p1"]]);
+    expect(troubleOf(fleet)).toMatchObject({
+      title: "The upgrade to 1.1.0 has stopped",
+      advice: expect.stringContaining(`p1: 1.1.0 was undone, and 1.0.0 runs again: ${cause}`),
+    });
+  });
+
+  it.each<[Flaw, string]>([
+    ["losesPod", "the pod default/web did not become Ready again"],
+    ["hasNoEngine", "its container engine did not answer"],
+    ["doesNotRun", "it does not run on this board"],
+  ])("%s: a system is undone or not started", async (flaw, cause) => {
+    const fleet = new SimulatedFleet(1, 2);
+    for (const board of fleet.boards) board.target = "system";
+    fleet.flaws.set("1.1.0", flaw);
+    fleet.upgrade({ target: "system" });
+    await fleet.untilPhase("Stopped");
+    expect([fleet.versions, fleet.status.message]).toEqual(["1.0.0 1.0.0 1.0.0", expect.stringContaining(cause)]);
+  });
+
+  it("is tried once more by each resume, and on the next board if the first is skipped", async () => {
+    const fleet = new SimulatedFleet(1, 2);
+    fleet.flaws.set("1.1.0", "exits");
+    fleet.upgrade({});
+    for (const skip of [[], ["p1"]]) {
+      await fleet.untilPhase("Stopped");
+      fleet.steer("resume", skip);
+      await fleet.untilPhase("Running");
+    }
+    await fleet.untilPhase("Stopped");
+    expect(order(fleet)).toBe("p1 p1 p2");
+  });
+
+  it("stops at a board that does not come back, and goes on when it does", async () => {
+    const fleet = new SimulatedFleet(1, 2);
+    fleet.upgrade({});
+    await fleet.until(() => fleet.status.boards?.[0]?.state === "Switching");
+    fleet.board("p1").hasLink = false;
+    await fleet.untilPhase("Stopped");
+    expect(troubleOf(fleet)).toMatchObject({ severity: "critical", advice: expect.stringContaining("not come back") });
+    fleet.board("p1").hasLink = true;
+    await fleet.untilPhase("Complete");
+  });
+
+  it("is given up at once by a board in its trial when the upgrade is taken back", async () => {
+    const fleet = new SimulatedFleet(1, 2);
+    fleet.upgrade({});
+    await fleet.until(() => order(fleet) === "p1");
+    fleet.steer("back");
+    await fleet.untilPhase("Undone", 40);
+    expect([order(fleet), fleet.versions]).toEqual(["p1", "1.0.0 1.0.0 1.0.0"]);
+  });
+});
+
+describe("boards check for themselves", () => {
+  const good = signedRelease("1.1.0");
+  it.each<[string, object, (fleet: SimulatedFleet) => unknown, string]>([
+    ["another key", signedRelease("1.1.0", newKey()), () => {}, "is signed with the key"],
+    ["a changed list", { list: good.list.replace("1111", "1112") }, () => {}, "was changed"],
+    ["no signature", { signature: " " }, () => {}, "is not signed"],
+    ["an older release", signedRelease("0.9.0"), () => {}, "installs no older release"],
+    ["an older release under a newer name", { ...signedRelease("0.9.0"), version: "2.0.0" }, () => {}, "is of 0.9.0"],
+    [
+      "another architecture",
+      {},
+      (fleet) => Object.assign(fleet.board("p2"), { architecture: "arm" }),
+      "p2: the release has no program for arm",
+    ],
+    [
+      "a full disk",
+      {},
+      (fleet) => Object.assign(fleet.board("p2"), { freeBytes: 200e6 }),
+      "p2: its disk has too little space",
+    ],
+    [
+      "a board without slots",
+      {},
+      (fleet) => Object.assign(fleet.board("p2"), { target: "system" }),
+      "p2: it has no such slots",
+    ],
+    [
+      "a release without upgrades",
+      {},
+      (fleet) => Object.assign(fleet.board("p2"), { installed: { running: "0.5.0" } }),
+      "install 0.6.0 or later on it by hand",
+    ],
+    ["a voter that is away", {}, (fleet) => Object.assign(fleet.board("v3"), { hasLink: false }), "unlike v3"],
+    ["a policy that does not exist", { policy: "nights" }, () => {}, "there is no RolloutPolicy nights"],
+  ])("%s is refused before anything changes", async (_, spec, prepare, cause) => {
+    const fleet = new SimulatedFleet(3, 2);
+    prepare(fleet);
+    await fleet.run(10);
+    fleet.upgrade(spec);
+    await fleet.run(100);
+    expect(fleet.status).toMatchObject({ phase: "Refused", message: expect.stringContaining(cause) });
+    expect([order(fleet), fetched(fleet)]).toEqual(["", []]);
+  });
+
+  it("a refusal lasts until a person resumes", async () => {
+    const fleet = new SimulatedFleet(1, 1);
+    fleet.board("p1").freeBytes = 0;
+    fleet.upgrade({});
+    await fleet.untilPhase("Refused");
+    fleet.board("p1").freeBytes = 2 ** 30;
+    await fleet.run(200);
+    expect(fleet.status.phase).toBe("Refused");
+    fleet.steer("resume");
+    await fleet.untilPhase("Complete");
+  });
+
+  it("the upgrade named check ends after its checks", async () => {
+    const fleet = new SimulatedFleet(1, 1);
+    fleet.upgrade({}, "check");
+    await fleet.run(200);
+    expect([fleet.status.phase, order(fleet), fetched(fleet)]).toEqual(["Complete", "", []]);
+  });
+
+  it("going back leads to the previous version, and no further", async () => {
+    const fleet = new SimulatedFleet(1, 0);
+    fleet.board("v1").installed = { running: "1.1.0", previous: "1.0.0" };
+    for (const version of ["1.1.0", "1.0.0"]) {
+      fleet.upgrade({ version, back: true });
+      await fleet.run(200);
+    }
+    expect(fleet.board("v1").started).toEqual(["1.0.0"]);
+  });
+
+  it("a board takes a change of its keys only if one of them has signed it, and never an earlier one", async () => {
+    const fleet = new SimulatedFleet(1, 0);
+    const [board, second, third] = [fleet.board("v1"), newKey(), newKey()];
+    const announce = async (...changes: ReturnType<typeof keyChange>[]) => {
+      fleet.trust = { ...fleet.trust, spec: { changes } };
+      await fleet.run(10);
+      return [board.keys?.keys[0], ...board.faults.map(({ reason }) => reason)];
+    };
+    await fleet.run(10);
+    for (const signer of [undefined, second])
+      expect(await announce(keyChange(2, second, signer))).toEqual([ownerKey.publicKey.text, "ReleaseKeysDiffer"]);
+    expect(await announce(keyChange(2, second, ownerKey), keyChange(3, third, second))).toEqual([third.publicKey.text]);
+    expect(await announce(keyChange(2, second, third))).toEqual([third.publicKey.text, "ReleaseKeysDiffer"]);
+  });
+});

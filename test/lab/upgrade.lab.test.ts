@@ -1,0 +1,100 @@
+/**
+ * A fleet upgrades itself through `bramble upgrade`: a broken release, a good one while a board is away, and the way back.
+ *
+ * @module-tag long
+ * @module-tag first-try
+ */
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { runLongCommand } from "../../src/platform/host/run-command.ts";
+import { containersOn, podsOn } from "./fleet-view.ts";
+import { type Lab, upLab } from "./lab.ts";
+import { brambleProgram } from "./lab-board.ts";
+import { boardPaths } from "./lab-names.ts";
+import { writeProgram } from "./lab-package.ts";
+import { leaderOf } from "./leader.ts";
+import { removeLab } from "./remove-lab.ts";
+
+const name = "test-upgrade";
+const voters = ["b1", "b2", "b3"];
+const boards = [...voters, "b4", "b5"];
+const sample = join(import.meta.dirname, "../../config/samples/hello-daemonset.yaml");
+
+let lab: Lab;
+let scratch: string;
+let running: string[][];
+
+const local = (line: string) => runLongCommand([brambleProgram, ...line.split(" ")]);
+const bramble = (line: string) => local(`${line} --kubeconfig ${lab.kubeconfig}`);
+const containers = (names: readonly string[]) => Promise.all(names.map((board) => containersOn(lab, board)));
+const versions = async () =>
+  (await lab.kubectl(["get", "nodes", "-o", "jsonpath={..kubeletVersion}"])).replaceAll("v1.34.0+bramble.", "");
+const hasStaged = (board: string) => existsSync(join(boardPaths(name, board).directory, "versions"));
+const restartTime = (board: string) =>
+  /"time":"?([^",]+)[^\n]*restarting with another version/.exec(
+    readFileSync(join(boardPaths(name, board).logs, "bramble.log"), "utf8"),
+  )?.[1];
+
+async function makeRelease(version: string, beforeRun?: string): Promise<string> {
+  const directory = join(scratch, version);
+  mkdirSync(directory);
+  const program = join(directory, `bramble-linux-${process.arch}`);
+  writeProgram(program, version, beforeRun);
+  appendFileSync(program, "# so that the file travels in many pieces\n".repeat(100_000));
+  await local(`release sign ${directory} --key ${scratch}/farm.key --as ${version}`);
+  return directory;
+}
+
+beforeAll(async () => {
+  await removeLab(name);
+  scratch = mkdtempSync(join(tmpdir(), "upgrade-"));
+  const packaged = { version: "1.0.0", trialSeconds: 24 };
+  lab = await upLab({ name, boards: 5, voters: 3, bramble: true, package: packaged, systems: [], say: () => {} });
+  await lab.kubectl(["apply", "-f", sample]);
+  await podsOn(lab, "hello", boards);
+  running = await containers(boards);
+  await local(`release keygen ${scratch}/farm`);
+  expect(await bramble(`upgrade trust ${scratch}/farm.pub`)).toContain("5 of 5 boards have stored that");
+});
+afterAll(async () => {
+  await removeLab(name);
+  rmSync(scratch, { recursive: true });
+});
+
+it("the first board undoes a program that does not start, and no second board gets it", async () => {
+  const broken = await makeRelease("1.0.1", "exit 1");
+  await expect(bramble(`upgrade --to ${broken}`)).rejects.toThrow(
+    /stopped: b4: 1.0.1 was undone, and 1.0.0 runs again/,
+  );
+  expect(boards.filter(hasStaged)).toEqual(["b4"]);
+  expect(await versions()).toBe("1.0.0 1.0.0 1.0.0 1.0.0 1.0.0");
+  expect(await lab.on("b1")([brambleProgram, "status"])).toContain("warning: The upgrade to 1.0.1 has stopped");
+});
+
+it("upgrades the boards that are there, the leader last, and restarts no container", async () => {
+  const [good, leader] = [await makeRelease("1.1.0"), await leaderOf(lab)];
+  await lab.unplug("b5");
+  await lab.kubectl(["wait", "node/b5", "--for=condition=Ready=Unknown", "--timeout=25s"]);
+  expect(await bramble(`upgrade --to ${good} --dry-run`)).toMatch(/b5 .* upgrade when it returns/);
+  await bramble(`upgrade --to ${good} --no-wait`);
+  await expect(bramble(`upgrade --to ${good}`)).rejects.toThrow("a fleet has one at a time");
+  expect(await bramble("upgrade status --wait")).toContain("4 of 5 boards run 1.1.0");
+  expect(await versions()).toBe("1.1.0 1.1.0 1.1.0 1.1.0 1.0.0");
+  const order = voters.toSorted((one, other) => `${restartTime(one)}`.localeCompare(`${restartTime(other)}`));
+  expect(order.at(-1)).toBe(leader);
+  expect(await containers(boards)).toEqual(running);
+});
+
+it("a board that was away catches up, and then the fleet lets go of the release", async () => {
+  await lab.plug("b5");
+  await expect.poll(() => lab.kubectl(["get", "upgrade", "fleet"]), { timeout: 90_000 }).toContain("5 of 5 boards run");
+  await expect.poll(() => lab.kubectl(["get", "loadedimages", "-o", "name"])).toBe("");
+});
+
+it("goes back without a download", async () => {
+  expect(await bramble("upgrade back")).toContain("5 of 5 boards are without 1.1.0");
+  expect(await versions()).toBe("1.0.0 1.0.0 1.0.0 1.0.0 1.0.0");
+  expect(await containers(boards)).toEqual(running);
+});
