@@ -17,6 +17,7 @@ const longCommand = setTimeout(useOptimizingCompilers, longCommandMs).unref();
 const actions: CliActions = {
   init: async (options) => (await import("./commands/init.ts")).initFleet(options),
   join: async (options) => (await import("./commands/join.ts")).joinFleet(options),
+  hasFleet: async (dataDir) => (await import("./commands/join.ts")).hasFleet(dataDir),
   firstBoot: async (options, progress) =>
     (await import("./first-boot/first-boot.ts")).firstBoot(
       options,
@@ -37,6 +38,10 @@ const actions: CliActions = {
     (await import("../platform/upgrade/key-files.ts")).writeNewKey(secretPath, publicPath),
   signRelease: async (directory, options) =>
     (await import("./commands/sign-release.ts")).signRelease(directory, options),
+  openRelease: async (source, signal) => (await import("./commands/open-release.ts")).openRelease(source, signal),
+  readPublicKey: async (path) => (await import("../platform/upgrade/key-files.ts")).readPublicKey(path),
+  signKeyList: async (list, keyPath) => (await import("./commands/trusted-keys.ts")).signKeyList(list, keyPath),
+  keepKeys: async (dataDir, keys) => (await import("./commands/trusted-keys.ts")).keepKeys(dataDir, keys),
   ownNode: async (dataDir, options) => (await import("./commands/own-node.ts")).readOwnNode(dataDir, options),
   ownHealth: async (dataDir) => (await import("./commands/own-node.ts")).readOwnHealth(dataDir),
   staticPodProblems: async (dataDir) => {
@@ -95,7 +100,18 @@ const context: CliContext = {
   err: (text) => process.stderr.write(text),
 };
 
-void runCli(process.argv.slice(2), actions, context).then((exitCode) => {
+async function main(): Promise<void> {
+  const { platform } = process;
+  const own = platform === "linux" ? actions : (await import("./client-actions.ts")).clientActions(actions, platform);
+  const exitCode = await runCli(process.argv.slice(2), own, context);
+  await Promise.all([process.stdout, process.stderr].map(flushed));
   // Connections that are kept alive for the next request must not keep a finished command alive.
   process.exit(exitCode);
-});
+}
+
+/** A slow pipe, and any terminal of Windows, takes the output later. A reader that has left is no error. */
+function flushed(stream: NodeJS.WriteStream): Promise<unknown> {
+  return new Promise((resolve) => stream.on("error", resolve).write("", resolve));
+}
+
+void main();

@@ -24,6 +24,7 @@ const unexpected = () => Promise.reject(new Error("not expected to be called"));
 const noActions: CliActions = {
   init: unexpected,
   join: unexpected,
+  hasFleet: unexpected,
   firstBoot: unexpected,
   settingsFacts: async () => ({}),
   run: unexpected,
@@ -33,6 +34,10 @@ const noActions: CliActions = {
   uninstall: unexpected,
   makeReleaseKey: unexpected,
   signRelease: unexpected,
+  openRelease: unexpected,
+  readPublicKey: unexpected,
+  signKeyList: unexpected,
+  keepKeys: unexpected,
   ownNode: unexpected,
   ownHealth: async () => undefined,
   staticPodProblems: async () => [],
