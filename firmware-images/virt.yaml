@@ -12,7 +12,7 @@ boot:
 packages: [systemd-boot-efi]
 consoles: ["ttyAMA0"]
 # An emulated boot takes many minutes.
-trialSeconds: 1800
+trialSeconds: 900
 partitions: { table: dos, bootMib: 64, rootMib: 1280, dataMib: 192 }
 root:
   readMostly: true

@@ -17,7 +17,7 @@ const program = new Command("build-image")
   .argument("<board>", knownBoards().join(", "))
   .option("--out <dir>", "where the image goes", "dist/images")
   .option("--bramble <file>", "bramble's package for arm64 (default: the one that scripts/release made)")
-  .option("--work <dir>", "keep the root file system in this directory, and use the one that is there")
+  .option("--work <dir>", "keep Debian's packages installed in this directory, and use those that are there")
   .option("--raw", "leave the image uncompressed", false)
   .action(async (board: string, { out, bramble, work, raw }: Options) => {
     const deb = bramble ?? debForArm64();

@@ -68,7 +68,7 @@ export async function buildImage({ board, out, deb, work, raw, say }: BuildReque
     say(`${flashable} ${mib(statSync(flashable).size)}, ${mib(layout.imageBytes)} on the card before it grows`);
     if (bundle !== undefined) {
       say(`${bundle} ${mib(statSync(bundle).size)} upgrades boards that run this image, once it is signed:`);
-      say(`  bramble release sign ${dirname(bundle)} --key KEY`);
+      say(`  bramble release sign ${dirname(bundle)} --key KEY --as ${version}`);
     }
     for (const caveat of recipe.caveats) say(`note: ${caveat.trim()}`);
     return { image: flashable, blockMap, checksums, version, ...(bundle !== undefined && { bundle }) };

@@ -11,10 +11,10 @@ import { debForArm64 } from "../../scripts/image/release-package.ts";
 import { runProgram } from "../../scripts/image/run-program.ts";
 import { runCommand } from "../../src/platform/host/run-command.ts";
 import { bootPartitionOf } from "./boot-partition.ts";
+import { imagesDirectory as out } from "./image-work.ts";
 
 const recipe = readRecipe("pi-4");
 const layout = layoutOf(recipe);
-const out = join(import.meta.dirname, "../../dist/images");
 const scratch = mkdtempSync(join(tmpdir(), "bramble-pi-4-"));
 const card = join(scratch, "card.img");
 const log = join(scratch, "programs.log");

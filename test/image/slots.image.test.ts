@@ -12,7 +12,7 @@ import { type Recipe, readRecipe } from "../../scripts/image/recipe.ts";
 import { runCommand, runLongCommand } from "../../src/platform/host/run-command.ts";
 import { imagesDirectory, virtWork } from "./image-work.ts";
 import { makeTinyRoot, TinyBoard } from "./tiny-board.ts";
-import { machine, uBoot } from "./virtual-board.ts";
+import { bootsIn, machine, uBoot } from "./virtual-board.ts";
 
 const log = join(imagesDirectory, "slots.console.log");
 const scratch = mkdtempSync(join(tmpdir(), "bramble-slots-"));
@@ -49,7 +49,14 @@ describe("a card with two slots", () => {
     await fillSlotB("good");
     expect(bootsIn(await powerOn())).toEqual(["A"]);
     await board.run("mkdir -p /var/lib/app '/my data' /etc/systemd/network");
-    const kept = ["/var/lib/bramble/identity", "/var/lib/app/db", "/my data/x", "/etc/hostname", "/etc/systemd/network/1 0", "/etc/own"];
+    const kept = [
+      "/var/lib/bramble/identity",
+      "/var/lib/app/db",
+      "/my data/x",
+      "/etc/hostname",
+      "/etc/systemd/network/1 0",
+      "/etc/own",
+    ];
     for (const path of [...kept, "/etc/version"]) await board.run(`echo mine >'${path}'`);
     await board.run(String.raw`printf '\357\273\277/etc/own \r\n# /etc/version\r\n/' >/etc/bramble/copied-paths`);
     expect(await board.run("/usr/lib/bramble-image/copy-settings A B")).toBe("");
@@ -86,7 +93,7 @@ describe("a card with two slots", () => {
     await fillSlotB("hasty");
     await powerOn();
     await startTrial();
-    await board.run("until [ -e /dev/bramble/verdict ]; do sleep 1; done");
+    await board.run("until [ -L /dev/bramble/verdict ]; do sleep 1; done");
     expect(await board.run(`${slots} set-state B good`)).toContain("was given up");
     expect(bootsIn(await board.booted())).toEqual(["A"]);
     expect(await board.run(`${slots} show; cat /data/slots/cause`)).toMatch(/^A failed\nthe system was not confirmed/);
@@ -109,19 +116,37 @@ describe("a card with two slots", () => {
     expect(await counterCopy(0)).toEqual(await counterCopy(1));
   });
 
-  it.each([0, 1] as const)("is upgraded although the sectors of copy %i can be neither read nor written", async (copy) => {
-    await fillSlotB("good");
-    const rule = (event: string) => `[inject-error]\nevent = "${event}"\nerrno = "5"\nsector = "${counterOffsetsBytes[copy] / 512}"\n`;
-    writeFileSync(at("faults"), rule("read_aio") + rule("write_aio"));
-    await powerOn(["-bios", uBoot, "-drive", `file=blkdebug:${at("faults")}:${card},if=virtio,format=raw,werror=report`]);
-    expect(bootsIn(await startTrial())).toEqual(["B on trial"]);
-    await board.run(`${slots} set-state B good`);
-    expect(bootsIn(await board.reboot())).toEqual(["B"]);
-    expect(await counterCopy(copy)).toEqual(Buffer.alloc(4096));
-  });
+  it.each([0, 1] as const)(
+    "is upgraded although the sectors of copy %i can be neither read nor written",
+    async (copy) => {
+      await fillSlotB("good");
+      const rule = (event: string) =>
+        `[inject-error]\nevent = "${event}"\nerrno = "5"\nsector = "${counterOffsetsBytes[copy] / 512}"\n`;
+      writeFileSync(at("faults"), rule("read_aio") + rule("write_aio"));
+      await powerOn([
+        "-bios",
+        uBoot,
+        "-drive",
+        `file=blkdebug:${at("faults")}:${card},if=virtio,format=raw,werror=report`,
+      ]);
+      expect(bootsIn(await startTrial())).toEqual(["B on trial"]);
+      await board.run(`${slots} set-state B good`);
+      expect(bootsIn(await board.reboot())).toEqual(["B"]);
+      expect(await counterCopy(copy)).toEqual(Buffer.alloc(4096));
+    },
+  );
 
   it("boots through noise on the serial line, with the device tree prepared as a Pi's is", async () => {
-    await runCommand(["qemu-system-aarch64", ...machine, "-nic", "none", "-bios", uBoot, "-machine", `dumpdtb=${at("tree")}`]);
+    await runCommand([
+      "qemu-system-aarch64",
+      ...machine,
+      "-nic",
+      "none",
+      "-bios",
+      uBoot,
+      "-machine",
+      `dumpdtb=${at("tree")}`,
+    ]);
     await forbidPrompt(at("tree"), log);
     await runCommand(["fdtput", "--type", "s", at("tree"), "/chosen", "bootargs", "from=firmware"]);
     board = new TinyBoard(["-bios", uBoot, "-dtb", at("tree"), ...drive], log);
@@ -144,7 +169,9 @@ describe("a card with one slot", () => {
     await powerOn(["-bios", "/usr/share/qemu-efi-aarch64/QEMU_EFI.fd", ...drive]);
     await board.run("echo mine >/etc/version");
     await board.reboot();
-    expect(await board.run("cat /etc/version /data/changes/etc/version /system/etc/version")).toBe("mine\nmine\ngeneric");
+    expect(await board.run("cat /etc/version /data/changes/etc/version /system/etc/version")).toBe(
+      "mine\nmine\ngeneric",
+    );
   });
 });
 
@@ -174,11 +201,6 @@ function powerOn(options = ["-bios", uBoot, ...drive]): Promise<string> {
 async function startTrial(slot = "B"): Promise<string> {
   await board.run(`${slots} set-primary ${slot}`);
   return board.reboot();
-}
-
-/** The slots that U-Boot chose. */
-function bootsIn(shown: string): string[] {
-  return [...shown.matchAll(/booting slot ([AB]) ?(bramble.trial)?/g)].map(([, slot, trial]) => `${slot}${trial ? " on trial" : ""}`);
 }
 
 async function overwrite(offsetBytes: number, bytes: Buffer): Promise<void> {

@@ -52,7 +52,7 @@ export class TinyBoard {
 
   /** Returns what a line of shell printed. */
   async run(line: string): Promise<string> {
-    this.type(`echo begin-of-answer; ${line} 2>&1; echo end-of-answer\n`);
+    this.type(`echo begin-of-answer; ${line}; echo end-of-answer\n`);
     await this.until("begin-of-answer");
     return (await this.until("end-of-answer")).trim();
   }

@@ -1,4 +1,4 @@
-/** The image for QEMU's `virt`, from its recipe to a pod that returns after a loss of power. */
+/** The image for QEMU's `virt`, from its recipe to a pod that returns after a loss of power, and through upgrades of its system. */
 import { createHash } from "node:crypto";
 import {
   copyFileSync,
@@ -13,36 +13,46 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { buildImage } from "../../scripts/image/build-image.ts";
+import { slotArguments, slotBootDirectory } from "../../scripts/image/boot-texts.ts";
+import { type BuiltImage, buildImage } from "../../scripts/image/build-image.ts";
 import { layoutOf } from "../../scripts/image/layout.ts";
 import { readRecipe } from "../../scripts/image/recipe.ts";
 import { debForArm64 } from "../../scripts/image/release-package.ts";
 import { sampleImageName, writeSampleImage } from "../../scripts/sample-image.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand, runLongCommand } from "../../src/platform/host/run-command.ts";
 import { type Lab, upLab } from "../lab/lab.ts";
 import { brambleProgram } from "../lab/lab-board.ts";
 import { removeLab } from "../lab/remove-lab.ts";
 import { waitUntil } from "../lab/wait-until.ts";
 import { bootPartitionOf } from "./boot-partition.ts";
-import { layVirtualCable, secureShell, startVirtualBoard, type VirtualBoard } from "./virtual-board.ts";
+import { imagesDirectory as out, virtWork } from "./image-work.ts";
+import { makeSystemRelease } from "./system-release.ts";
+import {
+  bootsIn,
+  layVirtualCable,
+  plugVirtualCable,
+  secureShell,
+  startVirtualBoard,
+  type VirtualBoard,
+} from "./virtual-board.ts";
 
 const labName = "image";
-/** Where the image and the board's own words stay, to be looked at. */
-const out = join(import.meta.dirname, "../../dist/images");
 const consoleLog = join(out, "virt.console.log");
 const timesLog = join(out, "virt.times.log");
 /** Emulated, on a machine that has other things to do. */
 const bootMs = 900_000;
 const podMs = 300_000;
 /** Larger than the image, as a card is. */
-const cardBytes = 4_000_000_000;
+const cardBytes = 8_000_000_000;
 
 const recipe = readRecipe("virt");
 const scratch = mkdtempSync(join(tmpdir(), "bramble-virt-"));
 const card = join(scratch, "card.img");
 const key = join(scratch, "key");
+const ownerKey = join(scratch, "owner");
 const startedAtMs = performance.now();
 let lab: Lab;
+let built: BuiltImage;
 let board: VirtualBoard | undefined;
 let address = "";
 let token = "";
@@ -65,12 +75,11 @@ afterAll(async () => {
 
 describe("the image for QEMU's virt", () => {
   it("is built from Debian's packages and bramble's", async () => {
-    const work = process.env["BRAMBLE_IMAGE_WORK"];
-    const built = await buildImage({
+    built = await buildImage({
       board: "virt",
       out,
       deb: debForArm64(),
-      ...(work !== undefined && { work }),
+      work: virtWork,
       raw: true,
       say: note,
     });
@@ -177,6 +186,86 @@ describe("the image for QEMU's virt", () => {
   );
 });
 
+describe("bramble upgrade of that board's system", () => {
+  const [good, broken] = ["90.0.0", "91.0.0"];
+  let before = "";
+  let bootSeconds = 0;
+
+  it("installs a good system in the other slot, and confirms it", async () => {
+    const onBoard = secureShell(address, key);
+    await runLongCommand([brambleProgram, "release", "keygen", ownerKey]);
+    await bramble("upgrade", "trust", `${ownerKey}.pub`);
+    await lab.kubectl(["exec", "hello", "--", "sh", "-c", "echo claimed >/claim/x; echo hosted >/host/x"]);
+    await onBoard("echo changed >/etc/motd");
+    before = await belongings();
+    expect(before).toContain("claimed\nhosted\n");
+    const release = await releaseOf(good, { "/etc/motd": "the new system's\n" });
+
+    const shown = consoleFromNow();
+    note("upgrade");
+    note(await bramble("upgrade", "--to", release));
+    expect(bootsIn(shown())).toEqual(["B on trial"]);
+    expect(await onBoard("/usr/lib/bramble-image/slots show; cat /etc/motd")).toBe("B none\nthe new system's\n");
+    expect(await belongings()).toBe(before);
+    expect(await onBoard("systemctl list-units --failed --plain --no-legend; pgrep -x rauc; ls /run/*.pem; true")).toBe(
+      "",
+    );
+    bootSeconds = Number.parseInt(await onBoard("cat /proc/uptime"), 10);
+  });
+
+  it("returns without any link from a system whose engine does not start, and tells why", async () => {
+    // As long as the good system took, and not the recipe's quarter of an hour.
+    const { path, text } = slotArguments({ ...recipe, trialSeconds: bootSeconds + 60 });
+    const release = await releaseOf(broken, {
+      "/etc/docker/daemon.json": '{"no-such-option": true}',
+      [`/${slotBootDirectory}/${path}`]: text,
+    });
+    const shown = consoleFromNow();
+    note("upgrade");
+    await bramble("upgrade", "--to", release, "--no-wait");
+    await waitUntil("the new system boots", 2 * bootMs, async () => bootsIn(shown()).length > 0, 200);
+    await plugVirtualCable(labName, false);
+    note("on trial, without a cable");
+    await waitUntil("the board boots again", 2 * bootMs, async () => bootsIn(shown()).length > 1, 1_000);
+    note("returned");
+    expect(bootsIn(shown())).toEqual(["A on trial", "B"]);
+
+    await plugVirtualCable(labName, true);
+    const status = async () => JSON.parse(await bramble("upgrade", "status", "-o", "json"));
+    const attic = async () => (await status()).boards.find(({ name }: { name: string }) => name === "attic-1");
+    await waitUntil("the board reports its return", bootMs, async () => (await attic()).state === "Returned", 5_000);
+    note((await attic()).message);
+    expect((await attic()).message).toMatch(/91\.0\.0 was undone, and 90\.0\.0 runs again: .*engine/i);
+    expect((await status()).phase).toBe("Stopped");
+    await waitUntil("the pod is back", podMs, () => belongings().then(Boolean, () => false), 5_000);
+    expect(await belongings()).toBe(before);
+  });
+});
+
+function bramble(...args: string[]): Promise<string> {
+  return runLongCommand(["env", `KUBECONFIG=${lab.kubeconfig}`, brambleProgram, ...args]);
+}
+
+function releaseOf(version: string, files: Readonly<Record<string, string>>): Promise<string> {
+  return makeSystemRelease({ recipe, image: built.image, version, files, secretKey: `${ownerKey}.key` }, scratch);
+}
+
+/** The board's identity, its volumes and its images. */
+async function belongings(): Promise<string> {
+  const files = "/var/lib/bramble/identity.json /etc/machine-id /etc/hostname /etc/ssh/ssh_host_ed25519_key";
+  return [
+    await lab.kubectl(["get", "node/attic-1", "pod/hello", "-o", "jsonpath={.items[*].metadata.uid}"]),
+    await lab.kubectl(["exec", "hello", "--", "cat", "/claim/x", "/host/x"]),
+    await secureShell(address, key)(`sha256sum ${files} && docker images --quiet --no-trunc ${sampleImageName}`),
+  ].join("\n");
+}
+
+function consoleFromNow(): () => string {
+  const read = () => readFileSync(consoleLog, "latin1");
+  const { length } = read();
+  return () => read().slice(length);
+}
+
 /** The story with its times: for people, and kept beside the image. */
 function note(line: string): void {
   const text = `${((performance.now() - startedAtMs) / 1_000).toFixed(0).padStart(6)} s  ${line}`;
@@ -197,6 +286,11 @@ sshKeys:
 }
 
 const podManifest = `apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: hello}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+---
+apiVersion: v1
 kind: Pod
 metadata: {name: hello}
 spec:
@@ -211,6 +305,10 @@ spec:
         - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
       readinessProbe: {httpGet: {path: /, port: 8080}, timeoutSeconds: 20}
+      volumeMounts: [{name: claim, mountPath: /claim}, {name: host, mountPath: /host}]
+  volumes:
+    - {name: claim, persistentVolumeClaim: {claimName: hello}}
+    - {name: host, hostPath: {path: /var/lib/hello, type: DirectoryOrCreate}}
 `;
 
 async function isReady(): Promise<boolean> {

@@ -28,6 +28,10 @@ export async function layVirtualCable(lab: string): Promise<void> {
   await ip("link", "set", port, "master", bridge, "up");
 }
 
+export async function plugVirtualCable(lab: string, isPlugged: boolean): Promise<void> {
+  await runCommand(["ip", "-netns", lanNamespace(lab), "link", "set", port, isPlugged ? "up" : "down"]);
+}
+
 /** `disk` is written to; what the board says on its serial line is appended to `console`. */
 export function startVirtualBoard(lab: string, disk: string, console: string): VirtualBoard {
   const log = openSync(console, "a");
@@ -61,6 +65,12 @@ export function startVirtualBoard(lab: string, disk: string, console: string): V
       return isRunning(child);
     },
   };
+}
+
+/** The slots that U-Boot chose, from the text of a console. */
+export function bootsIn(shown: string): string[] {
+  const boots = shown.matchAll(/booting slot ([AB]) ?(bramble.trial)?/g);
+  return Array.from(boots, ([, slot, trial]) => `${slot}${trial ? " on trial" : ""}`);
 }
 
 function isRunning({ exitCode, signalCode }: ChildProcess): boolean {

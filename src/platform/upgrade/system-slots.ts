@@ -32,7 +32,7 @@ const overlayBytes = 32 * 1024 * 1024;
 export function findSystemSlots(): FoundSlots {
   if (!existsSync("/etc/bramble-image"))
     return { unavailable: "the board does not run a Bramble image: upgrade its system with the system's own tools" };
-  if (!existsSync(descriptionPath)) {
+  if (!existsSync(bootedLink)) {
     return {
       unavailable:
         "the card has one slot for a system: flash a newer image (those for the Pi 3, 4 and Zero 2 W have two), or upgrade only the program",
