@@ -14,6 +14,7 @@ import type { BoardHardware } from "../protocol/board-hardware.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
 import type { ReleaseActions } from "./release-commands.ts";
+import type { UpgradeActions } from "./upgrade/upgrade-actions.ts";
 
 export interface BoardPorts {
   /** HTTPS. */
@@ -49,6 +50,8 @@ export interface JoinOptions extends NewBoardOptions {
   readonly server: string;
   readonly token: JoinToken;
   readonly voter: boolean;
+  /** With `voter`: the machine only votes, and is no board. */
+  readonly voterOnly?: boolean;
   /** For the board's Node when it is made. */
   readonly labels?: Readonly<Record<string, string>>;
 }
@@ -130,6 +133,7 @@ export interface OwnNode {
   readonly fleet: string;
   readonly node: string;
   readonly voter: boolean;
+  readonly voterOnly?: boolean;
   /** The voter that answered, `10.99.0.1:6443`. */
   readonly server: string;
   readonly ready: boolean;
@@ -285,9 +289,10 @@ export interface RestoredFleet extends NewBoard {
 }
 
 /** Each throws `UsageError` for a problem that a person can solve, and then has changed nothing. */
-export interface CliActions extends ReleaseActions {
+export interface CliActions extends ReleaseActions, UpgradeActions {
   init(options: InitOptions): Promise<NewBoard>;
   join(options: JoinOptions): Promise<NewBoard>;
+  hasFleet(dataDir: string): Promise<boolean>;
   /** Sets up a board that was started from a flashed card, and joins its fleet, retrying without limit. */
   firstBoot(options: FirstBootOptions, progress: (line: string) => void): Promise<void>;
   /** Changes nothing, and never rejects. */
