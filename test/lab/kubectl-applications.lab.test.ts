@@ -1,15 +1,5 @@
 /** What people do to applications with kubectl: replicas, updates, Services and names, also when a board is lost. */
+import { applicationSessions } from "./application-sessions.ts";
 import { playSessions } from "./play-sessions.ts";
 
-const sessions = [
-  "deployments",
-  "replicas",
-  "services",
-  "names",
-  "endpoints",
-  "service-traffic",
-  "lost-board",
-  "stateful-sets",
-];
-
-playSessions("test-workloads", sessions);
+playSessions("test-workloads", applicationSessions);

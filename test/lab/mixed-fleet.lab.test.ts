@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runCommand } from "../../src/platform/host/run-command.ts";
 import { earlierReleases, systemsOfMixedFleets as systems } from "./earlier-releases.ts";
+import { FleetApi } from "./fleet-api.ts";
 import { askFromPod, containersOn, podsOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
@@ -20,7 +21,8 @@ import { waitUntil } from "./wait-until.ts";
 const name = "test-mixed-fleet";
 const boards = ["b1", "b2", "b3"];
 const sample = join(import.meta.dirname, "../../config/samples/hello-daemonset.yaml");
-const policy = "{apiVersion: bramble.io/v1, kind: RolloutPolicy, metadata: {name: careful}, spec: {}}";
+const configMaps = "/api/v1/namespaces/default/configmaps";
+const policy = "apiVersion: bramble.io/v1\nkind: RolloutPolicy\nmetadata: {name: careful}\nspec: {}\n";
 
 describe.each(earlierReleases)("a fleet of release $release", ({ release, commit }) => {
   let lab: Lab;
@@ -51,6 +53,10 @@ describe.each(earlierReleases)("a fleet of release $release", ({ release, commit
     await kubectl("b1", "delete deployment via-b1 via-b2 via-b3 --cascade=foreground");
     for (const { board, address } of await podsOn(lab, "hello", boards))
       expect(await askFromPod(lab, "b2", address)).toContain(`on ${board}`);
+    // Voters compare their states after so many entries.
+    const apis = lab.record.boards.map((board) => new FleetApi(name, board, { keepsConnection: true }));
+    for (let count = 0; count < 256; count += 1)
+      await apis[count % apis.length]?.send("POST", configMaps, { metadata: { generateName: "entry-" } });
     await expect.poll(containers, { timeout: 60_000 }).toEqual(running);
   }
 

@@ -4,10 +4,9 @@
  * @module-tag long
  */
 import { describe } from "vitest";
+import { applicationSessions as sessions } from "./application-sessions.ts";
 import { earlierReleases, systemsOfMixedFleets as systems } from "./earlier-releases.ts";
 import { playSessions } from "./play-sessions.ts";
-
-const sessions = ["deployments", "services", "names", "service-traffic", "streams", "lost-board", "stateful-sets"];
 
 describe.each(earlierReleases)("with release $release", ({ commit }) => {
   describe("as the leader", () => {

@@ -1,12 +1,14 @@
 /**
- * Two boards and a NAS, b3, which only votes: it has no engine, and its bramble runs as nobody.
+ * Two boards and a NAS, b3, which only votes: it has no engine, and its bramble runs as nobody. A laptop is their client.
  *
  * @module-tag first-try
  */
 import { spawnSync } from "node:child_process";
-import { readdirSync, readFileSync, realpathSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import packageJson from "../../package.json" with { type: "json" };
 import { runCommand } from "../../src/platform/host/run-command.ts";
 import { fleetVotersSchema, votersPath } from "../../src/protocol/operations-exchange.ts";
 import { repetitions } from "../support/repetitions.ts";
@@ -16,6 +18,7 @@ import { type Lab, upLab } from "./lab.ts";
 import { brambleOf, brambleProgram } from "./lab-board.ts";
 import { boardPaths, labDirectory } from "./lab-names.ts";
 import { boardNamed } from "./lab-record.ts";
+import { type Laptop, packBramble, playLaptopStory } from "./laptop-story.ts";
 import { removeLab } from "./remove-lab.ts";
 import { waitUntil } from "./wait-until.ts";
 
@@ -71,6 +74,34 @@ describe("a voter-only machine", () => {
     expect(await ask()).toContain("MetricValueList");
     expect(await throughNas("logs", "queue")).toContain(`admin: ${path}`);
     await lab.kubectl(["delete", "apiservice/v1beta2.custom.metrics.k8s.io", "pod/queue", "--wait=false"]);
+  });
+});
+
+describe("npm's package on what calls itself macOS, without any other package", () => {
+  const home = mkdtempSync(join(tmpdir(), "bramble-laptop-"));
+  beforeAll(async () => void (await runCommand(["tar", "-xzf", await packBramble(home), "-C", home])));
+  afterAll(() => rmSync(home, { recursive: true }));
+
+  const command = ["--require", join(import.meta.dirname, "as-macos.cjs"), join("package", packageJson.bin.bramble)];
+  const bramble: Laptop["bramble"] = (args, env) =>
+    spawnSync(process.execPath, [...command, ...args], { cwd: home, env: { HOME: home, ...env }, encoding: "utf8" });
+  playLaptopStory(
+    () => lab,
+    () => ({ home, separators: ["/", ":"], bramble }),
+  );
+
+  it("gives all of a long output to a slow reader", async () => {
+    const metadata = { name: "long" };
+    await api("b1").send("POST", configMaps, { metadata, data: { text: "x".repeat(500_000) } });
+    const read = ["-c", '"$@" | (sleep 1; wc -c)', "sh", process.execPath, ...command];
+    const get = "get configmap long -o json".split(" ");
+    const { stdout } = spawnSync("sh", [...read, ...get], {
+      cwd: home,
+      env: { ...process.env, HOME: home },
+      encoding: "utf8",
+    });
+    expect(Number(stdout)).toBeGreaterThan(500_000);
+    await api("b1").send("DELETE", `${configMaps}/long`);
   });
 });
 

@@ -1,5 +1,6 @@
 import { createHash, X509Certificate } from "node:crypto";
 import { afterAll, describe, expect, it } from "vitest";
+import { voterOnlyRecord } from "../../api/rules/voter-only.ts";
 import { createKeyAndCsr } from "../../platform/pki/board-key.ts";
 import { joinAnswerSchema, joinPath } from "../../protocol/join-exchange.ts";
 import { TestHttps } from "../testing/test-https.ts";
@@ -48,6 +49,16 @@ describe("a board that joins", () => {
     const certificate = new X509Certificate(answer.certificatePem);
     expect(certificate.subject).toBe("CN=system:node:b2\nO=system:nodes");
     expect(certificate.subjectAltName).toContain("IP Address:127.0.0.2");
+  });
+
+  it("may not take the name of a voter-only machine, which has no Node", async () => {
+    const [{ id: voterId = "" } = {}] = server.fleet.store.members;
+    const record = voterOnlyRecord({ node: "b1", voterId, version: "0.6.0", health: [] });
+    const records = "/api/v1/namespaces/kube-system/configmaps";
+    await server.fleet.send("POST", records, record);
+    const refused = await join({ token: good, node: "b1" });
+    expect([refused.status, refused.json.message]).toEqual([409, expect.stringContaining("a voter-only machine")]);
+    await server.fleet.send("DELETE", `${records}/voter-b1`);
   });
 
   it("may ask again with its own key, though nobody else may with theirs once it is there", async () => {

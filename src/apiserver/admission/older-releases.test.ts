@@ -1,0 +1,73 @@
+import { beforeEach, describe, expect, it } from "vitest";
+import { TestApi } from "../testing/test-api.ts";
+
+const deployments = "/apis/apps/v1/namespaces/default/deployments";
+const policies = "/apis/bramble.io/v1/rolloutpolicies";
+const policy = { metadata: { name: "careful" }, spec: {} };
+let test: TestApi;
+beforeEach(async () => {
+  test = await TestApi.open();
+});
+
+/** b1 is the voter. */
+async function runs(board: string, version: string): Promise<void> {
+  await test.send("DELETE", `/api/v1/nodes/${board}`);
+  const status = { nodeInfo: { kubeletVersion: `v1.34.0+bramble.${version}` } };
+  expect((await test.send("POST", "/api/v1/nodes", { metadata: { name: board }, status })).status).toBe(201);
+}
+
+function deployment(container: object = {}, metadata: object = {}) {
+  const labels = { app: "a" };
+  const template = { metadata: { labels }, spec: { containers: [{ name: "a", image: "i:1", ...container }] } };
+  return { metadata: { name: "a", ...metadata }, spec: { selector: { matchLabels: labels }, template } };
+}
+
+describe("a feature that is newer than", () => {
+  it("a voter is refused, with the voter's name", async () => {
+    await runs("b1", "0.1.0");
+    const message = expect.stringContaining(
+      "safe rollouts need release 0.5.0 or newer on every voter: first upgrade b1",
+    );
+    const annotations = { "bramble.io/auto-rollback": "true" };
+    expect(await test.send("POST", policies, policy)).toMatchObject({ status: 403, body: { message } });
+    expect(await test.send("POST", deployments, deployment({}, { annotations }))).toMatchObject({ body: { message } });
+    const restartPolicyRules = [{ action: "Restart", exitCodes: { operator: "In", values: [1] } }];
+    expect((await test.send("POST", deployments, deployment({ restartPolicyRules }))).status).toBe(403);
+  });
+
+  it("a plain board is taken with a warning", async () => {
+    await runs("b1", "0.5.0");
+    await runs("b2", "0.1.0");
+    const warnings = [expect.stringContaining("upgrade b2; until then")];
+    expect(await test.send("POST", policies, policy)).toMatchObject({ status: 201, warnings });
+  });
+
+  it("a voter that has gone back can still be changed and deleted", async () => {
+    await test.send("POST", policies, policy);
+    await runs("b1", "0.1.0");
+    const changed = await test.send("PUT", `${policies}/careful`, {
+      ...policy,
+      metadata: { name: "careful", labels: { a: "b" } },
+    });
+    expect([changed.status, (await test.send("DELETE", `${policies}/careful`)).status]).toEqual([200, 200]);
+  });
+});
+
+describe("a template", () => {
+  const linksOf = async (method: "POST" | "PUT", body: object) =>
+    (await test.send(method, method === "POST" ? deployments : `${deployments}/a`, body)).body.spec.template.spec
+      .enableServiceLinks;
+
+  it("gets the default of a voter from before 0.5.0", async () => {
+    await runs("b1", "0.1.0");
+    expect(await linksOf("POST", deployment())).toBe(true);
+  });
+
+  it("that is stored without it stays so until it changes", async () => {
+    await runs("b1", "0.6.0.20270102093000");
+    expect(await linksOf("POST", deployment())).toBeUndefined();
+    await runs("b1", "0.1.0");
+    expect(await linksOf("PUT", deployment({}, { labels: { a: "b" } }))).toBeUndefined();
+    expect(await linksOf("PUT", deployment({ image: "i:2" }))).toBe(true);
+  });
+});
