@@ -16,23 +16,39 @@ const npmVersion = "11.19.1";
 let root = "";
 let lab: Lab;
 
+/** Its first argument is the system's root. Wine's server saves the registry when it is ended. */
+const inWine = `
+mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" || exit
+unshare --root="$0" --wd=/wine/drive_c/users/root /usr/lib/wine/wine64 "$@"
+status=$?
+for step in --kill --wait; do unshare --root="$0" "$WINESERVER" $step; done
+exit $status`;
+
 const driveC = () => join(root, "wine/drive_c");
 
 /** Runs a program in the user's home. Node cannot use the pipes of Linux, so the output goes through files. */
 function onWindows(args: readonly string[], env: Readonly<Record<string, string>> = {}): Outcome {
   const paths = ["stdout", "stderr"].map((stream) => join(root, stream));
   const files = paths.map((path) => openSync(path, "w"));
-  const enter = 'mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" && exec unshare --root="$0" "$@"';
-  const namespaces = ["--mount", "--pid", "--fork", "--kill-child"];
-  const wine = ["--wd=/wine/drive_c/users/root", "/usr/lib/wine/wine64"];
-  const { status } = spawnSync("unshare", [...namespaces, "sh", "-c", enter, root, ...wine, ...args], {
-    stdio: ["ignore", ...files],
-    env: {
-      ...{ PATH: "/usr/sbin:/usr/bin", XDG_RUNTIME_DIR: "/tmp", USER: "root", WINEPREFIX: "/wine", WINEDEBUG: "-all" },
-      ...{ WINESERVER: "/usr/lib/wine/wineserver64", WINEPATH: "C:\\node\\bin;C:\\npm", ...env },
+  const { status } = spawnSync(
+    "unshare",
+    ["--mount", "--pid", "--fork", "--kill-child", "sh", "-c", inWine, root, ...args],
+    {
+      stdio: ["ignore", ...files],
+      env: {
+        ...{
+          PATH: "/usr/sbin:/usr/bin",
+          XDG_RUNTIME_DIR: "/tmp",
+          USER: "root",
+          HOME: "/tmp",
+          WINEPREFIX: "/wine",
+          WINEDEBUG: "-all",
+        },
+        ...{ WINESERVER: "/usr/lib/wine/wineserver64", WINEPATH: "C:\\node\\bin;C:\\npm", ...env },
+      },
+      timeout: 300_000,
     },
-    timeout: 300_000,
-  });
+  );
   files.forEach(closeSync);
   const [stdout = "", stderr = ""] = paths.map((path) => readFileSync(path, "utf8"));
   return { status, stdout, stderr };
