@@ -12,6 +12,8 @@ const latePackages =
 const imageWork = /^src\/(images\/(?!ports)|platform\/images\/)/;
 /** Loaded when the board has a Device, or is asked for its devices. */
 const deviceWork = /^src\/(agent\/devices\/(?!pod-devices|verdicts)|platform\/host\/devices\/)/;
+/** Loaded when the board has keys for releases, or is to reboot. */
+const upgradeWork = /^src\/(upgrade\/|platform\/upgrade\/)/;
 /** Loaded when a command or a ManifestSource sees a Compose file, or a board a pod that was made of one. */
 const composeWork = /^src\/(compose\/|agent\/pod\/claim-contents)/;
 /** `bramble run` needs one of the commands. */
@@ -29,8 +31,8 @@ it("a plain board loads no voter's code", async () => {
   expect(files).toContain("src/agent/start-agent.ts");
   expect(
     files.filter((file) =>
-      [voterFiles, latePackages, imageWork, deviceWork, composeWork, otherCommands, unusedCode].some((kind) =>
-        kind.test(file),
+      [voterFiles, latePackages, imageWork, deviceWork, upgradeWork, composeWork, otherCommands, unusedCode].some(
+        (kind) => kind.test(file),
       ),
     ),
   ).toEqual([]);

@@ -13,6 +13,8 @@ import {
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { z } from "zod";
+import { readSecretKey, writeNewKey } from "../../src/platform/upgrade/key-files.ts";
+import { listRelease } from "../../src/platform/upgrade/list-release.ts";
 import { type FleetVoters, fleetVotersSchema, type VoterStatus } from "../../src/protocol/operations-exchange.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { type Lab, upLab } from "./lab.ts";
@@ -95,6 +97,16 @@ describe("the voters of a fleet", () => {
     expect(await bramble(`voters transfer ${next}`)).toContain(`${next} is the leader`);
     expect((await voterOn(next))?.leader).toBe(true);
     await bramble("voters transfer b1");
+  });
+
+  it("store the keys that they are to trust, and each refuses an upgrade that it cannot take", async () => {
+    const release = join(dataOf("b1"), "../release");
+    mkdirSync(release);
+    writeFileSync(join(release, `bramble-linux-${process.arch}`), "a program");
+    await writeNewKey(`${release}.key`, `${release}.pub`);
+    await listRelease(release, { version: "99.0.0", key: await readSecretKey(`${release}.key`) });
+    expect(await bramble(`upgrade trust ${release}.pub`)).toContain("3 of 3 boards have stored that");
+    await expect(bramble(`upgrade --to ${release}`)).rejects.toThrow(/b2, b3, b1: the program runs from a checkout/);
   });
 
   it("take one back that found a damaged log, under a new id, with nothing lost", async () => {

@@ -4,7 +4,7 @@
  * @module-tag long
  * @module-tag first-try
  */
-import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -28,6 +28,7 @@ let running: string[][];
 
 const local = (line: string) => runLongCommand([brambleProgram, ...line.split(" ")]);
 const bramble = (line: string) => local(`${line} --kubeconfig ${lab.kubeconfig}`);
+const asUpgrader = (line: string) => local(`${line} --kubeconfig ${scratch}/ci.json`);
 const containers = (names: readonly string[]) => Promise.all(names.map((board) => containersOn(lab, board)));
 const versions = async () =>
   (await lab.kubectl(["get", "nodes", "-o", "jsonpath={..kubeletVersion}"])).replaceAll("v1.34.0+bramble.", "");
@@ -63,9 +64,25 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true });
 });
 
+it("upgrading is a right of its own, without that to load images or to set keys", async () => {
+  const kubectl = (line: string, input?: string) => lab.kubectl(line.split(" "), input);
+  await kubectl("create serviceaccount ci");
+  await kubectl("create clusterrolebinding admin --clusterrole=admin --serviceaccount=default:ci");
+  const config = JSON.parse(await kubectl("config view --minify --flatten -o json"));
+  const request = JSON.stringify({ apiVersion: "authentication.k8s.io/v1", kind: "TokenRequest", spec: {} });
+  const issued = await kubectl("create --raw /api/v1/namespaces/default/serviceaccounts/ci/token -f -", request);
+  config.users[0].user = { token: JSON.parse(issued).status.token };
+  writeFileSync(join(scratch, "ci.json"), JSON.stringify(config));
+  await expect(asUpgrader("upgrade status")).rejects.toThrow(/cannot list resource "upgrades"/);
+  await kubectl("create clusterrolebinding ci --clusterrole=bramble:upgrader --serviceaccount=default:ci");
+  await local(`release keygen ${scratch}/next`);
+  const change = `upgrade trust ${scratch}/next.pub --sign-with ${scratch}/farm.key`;
+  await expect(asUpgrader(change)).rejects.toThrow(/cannot update resource "releasetrusts"/);
+});
+
 it("the first board undoes a program that does not start, and no second board gets it", async () => {
   const broken = await makeRelease("1.0.1", "exit 1");
-  await expect(bramble(`upgrade --to ${broken}`)).rejects.toThrow(
+  await expect(asUpgrader(`upgrade --to ${broken}`)).rejects.toThrow(
     /stopped: b4: 1.0.1 was undone, and 1.0.0 runs again/,
   );
   expect(boards.filter(hasStaged)).toEqual(["b4"]);

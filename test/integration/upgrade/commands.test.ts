@@ -1,0 +1,189 @@
+/** `bramble upgrade` and `bramble reboot` with real files and an API server in this process, whose boards agree to everything. */
+import { once } from "node:events";
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { administrator, TestApi } from "../../../src/apiserver/testing/test-api.ts";
+import { brambleCommand, connectionTo } from "../../../src/cli/testing/bramble-command.ts";
+import { openRelease } from "../../../src/daemon/commands/open-release.ts";
+import { keepKeys, signKeyList } from "../../../src/daemon/commands/trusted-keys.ts";
+import { readKeptKeys } from "../../../src/platform/upgrade/kept-keys.ts";
+import { readPublicKey, readSecretKey, writeNewKey } from "../../../src/platform/upgrade/key-files.ts";
+import { listRelease } from "../../../src/platform/upgrade/list-release.ts";
+import { followKeys } from "../../../src/upgrade/follow-keys.ts";
+
+const group = "/apis/bramble.io/v1";
+let fleet: TestApi;
+let folder: string;
+const at = (name: string) => join(folder, name);
+const program = "release/bramble-linux-arm64";
+
+async function passChecks(): Promise<void> {
+  const { status, body } = await fleet.get(`${group}/upgrades/check`);
+  if (status !== 200) return;
+  const boards = [{ name: "shed", stage: "all", state: "Waiting", from: "1.0.0" }];
+  const passed = { phase: "Complete", message: "the checks have passed", observedGeneration: 1, boards };
+  await fleet.send("PUT", `${group}/upgrades/check/status`, { ...body, status: passed });
+}
+
+function bramble(line: string | readonly string[], nowMs = Date.now()) {
+  const connect = async () => connectionTo(fleet.api.asTransport(administrator));
+  const actions = { connect, openRelease, readPublicKey, signKeyList, keepKeys };
+  return brambleCommand(line, { actions, nowMs, meanwhile: passChecks });
+}
+
+const sign = async (key = "farm.key") =>
+  listRelease(at("release"), { version: "1.1.0", key: await readSecretKey(at(key)) });
+
+beforeEach(async () => {
+  fleet = await TestApi.open();
+  folder = mkdtempSync(join(tmpdir(), "bramble-upgrade-"));
+  await fleet.send("POST", "/api/v1/nodes", {
+    metadata: { name: "shed" },
+    status: { nodeInfo: { architecture: "arm64" } },
+  });
+  for (const name of ["farm", "other"]) await writeNewKey(at(`${name}.key`), at(`${name}.pub`));
+  mkdirSync(at("release"));
+  for (const name of [program, "release/bramble-linux-x64"]) writeFileSync(at(name), name.repeat(100));
+  await sign();
+  expect(await bramble(`upgrade trust ${at("farm.pub")}`)).toMatchObject({ code: 0 });
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+describe("bramble upgrade --to", () => {
+  const upgrades = async () => (await fleet.get(`${group}/upgrades`)).body.items;
+
+  it.each(["release", "release/release.json", program])(
+    "--dry-run of %s shows the plan, and leaves nothing",
+    async (to) => {
+      rmSync(at("release/bramble-linux-x64"));
+      const { code, out } = await bramble(`upgrade --to ${at(to)} --dry-run`);
+      expect([code, await upgrades()]).toEqual([0, []]);
+      expect(out).toMatch(/shed +all +1.0.0 +upgrade\n.*the fleet gets bramble-linux-arm64 \([^)]*\), and/s);
+    },
+  );
+
+  it.each<[string, () => unknown, string]>([
+    ["no signature", () => rmSync(at("release/release.json.minisig")), "the release is not signed"],
+    ["no list", () => rmSync(at("release/release.json")), "so this is no signed release"],
+    ["another key", () => sign("other.key"), "only these are trusted"],
+    [
+      "a changed list",
+      () => appendFileSync(at("release/release.json"), " "),
+      "was changed or cut short after it was signed",
+    ],
+    ["a huge list", () => truncateSync(at("release/release.json"), 2 ** 30), "it is not part of a release"],
+    [
+      "a changed file",
+      () => writeFileSync(at(program), "x", { flag: "r+" }),
+      "was changed after the release was signed",
+    ],
+    ["a short file", () => truncateSync(at(program), 10), "is cut short, with 10 of 2700 bytes"],
+    ["a long file", () => appendFileSync(at(program), "x"), "has more than the 2700 bytes"],
+    ["a missing file", () => rmSync(at(program)), "bramble-linux-arm64 is missing"],
+    ["no directory", () => rmSync(at("release"), { recursive: true }), "does not exist"],
+    ["a fleet without keys", () => fleet.send("DELETE", `${group}/releasetrusts/fleet`), "the fleet trusts no key yet"],
+  ])("refuses %s", async (_, damage, cause) => {
+    await damage();
+    expect(await bramble(`upgrade --to ${at("release")}`)).toMatchObject({
+      code: 1,
+      err: expect.stringContaining(cause),
+    });
+    expect(await upgrades()).toEqual([]);
+  });
+
+  it.each([
+    ["", Date.now() + 400 * 86_400_000, "expired at"],
+    ["", 0, "this machine's clock says 1970"],
+    ["--system", Date.now(), "lists no system"],
+    ["--skip shed,attic", Date.now(), "there is no board attic"],
+    ["--policy nights", Date.now(), "there is no RolloutPolicy nights"],
+  ])("refuses '%s' at the time %i", async (flags, nowMs, cause) => {
+    expect((await bramble(`upgrade --to ${at("release")} ${flags}`, nowMs)).err).toContain(cause);
+  });
+
+  it("refuses a second upgrade until the first is cancelled", async () => {
+    await fleet.send("POST", `${group}/upgrades`, {
+      metadata: { name: "fleet" },
+      spec: { version: "1.0.5", list: "{}", signature: "s" },
+    });
+    const line = `upgrade --to ${at("release")} --dry-run`;
+    expect((await bramble(line)).err).toContain("the upgrade to 1.0.5 is under way");
+    expect((await bramble("upgrade resume")).err).toContain("neither paused nor stopped");
+    await bramble("upgrade pause");
+    expect(await upgrades()).toMatchObject([{ spec: { paused: true } }]);
+    await bramble("upgrade cancel");
+    expect(await bramble(line)).toMatchObject({ code: 0 });
+  });
+
+  it("reads a release from a web server, and names what is wrong with it without the password", async () => {
+    await using server = createServer(({ url = "", headers }, response) => {
+      response.statusCode = headers.authorization !== `Basic ${btoa("me:p%")}` ? 401 : existsSync(at(url)) ? 200 : 404;
+      response.setHeader("connection", "close").end(response.statusCode === 200 ? readFileSync(at(url)) : "");
+    }).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    expect(await bramble(`upgrade --to http://me:p%@${host}/release/release.json --dry-run`)).toMatchObject({
+      code: 0,
+    });
+    truncateSync(at(program), 10);
+    expect((await bramble(`upgrade --to http://me:p%@${host}/release`)).err).toContain(
+      `http://${host}/${program} is cut short`,
+    );
+    expect((await bramble(`upgrade --to http://${host}/release`)).err).toContain("the status 401");
+  });
+});
+
+describe("bramble upgrade trust", () => {
+  it("changes the keys only with a signature that boards will take", async () => {
+    const line = `upgrade trust ${at("other.pub")}`;
+    const trust = async () => (await fleet.get(`${group}/releasetrusts/fleet`)).body.spec;
+    const first = followKeys(undefined, await trust());
+    expect((await bramble(line)).err).toContain("the fleet has keys already");
+    expect((await bramble(`${line} --sign-with ${at("other.key")}`)).err).toContain("does not trust");
+    expect((await bramble(`upgrade trust ${at("other.key")}`)).err).toContain("this is a secret key");
+    expect(await bramble(`${line} --sign-with ${at("farm.key")}`)).toMatchObject({ code: 0 });
+    expect(followKeys(first, await trust())?.keys).toEqual([(await readPublicKey(at("other.pub"))).text]);
+  });
+
+  it("--local replaces a damaged file, which never counts as having no keys", async () => {
+    writeFileSync(at("release-keys.json"), "");
+    await expect(readKeptKeys(folder)).rejects.toThrow("is damaged");
+    await bramble(`upgrade trust --local ${at("other.pub")} --data-dir ${folder}`);
+    expect((await readKeptKeys(folder))?.keys).toEqual([(await readPublicKey(at("other.pub"))).text]);
+  });
+});
+
+describe("bramble reboot", () => {
+  it.each([
+    [[], "no board is named"],
+    [["attic"], "there is no board attic"],
+    [["--selector", ""], "is not a selector"],
+    [["--selector", "site=barn"], "no board has these labels"],
+    [["--cancel"], "there are no such reboots"],
+  ])("refuses %j", async (words, cause) => {
+    expect((await bramble(["reboot", ...words])).err).toContain(cause);
+  });
+
+  it("takes one request at a time, beside the standing one", async () => {
+    for (const line of ["reboot shed --no-wait", "reboot --when-required"])
+      expect(await bramble(line)).toMatchObject({ code: 0 });
+    expect((await bramble("reboot --all")).err).toContain("earlier reboots have not ended");
+    await bramble("reboot --cancel");
+    expect((await fleet.get(`${group}/reboots`)).body.items).toMatchObject([
+      { spec: { nodeSelector: {}, whenRequired: true } },
+    ]);
+  });
+});
