@@ -16,7 +16,7 @@ export interface FleetState {
   /** By name. */
   readonly nodes: ReadonlyMap<string, Node>;
   readonly voters: readonly Voter[];
-  /** For how long this leader has seen the board's `presenceOf` unchanged. */
+  /** For how long this leader has seen the board's `presenceOf` and its boot unchanged. */
   presenceMs(board: string): number;
   policy(name: string): RolloutPolicy | undefined;
   /** Undefined while the clock may be wrong. */

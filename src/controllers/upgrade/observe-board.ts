@@ -16,7 +16,7 @@ export interface ObservedBoard extends UpgradeBoard {
 type Verdict = Pick<UpgradeBoard, "state" | "message">;
 
 /** Well beyond a failed trial and the restart after it. */
-export const switchMsMax: Readonly<Record<UpgradeTarget, number>> = { program: 300_000, system: 2_400_000 };
+const switchMsMax: Readonly<Record<UpgradeTarget, number>> = { program: 300_000, system: 2_400_000 };
 
 /** The board may be restarting, for all that the leader knows. */
 export function isSwitching({ state }: Pick<UpgradeBoard, "state">): boolean {

@@ -17,9 +17,9 @@ export interface RebootPlan {
   readonly handOverTo: string | undefined;
 }
 
-export const rebootMsMax = 600_000;
+const rebootMsMax = 600_000;
 /** For the pods of a board to start, before those of the next one end. */
-export const settleMs = 30_000;
+const settleMs = 30_000;
 
 export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts): RebootPlan {
   const boards = listed(reboot, fleet).flatMap((board) => {
@@ -89,10 +89,7 @@ function observe(before: RebootBoard, node: Node, fleet: FleetState, { stateMs }
   if (!hasRebooted && obstacle !== undefined) return now("Failed", obstacle);
   if (state === "Waiting")
     return hasRebooted ? now("Done") : presence === "away" ? now("Skipped", "it is away") : before;
-  if (hasRebooted && presence === "ready") {
-    // A quick board is never seen to be away, so the time also counts from the first report of its new boot.
-    return fleet.presenceMs(name) >= settleMs ? now("Done") : now("Rebooting");
-  }
+  if (hasRebooted && presence === "ready") return now(fleet.presenceMs(name) >= settleMs ? "Done" : "Rebooting");
   if (state === "Rebooting" && stateMs(name) < rebootMsMax) return now("Rebooting");
   const minutes = rebootMsMax / 60_000;
   if (!hasRebooted && presence !== "away")

@@ -228,4 +228,4 @@ export class SimulatedFleet {
   }
 }
 
-export const isVoter = (board: string) => board.startsWith("v");
+const isVoter = (board: string) => board.startsWith("v");

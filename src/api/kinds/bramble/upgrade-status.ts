@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { count, define, definitionPrefix, flag, requiredText, text } from "../../meta/schema.ts";
+import { count, define, definitionPrefix, flag, int32, int64, requiredText, text } from "../../meta/schema.ts";
 import { upgradeSteps } from "../../rules/upgrade/orders.ts";
 
 const prefix = definitionPrefix.bramble;
@@ -55,8 +55,8 @@ export const upgradeStatusSchema = define(
       .enum(["Checking", "Refused", "Running", "Paused", "Stopped", "Complete", "GoingBack", "Undone"])
       .optional(),
     message: text,
-    observedGeneration: count.optional(),
-    attempt: count.optional(),
+    observedGeneration: int64,
+    attempt: int32,
     back: flag,
     approval: text,
     stages: z.array(stageSchema).optional(),

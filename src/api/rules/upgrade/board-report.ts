@@ -50,11 +50,6 @@ export const upgradeReportOf = memoize(
   (node: Node): UpgradeReport => jsonAnnotation(node, upgradeAnnotation, reportSchema) ?? {},
 );
 
-/** Of the program that the board runs. */
-export function programVersionOf({ status }: Node): string {
-  return versionOfKubelet(status.nodeInfo.kubeletVersion) ?? "unknown";
-}
-
 /** Why the board takes no orders; undefined if it does. */
 export function whyTakesNoOrders(node: Node): string | undefined {
   const version = versionOfKubelet(node.status.nodeInfo.kubeletVersion);
