@@ -13,6 +13,8 @@ import type { Random } from "../lib/random.ts";
 import type { BoardHardware } from "../protocol/board-hardware.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
+import type { ReleaseActions } from "./release-commands.ts";
+import type { UpgradeActions } from "./upgrade/upgrade-actions.ts";
 
 export interface BoardPorts {
   /** HTTPS. */
@@ -287,7 +289,7 @@ export interface RestoredFleet extends NewBoard {
 }
 
 /** Each throws `UsageError` for a problem that a person can solve, and then has changed nothing. */
-export interface CliActions {
+export interface CliActions extends ReleaseActions, UpgradeActions {
   init(options: InitOptions): Promise<NewBoard>;
   join(options: JoinOptions): Promise<NewBoard>;
   hasFleet(dataDir: string): Promise<boolean>;

@@ -21,6 +21,7 @@ const needBoard = [
   "meshPeers",
   "localPods",
   "restoreSnapshot",
+  "keepKeys",
 ] as const satisfies readonly (keyof CliActions)[];
 
 const systems: Partial<Record<NodeJS.Platform, string>> = { darwin: "macOS", win32: "Windows" };

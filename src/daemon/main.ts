@@ -34,6 +34,14 @@ const actions: CliActions = {
   reset: async (options) => (await import("./commands/reset.ts")).resetBoard(options),
   leave: async (options, progress) => (await import("./commands/leave.ts")).leaveFleet(options, progress),
   uninstall: async (options, progress) => (await import("./commands/uninstall.ts")).uninstallBramble(options, progress),
+  makeReleaseKey: async (secretPath, publicPath) =>
+    (await import("../platform/upgrade/key-files.ts")).writeNewKey(secretPath, publicPath),
+  signRelease: async (directory, options) =>
+    (await import("./commands/sign-release.ts")).signRelease(directory, options),
+  openRelease: async (source, signal) => (await import("./commands/open-release.ts")).openRelease(source, signal),
+  readPublicKey: async (path) => (await import("../platform/upgrade/key-files.ts")).readPublicKey(path),
+  signKeyList: async (list, keyPath) => (await import("./commands/trusted-keys.ts")).signKeyList(list, keyPath),
+  keepKeys: async (dataDir, keys) => (await import("./commands/trusted-keys.ts")).keepKeys(dataDir, keys),
   ownNode: async (dataDir, options) => (await import("./commands/own-node.ts")).readOwnNode(dataDir, options),
   ownHealth: async (dataDir) => (await import("./commands/own-node.ts")).readOwnHealth(dataDir),
   staticPodProblems: async (dataDir) => {

@@ -15,6 +15,7 @@ import { certificateSignerController } from "../../controllers/certificate-signe
 import type { ApiServersSource } from "../../controllers/kubernetes-service/reconcile.ts";
 import { manifestSourceController } from "../../controllers/manifest-source/reconcile.ts";
 import { makeControllers, runControllers } from "../../controllers/start-controllers.ts";
+import { upgradeController } from "../../controllers/upgrade/reconcile.ts";
 import { backoffMs } from "../../lib/backoff.ts";
 import { delay } from "../../lib/clock.ts";
 import { hostOf } from "../../lib/endpoint.ts";
@@ -32,11 +33,12 @@ import { clientSigner, handOverFleetKey, recordOwnKey } from "./fleet-key.ts";
 import { lastLines } from "./last-lines.ts";
 import { lookUpImage } from "./look-up-image.ts";
 import { manifestSourcePorts } from "./manifest-source-ports.ts";
+import { upgradePorts } from "./upgrade-ports.ts";
 
 export interface LeaderOptions {
   readonly board: Board;
   readonly store: ReplicatedStore;
-  /** For a voter-only machine, which hands leadership on. */
+  /** For handing leadership on. */
   readonly replicated: ReplicatedStore & VoterOperations;
   readonly keyring: Keyring;
   readonly apiServer: ApiServer;
@@ -113,6 +115,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
     }),
     certificateSignerController(context, clientSigner(options.store, board.credentials.current.caPem, context.clock)),
     manifestSourceController(context, manifestSourcePorts(board, apiServer, term)),
+    upgradeController(context, upgradePorts(board, options.replicated)),
     schedulerController(context, lookUpImage),
   ];
   await runControllers(context, controllers, signal);
