@@ -49,6 +49,8 @@ await new Command("release")
       copyFileSync(join(root, "packaging/bramble-pods.service"), join(out, "bramble-pods.service"));
       copyFileSync(join(root, "config/bramble.yaml"), join(out, "config.yaml"));
       copyFileSync(join(root, "scripts/install.sh"), join(out, "install.sh"));
+      for (const file of ["voter.Dockerfile", "voter.compose.yaml"])
+        copyFileSync(join(root, "packaging", file), join(out, file));
       await listRelease(out, { version: bundledVersion, packageMin, key });
       const signed =
         key === undefined

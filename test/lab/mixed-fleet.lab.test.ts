@@ -23,8 +23,13 @@ const boards = ["b1", "b2", "b3"];
 const sample = join(import.meta.dirname, "../../config/samples/hello-daemonset.yaml");
 const configMaps = "/api/v1/namespaces/default/configmaps";
 const policy = "apiVersion: bramble.io/v1\nkind: RolloutPolicy\nmetadata: {name: careful}\nspec: {}\n";
+const copiedClaim = JSON.stringify({
+  ...{ apiVersion: "v1", kind: "PersistentVolumeClaim" },
+  metadata: { name: "data", annotations: { "bramble.io/copies": "1" } },
+  spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } },
+});
 
-describe.each(earlierReleases)("a fleet of release $release", ({ release, commit }) => {
+describe.each(earlierReleases)("a fleet of release $release", ({ commit }) => {
   let lab: Lab;
   let running: string[][];
   const kubectl = (board: string, line: string, input?: string) =>
@@ -77,8 +82,8 @@ describe.each(earlierReleases)("a fleet of release $release", ({ release, commit
     await expectWork();
   });
 
-  it.runIf(release === "0.3.0")("refuses a kind that its other voters do not know, and names them", async () => {
-    await expect(kubectl("b2", "create -f -", policy)).rejects.toThrow(/on every voter: first upgrade b1, b3/);
+  it("refuses a feature that its other voters do not know, and names them", async () => {
+    await expect(kubectl("b2", "create -f -", copiedClaim)).rejects.toThrow(/on every voter: first upgrade b1, b3/);
   });
 
   it("works when that voter leads", async () => {
@@ -88,7 +93,7 @@ describe.each(earlierReleases)("a fleet of release $release", ({ release, commit
 
   it("takes the new release's kinds when all voters have it", async () => {
     for (const board of ["b3", "b1"]) await install(board, ownBuild);
-    await kubectl("b2", "create -f -", policy);
+    for (const manifest of [policy, copiedClaim]) await kubectl("b2", "create -f -", manifest);
   });
 
   it("keeps them under a leader that has gone back", async () => {

@@ -35,6 +35,16 @@ describe("a feature that is newer than", () => {
     expect((await test.send("POST", deployments, deployment({ restartPolicyRules }))).status).toBe(403);
   });
 
+  it("a voter leaves a controller's objects alone", async () => {
+    await runs("b1", "0.5.0");
+    const claims = "/api/v1/namespaces/default/persistentvolumeclaims";
+    const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } };
+    const metadata = { name: "a", annotations: { "bramble.io/copies": "1" } };
+    expect((await test.send("POST", claims, { metadata, spec })).status).toBe(403);
+    const ownerReferences = [{ apiVersion: "apps/v1", kind: "StatefulSet", name: "a", uid: "1", controller: true }];
+    expect((await test.send("POST", claims, { metadata: { ...metadata, ownerReferences }, spec })).status).toBe(201);
+  });
+
   it("a plain board is taken with a warning", async () => {
     await runs("b1", "0.5.0");
     await runs("b2", "0.1.0");

@@ -3,6 +3,7 @@
  * annotation or field that people write (docs/design/releases-side-by-side.md).
  */
 import { sameJson } from "../../../lib/same-json.ts";
+import { isClaim } from "../../kinds/kind-guards.ts";
 import type { PodSpec } from "../../kinds/pod-spec.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
 import { wantsRollout } from "../rollout/annotations.ts";
@@ -45,10 +46,28 @@ const features: readonly Feature[] = [
     since: "0.5.0",
     isUsedBy: (object) => hasFieldsOf134(templateSpecOf(object)),
   },
+  { name: "upgrades and reboots by the fleet", since: "0.6.0", isUsedBy: ofKind("Upgrade", "Reboot", "ReleaseTrust") },
+  {
+    name: "backups on a schedule",
+    since: "0.6.0",
+    onOlderBoards: "their claims are not saved",
+    isUsedBy: ofKind("BackupSchedule"),
+  },
+  {
+    name: "copies of claims",
+    since: "0.6.0",
+    onOlderBoards: "they neither send nor keep copies",
+    // Not the StorageClass, which every new leader creates.
+    isUsedBy: (object) =>
+      isClaim(object) &&
+      (object.spec.storageClassName === "local-copied" ||
+        object.metadata.annotations?.["bramble.io/copies"] !== undefined),
+  },
 ];
 
 /** Those that `object` uses, and `before` did not. */
 export function addedFeatures(object: ApiObject, before: ApiObject | undefined): readonly Feature[] {
+  if (isControlled(object)) return [];
   return features.filter(({ isUsedBy }) => isUsedBy(object) && !(before !== undefined && isUsedBy(before)));
 }
 
@@ -58,11 +77,11 @@ export function addedFeatures(object: ApiObject, before: ApiObject | undefined):
  */
 export const formerTemplates = {
   before: "0.5.0",
-  /** Undefined if `object` needs no change. A controller's objects follow their owner's template. */
+  /** Undefined if `object` needs no change. */
   of(object: ApiObject, before: ApiObject | undefined): ApiObject | undefined {
     const spec = templateSpecOf(object);
     if (spec === undefined || spec.enableServiceLinks !== undefined) return undefined;
-    if (object.metadata.ownerReferences?.some(({ controller }) => controller)) return undefined;
+    if (isControlled(object)) return undefined;
     // A template that is stored without it keeps its hash.
     if (before !== undefined && sameJson(spec, templateSpecOf(before))) return undefined;
     const { spec: own } = object as Workload;
@@ -70,6 +89,11 @@ export const formerTemplates = {
     return { ...object, ...{ spec: { ...own, template } } };
   },
 } as const;
+
+/** A controller's objects follow their owner, which has been judged. */
+function isControlled({ metadata }: ApiObject): boolean {
+  return metadata.ownerReferences?.some(({ controller }) => controller) === true;
+}
 
 interface Workload {
   readonly spec?: { readonly template?: { readonly spec?: PodSpec } };
