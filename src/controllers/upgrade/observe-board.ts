@@ -76,8 +76,12 @@ function verdictOn(upgrade: Upgrade, before: UpgradeBoard, node: Node, answer: U
   return verdict ?? (state === "Away" || isNewRound(upgrade) || step === undefined ? { state: "Checking" } : same);
 }
 
-function isRestarting({ state }: UpgradeAnswer, { step }: UpgradeBoard): boolean {
-  return state === "trying" || (step === "start" && ["fetching", "fetched", "staging", "staged"].includes(state));
+function isRestarting({ state }: UpgradeAnswer, before: UpgradeBoard): boolean {
+  // The board was fit when it got its turn. So this is the new version, which cannot confirm, and will be undone.
+  if (state === "unfit") return isSwitching(before);
+  return (
+    state === "trying" || (before.step === "start" && ["fetching", "fetched", "staging", "staged"].includes(state))
+  );
 }
 
 function verdictOf({ state, message }: UpgradeAnswer, { spec }: Upgrade): Verdict {

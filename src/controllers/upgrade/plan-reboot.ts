@@ -36,13 +36,12 @@ export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts
   const waiting = boards
     .filter(({ state }) => state === "Waiting")
     .sort((one, other) => rankOf(one.name, fleet) - rankOf(other.name, fleet));
-  if (begun === undefined && waiting.length === 0)
+  const closedFor = hoursOf(reboot, fleet);
+  const next = begun ?? waiting.find(({ name }) => closedFor(name) === undefined) ?? waiting[0];
+  if (next === undefined)
     return reboot.spec.whenRequired
       ? planned("Watching", "no board waits for a reboot")
       : planned("Complete", endText(boards));
-  const closedFor = hoursOf(reboot, fleet);
-  const next = begun ?? waiting.find(({ name }) => closedFor(name) === undefined) ?? waiting[0];
-  if (next === undefined) return planned("Running", "");
   const turn = turnOf(next.name, fleet, (voter) => !waiting.some(({ name }) => name === voter));
   const busy = facts.busy && `it waits for the restart of ${facts.busy}`;
   const wait = closedFor(next.name) ?? (turn.type === "wait" ? turn.why : busy);

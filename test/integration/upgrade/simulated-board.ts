@@ -8,7 +8,7 @@ import type { SliceObject } from "../../../src/protocol/board-link.ts";
 import { FollowedOrders } from "../../../src/upgrade/followed-orders.ts";
 import type { FoundSlots, Installed, Slots } from "../../../src/upgrade/ports.ts";
 
-export const flaws = ["exits", "hangs", "crashesLate", "hasFault", "isDeaf", "doesNotRun"] as const;
+export const flaws = ["exits", "hangs", "crashesLate", "hasFault", "isDeaf", "findsNoSlots", "doesNotRun"] as const;
 /** Of a program; a system may also have the last two. */
 export type Flaw = (typeof flaws)[number] | "losesPod" | "hasNoEngine";
 
@@ -107,10 +107,11 @@ export class SimulatedBoard {
 
   #startProcess(): FollowedOrders {
     const none: FoundSlots = { unavailable: "it has no such slots" };
+    const own = this.#flaw === "findsNoSlots" ? none : { slots: this.#slots(), compatible: "pi-4" };
     this.#dueMs = 0;
     this.#orders = new FollowedOrders({
       ...{ architecture: this.architecture, bootId: `boot-${this.boots}`, log: silentLogger },
-      slots: { program: none, system: none, [this.target]: { slots: this.#slots(), compatible: "pi-4" } },
+      slots: { program: none, system: none, [this.target]: own },
       slice: () => this.slice,
       condition: () => ({
         ...{ reachesFleet: this.isInStep, uptimeMs: this.#fleet.nowMs - this.#upAtMs },

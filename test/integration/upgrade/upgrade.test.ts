@@ -126,6 +126,7 @@ describe("a broken release", () => {
   it.each<[Flaw, string]>([
     ["exits", "the program ended"],
     ["hangs", "the program hung"],
+    ["findsNoSlots", "the program hung"],
     ["crashesLate", "the program ended"],
     ["hasFault", "it had the new fault NamesDown: no name is resolved"],
     ["isDeaf", "it did not reach the fleet's voters"],
