@@ -235,16 +235,10 @@ export function actingTests(stage: () => Stage): void {
     const cause = "1.1.0 was undone, and 1.0.0 runs again: the program ended within 61 s of its start <b>";
     await show("Stopped", `shed: ${cause}`, { state: "Returned", message: cause });
     await page.getByRole("list", { name: "Stage rest" }).getByText(cause).waitFor();
-    await page.screenshot({ path: "/tmp/fleet-upgrade.png" }); // DEBUG
     await page.getByRole("button", { name: "Try again" }).click();
     await expect.poll(specNow).toMatchObject({ attempt: 1 });
     await page.getByRole("button", { name: "Go back" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Go back" }).click();
     await expect.poll(specNow).toMatchObject({ back: true });
-    await page.setViewportSize({ width: 390, height: 800 });
-    await page.screenshot({ path: "/tmp/fleet-upgrade-2.png" });
-    await page.goto(`${fixture.url}#/fleet`);
-    await page.waitForTimeout(800);
-    await page.screenshot({ path: "/tmp/fleet-upgrade-3.png" }); // DEBUG
   });
 }

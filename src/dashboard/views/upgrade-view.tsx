@@ -68,7 +68,7 @@ function Course({ upgrade, onChange }: CourseProps) {
       </section>
       {message !== undefined && (
         <p class={`notice tone-${toneOf(phase) === "bad" ? "bad" : "quiet"}`} role="status">
-          {message}
+          {toneOf(phase) === "bad" ? `${phase}: ${message}` : message}
         </p>
       )}
       <Buttons upgrade={upgrade} onChange={onChange} />

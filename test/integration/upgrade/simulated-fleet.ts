@@ -72,6 +72,7 @@ export class SimulatedFleet {
   #stopwatches = new Stopwatches();
   readonly #nodes = new Map<string, Node>();
   readonly #heard = new Map<string, { readonly atMs: number; readonly text: string }>();
+  readonly #forbidden: (readonly Restart[])[] = [];
   readonly #blank = makeNode("blank");
 
   constructor(voters: number, plain: number, seed = 1) {
@@ -96,19 +97,16 @@ export class SimulatedFleet {
     return this.flaws.get(version);
   }
 
-  /** Checks what must hold whenever a board restarts on an order. */
+  /** Only notes what is forbidden: the board would take an exception for a failure of its slots. */
   onRestart({ name }: SimulatedBoard, why: Restart["why"]): void {
-    const busy = this.boards.filter((board) => board.isRestarting).map((board) => board.name);
-    if (why === "reboot" || isVoter(name)) expect(busy, `beside ${name}`).toEqual([]);
-    const lastWhy = (board: string) => this.restarts.findLast((restart) => restart.board === board)?.why;
-    expect(
-      busy.filter((other) => isVoter(other) || lastWhy(other) === "reboot"),
-      `beside ${name}`,
-    ).toEqual([]);
-    expect(busy.length).toBeLessThan(
-      Math.max(1, Math.floor(this.boards.filter((each) => !isVoter(each.name)).length / 4)),
-    );
-    this.restarts.push({ board: name, why, atMs: this.nowMs, wasLeader: this.leader === name });
+    const restart = { board: name, why, atMs: this.nowMs, wasLeader: this.leader === name };
+    const busy = this.boards
+      .filter(({ isRestarting }) => isRestarting)
+      .flatMap((other) => this.restarts.findLast(({ board }) => board === other.name) ?? []);
+    const goesAlone = [restart, ...busy].some((each) => each.why === "reboot" || isVoter(each.board));
+    const quarter = Math.floor(this.boards.filter((each) => !isVoter(each.name)).length / 4);
+    if (busy.length >= (goesAlone ? 1 : Math.max(1, quarter))) this.#forbidden.push([restart, ...busy]);
+    this.restarts.push(restart);
   }
 
   setPolicy(spec: object): void {
@@ -160,6 +158,7 @@ export class SimulatedFleet {
   async #tick(): Promise<void> {
     this.nowMs += 1_000;
     for (const board of this.boards) await board.tick();
+    if (this.#forbidden.length > 0) expect.unreachable(`restarts at the same time: ${JSON.stringify(this.#forbidden)}`);
     const voters = this.boards.filter(({ name }) => isVoter(name));
     const present = voters.filter(({ isConnected }) => isConnected);
     const votes = present.length + [...this.voterOnly.values()].filter(Boolean).length;
