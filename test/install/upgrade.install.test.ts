@@ -44,10 +44,7 @@ const startedContainers = () =>
       "docker inspect --format '{{.Name}} {{.State.StartedAt}} {{.State.Status}}' $(docker ps -aq) | sort",
     ),
   );
-const reportedVersions = async () =>
-  (await bramble("get", "nodes", "-o", "jsonpath={.items[*].status.nodeInfo.kubeletVersion}")).match(
-    /(?<=bramble\.)\S+/g,
-  );
+const reportedVersions = async () => (await bramble("get", "nodes")).match(/(?<=bramble\.)\S+/g);
 
 async function build(version: string, name: string): Promise<void> {
   const flags = [
