@@ -36,7 +36,7 @@ export function hasSettled({ metadata, status: { phase = "Checking", observedGen
   return observedGeneration === metadata.generation && !["Checking", "Running", "GoingBack"].includes(phase);
 }
 
-/** Throws `UsageError` if the upgrade is refused or stopped. */
+/** Throws `UsageError` if the upgrade is refused or stopped, or a board that is there cannot follow. */
 export async function followUpgrade(session: FleetSession, upgrade: Upgrade): Promise<void> {
   const print = changePrinter(session.io);
   const ended = await session.follow(upgradeResource, upgrade, (now) => {
@@ -55,6 +55,9 @@ export async function followUpgrade(session: FleetSession, upgrade: Upgrade): Pr
 
 export function requireSuccess({ status }: Upgrade): void {
   const { phase, message = "" } = status;
-  if (phase !== "Refused" && phase !== "Stopped") return;
-  throw new UsageError(`the upgrade is ${phase.toLowerCase()}: ${oneLine(message)}. ${upgradeRemedy(status)}`);
+  if (phase === "Refused" || phase === "Stopped")
+    throw new UsageError(`the upgrade is ${phase.toLowerCase()}: ${oneLine(message)}. ${upgradeRemedy(status)}`);
+  const refusing = status.boards?.find(({ state }) => state === "Refused");
+  if (refusing !== undefined)
+    throw new UsageError(`${refusing.name} is left behind until it can follow: ${oneLine(refusing.message ?? "")}`);
 }

@@ -16,7 +16,7 @@ export interface ObservedBoard extends UpgradeBoard {
 type Verdict = Pick<UpgradeBoard, "state" | "message">;
 
 /** Well beyond a failed trial and the restart after it. */
-export const switchMsMax: Readonly<Record<UpgradeTarget, number>> = { program: 300_000, system: 2_400_000 };
+const switchMsMax: Readonly<Record<UpgradeTarget, number>> = { program: 300_000, system: 2_400_000 };
 
 /** The board may be restarting, for all that the leader knows. */
 export function isSwitching({ state }: Pick<UpgradeBoard, "state">): boolean {
@@ -76,8 +76,12 @@ function verdictOn(upgrade: Upgrade, before: UpgradeBoard, node: Node, answer: U
   return verdict ?? (state === "Away" || isNewRound(upgrade) || step === undefined ? { state: "Checking" } : same);
 }
 
-function isRestarting({ state }: UpgradeAnswer, { step }: UpgradeBoard): boolean {
-  return state === "trying" || (step === "start" && ["fetching", "fetched", "staging", "staged"].includes(state));
+function isRestarting({ state }: UpgradeAnswer, before: UpgradeBoard): boolean {
+  // The board was fit when it got its turn. So this is the new version, which cannot confirm, and will be undone.
+  if (state === "unfit") return isSwitching(before);
+  return (
+    state === "trying" || (before.step === "start" && ["fetching", "fetched", "staging", "staged"].includes(state))
+  );
 }
 
 function verdictOf({ state, message }: UpgradeAnswer, { spec }: Upgrade): Verdict {

@@ -17,9 +17,9 @@ export interface RebootPlan {
   readonly handOverTo: string | undefined;
 }
 
-export const rebootMsMax = 600_000;
+const rebootMsMax = 600_000;
 /** For the pods of a board to start, before those of the next one end. */
-export const settleMs = 30_000;
+const settleMs = 30_000;
 
 export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts): RebootPlan {
   const boards = listed(reboot, fleet).flatMap((board) => {
@@ -36,13 +36,12 @@ export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts
   const waiting = boards
     .filter(({ state }) => state === "Waiting")
     .sort((one, other) => rankOf(one.name, fleet) - rankOf(other.name, fleet));
-  if (begun === undefined && waiting.length === 0)
+  const closedFor = hoursOf(reboot, fleet);
+  const next = begun ?? waiting.find(({ name }) => closedFor(name) === undefined) ?? waiting[0];
+  if (next === undefined)
     return reboot.spec.whenRequired
       ? planned("Watching", "no board waits for a reboot")
       : planned("Complete", endText(boards));
-  const closedFor = hoursOf(reboot, fleet);
-  const next = begun ?? waiting.find(({ name }) => closedFor(name) === undefined) ?? waiting[0];
-  if (next === undefined) return planned("Running", "");
   const turn = turnOf(next.name, fleet, (voter) => !waiting.some(({ name }) => name === voter));
   const busy = facts.busy && `it waits for the restart of ${facts.busy}`;
   const wait = closedFor(next.name) ?? (turn.type === "wait" ? turn.why : busy);
@@ -89,10 +88,7 @@ function observe(before: RebootBoard, node: Node, fleet: FleetState, { stateMs }
   if (!hasRebooted && obstacle !== undefined) return now("Failed", obstacle);
   if (state === "Waiting")
     return hasRebooted ? now("Done") : presence === "away" ? now("Skipped", "it is away") : before;
-  if (hasRebooted && presence === "ready") {
-    // A quick board is never seen to be away, so the time also counts from the first report of its new boot.
-    return fleet.presenceMs(name) >= settleMs ? now("Done") : now("Rebooting");
-  }
+  if (hasRebooted && presence === "ready") return now(fleet.presenceMs(name) >= settleMs ? "Done" : "Rebooting");
   if (state === "Rebooting" && stateMs(name) < rebootMsMax) return now("Rebooting");
   const minutes = rebootMsMax / 60_000;
   if (!hasRebooted && presence !== "away")
