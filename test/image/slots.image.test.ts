@@ -33,7 +33,9 @@ beforeAll(async () => {
   writeFileSync(log, "");
   debianRoot = await makeDebianRoot(virt, virtWork, log);
   await build("old", recipe);
-  await build("good", recipe);
+  await build("good", recipe, (root) => {
+    for (const name of ["app", "package"]) mkdirSync(join(root, "var/lib", name));
+  });
   await build("hasty", { ...recipe, trialSeconds: 1 });
   await build("panicking", recipe, (root) => writeFileSync(join(root, "sbin/init"), "#!/bin/busybox sh\nexit 1\n"));
 }, 3_600_000);
@@ -67,11 +69,12 @@ describe("a card with two slots", () => {
     expect(await board.run("cat /root/.profile")).toBe("the system's");
     expect(await board.run(`${slots} set-state A bad`)).toContain("its way back");
     expect(await board.run(`${slots} set-state B good; ${slots} give-up late`)).toContain("not on trial");
-    await board.run("echo newer >/var/lib/app/db");
+    await board.run("echo newer >/var/lib/app/db; touch /var/lib/package/state");
     expect(bootsIn(await board.reboot())).toEqual(["B"]);
 
     expect(bootsIn(await startTrial("A"))).toEqual(["A on trial"]);
     expect(await board.run("cat /etc/version /var/lib/app/db")).toBe("mine\nnewer");
+    expect(await board.run("ls /var/lib")).not.toContain("package");
   });
 
   it("returns after two tries from a system whose kernel panics, and tries it no more", async () => {
