@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runCommand } from "../../src/platform/host/run-command.ts";
 import { earlierReleases, systemsOfMixedFleets as systems } from "./earlier-releases.ts";
+import { FleetApi } from "./fleet-api.ts";
 import { askFromPod, containersOn, podsOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
@@ -20,9 +21,15 @@ import { waitUntil } from "./wait-until.ts";
 const name = "test-mixed-fleet";
 const boards = ["b1", "b2", "b3"];
 const sample = join(import.meta.dirname, "../../config/samples/hello-daemonset.yaml");
-const policy = "{apiVersion: bramble.io/v1, kind: RolloutPolicy, metadata: {name: careful}, spec: {}}";
+const configMaps = "/api/v1/namespaces/default/configmaps";
+const policy = "apiVersion: bramble.io/v1\nkind: RolloutPolicy\nmetadata: {name: careful}\nspec: {}\n";
+const copiedClaim = JSON.stringify({
+  ...{ apiVersion: "v1", kind: "PersistentVolumeClaim" },
+  metadata: { name: "data", annotations: { "bramble.io/copies": "1" } },
+  spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } },
+});
 
-describe.each(earlierReleases)("a fleet of release $release", ({ release, commit }) => {
+describe.each(earlierReleases)("a fleet of release $release", ({ commit }) => {
   let lab: Lab;
   let running: string[][];
   const kubectl = (board: string, line: string, input?: string) =>
@@ -51,6 +58,10 @@ describe.each(earlierReleases)("a fleet of release $release", ({ release, commit
     await kubectl("b1", "delete deployment via-b1 via-b2 via-b3 --cascade=foreground");
     for (const { board, address } of await podsOn(lab, "hello", boards))
       expect(await askFromPod(lab, "b2", address)).toContain(`on ${board}`);
+    // Voters compare their states after so many entries.
+    const apis = lab.record.boards.map((board) => new FleetApi(name, board, { keepsConnection: true }));
+    for (let count = 0; count < 256; count += 1)
+      await apis[count % apis.length]?.send("POST", configMaps, { metadata: { generateName: "entry-" } });
     await expect.poll(containers, { timeout: 60_000 }).toEqual(running);
   }
 
@@ -71,8 +82,8 @@ describe.each(earlierReleases)("a fleet of release $release", ({ release, commit
     await expectWork();
   });
 
-  it.runIf(release === "0.3.0")("refuses a kind that its other voters do not know, and names them", async () => {
-    await expect(kubectl("b2", "create -f -", policy)).rejects.toThrow(/on every voter: first upgrade b1, b3/);
+  it("refuses a feature that its other voters do not know, and names them", async () => {
+    await expect(kubectl("b2", "create -f -", copiedClaim)).rejects.toThrow(/on every voter: first upgrade b1, b3/);
   });
 
   it("works when that voter leads", async () => {
@@ -82,7 +93,7 @@ describe.each(earlierReleases)("a fleet of release $release", ({ release, commit
 
   it("takes the new release's kinds when all voters have it", async () => {
     for (const board of ["b3", "b1"]) await install(board, ownBuild);
-    await kubectl("b2", "create -f -", policy);
+    for (const manifest of [policy, copiedClaim]) await kubectl("b2", "create -f -", manifest);
   });
 
   it("keeps them under a leader that has gone back", async () => {
