@@ -65,7 +65,9 @@ export function playSessions(lab: string, sessions: readonly string[], { transcr
   describe.each(sessions)("at a shell, %s", { retry: 0 }, (session) => {
     const isGuide = session.endsWith(".md");
     const path = isGuide ? `docs/guides/${session}` : `test/lab/transcripts/${session}.txt`;
-    const text = transcriptsOf === undefined ? readFileSync(join(root, path), "utf8") : fileOf(transcriptsOf, path);
+    const written = transcriptsOf === undefined ? readFileSync(join(root, path), "utf8") : fileOf(transcriptsOf, path);
+    // The Nodes of two releases show two versions.
+    const text = mix.builds === undefined ? written : written.replaceAll(/\bv1\.\d+\.…/g, "v1.…");
     // Objects that the session before has deleted go before their pods do.
     beforeAll(() => playStep(basename(path), noPodsEnd, env));
     for (const step of isGuide ? parseGuide(text) : parseTranscript(text)) {

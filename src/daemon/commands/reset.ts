@@ -25,6 +25,7 @@ import { LevelSliceStore } from "../../platform/level/level-slice-store.ts";
 import { LevelStateBackend } from "../../platform/level/level-state-backend.ts";
 import { removeNames } from "../../platform/names/start-names.ts";
 import { programDirectory } from "../../platform/upgrade/program-directory.ts";
+import { DamagedStateError } from "../../store/layout.ts";
 import { ingressDirectory } from "../board/parts/ingress.ts";
 import { emptyDirectory, removeData } from "./remove-data.ts";
 
@@ -69,7 +70,7 @@ async function requireVoterStopped(dataDir: string): Promise<void> {
   try {
     await (await LevelStateBackend.open(join(dataDir, "state"))).close();
   } catch (cause) {
-    if (cause instanceof TerminalError)
+    if (cause instanceof TerminalError && !(cause instanceof DamagedStateError))
       throw new UsageError(`bramble is running in ${dataDir}: stop it first`, { cause });
   }
 }
