@@ -13,6 +13,7 @@ import { runnableOn } from "../../api/rules/images/image-build.ts";
 import { repositoryOf, shortDigest, shortImageName } from "../../api/rules/images/image-name.ts";
 import { keptAnnotation, meteredAnnotation, sharesImages } from "../../api/rules/images/image-settings.ts";
 import { loadedImageName } from "../../api/rules/images/pod-images.ts";
+import { isBeforeLoadedImages } from "../../api/rules/upgrade/release-features.ts";
 import type { ApiClient } from "../../client/api-client.ts";
 import { byteText } from "../../lib/byte-text.ts";
 import { UsageError } from "../../lib/errors.ts";
@@ -77,6 +78,9 @@ export async function loadImage(
       unfit.length === nodes.length ? "no board can run it" : `${unfit.length} of ${nodes.length} boards cannot run it`;
     onWarning(`${boards}: build it with docker build --platform linux/${needed}`);
   }
+  const tooOld = nodes.filter(isBeforeLoadedImages).map(({ metadata }) => metadata.name);
+  if (tooOld.length > 0)
+    onWarning(`boards of a release before 0.5.0 ask a registry for it: upgrade ${tooOld.join(", ")}`);
   await reportCopies(client, written, io);
   if (before !== undefined && before.spec.digest !== build.digest && flags.restartsPods !== true)
     io.out("Running pods keep the build that they have: restart their workloads with `bramble rollout restart`.\n");
@@ -89,7 +93,7 @@ export function chooseReceiver(nodes: readonly Node[]): string {
 
 /** The board that has the former build needs only the differences from it. Pure. */
 function planUpload(image: string, loaded: readonly LoadedImage[], nodes: readonly Node[], wanted: string | undefined) {
-  const ready = nodes.filter(({ status }) => isConditionTrue(status.conditions, "Ready"));
+  const ready = nodes.filter((node) => isConditionTrue(node.status.conditions, "Ready") && !isBeforeLoadedImages(node));
   const shares = ({ metadata: { annotations } }: Node) =>
     sharesImages(annotations, annotations?.[meteredAnnotation] === "true");
   const holds = ({ metadata }: Node, each: LoadedImage | undefined) =>

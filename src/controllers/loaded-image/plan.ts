@@ -10,6 +10,7 @@ import {
   sharesAnnotation,
   sharesImages,
 } from "../../api/rules/images/image-settings.ts";
+import { isBeforeLoadedImages } from "../../api/rules/upgrade/release-features.ts";
 
 export interface KeepingFacts {
   readonly nodes: readonly Node[];
@@ -25,6 +26,7 @@ interface Board {
   readonly isReady: boolean;
   readonly isLost: boolean;
   readonly isFull: boolean;
+  readonly isTooOld: boolean;
   readonly shares: boolean;
   readonly kept: readonly string[];
 }
@@ -44,6 +46,7 @@ export function planKeeping({ metadata, spec, status }: LoadedImage, facts: Keep
   const rank = (board: Board) =>
     [!board.shares, !has(board), board.name !== spec.receivedBy, !isKeeper(board), board.kept.length].map(Number);
   const chosen = boards
+    .filter((board) => !board.isTooOld)
     .filter((board) => !board.isLost && (has(board) || !board.isFull) && (board.isReady || isKeeper(board)))
     .sort((a, b) => rank(a).reduce((order, value, at) => order || value - (rank(b)[at] ?? 0), 0))
     .slice(0, spec.copies);
@@ -60,7 +63,10 @@ export function planKeeping({ metadata, spec, status }: LoadedImage, facts: Keep
   const condition = {
     type: copiedCondition,
     observedGeneration: metadata.generation,
-    ...judge(holders, chosen, Math.min(spec.copies, boards.length), isArriving),
+    ...judge(holders, chosen, Math.min(spec.copies, boards.length), {
+      isArriving,
+      tooOld: boards.filter((board) => board.isTooOld),
+    }),
   };
   return {
     keepers: namesOf(keepers).toSorted(),
@@ -69,12 +75,15 @@ export function planKeeping({ metadata, spec, status }: LoadedImage, facts: Keep
   };
 }
 
-function boardOf({ metadata: { name, annotations }, status }: Node, { isLost }: KeepingFacts): Board {
+function boardOf(node: Node, { isLost }: KeepingFacts): Board {
+  const { name, annotations } = node.metadata;
+  const { status } = node;
   return {
     name,
     isReady: isConditionTrue(status.conditions, "Ready"),
     isLost: isLost(name),
     isFull: isConditionTrue(status.conditions, "DiskPressure"),
+    isTooOld: isBeforeLoadedImages(node),
     shares: sharesImages(annotations, annotations?.[meteredAnnotation] === "true"),
     kept: annotations?.[keptAnnotation]?.split(" ").filter(Boolean) ?? [],
   };
@@ -82,7 +91,12 @@ function boardOf({ metadata: { name, annotations }, status }: Node, { isLost }: 
 
 const namesOf = (boards: readonly Board[]) => boards.map(({ name }) => name);
 
-function judge(holders: readonly Board[], chosen: readonly Board[], wanted: number, isArriving: boolean) {
+function judge(
+  holders: readonly Board[],
+  chosen: readonly Board[],
+  wanted: number,
+  { isArriving, tooOld }: { readonly isArriving: boolean; readonly tooOld: readonly Board[] },
+) {
   const present = holders.filter(({ isLost }) => !isLost);
   const count = `${present.length} of ${wanted}`;
   const lacking = (reason: string, why: string) => ({ status: "False" as const, reason, message: `${count}: ${why}` });
@@ -98,6 +112,8 @@ function judge(holders: readonly Board[], chosen: readonly Board[], wanted: numb
     );
   }
   const waiting = chosen.filter((board) => !holders.includes(board));
+  if (waiting.length === 0 && tooOld.length > 0)
+    return lacking("NoBoard", `boards of a release before 0.5.0 take no copy; upgrade ${namesOf(tooOld).join(", ")}`);
   if (waiting.length === 0) return lacking("NoBoard", "no further board is ready and has room");
   return lacking("Copying", `copying to ${namesOf(waiting).join(", ")}`);
 }

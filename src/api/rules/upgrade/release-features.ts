@@ -4,10 +4,12 @@
  */
 import { sameJson } from "../../../lib/same-json.ts";
 import { isClaim } from "../../kinds/kind-guards.ts";
+import type { Node } from "../../kinds/node.ts";
 import type { PodSpec } from "../../kinds/pod-spec.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
 import { wantsRollout } from "../rollout/annotations.ts";
 import { baseNameOf, restartAnnotation } from "../values/variant.ts";
+import { compareVersions, versionOfKubelet } from "./versions.ts";
 
 export interface Feature {
   /** The subject of a sentence, in the plural. */
@@ -24,11 +26,22 @@ const ofKind =
   ({ apiVersion, kind }: ApiObject) =>
     apiVersion.startsWith("bramble.io/") && kinds.includes(kind);
 
+/** The boards that take no loaded image. */
+export function isBeforeLoadedImages({ status }: Node): boolean {
+  const version = versionOfKubelet(status.nodeInfo.kubeletVersion);
+  return version !== undefined && compareVersions(version, "0.5.0") < 0;
+}
+
 const features: readonly Feature[] = [
   { name: "alerts and exports", since: "0.5.0", isUsedBy: ofKind("AlertReceiver", "TelemetryExport") },
   { name: "ManifestSources", since: "0.5.0", isUsedBy: ofKind("ManifestSource") },
   { name: "Devices", since: "0.5.0", onOlderBoards: "they offer none", isUsedBy: ofKind("Device") },
-  { name: "loaded images", since: "0.5.0", onOlderBoards: "they do not get them", isUsedBy: ofKind("LoadedImage") },
+  {
+    name: "loaded images",
+    since: "0.5.0",
+    onOlderBoards: "they ask a registry for them",
+    isUsedBy: ofKind("LoadedImage"),
+  },
   {
     name: "safe rollouts",
     since: "0.5.0",
