@@ -82,6 +82,7 @@ const packages = {
   compose: "yaml",
   apiserver: "zod|yaml|jose|ws",
   images: "zod|tar-stream",
+  upgrade: "zod",
   agent: "zod|tar-stream",
   boards: "zod",
   telemetry: "zod",

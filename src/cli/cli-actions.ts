@@ -14,7 +14,7 @@ import type { BoardHardware } from "../protocol/board-hardware.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
 import type { ReleaseActions } from "./release-commands.ts";
-import type { UpgradeActions } from "./upgrade/upgrade-actions.ts";
+import type { OpenedRelease, TrustActions } from "./upgrade/upgrade-actions.ts";
 
 export interface BoardPorts {
   /** HTTPS. */
@@ -289,7 +289,7 @@ export interface RestoredFleet extends NewBoard {
 }
 
 /** Each throws `UsageError` for a problem that a person can solve, and then has changed nothing. */
-export interface CliActions extends ReleaseActions, UpgradeActions {
+export interface CliActions extends ReleaseActions, TrustActions {
   init(options: InitOptions): Promise<NewBoard>;
   join(options: JoinOptions): Promise<NewBoard>;
   hasFleet(dataDir: string): Promise<boolean>;
@@ -364,6 +364,8 @@ export interface CliActions extends ReleaseActions, UpgradeActions {
   ): Promise<readonly string[]>;
   /** Each source is an archive, `-` for standard input, or an image of this machine's engine. `name` replaces theirs. */
   openImages(sources: readonly string[], name: string | undefined, signal: AbortSignal): Promise<OpenedImages>;
+  /** `source` is a directory, a file in one, or the URL of either. */
+  openRelease(files: AdministratorFiles, source: string, signal: AbortSignal): Promise<OpenedRelease>;
   /** Runs `docker build` or `podman build` with these arguments, and `input` on its standard input. */
   buildImage(args: readonly string[], input: string | undefined, signal: AbortSignal): Promise<void>;
   kubeconfig(files: AdministratorFiles): Promise<{ readonly path: string; readonly text: string }>;

@@ -22,7 +22,6 @@ const needBoard = [
   "localPods",
   "restoreSnapshot",
   "keepKeys",
-  "keepKeys",
 ] as const satisfies readonly (keyof CliActions)[];
 
 const systems: Partial<Record<NodeJS.Platform, string>> = { darwin: "macOS", win32: "Windows" };

@@ -38,7 +38,7 @@ const actions: CliActions = {
     (await import("../platform/upgrade/key-files.ts")).writeNewKey(secretPath, publicPath),
   signRelease: async (directory, options) =>
     (await import("./commands/sign-release.ts")).signRelease(directory, options),
-  openRelease: async (source, signal) => (await import("./commands/open-release.ts")).openRelease(source, signal),
+  openRelease: async (...given) => (await import("./commands/open-release.ts")).openRelease(...given),
   readPublicKey: async (path) => (await import("../platform/upgrade/key-files.ts")).readPublicKey(path),
   signKeyList: async (list, keyPath) => (await import("./commands/trusted-keys.ts")).signKeyList(list, keyPath),
   keepKeys: async (dataDir, keys) => (await import("./commands/trusted-keys.ts")).keepKeys(dataDir, keys),

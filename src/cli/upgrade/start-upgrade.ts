@@ -66,7 +66,7 @@ export async function startUpgrade(session: FleetSession, release: OpenedRelease
   const board = chooseReceiver(nodes);
   const sent: UpgradeFile[] = [];
   for (const file of files) {
-    const sending = release.send(file, { files: flags, board }, (...progress) => bar.show(...progress));
+    const sending = release.send(file, board, (...progress) => bar.show(...progress));
     const { sentBytes, ...carried } = await sending.finally(() => bar.clear());
     io.out(`${file.name} is on ${board}: ${byteText(sentBytes)} had to be sent\n`);
     sent.push(carried);

@@ -1,7 +1,6 @@
 /** What `bramble upgrade` needs of this machine. Each function throws `UsageError` for what a person can correct. */
 import type { UpgradeFile } from "../../api/kinds/bramble/upgrade.ts";
 import type { ReleaseFile, ReleaseList, SignedRelease } from "../../api/rules/upgrade/release-list.ts";
-import type { AdministratorFiles } from "../cli-actions.ts";
 
 export type OnProgress = (what: string, bytes: number, totalBytes: number) => void;
 
@@ -14,16 +13,10 @@ export interface OpenedRelease extends SignedRelease, AsyncDisposable {
   /** Gets the file, and compares it with the list. */
   check(file: ReleaseFile, onProgress: OnProgress): Promise<void>;
   /** After `check`. Resolves when the board has all of the file; goes on where an earlier call was interrupted. */
-  send(
-    file: ReleaseFile,
-    to: { readonly files: AdministratorFiles; readonly board: string },
-    onProgress: OnProgress,
-  ): Promise<UpgradeFile & { readonly sentBytes: number }>;
+  send(file: ReleaseFile, board: string, onProgress: OnProgress): Promise<UpgradeFile & { readonly sentBytes: number }>;
 }
 
-export interface UpgradeActions {
-  /** `source` is a directory, a file in one, or the URL of either. */
-  openRelease(source: string, signal: AbortSignal): Promise<OpenedRelease>;
+export interface TrustActions {
   /** `text` is the key on one line. */
   readPublicKey(path: string): Promise<{ readonly id: string; readonly text: string }>;
   /** `signer` is the public key of the secret one in `keyPath`. */

@@ -53,7 +53,7 @@ export function addUpgradeCommands(program: Command, actions: CliActions, io: Cl
     .action(async (flags: StartFlags & SteerFlags) => {
       const session = await FleetSession.open(actions, flags, io);
       const started = await io.interruptible(async (signal) => {
-        await using release = await actions.openRelease(flags.to, signal);
+        await using release = await actions.openRelease(flags, flags.to, signal);
         return await untilAborted(startUpgrade(session, release, flags), signal);
       });
       if (started !== undefined && flags.wait) await followUpgrade(session, started);

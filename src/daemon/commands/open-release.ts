@@ -3,6 +3,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { signedTextBytesMax } from "../../api/rules/upgrade/orders.ts";
 import { type ReleaseFile, releaseListName, signatureName } from "../../api/rules/upgrade/release-list.ts";
+import type { AdministratorFiles } from "../../cli/cli-actions.ts";
 import type { OnProgress, OpenedRelease } from "../../cli/upgrade/upgrade-actions.ts";
 import { gzipped } from "../../images/archive/compression.ts";
 import { collect, digestOf, newHash, readRange, writeHashed } from "../../images/bytes.ts";
@@ -18,7 +19,11 @@ import { parsePublicKey } from "../../upgrade/minisign.ts";
 import { verifyRelease } from "../../upgrade/verify-release.ts";
 import { administratorTransport } from "./administrator.ts";
 
-export async function openRelease(text: string, signal: AbortSignal): Promise<OpenedRelease> {
+export async function openRelease(
+  files: AdministratorFiles,
+  text: string,
+  signal: AbortSignal,
+): Promise<OpenedRelease> {
   const source = await findReleaseSource(text);
   const list = await readSmall(source, releaseListName, signal);
   if (list === undefined)
@@ -39,7 +44,7 @@ export async function openRelease(text: string, signal: AbortSignal): Promise<Op
       return verified.list;
     },
     check: (file, onProgress) => whileScratchFits(checkFile(source, file, pathOf(file), onProgress, signal)),
-    async send(file, { files, board }, onProgress) {
+    async send(file, board, onProgress) {
       const { name, size, architecture = "unknown" } = file;
       const plain = { path: pathOf(file), digest: `sha256:${file.sha256}`, size };
       // A system's bundle is compressed already, and too large for a board to keep twice.
