@@ -1,8 +1,9 @@
 /** The objects by which a board learns what the leader asks of it about upgrades, keys and reboots. Pure. */
-import { choosesBoard, type Reboot } from "../../api/kinds/bramble/reboot.ts";
+import type { Reboot } from "../../api/kinds/bramble/reboot.ts";
 import type { ReleaseTrust } from "../../api/kinds/bramble/release-trust.ts";
 import type { Upgrade, UpgradeFile } from "../../api/kinds/bramble/upgrade.ts";
 import type { Node } from "../../api/kinds/node.ts";
+import { choosesBoard } from "../../api/rules/upgrade/chooses-board.ts";
 import { orderId, type RebootOrder, type TrustOrder, type UpgradeOrder } from "../../api/rules/upgrade/orders.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import { memoize } from "../../lib/memoize.ts";

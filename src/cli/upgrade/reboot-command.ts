@@ -1,8 +1,9 @@
 /** `bramble reboot`: reboots boards in turn, now or whenever they require it. */
 import { type Command, Option } from "commander";
-import { choosesBoard, type Reboot, rebootResource } from "../../api/kinds/bramble/reboot.ts";
+import { type Reboot, rebootResource } from "../../api/kinds/bramble/reboot.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { parseOrRefuse } from "../../api/parse-object.ts";
+import { choosesBoard } from "../../api/rules/upgrade/chooses-board.ts";
 import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { oneLine } from "../../lib/one-line.ts";

@@ -1,7 +1,8 @@
 /** Computes a Reboot's next status, which is also the boards' orders. Pure. */
-import { choosesBoard, type Reboot, type RebootBoard } from "../../api/kinds/bramble/reboot.ts";
+import type { Reboot, RebootBoard } from "../../api/kinds/bramble/reboot.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import { upgradeReportOf, whyTakesNoOrders } from "../../api/rules/upgrade/board-report.ts";
+import { choosesBoard } from "../../api/rules/upgrade/chooses-board.ts";
 import { closedBy } from "../rollout/switch-hours.ts";
 import { type FleetState, missingPolicyText, namesText, presenceOf, rankOf, turnOf } from "./fleet-state.ts";
 

@@ -6,10 +6,8 @@ import { define, definitionPrefix, flag, requiredText, text, textList } from "..
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
-import { matchesLabelSelector } from "../../selectors/label-selector.ts";
 import { required } from "../../validation/cause.ts";
 import { validateLabelSelector } from "../../validation/label-selector.ts";
-import type { Node } from "../node.ts";
 import { brambleGroup } from "./destination.ts";
 
 const prefix = definitionPrefix.bramble;
@@ -63,11 +61,6 @@ const rebootSchema = define(
   { spec: "Which boards, and when.", status: "How far the reboots are." },
 );
 export type Reboot = z.infer<typeof rebootSchema>;
-
-export function choosesBoard({ spec: { nodeNames, nodeSelector } }: Reboot, { metadata }: Node): boolean {
-  if (nodeNames?.includes(metadata.name)) return true;
-  return nodeSelector !== undefined && matchesLabelSelector(nodeSelector, metadata.labels);
-}
 
 export const rebootResource: Resource<Reboot> = defineResource<Reboot>({
   ...brambleGroup,
