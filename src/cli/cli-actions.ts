@@ -14,6 +14,8 @@ import type { Backup } from "../protocol/backup-catalogue.ts";
 import type { BoardHardware } from "../protocol/board-hardware.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
+import type { ReleaseActions } from "./release-commands.ts";
+import type { OpenedRelease, TrustActions } from "./upgrade/upgrade-actions.ts";
 
 export interface BoardPorts {
   /** HTTPS. */
@@ -49,6 +51,8 @@ export interface JoinOptions extends NewBoardOptions {
   readonly server: string;
   readonly token: JoinToken;
   readonly voter: boolean;
+  /** With `voter`: the machine only votes, and is no board. */
+  readonly voterOnly?: boolean;
   /** For the board's Node when it is made. */
   readonly labels?: Readonly<Record<string, string>>;
 }
@@ -130,6 +134,7 @@ export interface OwnNode {
   readonly fleet: string;
   readonly node: string;
   readonly voter: boolean;
+  readonly voterOnly?: boolean;
   /** The voter that answered, `10.99.0.1:6443`. */
   readonly server: string;
   readonly ready: boolean;
@@ -315,9 +320,10 @@ export interface FleetFromBackup extends RestoredFleet {
 }
 
 /** Each throws `UsageError` for a problem that a person can solve, and then has changed nothing. */
-export interface CliActions {
+export interface CliActions extends ReleaseActions, TrustActions {
   init(options: InitOptions): Promise<NewBoard>;
   join(options: JoinOptions): Promise<NewBoard>;
+  hasFleet(dataDir: string): Promise<boolean>;
   /** Sets up a board that was started from a flashed card, and joins its fleet, retrying without limit. */
   firstBoot(options: FirstBootOptions, progress: (line: string) => void): Promise<void>;
   /** Changes nothing, and never rejects. */
@@ -397,6 +403,8 @@ export interface CliActions {
   ): Promise<readonly string[]>;
   /** Each source is an archive, `-` for standard input, or an image of this machine's engine. `name` replaces theirs. */
   openImages(sources: readonly string[], name: string | undefined, signal: AbortSignal): Promise<OpenedImages>;
+  /** `source` is a directory, a file in one, or the URL of either. */
+  openRelease(files: AdministratorFiles, source: string, signal: AbortSignal): Promise<OpenedRelease>;
   /** Runs `docker build` or `podman build` with these arguments, and `input` on its standard input. */
   buildImage(args: readonly string[], input: string | undefined, signal: AbortSignal): Promise<void>;
   kubeconfig(files: AdministratorFiles): Promise<{ readonly path: string; readonly text: string }>;

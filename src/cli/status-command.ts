@@ -26,7 +26,7 @@ export async function showStatus(actions: CliActions, { dataDir, wait }: StatusF
   const deadlineMs = io.nowMs() + (wait ?? 0);
   let said = "";
   for (;;) {
-    const { isReady, text, overview } = await readStatus(actions, dataDir, wait === undefined);
+    const { isReady, text, overview, voterOnly } = await readStatus(actions, dataDir, wait === undefined);
     const rows = (await actions.ownHealth(dataDir)) ?? [];
     // The Node of a copy is the original's, which may well be Ready.
     const isWell = isReady && !rows.some(({ condition }) => condition === "Ready");
@@ -36,7 +36,9 @@ export async function showStatus(actions: CliActions, { dataDir, wait }: StatusF
       if (rows.length > 0) io.out(faultsText(rows));
       if (overview !== undefined) io.out(overviewText(overview));
       if (isWell) return;
-      throw new UsageError(`${reason}; see journalctl -u bramble`);
+      throw new UsageError(
+        `${reason}; see ${voterOnly ? "the log of its process or container" : "journalctl -u bramble"}`,
+      );
     }
     // Each reason is printed once, so that new output means a change.
     if (reason !== said) io.err(`waiting: ${reason}\n`);
@@ -50,13 +52,13 @@ async function readStatus(
   actions: CliActions,
   dataDir: string,
   withOverview: boolean,
-): Promise<{ isReady: boolean; text: string } & Pick<OwnNode, "overview">> {
+): Promise<{ isReady: boolean; text: string } & Pick<OwnNode, "overview" | "voterOnly">> {
   try {
     const own = await actions.ownNode(dataDir, { withOverview });
     const { overview } = own;
     if (own.ready) return { overview, isReady: true, text: `${describeNode(own)}, and Ready.\n` };
     return {
-      overview,
+      ...own,
       isReady: false,
       text: `${describeNode(own)}, but not Ready: ${own.reason || "no reason given"}`,
     };
@@ -67,7 +69,7 @@ async function readStatus(
 
 const problemsMax = 20;
 
-function overviewText({ applications, attention, claims = [] }: Overview): string {
+function overviewText({ applications, attention, upgrade, claims = [] }: Overview): string {
   const rows = applications.map(({ namespace, resource, name, verdict, ready, desired, addresses: [address = ""] }) => [
     ...[namespace, `${resource.replace(/s$/, "")}/${name}`, resource.endsWith("jobs") ? "-" : `${ready}/${desired}`],
     ...[oneLine(verdictText(verdict)), oneLine(address)],
@@ -77,7 +79,11 @@ function overviewText({ applications, attention, claims = [] }: Overview): strin
     .slice(0, problemsMax)
     .map(({ severity, title, advice }) => `${severity}: ${oneLine(title)}\n    ${oneLine(advice)}\n`);
   const more = attention.length > problemsMax ? `and ${attention.length - problemsMax} more\n` : "";
+  const isShown = upgrade !== undefined && upgrade.done < upgrade.total;
   return [
+    isShown
+      ? `\nUpgrade to ${oneLine(upgrade.version)}: ${upgrade.phase}, ${upgrade.done} of ${upgrade.total} boards done\n`
+      : "",
     rows.length === 0 ? "" : `\n${textTable([["NAMESPACE", "APPLICATION", "READY", "VERDICT", "ADDRESS"], ...rows])}`,
     claims.length === 0 ? "" : `\n${claimsTable(claims)}`,
     problems.length === 0 ? "" : `\n${problems.join("")}${more}`,
@@ -92,6 +98,7 @@ function faultsText(rows: readonly HealthRow[]): string {
   return `This board has ${rows.length === 1 ? "a fault" : `${rows.length} faults`}:\n\n${lines.join("\n")}`;
 }
 
-function describeNode({ node, fleet, voter, server }: OwnNode): string {
-  return `${node} is ${voter ? "a voter" : "a board"} of the fleet ${fleet} (asked ${server})`;
+function describeNode({ node, fleet, voter, voterOnly, server }: OwnNode): string {
+  const role = voterOnly ? "a voter without pods" : voter ? "a voter" : "a board";
+  return `${node} is ${role} of the fleet ${fleet} (asked ${server})`;
 }

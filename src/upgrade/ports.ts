@@ -9,7 +9,11 @@ export interface Installed {
   /** Complete in the other slot, and not yet started. */
   readonly staged?: string;
   /** `running` has not been confirmed. If nothing confirms it in time, `previous` runs again. */
-  readonly trial?: { readonly note: string };
+  readonly trial?: {
+    readonly note: string;
+    /** Since the program's start or the system's boot, and when the board returns by itself. */
+    readonly time?: { readonly elapsedMs: number; readonly limitMs: number };
+  };
   /** The last trial failed. Stays until the next `start`. */
   readonly returned?: { readonly from: string; readonly cause: string; readonly note: string };
 }

@@ -1,6 +1,7 @@
 /** The fleet's applications and problems in one answer, for commands that do not subscribe to topics. */
 
 import { z } from "zod";
+import { upgradeSummarySchema } from "./fleet-summary.ts";
 import { attentionSchema } from "./news.ts";
 import { verdictSchema } from "./verdict.ts";
 import { claimCopySchema } from "./workload-telemetry.ts";
@@ -36,5 +37,6 @@ export const overviewSchema = z.object({
   attention: z.array(attentionSchema.extend({ id: z.string() })),
   /** Those with a volume on a board's disk. Absent from a voter of an earlier release. */
   claims: z.array(claimSchema).optional(),
+  upgrade: upgradeSummarySchema.optional(),
 });
 export type Overview = z.infer<typeof overviewSchema>;

@@ -2,6 +2,8 @@
 import type { BackupSchedule } from "../../api/kinds/bramble/backup-schedule.ts";
 import type { Device } from "../../api/kinds/bramble/device.ts";
 import type { ManifestSource } from "../../api/kinds/bramble/manifest-source.ts";
+import type { Reboot } from "../../api/kinds/bramble/reboot.ts";
+import type { Upgrade } from "../../api/kinds/bramble/upgrade.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
@@ -23,6 +25,8 @@ import { sourceTrouble } from "./source-troubles.ts";
 import { stagingTrouble } from "./staging-trouble.ts";
 import type { Trouble } from "./trouble.ts";
 import { unclaimedVolume } from "./unclaimed-volumes.ts";
+import { rebootTrouble, upgradeTrouble } from "./upgrade-troubles.ts";
+import { type VoterOnlyView, voterOnlyTroubles } from "./voter-only-troubles.ts";
 import { waitingPods } from "./waiting-pods.ts";
 import { podTrouble, rolloutTrouble, scheduleTrouble, verdictTrouble } from "./workload-troubles.ts";
 
@@ -31,6 +35,7 @@ export interface TroubleView {
   readonly presence: (node: string) => BoardPresence;
   readonly metrics: (node: string) => HeardMetrics | undefined;
   readonly isVoter: (node: string) => boolean;
+  readonly voterOnly?: readonly VoterOnlyView[];
   readonly pods: readonly Pod[];
   readonly applications: readonly Application[];
   readonly services: readonly Service[];
@@ -41,6 +46,8 @@ export interface TroubleView {
   readonly devices?: readonly Device[];
   readonly sources: readonly ManifestSource[];
   readonly backups?: readonly BackupSchedule[];
+  readonly upgrade?: Upgrade | undefined;
+  readonly reboots?: readonly Reboot[];
   readonly outlets: readonly Outlet[];
   readonly nowMs: number;
 }
@@ -110,6 +117,11 @@ function findInBoards(view: TroubleView, found: Findings): void {
     for (const [kind, trouble] of troubles) note(found, boardId(name, kind), trouble);
     recheck(found, recheckMs);
   }
+  for (const voter of view.voterOnly ?? []) {
+    const { troubles, recheckMs } = voterOnlyTroubles(voter, view.nowMs);
+    for (const [kind, trouble] of troubles) note(found, `voter.${voter.node}.${kind}`, trouble);
+    recheck(found, recheckMs);
+  }
 }
 
 function findInPods(view: TroubleView, found: Findings): void {
@@ -156,6 +168,8 @@ function findInOtherObjects(view: TroubleView, found: Findings): void {
     note(found, `backup.${schedule.metadata.name}`, trouble);
     recheck(found, recheckMs);
   }
+  note(found, "upgrade.fleet", view.upgrade && upgradeTrouble(view.upgrade));
+  for (const reboot of view.reboots ?? []) note(found, `reboot.${reboot.metadata.name}`, rebootTrouble(reboot));
   for (const outlet of view.outlets) {
     const [id, trouble] = outletTrouble(outlet);
     note(found, id, trouble);
