@@ -126,7 +126,7 @@ async function checkCopy(place: string, group: ProcessGroup): Promise<number> {
 it("every promoted copy is sound, and has everything up to its time", {
   timeout: 120_000 + cuts * 120_000,
 }, async () => {
-  const random = seededRandom(32);
+  const random = seededRandom(cuts);
   await using from = await PowerCutDisk.make(join(directory, "source"), "2G");
   await using to = await PowerCutDisk.make(join(directory, "target"), "2G");
   await using pod = new ProcessGroup();
@@ -162,7 +162,8 @@ it("every promoted copy is sound, and has everything up to its time", {
     await pause(random.below(cut % 2 === 0 ? 150 : 1_500));
     expect(failure && messageOf(failure)).toBeUndefined();
     const cutTarget = () => to.cutPower().then(() => targetBoard.kill());
-    const cutSource = () => from.cutPower().then(async () => void (await Promise.all([sourceBoard.kill(), pod.kill()])));
+    const cutSource = () =>
+      from.cutPower().then(async () => void (await Promise.all([sourceBoard.kill(), pod.kill()])));
     await Promise.all([cutTarget, cutSource].map((each) => pause(random.below(2) * random.below(100)).then(each)));
     await copying;
     await Promise.all([from.restart(), to.restart()]);

@@ -1,16 +1,24 @@
-/** An ext4 file system that loses what was not flushed when its power is cut: the kernel shuts it down, as xfstests does. */
+/** An ext4 file system that loses what was not flushed when its power is cut. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir } from "node:fs/promises";
 import { runCommand } from "../../src/platform/host/run-command.ts";
 
-/** EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH, when the input ends. */
+/**
+ * When its input ends, this shrinks the loop device to one sector, so that no further write reaches the image. Then it shuts
+ * the file system down, as xfstests does. That alone is not enough: a busy file system came back from it damaged.
+ */
 const shutDown = `
 import fcntl, os, struct, sys
-disk = os.open(sys.argv[1], os.O_RDONLY)
+LOOP_SET_STATUS64, LOOP_GET_STATUS64, EXT4_IOC_SHUTDOWN, NOLOGFLUSH = 0x4c04, 0x4c05, 0x8004587d, 2
+disk, device = (os.open(path, os.O_RDONLY) for path in sys.argv[1:])
 print("ready", flush=True)
 sys.stdin.read()
-fcntl.ioctl(disk, 0x8004587d, struct.pack('I', 2))`;
+status = bytearray(232)
+fcntl.ioctl(device, LOOP_GET_STATUS64, status)
+struct.pack_into('Q', status, 32, 512)
+fcntl.ioctl(device, LOOP_SET_STATUS64, status)
+fcntl.ioctl(disk, EXT4_IOC_SHUTDOWN, struct.pack('I', NOLOGFLUSH))`;
 
 /** Needs root. */
 export class PowerCutDisk implements AsyncDisposable {
@@ -50,10 +58,10 @@ export class PowerCutDisk implements AsyncDisposable {
   async #mount(): Promise<void> {
     // A new device: a mount namespace that another test has made meanwhile keeps the dead file system on the old one.
     const device = (await runCommand(["losetup", "--find", "--show", `${this.directory}.img`])).trim();
-    await runCommand(["mount", device, this.directory]);
+    await runCommand(["mount", "-o", "errors=remount-ro", device, this.directory]);
     // From now on the device goes with its last use.
     await runCommand(["losetup", "--detach", device]);
-    const child = spawn("python3", ["-c", shutDown, this.directory], { stdio: ["pipe", "pipe", "inherit"] });
+    const child = spawn("python3", ["-c", shutDown, this.directory, device], { stdio: ["pipe", "pipe", "inherit"] });
     const ended = once(child, "close");
     await Promise.race([once(child.stdout, "data"), ended]);
     this.#cut = async () => {

@@ -1,6 +1,7 @@
 /** One board's end of a copy's link: the greeting, messages, signs of life, and failures that both boards learn of. */
 import { type Clock, deadline, endsWithin } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { oneLine } from "../../lib/one-line.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import { badPeer, CopyError } from "../copy-error.ts";
 import type { CopyLink } from "../ports.ts";
@@ -104,7 +105,7 @@ export class Channel {
     const first = await reader.read(greeting.length + 1);
     if (first !== undefined) requireGreeting(first);
     for await (const received of readMessages(reader)) {
-      if (received.type === "failed") throw new CopyError(received.reason, received.message);
+      if (received.type === "failed") throw new CopyError(received.reason, oneLine(received.message));
       this.#onBytes(received.payload.length);
       const take = await this.#taker.promise;
       if (!this.#isClosing) this.#taker = Promise.withResolvers();

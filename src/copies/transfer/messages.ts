@@ -76,7 +76,7 @@ const fromSource = [
 ] as const;
 
 const fromTarget = [
-  z.object({ type: z.literal("copy"), copy: summary.extend({ listing: digest }).optional() }),
+  z.object({ type: z.literal("copy"), copy: summary.extend({ id: digest }).optional() }),
   z.object({ type: z.literal("pages"), pages: z.array(digest) }),
   /** Payload: the hashes of one segment's blocks. */
   z.object({ type: z.literal("hashes"), segment: count.max(2 ** 32 - 1) }),

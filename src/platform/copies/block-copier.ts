@@ -34,17 +34,12 @@ export class BlockCopier implements VolumeCopier {
 
   async send(source: string, link: CopyLink, options: SendOptions): Promise<CopyResult> {
     const channel = new Channel(link, this.#clock, options.signal, this.#collect);
+    if (this.#provenSurveys.size > provenSurveysMax) this.#provenSurveys.clear();
     try {
       const result = await sendVolume(source, channel, options, {
         clock: this.#clock,
         scratchDirectory: () => this.#prepareScratch(),
-        provenSurveys: {
-          get: (listing) => this.#provenSurveys.get(listing),
-          set: (listing, survey) => {
-            if (this.#provenSurveys.size >= provenSurveysMax) this.#provenSurveys.clear();
-            this.#provenSurveys.set(listing, survey);
-          },
-        },
+        provenSurveys: this.#provenSurveys,
       });
       await channel.close();
       return result;
@@ -125,7 +120,7 @@ function sourceFailure(cause: unknown): CopyError {
 function targetFailure(cause: unknown): CopyError {
   if (cause instanceof CopyError) return cause;
   const reason = hasErrorCode(cause, "ENOSPC") || hasErrorCode(cause, "EDQUOT") ? "TargetFull" : "TargetFailed";
-  return new CopyError(reason, `the copy's board cannot store it: ${withDiskRemedy(cause)}`, { cause });
+  return new CopyError(reason, `cannot store the copy: ${withDiskRemedy(cause)}`, { cause });
 }
 
 function stateOf(record: CopyState | undefined): CopyState | undefined {

@@ -42,8 +42,6 @@ export class EntrySender {
   readonly #source: Source;
   readonly #tree: HeldTree;
   readonly #options: PassOptions;
-  /** A path has one turn in a pass, so only earlier passes can have outdated the target's hashes of it. */
-  readonly #hadForgotten: boolean;
   #wholeBytes = 0;
   #lastParent: string | undefined;
 
@@ -51,7 +49,6 @@ export class EntrySender {
     this.#source = source;
     this.#tree = tree;
     this.#options = options;
-    this.#hadForgotten = source.hashes.hasForgotten;
   }
 
   remove(path: string): Promise<void> {
@@ -146,12 +143,11 @@ export class EntrySender {
   /** The hashes of what the target has. Undefined if the file is to be sent whole. */
   async #baseOf(content: Content, size: number, previous: Entry | undefined): Promise<Extent | "later" | undefined> {
     const { hashes, channel } = this.#source;
-    const isShared = content.inode !== undefined;
-    if (!isShared && !hasOwnContent(previous)) return undefined;
+    if (content.inode === undefined && !hasOwnContent(previous)) return undefined;
     const sent = hashes.find(content);
-    if (sent !== undefined || (isShared ? hashes.hasForgotten : this.#hadForgotten)) return sent;
+    if (sent !== undefined) return sent;
     const { held } = this.#options;
-    if (held === undefined) return hashes.fetch(content, channel);
+    if (held === undefined) return hashes.mayBeForgotten(content) ? undefined : hashes.fetch(content, channel);
     if (this.#wholeBytes + size > held.wholeBytesMax) return "later";
     this.#wholeBytes += size;
     return undefined;

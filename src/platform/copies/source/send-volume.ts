@@ -3,7 +3,7 @@ import { constants } from "node:fs";
 import { open, statfs } from "node:fs/promises";
 import { pathOnly, placeOf } from "../../../agent/volumes/held-path.ts";
 import { CopyError } from "../../../copies/copy-error.ts";
-import type { CopyResult, CopyState, SendOptions } from "../../../copies/ports.ts";
+import type { CopyResult, CopyState, HoldStill, SendOptions } from "../../../copies/ports.ts";
 import type { Channel } from "../../../copies/transfer/channel.ts";
 import { MessageWriter } from "../../../copies/transfer/frames.ts";
 import { pathText } from "../../../copies/transfer/volume-path.ts";
@@ -34,8 +34,8 @@ export interface SourceContext {
   readonly clock: Clock;
   /** Makes the directory for temporary files, and returns it. */
   scratchDirectory(): Promise<string>;
-  /** Surveys that were found to equal a copy, by its listing. The target cannot record them without a write. */
-  readonly provenSurveys: { get(listing: string): string | undefined; set(listing: string, survey: string): void };
+  /** Surveys that were found to equal a copy, by its id. The target cannot record them without a write. */
+  readonly provenSurveys: Map<string, string>;
 }
 
 export async function sendVolume(
@@ -54,7 +54,7 @@ export async function sendVolume(
     return { time, files, bytes, hasChanged, sentBytes: channel.sentBytes, heldMs };
   };
 
-  const proven = copy && (context.provenSurveys.get(copy.listing) ?? copy.survey);
+  const proven = copy && (context.provenSurveys.get(copy.id) ?? copy.survey);
   if (copy !== undefined && proven !== undefined) {
     const time = clock.nowMs();
     const { digest, problem } = await surveyVolume(root, channel.signal);
@@ -73,7 +73,7 @@ export async function sendVolume(
 
   const first = await runPass(source, atTarget, channel);
   if (copy !== undefined && !first.hasChanged && first.isComplete) {
-    if (!first.hasDoubts) context.provenSurveys.set(copy.listing, first.digest);
+    if (!first.hasDoubts) context.provenSurveys.set(copy.id, first.digest);
     return end(first, false, 0);
   }
   const { last, heldMs } = await finishPasses(source, first, options);
@@ -88,12 +88,16 @@ export async function sendVolume(
 
 /** Runs passes until one has seen the volume as it was at one moment. */
 async function finishPasses(source: Source, first: PassResult, options: SendOptions) {
+  const { holdStill, holdMsMax = usualHoldMsMax } = options;
   let pass = first;
   let heldMs = 0;
   for (let hold = 1; hold <= holdsMax; hold += 1) {
     pass = await catchUp(source, hold === 1 ? pass : await runPass(source, pass.pages, source.channel));
     if (pass.isComplete && !pass.hasChanged && pass.listingMs > longListingMs) return { last: pass, heldMs };
-    const held = await runHeldPass(source, pass, hold < holdsMax ? wholeBytesMax : Infinity, options);
+    // A pause that cannot be enough would only harm the pods.
+    if (pass.listingMs > holdMsMax) throw holdTooLong(holdMsMax, pass);
+    const limits = { holdMsMax, wholeBytesMax: hold < holdsMax ? wholeBytesMax : Infinity };
+    const held = await runHeldPass(source, pass, holdStill, limits);
     pass = held.pass;
     heldMs += held.heldMs;
     if (pass.isComplete) return { last: pass, heldMs };
@@ -115,9 +119,13 @@ async function catchUp(source: Source, first: PassResult): Promise<PassResult> {
 }
 
 /** The changes wait on this board until the writers run again. */
-async function runHeldPass(source: Source, before: PassResult, wholeBytesMax: number, options: SendOptions) {
+async function runHeldPass(
+  source: Source,
+  before: PassResult,
+  holdStill: HoldStill,
+  { holdMsMax, wholeBytesMax }: { readonly holdMsMax: number; readonly wholeBytesMax: number },
+) {
   const { channel, clock } = source;
-  const { holdStill, holdMsMax = usualHoldMsMax } = options;
   await using changes = new Scratch(source.scratchDirectory, heldMemoryBytes);
   const frames: Extent[] = [];
   const writer = new MessageWriter(async (frame) => void frames.push(await changes.append(frame)));
@@ -152,6 +160,6 @@ function cannotList({ problem }: Listed): CopyError {
 
 function holdTooLong(holdMsMax: number, { files }: Listed): CopyError {
   const cause = `The volume has too many files (${files}) or changes too much for this disk`;
-  const message = `the pods were paused for ${holdMsMax / 1_000} s, and the last pass did not end. ${cause}: use a faster disk, or several claims`;
+  const message = `the last pass needs more than the ${holdMsMax / 1_000} s for which pods may be paused. ${cause}: use a faster disk, or several claims`;
   return new CopyError("HoldTooLong", message);
 }

@@ -12,6 +12,7 @@ const memoryBytes = 4 * 2 ** 20;
 /** Small files are forgotten first, because it costs little to send one again. */
 const filesMax = { small: 10_000, large: 30_000 };
 const smallBytesMax = 64 * 1024;
+const forgottenBits = 2 ** 22;
 const tagBytes = 16;
 /** The segment's index, the length of its hashes, and its tag. */
 const headerBytes = 8 + tagBytes;
@@ -23,10 +24,10 @@ interface SegmentHashes {
 }
 
 export class SentHashes implements AsyncDisposable {
-  /** Whether a file was read that is not remembered. The target's own hashes may then be out of date. */
-  hasForgotten = false;
   readonly #scratch: Scratch;
   readonly #files = new Map<string, Extent>();
+  /** One bit for many keys: set if a file with one of them was sent, and is not remembered. */
+  readonly #forgotten = Buffer.alloc(forgottenBits / 8);
   readonly #key = randomBytes(32);
 
   constructor(scratchDirectory: string) {
@@ -46,6 +47,12 @@ export class SentHashes implements AsyncDisposable {
 
   find(content: Content): Extent | undefined {
     return this.#files.get(keyOf(content));
+  }
+
+  /** Whether the target's own hashes of the file may be out of date, although `find` has none. */
+  mayBeForgotten(content: Content): boolean {
+    const { byte, mask } = bitOf(keyOf(content));
+    return (this.#forgotten.readUInt8(byte) & mask) !== 0;
   }
 
   /** Asks for the hashes of the target's complete copy. */
@@ -74,7 +81,8 @@ export class SentHashes implements AsyncDisposable {
   record(content: Content, size: number): (index: number, hashes: Buffer, tag?: Buffer) => Promise<void> {
     const key = keyOf(content);
     if (!this.#files.has(key) && this.#files.size >= (size > smallBytesMax ? filesMax.large : filesMax.small)) {
-      this.hasForgotten = true;
+      const { byte, mask } = bitOf(key);
+      this.#forgotten[byte] = this.#forgotten.readUInt8(byte) | mask;
       return async () => {};
     }
     const extent = { at: this.#scratch.length, length: 0 };
@@ -95,6 +103,11 @@ export class SentHashes implements AsyncDisposable {
     bytes.writeUInt32BE(hashes.length, 4);
     return this.#scratch.append(bytes);
   }
+}
+
+function bitOf(key: string): { readonly byte: number; readonly mask: number } {
+  const bit = Number.parseInt(key.slice(0, 8), 16) % forgottenBits;
+  return { byte: bit >> 3, mask: 1 << (bit & 7) };
 }
 
 /** A digest, because a path would keep its whole page in memory. */

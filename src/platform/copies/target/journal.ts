@@ -12,7 +12,9 @@ import type { Channel } from "../../../copies/transfer/channel.ts";
 import { MessageWriter } from "../../../copies/transfer/frames.ts";
 import { digestOf } from "../../../copies/transfer/listing.ts";
 import type { Attributes, CopyRecord, Received } from "../../../copies/transfer/messages.ts";
+import { pathText } from "../../../copies/transfer/volume-path.ts";
 import { byteText } from "../../../lib/byte-text.ts";
+import { messageOf } from "../../../lib/errors.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { Overlap } from "../overlap.ts";
 import { writeContent } from "./apply-pass.ts";
@@ -63,11 +65,11 @@ export class Journal implements AsyncDisposable {
   /** Reads the further messages of a file from the channel. */
   async add(change: Change): Promise<void> {
     await this.#count(blockBytes);
-    if (change.type === "symlink" || change.type === "special") return this.#stageOther(change);
+    if (change.type === "symlink" || change.type === "special") return naming(change.path, this.#stageOther(change));
     if (change.type === "file" && change.isWhole && change.inode === undefined) return this.#stageFile(change.path);
     await this.#put(change);
-    if (change.type === "file") await this.#addPatch();
-    else if (change.type === "directory") await this.#try("trial-directory", change.attributes);
+    if (change.type === "file") await naming(change.path, this.#addPatch());
+    else if (change.type === "directory") await naming(change.path, this.#try("trial-directory", change.attributes));
     else return;
     this.#needed.bytes += blockBytes;
     this.#needed.inodes += 1;
@@ -112,7 +114,8 @@ export class Journal implements AsyncDisposable {
       await using file = await open(join(this.#place.journal, String(name)), "wx", 0o600);
       await writeContent(file, async () => ahead.shift() ?? this.#nextOfFile(), this.#calls);
     };
-    await (ahead.at(-1)?.type === "fileEnd" ? this.#staging.start(write) : write());
+    if (ahead.at(-1)?.type === "fileEnd") await this.#staging.start(() => naming(path, write()));
+    else await naming(path, write());
   }
 
   async #stageOther(change: Received<"symlink" | "special">): Promise<void> {
@@ -191,4 +194,10 @@ export class Journal implements AsyncDisposable {
     const remedy = "Delete files or unused images on that board (see `df -h` and `df -i`)";
     throw new CopyError("TargetFull", `the disk of the copy's board is full: it would have ${lack}. ${remedy}`);
   }
+}
+
+function naming(path: string, work: Promise<void>): Promise<void> {
+  return work.catch((cause: unknown) => {
+    throw cause instanceof CopyError ? cause : new Error(`${pathText(path)}: ${messageOf(cause)}`, { cause });
+  });
 }

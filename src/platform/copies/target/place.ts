@@ -70,8 +70,11 @@ export class Place {
       await rename(this.#nextRecord, this.#record);
       await syncDirectory(this.directory);
     }
-    await this.#removeUnused();
+    await this.#removeUnusedPages();
     await removeTree(this.journal);
+    // Last, because the journal held the directories that were removed.
+    if (await hasEntries(this.inodes))
+      await runLongCommand(["find", this.inodes, "-type", "f", "-links", "1", "-delete"]);
   }
 
   /** For a settled place. Returns the copy that is at `directory` now, also if an interrupted call has moved it. */
@@ -104,11 +107,10 @@ export class Place {
     await calls.syncFileSystem(directory);
   }
 
-  async #removeUnused(): Promise<void> {
+  async #removeUnusedPages(): Promise<void> {
     const used = new Set((await readRecord(this.#record))?.pages);
     for await (const { name } of (await opendir(this.listing).catch(unlessMissing)) ?? [])
       if (!used.has(name)) await unlink(join(this.listing, name));
-    if (await exists(this.inodes)) await runLongCommand(["find", this.inodes, "-type", "f", "-links", "1", "-delete"]);
   }
 
   /** The record goes last: without its files it describes no copy. */
@@ -130,6 +132,11 @@ async function readRecord(path: string): Promise<z.infer<typeof storedRecord> | 
 
 async function exists(path: string): Promise<boolean> {
   return (await lstat(path).catch(unlessMissing)) !== undefined;
+}
+
+async function hasEntries(path: string): Promise<boolean> {
+  for await (const _ of (await opendir(path).catch(unlessMissing)) ?? []) return true;
+  return false;
 }
 
 /** Node's own `rm` keeps all names of a directory in memory, and fails on paths that are too long. */

@@ -59,7 +59,7 @@ export async function receiveVolume(place: Place, channel: Channel, calls: FileC
 }
 
 function summaryOf({ time, files, bytes, survey, pages }: CopyRecord) {
-  return { time, files, bytes, survey, listing: digestOf(pages.join()) };
+  return { time, files, bytes, survey, id: digestOf([time, ...pages].join()) };
 }
 
 /** The source notices a missing page as it does a damaged one. */

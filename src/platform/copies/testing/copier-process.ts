@@ -30,6 +30,8 @@ export class CopierProcess {
     });
     this.#lines = createInterface(this.child.stdout)[Symbol.asyncIterator]();
     this.port = this.#answer<{ port: number }>().then(({ port }) => port);
+    // The process may be killed before anybody asks.
+    this.port.catch(() => {});
   }
 
   /** Returns the results of both sides. */

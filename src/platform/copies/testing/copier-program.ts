@@ -12,6 +12,8 @@ import type { CopierRequest } from "./copier-process.ts";
 import { linkOver } from "./loopback-copy.ts";
 import { freezing } from "./process-group.ts";
 
+/** For a machine that does much else. */
+const holdMsMax = 120_000;
 const [scratchDirectory = ""] = process.argv.slice(2);
 const copier = new BlockCopier(systemClock, scratchDirectory);
 const { signal } = new AbortController();
@@ -33,7 +35,7 @@ async function serve(request: CopierRequest): Promise<CopyResult> {
     });
   };
   const link = linkOver(connect(request.port, "127.0.0.1"));
-  return { ...(await copier.send(request.source, link, { holdStill, mayBeEmpty: false, signal })), heldMs };
+  return { ...(await copier.send(request.source, link, { holdStill, holdMsMax, mayBeEmpty: false, signal })), heldMs };
 }
 
 const server = createServer().listen(0, "127.0.0.1").unref();

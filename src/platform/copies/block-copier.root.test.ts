@@ -1,0 +1,111 @@
+/** Copies on file systems of their own: what only root can make, disks that run full, and times that hide writes. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { runCommand } from "../host/run-command.ts";
+import { copyFixture, laterClock } from "./testing/copy-fixture.ts";
+
+/** `options` are those of mkfs.ext4, or "tmpfs". */
+async function mountDisk(...options: readonly string[]): Promise<string> {
+  const disk = mkdtempSync(join(tmpdir(), "copy-disk-"));
+  if (options[0] === "tmpfs") await runCommand(["mount", "-t", "tmpfs", "tmpfs", disk]);
+  else {
+    await runCommand(["mkfs.ext4", "-q", "-m0", "-b4096", ...options, `${disk}.img`, "24M"]);
+    await runCommand(["mount", "-o", "loop", `${disk}.img`, disk]);
+  }
+  onTestFinished(async () => {
+    await runCommand(["umount", disk]);
+    for (const path of [disk, `${disk}.img`]) rmSync(path, { recursive: true, force: true });
+  });
+  return disk;
+}
+
+it("keeps owners, devices, ACLs, capabilities and other extended attributes, and follows their changes", async () => {
+  const { run, copy, expectEqual, files } = copyFixture({ from: await mountDisk(), to: await mountDisk() });
+  const report = "find . | sort | xargs getfattr -h -d -m - -e hex; stat -c '%n %t:%T' null disk";
+  const copyAndCompare = async () => {
+    await copy();
+    await expectEqual();
+    expect(await run(`cd ${files}; ${report}`)).toBe(await run(report));
+  };
+  await run(`mkdir -p shared/plain; echo 1 >shared/old; echo 2 >program; ln -s program link
+    mknod null c 1 3; mknod disk b 259 300; chown -h 1234:70000 program link null shared; chmod 6755 program
+    setfattr -n security.capability -v 0x0100000200040000000000000000000000000000 program
+    setfattr -n user.binary -v 0x00ff0a00 program; setfattr -n user.empty .; setfattr -h -n trusted.mark -v 1 link
+    setfacl -m u:99:rwx -m d:g:98:rx shared; chmod g+s shared; echo 3 >shared/new`);
+  await copyAndCompare();
+  expect(await run(report)).toMatch(/security\.capability.*posix_acl_default/s);
+  await run(`setfattr -x user.binary program; setfacl -b shared/new; mkdir shared/later; setfacl -b shared/later`);
+  await copyAndCompare();
+});
+
+it.each([
+  ["new files", "head -c 30M /dev/urandom >new", "less than"],
+  ["changes that fit into the journal only", "head -c 9M /dev/urandom >>old", "less than"],
+  ["inodes", "seq 200 | xargs touch", "no space left"],
+  ["inodes for directories", "seq 200 | xargs mkdir", "too few free inodes"],
+])("a target without space for %s keeps its copy, and gets its space back", async (_, change, words) => {
+  const { run, copy, expectFailure, place } = copyFixture({ to: await mountDisk("-N128") });
+  await run("head -c 4M /dev/urandom >old");
+  await copy();
+  await run(change);
+  await expectFailure("TargetFull", words);
+  expect(existsSync(join(place, "journal"))).toBe(false);
+});
+
+/** Changes a mapped byte for each line of its input. Only the first write to a clean page sets the file's times. */
+const mapper = `
+import mmap, sys
+with open(sys.argv[1], "r+b") as file:
+    page = mmap.mmap(file.fileno(), 0)
+    for line in sys.stdin:
+        page[0] += 1
+        print(flush=True)`;
+
+it.each([["ext4"], ["tmpfs"]])("finds writes through a memory map on %s", async (type) => {
+  const from = await (type === "tmpfs" ? mountDisk(type) : mountDisk());
+  const { run, copy, expectEqual, volume } = copyFixture({ from, clock: laterClock });
+  await run("echo data >mapped");
+  const child = spawn("python3", ["-c", mapper, join(volume, "mapped")]);
+  const write = async () => {
+    child.stdin.write("\n");
+    await once(child.stdout, "data");
+    // Longer than the kernel's tick, which this test's clock does not allow for.
+    await run("sleep 0.02");
+  };
+  try {
+    await write();
+    await copy();
+    await write();
+    await copy({ holdStill: (lastPass) => write().then(lastPass) });
+    await expectEqual();
+    await write();
+    expect(await copy()).toMatchObject({ hasChanged: true });
+    await expectEqual();
+  } finally {
+    child.stdin.end();
+    await once(child, "close");
+  }
+});
+
+it("finds writes within one second where times have whole seconds", async () => {
+  const { run, copy, expectEqual } = copyFixture({ from: await mountDisk("-I128") });
+  for (const round of [1, 2, 3]) {
+    await run(`echo a${round} >file`);
+    await copy({ holdStill: (lastPass) => run(`echo b${round} >file`).then(lastPass) });
+    await expectEqual();
+  }
+});
+
+it("does not enter another file system, and copies from a read-only disk", async () => {
+  const from = await mountDisk();
+  const { run, copy, files, volume } = copyFixture({ from });
+  await run("echo 1 >file; mkdir other; mount -t tmpfs tmpfs other; echo 2 >other/file");
+  onTestFinished(async () => void (await runCommand(["umount", join(volume, "other")])));
+  await runCommand(["mount", "-o", "remount,ro", from]);
+  expect(await copy()).toMatchObject({ files: 1 });
+  expect(existsSync(join(files, "other/file"))).toBe(false);
+});
