@@ -138,6 +138,9 @@ function requireGreeting(bytes: Buffer): void {
 }
 
 function linkLost(cause: unknown): CopyError {
-  const message = `the link to the other board was lost: ${messageOf(cause)}. Check that board and its network`;
-  return new CopyError("LinkLost", message, { cause });
+  return new CopyError(
+    "LinkLost",
+    `the link to the other board was lost: ${messageOf(cause)}. Check that board and its network`,
+    { cause },
+  );
 }

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { runCommand } from "../host/run-command.ts";
-import { copyFixture, laterClock } from "./testing/copy-fixture.ts";
+import { copyFixture, laterClock, noise, overwrite } from "./testing/copy-fixture.ts";
 
 /** `options` are those of mkfs.ext4, or "tmpfs". */
 async function mountDisk(...options: readonly string[]): Promise<string> {
@@ -54,6 +54,33 @@ it.each([
   await run(change);
   await expectFailure("TargetFull", words);
   expect(existsSync(join(place, "journal"))).toBe(false);
+});
+
+it("a hold does not wait for the link, and is repeated for a large file that has just begun to change", async () => {
+  const { run, copy, expectEqual } = copyFixture({ from: await mountDisk(), clock: laterClock });
+  await run(`${noise(3e6, "large")}; sleep 0.02`);
+  await copy();
+  await run("echo 1 >small");
+  let [holds, isHeld, writesWhileHeld] = [0, false, 0];
+  const { sentBytes } = await copy({
+    through: (link) => ({
+      ...link,
+      write(bytes) {
+        if (isHeld && bytes.length > 4) writesWhileHeld += 1;
+        return link.write(bytes);
+      },
+    }),
+    async holdStill(lastPass) {
+      await run(overwrite("large", holds++));
+      isHeld = true;
+      return lastPass().finally(() => {
+        isHeld = false;
+      });
+    },
+  });
+  expect({ holds, writesWhileHeld }).toEqual({ holds: 2, writesWhileHeld: 0 });
+  expect(sentBytes).toBeLessThan(20_000);
+  await expectEqual();
 });
 
 /** Changes a mapped byte for each line of its input. Only the first write to a clean page sets the file's times. */

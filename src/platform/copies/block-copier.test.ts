@@ -106,34 +106,6 @@ describe("a copy", () => {
 });
 
 describe("the hold", () => {
-  it("does not wait for the link, and is repeated for a large file that has just begun to change", async () => {
-    const { run, copy, expectEqual } = copyFixture({ clock: laterClock });
-    await run(`${noise(3e6, "large")}; sleep 0.02`);
-    await copy();
-    await copy();
-    await run("echo 1 >small");
-    let [holds, isHeld, writesWhileHeld] = [0, false, 0];
-    const { sentBytes } = await copy({
-      through: (link) => ({
-        ...link,
-        write(bytes) {
-          if (isHeld && bytes.length > 4) writesWhileHeld += 1;
-          return link.write(bytes);
-        },
-      }),
-      async holdStill(lastPass) {
-        await run(overwrite("large", holds++));
-        isHeld = true;
-        return lastPass().finally(() => {
-          isHeld = false;
-        });
-      },
-    });
-    expect({ holds, writesWhileHeld }).toEqual({ holds: 2, writesWhileHeld: 0 });
-    expect(sentBytes).toBeLessThan(20_000);
-    await expectEqual();
-  });
-
   it("ends at its limit", async () => {
     const holdMsMax = 600_000;
     const clock: Clock = {

@@ -150,8 +150,10 @@ async function runHeldPass(
 function requireFiles(listed: Listed, filesOfCopy: number): void {
   if (listed.files > 0 || filesOfCopy === 0) return;
   if (listed.problem !== undefined) throw cannotList(listed);
-  const message = `the volume has no files, so its copy with ${filesOfCopy} is kept. Check that the volume's disk is mounted`;
-  throw new CopyError("SourceEmpty", message);
+  throw new CopyError(
+    "SourceEmpty",
+    `the volume has no files, so its copy with ${filesOfCopy} is kept. Check that the volume's disk is mounted`,
+  );
 }
 
 function cannotList({ problem }: Listed): CopyError {
@@ -160,6 +162,8 @@ function cannotList({ problem }: Listed): CopyError {
 
 function holdTooLong(holdMsMax: number, { files }: Listed): CopyError {
   const cause = `The volume has too many files (${files}) or changes too much for this disk`;
-  const message = `the last pass needs more than the ${holdMsMax / 1_000} s for which pods may be paused. ${cause}: use a faster disk, or several claims`;
-  return new CopyError("HoldTooLong", message);
+  return new CopyError(
+    "HoldTooLong",
+    `the last pass needs more than the ${holdMsMax / 1_000} s for which pods may be paused. ${cause}: use a faster disk, or several claims`,
+  );
 }

@@ -125,8 +125,11 @@ async function readRecord(path: string): Promise<z.infer<typeof storedRecord> | 
   try {
     return text === undefined ? undefined : storedRecord.parse(JSON.parse(text));
   } catch (cause) {
-    const message = `${path} is damaged or from a later release. Upgrade the board, or let the copy be made anew`;
-    throw new CopyError("TargetFailed", message, { cause });
+    throw new CopyError(
+      "TargetFailed",
+      `${path} is damaged or from a later release. Upgrade the board, or let the copy be made anew`,
+      { cause },
+    );
   }
 }
 
