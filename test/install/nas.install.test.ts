@@ -20,7 +20,7 @@ let scratch = "";
 let lab: Lab;
 
 const onNas = (line: string) =>
-  runTool([...enterBoard(lab.record, boardNamed(lab.record, "b3")), "sh", "-c", `cd ${scratch}/voter && ${line}`]);
+  runTool([...enterBoard(lab.record, boardNamed(lab.record, "b3")), "sh", "-c", `cd ${scratch}/voter; ${line}`]);
 const bramble = (line: string) => lab.on("b1")([brambleProgram, ...line.split(" ")]);
 
 /** Debian 13's Compose, with that system's own libraries. */
