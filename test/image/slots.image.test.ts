@@ -102,6 +102,18 @@ describe("a card with two slots", () => {
     expect(await board.run(`${slots} show; cat /data/slots/cause`)).toMatch(/^A failed\nthe system was not confirmed/);
   });
 
+  it("does not reboot a confirmed system at the deadline", async () => {
+    await fillSlotB("good");
+    await powerOn();
+    await startTrial();
+    await board.run(`${slots} set-state B good; ${slots} set-primary A`);
+    // Ends the guard's wait, and waits for the guard's end.
+    expect(
+      await board.run("kill $(pidof sleep); while grep -qs guard-tria[l] /proc/[0-9]*/cmdline; do sleep 1; done"),
+    ).not.toContain("returning");
+    expect(await board.run(`${slots} show`)).toBe("B open");
+  });
+
   it.each([0, 1] as const)("takes no harm from damage to copy %i of its counter, and repairs it", async (copy) => {
     await fillSlotB("good");
     await powerOn();
