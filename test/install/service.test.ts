@@ -37,7 +37,10 @@ it.each(["bramble.service", "bramble-pods.service"])(
 );
 
 it("shell scripts have none of the faults that shellcheck knows", () => {
-  const tracked = execFileSync("git", ["ls-files", "scripts", "packaging", "firmware-images", ".ci"], { cwd: root, encoding: "utf8" });
+  const tracked = execFileSync("git", ["ls-files", "scripts", "packaging", "firmware-images", ".ci"], {
+    cwd: root,
+    encoding: "utf8",
+  });
   const scripts = tracked.split("\n").filter((path) => path !== "" && isShell(join(root, path)));
   expect(scripts.length).toBeGreaterThan(8);
   const options = ["--external-sources", "--severity=warning"];

@@ -141,14 +141,16 @@ it("refuses a release that is unsigned, of another key, or cut short, and restar
   expect(await onAll((each) => service(each, "MainPID"))).toEqual(processes);
 });
 
-const failingNft = "mkdir -p /run/broken; ln -sf /bin/false /run/broken/nft; PATH=/run/broken:$PATH";
+/** As if the kernel refused the new program's rules. Those of the old one stay. */
+const failingNft = `mkdir -p /opt/broken; PATH=/opt/broken:$PATH
+printf '#!/bin/sh\\n[ "$1" = --version ] && exec /usr/sbin/nft --version\\n' >/opt/broken/nft; chmod +x /opt/broken/nft`;
 
 it.each([
   ["does not start", "exit 1", /ended within/],
   ["hangs before it is ready", "exec sleep 3600", /hung, or did not confirm/],
   ["hangs after it is ready", "(sleep 20; kill -STOP $$) &", /hung, or did not confirm/],
   ["runs and never confirms", "unset BRAMBLE_STARTED_VERSION", /hung, or did not confirm/],
-  ["has a new fault", failingNft, /nft/],
+  ["has a new fault", failingNft, /had the new fault/],
   ["crashes after a minute", "(sleep 60; kill -ABRT $$) &", /ended within 6\d s/],
 ])("a build that %s is undone within 90 s, and reaches no second board", async (kind, fault, cause) => {
   const processes = await onAll((each) => service(each, "MainPID"));
@@ -170,7 +172,7 @@ it.each([
   expect(await runningFile(first)).toMatch(/^\/usr(\/local)?\/lib\/bramble\/bramble$/);
   const now = await onAll((each) => service(each, "MainPID"));
   expect(boards.filter((_, index) => now[index] !== processes[index])).toEqual([first]);
-  expect(boards.slice(3)).toContain(first);
+  expect(first.name).toBe("b4");
   await expect.poll(reportedVersions).toEqual(Array(5).fill(old));
   await expectUndisturbed();
   expect(seconds).toBeLessThan(90);

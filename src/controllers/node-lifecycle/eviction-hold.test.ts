@@ -45,4 +45,10 @@ describe("a board that is lost again and again", () => {
     losses.lost("b1", 30_000);
     expect(losses.restartMs("b1", 30_000)).toBe(20_000);
   });
+
+  it("keeps them for longer than a failed trial of a new version lasts", () => {
+    const losses = new RecentLosses();
+    losses.lost("b1", 0);
+    expect([90_000, 120_000].map((nowMs) => losses.restartMs("b1", nowMs, true))).toEqual([30_000, 0]);
+  });
 });

@@ -4,6 +4,7 @@ import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { podResource } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
+import { mayBeTrying } from "../../api/rules/upgrade/board-report.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, type Watch, watch } from "../../client/define-controller.ts";
@@ -46,8 +47,10 @@ export function nodeLifecycleController(context: ControllerContext, presence: Pr
     const state = presence.state(name);
     const nowMs = clock.monotonicMs();
     const holdMs = state === "lost" ? losses.waitMs(name, nowMs) : 0;
-    const restartMs = state === "lost" && !presence.isSilent(name) ? losses.restartMs(name, nowMs) : 0;
-    const kept = { stayBound: isMostAway || holdMs > 0, stayReady: restartMs > 0, hasUsableBoard: usable.size > 0 };
+    const isTrying = mayBeTrying(node);
+    const restartMs = state === "lost" && !presence.isSilent(name) ? losses.restartMs(name, nowMs, isTrying) : 0;
+    const stayBound = isMostAway || holdMs > 0 || (isTrying && restartMs > 0);
+    const kept = { stayBound, stayReady: restartMs > 0, hasUsableBoard: usable.size > 0 };
     const plan = planNodeLifecycle(node, podsByNode.get(name), state, formatTime(clock.nowMs()), kept);
     // Pods before taints: endpoints depend on the readiness of pods.
     const known = await writeConditions(node, plan, signal);

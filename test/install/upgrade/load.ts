@@ -7,29 +7,39 @@ import { runTool } from "../../../scripts/releasing/run-tool.ts";
 import { waitUntil } from "../../lab/wait-until.ts";
 import { type DebianRoot, onLan } from "../debian-root.ts";
 
-const daemonSet = (name: string, script: string, more = "") => `apiVersion: apps/v1
-kind: DaemonSet
+/** A DaemonSet, or a Deployment of one pod on `board`. */
+const workload = (name: string, script: string, board?: string) => `apiVersion: apps/v1
+kind: ${board === undefined ? "DaemonSet" : "Deployment"}
 metadata: {name: ${name}}
 spec:
   selector: {matchLabels: {app: ${name}}}
   template:
     metadata: {labels: {app: ${name}}}
     spec:
-      terminationGracePeriodSeconds: 1
+      nodeSelector: {${board === undefined ? "" : `kubernetes.io/hostname: ${board}`}}
       containers:
         - name: ${name}
           image: bramble/hello:1
           imagePullPolicy: Never
           command: [sh, -c, ${JSON.stringify(script)}]
-          ${more}
 `;
 
-const web = `${daemonSet("web", "echo hello >/www/index.html; httpd -f -p 8080 -h /www", "readinessProbe: {tcpSocket: {port: 8080}}")}---
+const server = (
+  name: string,
+  board?: string,
+) => `${workload(name, "echo hello >/www/index.html; httpd -f -p 8080 -h /www", board)}\
+          readinessProbe: {tcpSocket: {port: 8080}}
+---
 apiVersion: v1
 kind: Service
-metadata: {name: web}
-spec: {selector: {app: web}, ports: [{port: 80, targetPort: 8080}]}
----
+metadata: {name: ${name}}
+spec: {selector: {app: ${name}}, ports: [{port: 80, targetPort: 8080}]}
+`;
+
+/** On the board that tries each build first. Unlike a DaemonSet's pod it can be evicted, and nothing can answer in its place. */
+const single = server("single", "b4");
+
+const web = `${server("web")}---
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: web}
@@ -38,11 +48,12 @@ spec:
     - http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: web, port: {number: 80}}}}]}
 `;
 
-const ask = "wget -qO- http://web.default.svc.cluster.local/";
-/** Prints `hello` for each answer, and anything else for a failure. It begins to count at its first answer. */
-const client = daemonSet(
+const ask = "wget -qO- http://$name.default.svc.cluster.local/";
+/** Prints `hello` for each answer, and anything else for a failure. It begins to count when both Services have answered. */
+const client = workload(
   "client",
-  `until ${ask} 2>/dev/null; do sleep 1; done; while sleep 0.25; do ${ask} 2>&1 || echo failed; done`,
+  `for name in web single; do until ${ask} 2>/dev/null; do sleep 1; done; done
+  while :; do for name in web single; do sleep 0.25; ${ask} 2>&1 || echo $name failed; done; done`,
 );
 
 export interface Tally {
@@ -62,11 +73,10 @@ export class Load {
   }
 
   async start(first: DebianRoot, voters: readonly DebianRoot[]): Promise<void> {
-    for (const [name, manifest] of Object.entries({ web, client })) {
-      writeFileSync(join(first.directory, `root/${name}.yaml`), manifest);
-      await first.run("bramble", "apply", "-f", `/root/${name}.yaml`);
-      await first.run("bramble", "rollout", "status", `daemonset/${name}`, "--timeout", "300s");
-    }
+    writeFileSync(join(first.directory, "root/load.yaml"), [web, single, client].join("---\n"));
+    await first.run("bramble", "apply", "-f", "/root/load.yaml");
+    for (const name of ["daemonset/web", "deployment/single", "daemonset/client"])
+      await first.run("bramble", "rollout", "status", name, "--timeout", "300s");
     for (const { name, address } of this.#boards) {
       const isServed = () =>
         runTool([...onLan, "curl", "--fail", "--noproxy", "*", "--max-time", "5", `http://${address}/`]);

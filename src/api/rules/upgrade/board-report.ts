@@ -50,6 +50,11 @@ export const upgradeReportOf = memoize(
   (node: Node): UpgradeReport => jsonAnnotation(node, upgradeAnnotation, reportSchema) ?? {},
 );
 
+/** Whether the board may have restarted with a new version. It can do so before its answer `trying` is stored. */
+export function mayBeTrying(node: Node): boolean {
+  return upgradeReportOf(node).answers?.some(({ state }) => state === "staged" || state === "trying") ?? false;
+}
+
 /** Why the board takes no orders; undefined if it does. */
 export function whyTakesNoOrders(node: Node): string | undefined {
   const version = versionOfKubelet(node.status.nodeInfo.kubeletVersion);
