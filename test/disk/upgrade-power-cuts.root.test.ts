@@ -7,16 +7,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { programText, StartedBoard } from "../../src/platform/upgrade/testing/started-board.ts";
-import { CutDisk } from "../support/cut-disk.ts";
+import { PowerCutDisk } from "../support/power-cut-disk.ts";
 import { repetitions } from "../support/repetitions.ts";
 
 const cuts = repetitions({ usual: 6, long: 100, variable: "BRAMBLE_UPGRADE_POWER_CUTS" });
 const scratch = mkdtempSync(join(tmpdir(), "bramble-power-cuts-"));
-const disk = new CutDisk();
-const board = new StartedBoard(scratch, disk.path);
-beforeAll(() => disk.make(32));
+const programs = join(scratch, "disk");
+const board = new StartedBoard(scratch, programs);
+let disk: PowerCutDisk;
+beforeAll(async () => {
+  disk = await PowerCutDisk.make(programs, "32M");
+});
 afterAll(async () => {
-  await disk.remove();
+  await disk[Symbol.asyncDispose]();
   rmSync(scratch, { recursive: true });
 });
 
@@ -62,10 +65,9 @@ it("the old or the new program starts every time, and the next upgrade works", {
     const steps = stepsTo(next, name === "return");
     const at = steps.findIndex((step) => step.name === name);
     for (const step of steps.slice(0, at)) await timed(step);
-    const cutPower = await disk.arm();
     const delayMs = Math.random() * (tookMs.get(name) ?? 0);
-    await Promise.all([cutPower(delayMs), steps[at]?.act().catch(() => {})]);
-    await disk.powerOn();
+    await Promise.all([disk.cutPower(delayMs), steps[at]?.act().catch(() => {})]);
+    await disk.restart();
 
     const started = await boot();
     expect(steps[at]?.may, `cut ${cut}, ${delayMs.toFixed(1)} ms into ${name}`).toContain(started);
@@ -86,7 +88,7 @@ it("a full disk refuses the new program, and still lets a failed trial end", asy
   await board.stage("2.0.0");
   await board.slots.start("2.0.0", "");
   expect(await boot()).toBe("2.0.0");
-  expect(() => writeFileSync(join(disk.path, "filler"), Buffer.alloc(32 * 2 ** 20))).toThrow("ENOSPC");
+  expect(() => writeFileSync(join(programs, "filler"), Buffer.alloc(32 * 2 ** 20))).toThrow("ENOSPC");
   await board.slots.giveUp("a fault");
   expect(await crash()).toBe(old);
   expect((await board.slots.read()).returned?.from).toBe("2.0.0");

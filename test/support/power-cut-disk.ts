@@ -5,15 +5,15 @@ import { mkdir } from "node:fs/promises";
 import { runCommand } from "../../src/platform/host/run-command.ts";
 
 /**
- * When its input ends, this shrinks the loop device to one sector, so that no further write reaches the image. Then it shuts
+ * After the seconds that it reads, this shrinks the loop device to one sector, so that no further write reaches the image. Then it shuts
  * the file system down, as xfstests does. That alone is not enough: a busy file system came back from it damaged.
  */
 const shutDown = `
-import fcntl, os, struct, sys
+import fcntl, os, struct, sys, time
 LOOP_SET_STATUS64, LOOP_GET_STATUS64, EXT4_IOC_SHUTDOWN, NOLOGFLUSH = 0x4c04, 0x4c05, 0x8004587d, 2
 disk, device = (os.open(path, os.O_RDONLY) for path in sys.argv[1:])
 print("ready", flush=True)
-sys.stdin.read()
+time.sleep(float(sys.stdin.read() or 0))
 status = bytearray(232)
 fcntl.ioctl(device, LOOP_GET_STATUS64, status)
 struct.pack_into('Q', status, 32, 512)
@@ -23,7 +23,7 @@ fcntl.ioctl(disk, EXT4_IOC_SHUTDOWN, struct.pack('I', NOLOGFLUSH))`;
 /** Needs root. */
 export class PowerCutDisk implements AsyncDisposable {
   readonly directory: string;
-  #cut = async () => {};
+  #cut = async (_delayMs: number) => {};
 
   private constructor(directory: string) {
     this.directory = directory;
@@ -39,9 +39,9 @@ export class PowerCutDisk implements AsyncDisposable {
     return disk;
   }
 
-  /** Takes effect within a moment, because its program is already waiting. */
-  cutPower(): Promise<void> {
-    return this.#cut();
+  /** Keeps the delay to within a millisecond, because its program is already waiting. */
+  cutPower(delayMs = 0): Promise<void> {
+    return this.#cut(delayMs);
   }
 
   /** Its files must be closed. */
@@ -64,8 +64,8 @@ export class PowerCutDisk implements AsyncDisposable {
     const child = spawn("python3", ["-c", shutDown, this.directory, device], { stdio: ["pipe", "pipe", "inherit"] });
     const ended = once(child, "close");
     await Promise.race([once(child.stdout, "data"), ended]);
-    this.#cut = async () => {
-      child.stdin.end();
+    this.#cut = async (delayMs) => {
+      if (!child.stdin.writableEnded) child.stdin.end(String(delayMs / 1_000));
       const [status] = await ended;
       if (status !== 0) throw new Error(`cannot cut the power of ${this.directory}`);
     };
