@@ -100,7 +100,7 @@ const builtins = {
   apiserver: "https|http|zlib|crypto|stream|net|tls|events",
   agent: "fs|fs/promises|path|crypto|net|http|http2|https|stream|stream/promises",
   images: "fs|fs/promises|path|crypto|stream|zlib",
-  copies: "crypto|util|zlib",
+  copies: "crypto|path|util|zlib",
   upgrade: "buffer|crypto",
   cli: "process|fs|path|crypto",
   replication: "crypto|zlib",

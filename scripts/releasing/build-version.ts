@@ -35,7 +35,10 @@ export function buildVersion(root: string, env: NodeJS.ProcessEnv = process.env)
     return stamped(globSync(patterns, { cwd: root }).map(modifiedMs));
   }
   const committedMs = Number(seconds) * 1_000;
-  const changed = [git("diff", "-z", "--name-only", "HEAD", "--", ...sources), git("ls-files", "-zo", "--exclude-standard", "--", ...sources)]
+  const changed = [
+    git("diff", "-z", "--name-only", "HEAD", "--", ...sources),
+    git("ls-files", "-zo", "--exclude-standard", "--", ...sources),
+  ]
     .flatMap((names) => names?.split("\0") ?? [])
     .filter((name) => name !== "");
   if (changed.length > 0) return stamped([committedMs + 1_000, ...changed.map(modifiedMs)]);

@@ -4,9 +4,9 @@ import {
   type BackupJob,
   type JobResult,
   jobLine,
-  readJobLine,
   jobOutcomeSchema,
   jobResultSchemas,
+  readJobLine,
 } from "../protocol/backup-jobs.ts";
 import { type BoardStream, BoardStreamError, type BoardStreams } from "../protocol/board-stream.ts";
 

@@ -23,7 +23,7 @@ const savedClaimSchema = z.object({
 });
 export type SavedClaim = z.infer<typeof savedClaimSchema>;
 
-export const backupSchema = z.object({
+const backupSchema = z.object({
   id: z.string(),
   timeMs: z.number(),
   fleet: z.string(),

@@ -29,7 +29,12 @@ export function overviewOf(topics: FleetTopics, known: Attentions, board: string
     });
   const attention = Array.from(planAttention(troubles, known).attentions, ([id, entry]) => ({ id, ...entry }));
   const isOwn = ({ node }: { readonly node?: string | undefined }) => seesAll || node === board;
-  return { applications, attention: attention.filter(isOwn), upgrade: topics.upgrade(), claims: claimsOf(topics, view).filter(isOwn) };
+  return {
+    applications,
+    attention: attention.filter(isOwn),
+    upgrade: topics.upgrade(),
+    claims: claimsOf(topics, view).filter(isOwn),
+  };
 }
 
 function claimsOf(topics: FleetTopics, { presence, nowMs }: FleetView): ClaimOverview[] {

@@ -33,9 +33,17 @@ it("a plain board loads no voter's code", async () => {
   expect(files).toContain("src/agent/start-agent.ts");
   expect(
     files.filter((file) =>
-      [voterFiles, latePackages, imageWork, deviceWork, upgradeWork, copyWork, composeWork, otherCommands, unusedCode].some(
-        (kind) => kind.test(file),
-      ),
+      [
+        voterFiles,
+        latePackages,
+        imageWork,
+        deviceWork,
+        upgradeWork,
+        copyWork,
+        composeWork,
+        otherCommands,
+        unusedCode,
+      ].some((kind) => kind.test(file)),
     ),
   ).toEqual([]);
   const bytes = loaded.reduce((sum, { text }) => sum + text.length, 0);

@@ -5,11 +5,12 @@
  * @module-tag long
  * @module-tag first-try
  */
-import { boardPaths } from "./lab-names.ts";
+
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { runCommand } from "../../src/platform/host/run-command.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
+import { boardPaths } from "./lab-names.ts";
 import { removeLab } from "./remove-lab.ts";
 import { waitUntil } from "./wait-until.ts";
 
@@ -58,7 +59,11 @@ async function noteAside(board: string): Promise<string> {
   const path = `${volumesOn(board)}/${await kubectl(`get pvc ${claim} -o jsonpath={.spec.volumeName}`)}`;
   const note = await lab.on(board)(["cat", `${path}/note`]);
   await kubectl(`delete pvc ${claim}`);
-  await until("it goes with its claim", 30_000, async () => !(await lab.on(board)(["ls", volumesOn(board)])).includes("aside"));
+  await until(
+    "it goes with its claim",
+    30_000,
+    async () => !(await lab.on(board)(["ls", volumesOn(board)])).includes("aside"),
+  );
   return note;
 }
 
@@ -88,7 +93,12 @@ beforeAll(async () => {
       ...{ apiVersion: "apps/v1", kind: "Deployment", metadata },
       spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
     },
-    { apiVersion: "v1", kind: "Service", metadata, spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] } },
+    {
+      apiVersion: "v1",
+      kind: "Service",
+      metadata,
+      spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] },
+    },
   ];
   await kubectl("apply -f -", { apiVersion: "v1", kind: "List", items });
   await hasReason("Copied");

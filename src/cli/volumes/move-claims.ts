@@ -79,7 +79,13 @@ export function moveClaims(
       if (move.stopPods !== undefined) await untilAborted(move.stopPods(), signal);
       for (const each of claims) {
         // The request ends before the claim is released, so that no late step of the leader meets a running pod.
-        const lastPass = () => awaitLastPass(session, each, move, signal).finally(() => withdraw(each));
+        const lastPass = async () => {
+          try {
+            await awaitLastPass(session, each, move, signal);
+          } finally {
+            await withdraw(each);
+          }
+        };
         if (ahead.has(each)) await withoutPods(session, each.claim, reason, move, lastPass);
         else await moveAsArchive(session, each, move, copy);
         ahead.delete(each);

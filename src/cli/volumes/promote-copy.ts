@@ -48,10 +48,12 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
     throw new UsageError("nothing was changed: confirm with --yes");
   await io.interruptible(async (signal) => {
     await request(session, volume, { [promoteToAnnotation]: copy.node });
-    // A request that stays would take effect at an unknown time.
-    await awaitPromotion(session, claim, volume, copy.node, signal).finally(() =>
-      request(session, volume, { [promoteToAnnotation]: null }),
-    );
+    try {
+      await awaitPromotion(session, claim, volume, copy.node, signal);
+    } finally {
+      // A request that stays would take effect at an unknown time.
+      await request(session, volume, { [promoteToAnnotation]: null });
+    }
   });
   io.out(`The volume of ${name} is on ${copy.node} now, and its pods start there.\n`);
 }

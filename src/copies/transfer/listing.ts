@@ -29,7 +29,7 @@ export interface Entry {
   readonly doubt: string | undefined;
 }
 
-export function entryOf(line: string): Entry {
+function entryOf(line: string): Entry {
   const pathEnd = line.indexOf("//");
   const [kind = "", inode = "", links, size, changed, , doubt] = line.slice(pathEnd + 2).split(" ");
   return {

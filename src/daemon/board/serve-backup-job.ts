@@ -60,7 +60,7 @@ export async function openBackupJobs({ node, board, desired, found }: BoardPartC
 }
 
 /** Resolves when the job is over. */
-export async function serveBackupJob(board: BackupBoard, stream: JobStream, signal: AbortSignal): Promise<void> {
+async function serveBackupJob(board: BackupBoard, stream: JobStream, signal: AbortSignal): Promise<void> {
   const job = backupJobSchema.parse(await readJobLine(stream.read(0)));
   using served = new DisposableStack();
   const outcome = await carryOut(board, job, { stream, served, signal }).then(

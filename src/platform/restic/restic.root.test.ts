@@ -30,7 +30,8 @@ const repositoryAt = (address: string, credentials: Repository["credentials"] = 
   ...{ address, place: "shed:/backups", allowSystemDisk: false },
   credentials: { password: "s3cret $(x) 'y'", ...credentials },
 });
-const open = async (repository: Repository) => opened.use(await Restic.open(repository, "test", new AbortController().signal));
+const open = async (repository: Repository) =>
+  opened.use(await Restic.open(repository, "test", new AbortController().signal));
 const served = () => open(repositoryAt(servedAt));
 
 function volume(name: string, files: Readonly<Record<string, string | Buffer>>): string {
@@ -136,7 +137,10 @@ describe("with bad input", { tags: ["long"] }, () => {
     const behind = ["sh", "-c", `echo $$ >${home}/pid; exec "$@"`, "sh"];
     const holder = restic.run(["backup", `--exclude-file=${home}/gate`, `${home}/outside`], { behind }).catch(() => {});
     await expect.poll(() => sh("ls locks", path), { timeout: 30_000 }).toMatch(/^\w{64}\n$/);
-    await expect(checkRepository(restic, false)).rejects.toMatchObject({ reason: "Locked", message: expect.stringMatching(/by PID \d+/) });
+    await expect(checkRepository(restic, false)).rejects.toMatchObject({
+      reason: "Locked",
+      message: expect.stringMatching(/by PID \d+/),
+    });
     process.kill(Number(sh("cat pid")), "SIGKILL");
     await holder;
     await openRepository(restic, false);
@@ -144,7 +148,9 @@ describe("with bad input", { tags: ["long"] }, () => {
   });
 
   it("creates no repository where there was one, or among other files", async () => {
-    await expect(openRepository(await open(repositoryAt(join(disk, "gone"))), false)).rejects.toThrow("there is no repository");
+    await expect(openRepository(await open(repositoryAt(join(disk, "gone"))), false)).rejects.toThrow(
+      "there is no repository",
+    );
     await expect(openRepository(await open(repositoryAt(disk)), true)).rejects.toThrow("has other files");
   });
 
@@ -163,6 +169,8 @@ describe("with bad input", { tags: ["long"] }, () => {
 
   it("finds damaged data", async () => {
     sh("for pack in data/*/*; do printf damage | dd of=$pack bs=1 seek=20 conv=notrunc status=none; done", path);
-    await expect(checkRepository(await open(repositoryAt(path)), true)).rejects.toMatchObject({ reason: "CheckFailed" });
+    await expect(checkRepository(await open(repositoryAt(path)), true)).rejects.toMatchObject({
+      reason: "CheckFailed",
+    });
   });
 });
