@@ -65,8 +65,8 @@ describe("a shell script in a new checkout", () => {
     expect(readdirSync(checkout)).toEqual(before);
     return result;
   };
-  // scripts/bramble is the program itself.
-  const names = files.filter((name) => textOf(name).startsWith("#!") && name !== "bramble");
+  // These two are the program itself.
+  const names = files.filter((name) => textOf(name).startsWith("#!") && !["bramble", "bramble.cjs"].includes(name));
 
   it("is found", () => expect(names).toEqual(expect.arrayContaining(["release", "setup", "install.sh"])));
 

@@ -104,14 +104,11 @@ async function main(): Promise<void> {
   const { platform } = process;
   const own = platform === "linux" ? actions : (await import("./client-actions.ts")).clientActions(actions, platform);
   const exitCode = await runCli(process.argv.slice(2), own, context);
-  await Promise.all([process.stdout, process.stderr].map(flushed));
+  // A slow pipe, and any terminal of Windows, takes the output later. A reader that has left is no error.
+  for (const stream of [process.stdout, process.stderr])
+    await new Promise((resolve) => stream.on("error", resolve).write("", resolve));
   // Connections that are kept alive for the next request must not keep a finished command alive.
   process.exit(exitCode);
-}
-
-/** A slow pipe, and any terminal of Windows, takes the output later. A reader that has left is no error. */
-function flushed(stream: NodeJS.WriteStream): Promise<unknown> {
-  return new Promise((resolve) => stream.on("error", resolve).write("", resolve));
 }
 
 void main();

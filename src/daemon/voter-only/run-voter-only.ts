@@ -1,13 +1,15 @@
 /** The process of a voter-only machine: a voter, and the few parts of a board that a voter needs. */
 import { once } from "node:events";
+import { UsageError } from "../../lib/errors.ts";
 import { HealthTable } from "../../lib/parts/health-table.ts";
+import type { BoardIdentity } from "../../platform/host/board-identity.ts";
 import type { Board } from "../board/board.ts";
 import { type RunningPart, startLoop, together } from "../board/board-part.ts";
 import { certificatesPart } from "../board/parts/certificates.ts";
 import { startClock } from "../board/parts/clock.ts";
 import { startHardware } from "../board/parts/hardware.ts";
 import { bramble } from "../release.ts";
-import { notAVoterAnyMore, VoterMembership } from "../voter/voter-membership.ts";
+import { VoterMembership } from "../voter/voter-membership.ts";
 import { recordPart } from "./record-part.ts";
 
 export interface VoterOnlyRun {
@@ -24,12 +26,19 @@ export async function runVoterOnly(board: Board, { fail, onStarted, signal }: Vo
   if (identity.voterId === undefined) throw notAVoterAnyMore(identity);
   log.info("starting without pods", { version: bramble.version, fleet: identity.fleet, voter: identity.voterId });
   const membership = await VoterMembership.open(board, fail);
+  membership.onRemoved = () => fail(notAVoterAnyMore(identity));
   const parts = startParts(board, membership);
   await onStarted();
   if (!signal.aborted) await once(signal, "abort");
   log.info("stopping", { signal: signal.reason });
   await parts.stop();
   await membership.stop();
+}
+
+function notAVoterAnyMore({ node, fleet }: BoardIdentity): UsageError {
+  return new UsageError(
+    `${node} was removed from the voters of the fleet ${fleet}: delete its data with \`bramble reset --yes\`, then it may join again`,
+  );
 }
 
 function startParts(board: Board, membership: VoterMembership): RunningPart {

@@ -27,6 +27,8 @@ import { watchMembership } from "./watch-membership.ts";
 const retry = { delayMsMin: 500, delayMsMax: 15_000 };
 
 export class VoterMembership {
+  /** Called when the board has ceased to be a voter. */
+  onRemoved = () => {};
   #board: Board;
   readonly #fail: (error: unknown) => void;
   readonly #stopping = new AbortController();
@@ -213,7 +215,7 @@ export class VoterMembership {
     await directory.removeEncryptionKeys();
     await directory.removeAdminKubeconfig();
     this.#board = { ...this.#board, identity: plain };
-    if (identity.voterOnly) this.#fail(notAVoterAnyMore(identity));
+    this.onRemoved();
   }
 
   /** Damaged data is quarantined, so that the next start does not use it. */
@@ -239,13 +241,6 @@ export class VoterMembership {
     const own = `${identity.address}:${identity.ports.mqtt}`;
     return Array.from(new Set(known)).filter((broker) => broker !== own);
   }
-}
-
-/** Nothing is left to do for a voter-only machine. */
-export function notAVoterAnyMore({ node, fleet }: BoardIdentity): UsageError {
-  return new UsageError(
-    `${node} was removed from the voters of the fleet ${fleet}: delete its data with \`bramble reset --yes\`, then it may join again`,
-  );
 }
 
 function isDamaged(error: unknown): boolean {

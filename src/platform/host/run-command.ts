@@ -87,10 +87,8 @@ export function searchPath(): string {
 }
 
 export function isInstalled(program: string): boolean {
-  if (process.platform === "win32") {
-    const folders = (process.env["PATH"] ?? "").split(";").filter(Boolean);
-    return folders.some((folder) => existsSync(join(folder.replaceAll('"', ""), `${program}.exe`)));
-  }
+  if (process.platform === "win32")
+    return (process.env["PATH"] ?? "").split(";").some((folder) => existsSync(join(folder, `${program}.exe`)));
   const directories = searchPath().split(":");
   return directories.some((directory) => {
     const found = directory === "" ? undefined : statSync(join(directory, program), { throwIfNoEntry: false });
