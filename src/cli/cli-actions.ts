@@ -13,7 +13,7 @@ import type { Random } from "../lib/random.ts";
 import type { BoardHardware } from "../protocol/board-hardware.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
-import type { ReleaseActions } from "./release-commands.ts";
+import type { ReleaseActions } from "./release-actions.ts";
 import type { OpenedRelease, TrustActions } from "./upgrade/upgrade-actions.ts";
 
 export interface BoardPorts {

@@ -1,28 +1,11 @@
 /** `bramble release`: makes a key, and signs releases with it. Neither needs a fleet. */
 import type { Command } from "commander";
-import type { ReleaseList } from "../api/rules/upgrade/release-list.ts";
 import { UsageError } from "../lib/errors.ts";
+import type { CliContext } from "./cli-actions.ts";
 import { durationValue } from "./option-values.ts";
+import type { ReleaseActions } from "./release-actions.ts";
 
-export interface SignOptions {
-  /** The file of the secret key. */
-  readonly key: string;
-  readonly version: string | undefined;
-  readonly validMs: number | undefined;
-}
-
-export interface SignedList {
-  readonly list: ReleaseList;
-  readonly keyId: string;
-}
-
-export interface ReleaseActions {
-  /** Writes two new files, and resolves with the key's id. */
-  makeReleaseKey(secretPath: string, publicPath: string): Promise<string>;
-  signRelease(directory: string, options: SignOptions): Promise<SignedList>;
-}
-
-export function addReleaseCommands(program: Command, actions: ReleaseActions, io: { out(text: string): void }): void {
+export function addReleaseCommands(program: Command, actions: ReleaseActions, io: CliContext): void {
   const release = program.command("release").description("sign releases, so that a fleet can upgrade to them");
   release
     .command("keygen")

@@ -1,5 +1,5 @@
 /** `bramble release sign`. */
-import type { SignedList, SignOptions } from "../../cli/release-commands.ts";
+import type { SignedList, SignOptions } from "../../cli/release-actions.ts";
 import { readSecretKey } from "../../platform/upgrade/key-files.ts";
 import { listRelease } from "../../platform/upgrade/list-release.ts";
 

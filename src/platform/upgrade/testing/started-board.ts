@@ -6,7 +6,7 @@ import { join } from "node:path";
 import type { ReleaseFile } from "../../../api/rules/upgrade/release-list.ts";
 import { ProgramSlots } from "../program-slots.ts";
 
-export const starter = join(import.meta.dirname, "../../../../packaging/starter");
+const starter = join(import.meta.dirname, "../../../../packaging/starter");
 
 /** Prints its version only if all of it is there. `onRun` is shell code for `bramble run`. */
 export function programText(version: string, onRun = ":", paddingBytes = 0): string {
