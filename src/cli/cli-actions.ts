@@ -14,7 +14,7 @@ import type { Backup } from "../protocol/backup-catalogue.ts";
 import type { BoardHardware } from "../protocol/board-hardware.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
-import type { ReleaseActions } from "./release-commands.ts";
+import type { ReleaseActions } from "./release-actions.ts";
 import type { OpenedRelease, TrustActions } from "./upgrade/upgrade-actions.ts";
 
 export interface BoardPorts {
