@@ -92,17 +92,12 @@ const standingFields = z.object({
 export type Standing = z.infer<typeof standingFields>;
 
 /** The name of `hasMembership` up to release 0.4.0, whose voters both send and require it. */
-const formerName = "hasSeat";
+export const formerMembership = "hasSeat";
 
 export const standingSchema = z
   .looseObject({})
-  .transform((answer): unknown => ({ hasMembership: answer[formerName], ...answer }))
+  .transform((answer): unknown => ({ hasMembership: answer[formerMembership], ...answer }))
   .pipe(standingFields);
-
-/** As it is sent. */
-export function standingAnswer(standing: Standing): Standing {
-  return { ...standing, ...{ [formerName]: standing.hasMembership } };
-}
 
 const voterStatusSchema = z.object({
   id: z.string(),

@@ -5,6 +5,7 @@ import { silentLogger } from "../../lib/logger.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { createKeyAndCsr, csrOfKey } from "../../platform/pki/board-key.ts";
 import { createFleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
+import { formerMembership } from "../../protocol/operations-exchange.ts";
 import type { VoterId } from "../../replication/ports.ts";
 import { boardRecordKey, recordOf } from "./board-record.ts";
 import { rejoin, standing } from "./rejoin-service.ts";
@@ -56,6 +57,7 @@ describe("a voter that lost its disk", () => {
     expect(await standing(options, caller, { voterId: former.id })).toMatchObject({
       isMember: false,
       hasMembership: true,
+      [formerMembership]: true,
     });
   });
 });

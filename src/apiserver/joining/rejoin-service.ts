@@ -6,10 +6,10 @@ import { causesText } from "../../api/validation/cause.ts";
 import { hostOf } from "../../lib/endpoint.ts";
 import type { JoinAnswer } from "../../protocol/join-exchange.ts";
 import {
+  formerMembership,
   type RejoinRequest,
   rejoinRequestSchema,
   type Standing,
-  standingAnswer,
   standingRequestSchema,
 } from "../../protocol/operations-exchange.ts";
 import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
@@ -94,11 +94,13 @@ export async function standing(
   const own = store.members.filter((member) => member.node === node);
   const isInvited = (await store.reader.get(invitationKey(node))) !== undefined;
   const timeMs = trustedNowMs?.();
-  return standingAnswer({
+  const hasMembership = own.length > 0 || isInvited;
+  return {
     isMember: own.some(({ id }) => id === parsed.value.voterId),
-    hasMembership: own.length > 0 || isInvited,
+    hasMembership,
+    ...{ [formerMembership]: hasMembership },
     ...(timeMs !== undefined && { timeMs }),
-  });
+  };
 }
 
 /** Refuses a board whose name another board has now, and one that was neither a voter nor invited. */
