@@ -112,14 +112,18 @@ export async function bundleParts(entryPoint: string, level: "carried" | "beside
 async function asFunction(text: string): Promise<string> {
   // Here and not by esbuild, which would take parts for packages, whose exports it converts.
   const required = text.replace(/\bimport\(("\.\/[^"]+")\)/g, "Promise.resolve().then(()=>require($1))");
-  const { charset, lineLimit, minifySyntax, minifyWhitespace, platform, target } = shared;
+  const { charset, lineLimit, minifySyntax, minifyWhitespace, target } = shared;
   const { code } = await transform(required, {
-    ...{ charset, lineLimit, minifySyntax, minifyWhitespace, platform, target },
+    ...{ charset, lineLimit, minifySyntax, minifyWhitespace, target },
+    // For Node, esbuild would list each part's exports a second time.
+    platform: "neutral",
     format: "cjs",
     supported: { "dynamic-import": false },
   });
+  // Every use of another part's function has this prefix: a twentieth of the program.
+  const short = code.replaceAll(/\bimport_chunk_(?=[A-Z0-9]{8})/g, "_");
   // As ES modules are, and esbuild does not say for them.
-  return `(function(require,exports,module){"use strict";${inAscii(code)}\n})`;
+  return `(function(require,exports,module){"use strict";${inAscii(short)}\n})`;
 }
 
 /** `classic-level` looks for its native part in its own directory; the executable's is handed to it. */

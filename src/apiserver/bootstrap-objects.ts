@@ -13,7 +13,7 @@ import {
   ownController,
   usualOtherClasses,
 } from "../api/rules/ingress/ingress-class.ts";
-import { copiesAnnotation } from "../api/rules/volumes/copy-settings.ts";
+import { copiedClassName, copiesAnnotation } from "../api/rules/volumes/copy-settings.ts";
 import { localClassName } from "../api/rules/volumes/storage-class-name.ts";
 import { ensureDefaultRoles } from "./authorization/bootstrap/ensure-default-roles.ts";
 
@@ -30,7 +30,7 @@ const localStorageClass = {
 
 const copiedStorageClass = {
   ...localStorageClass,
-  metadata: { name: "local-copied", annotations: { [copiesAnnotation]: "1" } },
+  metadata: { name: copiedClassName, annotations: { [copiesAnnotation]: "1" } },
 };
 
 /** For the accounts of extensions, which read there whose word on callers they may take. */

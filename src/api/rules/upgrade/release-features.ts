@@ -9,6 +9,7 @@ import type { PodSpec } from "../../kinds/pod-spec.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
 import { wantsRollout } from "../rollout/annotations.ts";
 import { baseNameOf, restartAnnotation } from "../values/variant.ts";
+import { copiedClassName, copiesAnnotation } from "../volumes/copy-settings.ts";
 import { compareVersions, versionOfKubelet } from "./versions.ts";
 
 export interface Feature {
@@ -73,8 +74,8 @@ const features: readonly Feature[] = [
     // Not the StorageClass, which every new leader creates.
     isUsedBy: (object) =>
       isClaim(object) &&
-      (object.spec.storageClassName === "local-copied" ||
-        object.metadata.annotations?.["bramble.io/copies"] !== undefined),
+      (object.spec.storageClassName === copiedClassName ||
+        object.metadata.annotations?.[copiesAnnotation] !== undefined),
   },
 ];
 

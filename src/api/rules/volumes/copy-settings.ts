@@ -2,6 +2,7 @@
 import { durationMsOf } from "../../../lib/duration-text.ts";
 import { type Cause, invalid } from "../../validation/cause.ts";
 
+export const copiedClassName = "local-copied";
 export const copiesAnnotation = "bramble.io/copies";
 export const copyBoardsAnnotation = "bramble.io/copy-boards";
 export const copyEmptyAnnotation = "bramble.io/copy-empty";
