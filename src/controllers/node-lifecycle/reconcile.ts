@@ -114,8 +114,10 @@ export function nodeLifecycleController(context: ControllerContext, presence: Pr
     });
     presence.onChange((board) => {
       if (board === undefined) {
-        for (const { metadata, status } of nodes.cache.values()) {
-          const isNews = findCondition(status.conditions, "Ready")?.status !== "Unknown";
+        for (const node of nodes.cache.values()) {
+          const { metadata, status } = node;
+          // The previous leader may have begun to wait for the end of a trial.
+          const isNews = findCondition(status.conditions, "Ready")?.status !== "Unknown" || mayBeTrying(node);
           if (isNews && presence.state(metadata.name) === "lost") losses.lost(metadata.name, clock.monotonicMs());
           note(metadata.name);
         }
