@@ -29,6 +29,9 @@ export type TrialVerdict = { readonly type: "confirm" | "wait" } | { readonly ty
 const steadyMs = 70_000;
 const defaultLimitMs = 80_000;
 
+/** They come and go with the site's uplink, power and weather, whichever version runs. */
+const faultsOfSite = ["ResolverSilent", "UnderVoltage", "Hot"];
+
 const faultKey = ({ part, reason }: HealthRow) => `${part}/${reason}`;
 
 export function writeNote(round: string, { faults, pods }: BoardCondition): string {
@@ -55,7 +58,9 @@ export function judgeTrial(
 
 /** A board starts a trial only on a voter's word, so the version before it has always reached one. */
 function flawOf(target: UpgradeTarget, before: TrialNote, board: BoardCondition): string | undefined {
-  const fault = board.faults.find((row) => row.part !== "upgrade" && !before.faults.includes(faultKey(row)));
+  const fault = board.faults.find(
+    (row) => row.part !== "upgrade" && !faultsOfSite.includes(row.reason) && !before.faults.includes(faultKey(row)),
+  );
   if (fault !== undefined) return `it had the new fault ${fault.reason}: ${fault.message}`;
   if (!board.reachesFleet) return "it did not reach the fleet's voters";
   if (target === "program") return undefined;
