@@ -29,6 +29,6 @@ root:
   readMostly: true
   why: Its card is the weakest part of the board, and power goes without notice.
 caveats:
-  - Not built yet, and not seen on a board. What it is made from is that of pi-4, which is built and read back.
+  - Not built yet, and not seen on a board. What it is made from is that of pi-4.
   - 1 GB of memory; it can be a voter of a small fleet, better not of a busy one.
   - U-Boot and its two slots were tried under QEMU only. Try a system upgrade on a board within reach first.

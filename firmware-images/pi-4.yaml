@@ -28,5 +28,5 @@ root:
   readMostly: true
   why: Its card is the weakest part of the board, and power goes without notice.
 caveats:
-  - Built and read back here, not seen on a board.
+  - Built and read back only without U-Boot and the second slot, and not seen on a board.
   - U-Boot and its two slots were tried under QEMU only. Try a system upgrade on a board within reach first.

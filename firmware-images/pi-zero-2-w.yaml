@@ -26,5 +26,5 @@ caveats:
     other one (BCM43436) need brcmfmac43436-sdio.bin and .txt of the Raspberry Pi's own distribution in
     /usr/lib/firmware/brcm, or a USB network adapter.
   - 512 MB of memory, which is enough for an agent and a few pods, not for a voter.
-  - Not built yet, and not seen on a board. What it is made from is that of pi-4, which is built and read back.
+  - Not built yet, and not seen on a board. What it is made from is that of pi-4.
   - U-Boot and its two slots were tried under QEMU only. Try a system upgrade on a board within reach first.
