@@ -20,6 +20,7 @@ import {
 } from "./system-state.ts";
 
 const scripts = "/usr/lib/bramble-image";
+const slotsScript = `${scripts}/slots`;
 const directory = "/data/slots";
 const recordPath = `${directory}/record.json`;
 const causePath = `${directory}/cause`;
@@ -46,6 +47,8 @@ class SystemSlots implements Slots {
   readonly #system: SystemDescription;
   readonly #booted: SlotName;
   readonly #other: SlotName;
+  /** `read` is called twice a second during an upgrade, and the script that prints the counter starts a dozen processes. */
+  #shown: string | undefined;
 
   constructor(system: SystemDescription, booted: SlotName) {
     this.#system = system;
@@ -55,12 +58,13 @@ class SystemSlots implements Slots {
 
   async read(): Promise<Installed> {
     const limitMs = Number(await textOf(deadlinePath)) * 1_000;
+    this.#shown ??= await runLongCommand([slotsScript, "show"]);
     return installedOf({
       running: this.#system.version,
       booted: this.#booted,
       bootId: await bootId(),
       ...(limitMs > 0 && { time: { elapsedMs: uptime() * 1_000, limitMs } }),
-      counter: bootCounter.parse((await counter("show")).trim().split(" ")),
+      counter: bootCounter.parse(this.#shown.trim().split(" ")),
       record: await readRecord(),
       cause: await textOf(causePath),
     });
@@ -79,7 +83,7 @@ class SystemSlots implements Slots {
     // An earlier process may have left it installing.
     await stopRauc();
     await writeRecord({ returned });
-    await counter("set-state", this.#other, "bad");
+    await this.#changeCounter(slotsScript, "set-state", this.#other, "bad");
     // Changes to the slot's earlier system would hide files of the new one.
     await rm(`${directory}/${this.#other}`, { recursive: true, force: true });
     await installBundle(path, certificate, signal);
@@ -93,23 +97,23 @@ class SystemSlots implements Slots {
       throw new OperationalError(`the system ${version} is not on this card`);
     await runLongCommand([`${scripts}/copy-settings`, this.#booted, this.#other]);
     // In this order, a power cut cannot make an earlier failure look like this trial's.
-    await counter("set-primary", this.#booted);
+    await this.#changeCounter(slotsScript, "set-primary", this.#booted);
     await rm(causePath, { force: true });
     await writeRecord({ started: { slot: this.#other, version, note, previous: running, bootId: await bootId() } });
-    await counter("set-primary", this.#other);
+    await this.#changeCounter(slotsScript, "set-primary", this.#other);
     await reboot();
   }
 
   /** Through RAUC, so that a system in which it is broken does not stay: no later upgrade could replace it. */
   async confirm(): Promise<void> {
     if ((await this.read()).trial === undefined) return;
-    await runLongCommand(["rauc", "status", "mark-good"]);
+    await this.#changeCounter("rauc", "status", "mark-good");
     await stopRauc();
   }
 
   async giveUp(cause: string): Promise<void> {
     if ((await this.read()).trial === undefined) return;
-    await counter("give-up", cause);
+    await this.#changeCounter(slotsScript, "give-up", cause);
     await reboot();
   }
 
@@ -118,11 +122,15 @@ class SystemSlots implements Slots {
     if (installed.trial !== undefined) throw new OperationalError(`the system ${installed.running} is still on trial`);
     return installed;
   }
-}
 
-/** Without the usual limit of 30 seconds: a flush can take longer on a busy card. */
-function counter(...args: string[]): Promise<string> {
-  return runLongCommand([`${scripts}/slots`, ...args]);
+  /** Without the usual limit of 30 seconds: a flush can take longer on a busy card. */
+  async #changeCounter(...command: [string, ...string[]]): Promise<void> {
+    try {
+      await runLongCommand(command);
+    } finally {
+      this.#shown = undefined;
+    }
+  }
 }
 
 async function reboot(): Promise<void> {
