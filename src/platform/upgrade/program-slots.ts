@@ -2,8 +2,7 @@
  * The program's versions on a board, in the files that `packaging/starter` reads (docs/design/program-versions.md).
  * Whatever changes the starter's choice is a single rename, made after all that it points to is on the disk.
  */
-import { createHash } from "node:crypto";
-import { createReadStream, existsSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { chmod, mkdir, open, readdir, readFile, readlink, rename, rm, stat, statfs, symlink } from "node:fs/promises";
 import { uptime } from "node:os";
 import { dirname, join } from "node:path";
@@ -14,6 +13,7 @@ import { messageOf, OperationalError, TerminalError } from "../../lib/errors.ts"
 import type { Installed, Slots } from "../../upgrade/ports.ts";
 import { runCommand } from "../host/run-command.ts";
 import { syncDirectory, writeDurably } from "../host/write-durably.ts";
+import { requireListedFile } from "./listed-file.ts";
 
 export interface ProgramSlotsOptions {
   readonly directory: string;
@@ -200,17 +200,8 @@ async function makeDirectory(path: string): Promise<void> {
 }
 
 async function copyExecutable(from: string, to: string, file: ReleaseFile, signal: AbortSignal): Promise<void> {
-  const { size } = await stat(from);
-  if (size !== file.size)
-    throw new TerminalError(`${file.name} has ${size} bytes instead of ${file.size}: copy the release again`);
   await using copy = await open(to, "wx", 0o600);
-  const hash = createHash("sha256");
-  for await (const chunk of createReadStream(from, { signal, highWaterMark: 1 << 20 })) {
-    hash.update(chunk);
-    await copy.writeFile(chunk);
-  }
-  if (hash.digest("hex") !== file.sha256)
-    throw new TerminalError(`${file.name} was changed after the release was signed: copy the release again`);
+  await requireListedFile(from, file, signal, (chunk) => copy.writeFile(chunk));
   await copy.chmod(0o755);
   await copy.sync();
 }

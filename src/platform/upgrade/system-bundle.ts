@@ -1,10 +1,9 @@
 /** Installs a RAUC bundle that the owner's signed list vouches for. */
-import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
-import { open, rm, stat, writeFile } from "node:fs/promises";
+import { open, rm, writeFile } from "node:fs/promises";
 import type { ReleaseFile } from "../../api/rules/upgrade/release-list.ts";
 import { OperationalError, TerminalError } from "../../lib/errors.ts";
 import { CommandError, runCommand, runLongCommand } from "../host/run-command.ts";
+import { requireListedFile } from "./listed-file.ts";
 import { keyringPath, type SystemDescription } from "./system-files.ts";
 
 /** RAUC's own limit. */
@@ -20,15 +19,8 @@ export async function checkBundle(
   wanted: SystemDescription,
   signal: AbortSignal,
 ): Promise<string> {
-  const { size } = await stat(path);
-  if (size !== file.size)
-    throw new TerminalError(`${file.name} has ${size} bytes instead of ${file.size}: copy the release again`);
-  const hash = createHash("sha256");
-  for await (const chunk of createReadStream(path, { signal, highWaterMark: 1 << 20 })) hash.update(chunk);
-  if (hash.digest("hex") !== file.sha256)
-    throw new TerminalError(`${file.name} was changed after the release was signed: copy the release again`);
-
-  const signature = await signatureOf(path, size);
+  await requireListedFile(path, file, signal);
+  const signature = await signatureOf(path, file.size);
   const { certificate, manifest } = await openSignature(signature).catch((cause: unknown) => {
     if (!(cause instanceof CommandError) || cause.isKilled) throw cause;
     throw new TerminalError(`${file.name} is no RAUC bundle in the format verity: build it with scripts/build-image`, {
