@@ -198,7 +198,7 @@ describe("a volume", () => {
       },
     });
     let marked: unknown;
-    const { code, out, err } = await bramble(["move", "data", "--to", "b2"], async () => {
+    const { code, out, err } = await bramble(["move", "data", "--to", "b2", "--archive"], async () => {
       marked ??= await annotations();
       await https.fleet.send("DELETE", `${pods}/web`, { gracePeriodSeconds: 0 });
     });
@@ -227,7 +227,13 @@ describe("a volume", () => {
     expect((await bramble(["move", "data", "--to", "b9"])).err).toMatch(/"b9" not found/);
     renameSync(at(`b1/volumes/${volume}`), at("aside"));
     const { code, err } = await bramble(["move", "data", "--to", "b2"]);
-    expect([code, err]).toEqual([1, 'bramble: this board has no data of persistentvolume "pvc-1"\n']);
+    expect(code).toBe(1);
+    // This fleet has no controllers, so nothing is copied ahead.
+    expect(err.trimEnd().split("\n")).toEqual([
+      "copying data to b2, while its pods run",
+      "the boards do not answer, as with an earlier release: the pods stop for the whole copy",
+      'bramble: this board has no data of persistentvolume "pvc-1"',
+    ]);
     expect(await annotations()).toBeUndefined();
     expect((await https.fleet.send("GET", `${pvs}/${volume}`)).body.metadata.labels).toEqual({
       "bramble.io/board": "b1",
