@@ -388,6 +388,23 @@ describe("once signed in, the page", () => {
     await page.setViewportSize({ width: 1280, height: 860 });
   });
 
+  it("shows the age of each claim's copies and of its backup", async () => {
+    const ago = (minutes: number) => new Date(Date.now() - minutes * 60_000).toISOString();
+    const copies = [
+      { node: "pi-2", state: "Complete", time: ago(3.5) },
+      { node: "pi-3", state: "Stale", time: ago(45.5) },
+    ] as const;
+    fixture.say(
+      { about: "claim", namespace: "default", name: "notes" },
+      { phase: "Bound", node: "pi-1", created: ago(9_000), copies, backupTime: ago(330) },
+    );
+    await go("#/storage");
+    const claim = page.locator("tr", { hasText: "notes" });
+    await claim.getByText("Stale").waitFor();
+    expect(await claim.locator(".copy").allInnerTexts()).toEqual(["pi-2 3 min ago", "pi-3 45 min ago Stale"]);
+    expect(await claim.locator(".cell-backup").innerText()).toBe("5 h ago");
+  });
+
   it("can be used with the keyboard alone", async () => {
     await go("#/fleet");
     await row("pi-1").waitFor();

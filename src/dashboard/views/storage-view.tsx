@@ -44,7 +44,7 @@ const columns: readonly Column<ClaimState>[] = [
   { key: "board", words: "Node", sortBy: ({ node }) => node },
   { key: "copies", words: "Copies", sortBy: ({ copies = [] }) => copies.length },
   { key: "backup", words: "Backup", sortBy: ({ backupTime }) => backupTime },
-  { key: "class", words: "Storage class", sortBy: ({ storageClass }) => storageClass },
+  { key: "class", words: "Class", sortBy: ({ storageClass }) => storageClass },
   { key: "age", words: "Age", sortBy: ({ created }) => -Date.parse(created) },
 ];
 
