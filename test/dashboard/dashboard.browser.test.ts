@@ -402,7 +402,7 @@ describe("once signed in, the page", () => {
     const claim = page.locator("tr", { hasText: "notes" });
     await claim.getByText("Stale").waitFor();
     expect(await claim.locator(".copy").allInnerTexts()).toEqual(["pi-2 3 min ago", "pi-3 45 min ago Stale"]);
-    expect(await claim.locator(".cell-backup").innerText()).toBe("5 h ago");
+    expect(await claim.locator(".cell-backup").allInnerTexts()).toEqual(["5 h ago"]);
   });
 
   it("can be used with the keyboard alone", async () => {
