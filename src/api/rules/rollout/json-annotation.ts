@@ -1,5 +1,6 @@
 /** Reads annotations whose value is JSON. */
 import type { z } from "zod";
+import { jsonOf } from "../../../lib/json-of.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
 
 /** Undefined if the annotation is absent or cannot be read. */
@@ -14,9 +15,6 @@ export function jsonAnnotation<T>(
 
 /** Undefined if the text cannot be read. */
 export function parseJson<T>(text: string, schema: z.ZodType<T>): T | undefined {
-  try {
-    return schema.safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
+  const value = jsonOf(text);
+  return value === undefined ? undefined : schema.safeParse(value).data;
 }
