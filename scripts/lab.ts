@@ -31,6 +31,7 @@ interface UpFlags {
   readonly voters?: number;
   readonly voterOnly?: boolean;
   readonly system?: readonly string[];
+  readonly engine?: readonly string[];
   readonly build?: Readonly<Record<string, string>>;
   readonly bramble: boolean;
 }
@@ -51,6 +52,7 @@ verb("up", "start a lab and wait until all its boards are Ready")
     "--system <[boards=]name...>",
     `whose programs all boards run, or some, as in b2,b3=debian-13: ${systemNames.join(", ")} (default: this machine's)`,
   )
+  .option("--engine <[boards=]name...>", "the engine of all boards, or of some, as in b2=podman (default: docker)")
   .option("--voter-only", "the last voter only votes, like a NAS: without an engine or root")
   .option("--build <boards=commit>", "boards that run the build of an earlier commit; may be repeated", builds)
   .option("--no-bramble", "engines on a LAN only")
@@ -62,6 +64,7 @@ verb("up", "start a lab and wait until all its boards are Ready")
       name: labName(),
       voters,
       systems,
+      engines: options.engine ?? [],
       builds: options.build ?? {},
       say: (line) => console.error(line),
     });

@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { importBusybox, type PrivateDocker, startPrivateDocker } from "../../test/support/private-docker.ts";
+import { importBusybox, type PrivateDocker } from "../../test/support/private-docker.ts";
+import { startPrivateEngine } from "../../test/support/private-engine.ts";
 import { eventually } from "../lib/testing/eventually.ts";
-import { dockerRuntime } from "../platform/docker/docker-runtime.ts";
+import { openRuntime } from "../platform/docker/open-runtime.ts";
 import { systemClock } from "../platform/host/system-clock.ts";
 import { nodeObject, podObject, TestBoard } from "./testing/test-board.ts";
 
@@ -9,13 +10,13 @@ const waitMs = 60_000;
 
 let docker: PrivateDocker;
 beforeAll(async () => {
-  docker = await startPrivateDocker();
+  docker = await startPrivateEngine();
   await importBusybox(docker.socketPath, "busybox:test");
 });
 afterAll(() => docker.stop());
 
 it("waits for an engine that was killed, adopts what survived it, and goes on", async () => {
-  const runtime = dockerRuntime(docker.socketPath);
+  const runtime = await openRuntime(docker.socketPath);
   const board = await TestBoard.make(runtime, systemClock);
   const running = (name: string) =>
     eventually(`pod ${name} runs`, () => board.voter.status(name)?.["phase"] === "Running", waitMs);

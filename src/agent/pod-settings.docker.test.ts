@@ -6,7 +6,8 @@ import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
 import { eventually } from "../lib/testing/eventually.ts";
-import { dockerRuntime, dockerSocketPath } from "../platform/docker/docker-runtime.ts";
+import { engineSocketPath } from "../platform/docker/engine-socket.ts";
+import { openRuntime } from "../platform/docker/open-runtime.ts";
 import { systemClock } from "../platform/host/system-clock.ts";
 import { boardMounts } from "../platform/host/volumes/board-mounts.ts";
 import { tarArchiver } from "../platform/host/volumes/tar-archiver.ts";
@@ -15,7 +16,7 @@ import { nodeObject, podObject, TestBoard } from "./testing/test-board.ts";
 
 const image = "busybox:test";
 const waitMs = 60_000;
-const runtime = dockerRuntime(dockerSocketPath(process.env));
+const runtime = await openRuntime(engineSocketPath(process.env));
 let board: TestBoard;
 
 beforeEach(async () => {

@@ -1,6 +1,7 @@
 /** The interfaces through which the agent uses its board. */
 import type { HostPort } from "../api/kinds/host-ports.ts";
 import type { RegistryCredential } from "../images/ports.ts";
+import type { EngineName } from "../lib/engines.ts";
 import type { SliceObject } from "../protocol/board-link.ts";
 import type { FleetChange } from "../protocol/fleet-part.ts";
 
@@ -39,8 +40,8 @@ export interface RuntimeContainer {
   readonly error: string;
   readonly imageId: string;
   /**
-   * Its log, one JSON object a line; the lines before that are in `<logFile>.1`. Absent before its start, and for a container
-   * that an earlier release made.
+   * Its log, in a format of `logs/log-file.ts`; earlier lines may be in `<logFile>.1`. Absent before its start, and for a
+   * container that an earlier release made.
    */
   readonly logFile?: string;
   readonly createdAtMs: number;
@@ -181,6 +182,7 @@ export interface RuntimeSessionOptions {
  * otherwise with an `Error` that has the engine's message.
  */
 export interface Runtime {
+  readonly engine: EngineName;
   /** `docker`, `20.10.24`; `problem` says what to do if that is too old. Called first at each connection. */
   version(): Promise<{ readonly name: string; readonly version: string; readonly problem?: string | undefined }>;
   /** The cheapest request. It stays unanswered while the engine is frozen, until `signal` aborts. */

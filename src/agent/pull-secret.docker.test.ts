@@ -3,14 +3,15 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { type DockerRegistry, registryPassword, startDockerRegistry } from "../../test/support/docker-registry.ts";
 import { importBusybox } from "../../test/support/private-docker.ts";
 import { eventually } from "../lib/testing/eventually.ts";
-import { dockerRuntime, dockerSocketPath } from "../platform/docker/docker-runtime.ts";
+import { engineSocketPath } from "../platform/docker/engine-socket.ts";
+import { openRuntime } from "../platform/docker/open-runtime.ts";
 import { systemClock } from "../platform/host/system-clock.ts";
 import { label } from "./pod/observed-pod.ts";
 import { nodeObject, podObject, TestBoard } from "./testing/test-board.ts";
 
 const waitMs = 60_000;
-const socketPath = dockerSocketPath(process.env);
-const runtime = dockerRuntime(socketPath);
+const socketPath = engineSocketPath(process.env);
+const runtime = await openRuntime(socketPath);
 let registry: DockerRegistry;
 let board: TestBoard;
 

@@ -3,7 +3,8 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { eventually } from "../lib/testing/eventually.ts";
-import { dockerRuntime, dockerSocketPath } from "../platform/docker/docker-runtime.ts";
+import { engineSocketPath } from "../platform/docker/engine-socket.ts";
+import { openRuntime } from "../platform/docker/open-runtime.ts";
 import { systemClock } from "../platform/host/system-clock.ts";
 import { boardMounts } from "../platform/host/volumes/board-mounts.ts";
 import { label } from "./pod/observed-pod.ts";
@@ -13,8 +14,8 @@ const image = "busybox:test";
 const waitMs = 60_000;
 
 /** The agent on a real engine; only the network and the voter are the tests' own. */
-describe("a board's agent on Docker", () => {
-  const runtime = dockerRuntime(dockerSocketPath(process.env));
+describe("a board's agent on Docker", async () => {
+  const runtime = await openRuntime(engineSocketPath(process.env));
   let board: TestBoard;
 
   beforeEach(async () => {

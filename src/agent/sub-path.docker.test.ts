@@ -8,7 +8,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { repetitions } from "../../test/support/repetitions.ts";
 import { eventually } from "../lib/testing/eventually.ts";
-import { dockerRuntime, dockerSocketPath } from "../platform/docker/docker-runtime.ts";
+import { engineSocketPath } from "../platform/docker/engine-socket.ts";
+import { openRuntime } from "../platform/docker/open-runtime.ts";
 import { systemClock } from "../platform/host/system-clock.ts";
 import { boardMounts } from "../platform/host/volumes/board-mounts.ts";
 import { label } from "./pod/observed-pod.ts";
@@ -16,7 +17,7 @@ import { nodeObject, podObject, TestBoard } from "./testing/test-board.ts";
 
 const victims = repetitions({ usual: 4, long: 10 });
 const image = "busybox:test";
-const runtime = dockerRuntime(dockerSocketPath(process.env));
+const runtime = await openRuntime(engineSocketPath(process.env));
 let board: TestBoard;
 
 beforeEach(async () => {

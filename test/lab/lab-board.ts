@@ -2,6 +2,7 @@
 import { spawn } from "node:child_process";
 import { chownSync, closeSync, existsSync, mkdirSync, openSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
+import { engines } from "../../src/lib/engines.ts";
 import { UsageError } from "../../src/lib/errors.ts";
 import { type RunCommand, runCommand, runCommandBehind } from "../../src/platform/host/run-command.ts";
 import { ping } from "../support/private-docker.ts";
@@ -9,6 +10,7 @@ import { serviceUnit, testTimeZone } from "../support/service-settings.ts";
 import { removeCgroups } from "./cgroups.ts";
 import { firstLine } from "./first-line.ts";
 import { ownBuild, programOf } from "./lab-builds.ts";
+import { prepareEngine } from "./lab-engines.ts";
 import { boardNamespace, boardPaths, cgroupOf, namespacePath } from "./lab-names.ts";
 import { type LabBoard, type LabRecord, readLinkRecord } from "./lab-record.ts";
 import { programsOf } from "./lab-systems.ts";
@@ -137,26 +139,10 @@ async function startInit(lab: LabRecord, board: LabBoard): Promise<void> {
 }
 
 async function startEngine(lab: LabRecord, board: LabBoard): Promise<void> {
-  const { engineData, engineSocket, logs } = boardPaths(lab.name, board.name);
-  await startService(lab, board, "dockerd", [
-    // Where no registry answers, a Swarm beside the fleet is not to wait for one before it runs an image that is there.
-    "env",
-    `DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=${lab.hasRegistry === true ? 0 : 1}`,
-    "dockerd",
-    `--data-root=${engineData}`,
-    "--exec-root=/run/docker",
-    "--pidfile=/run/docker.pid",
-    "--host=unix:///run/docker.sock",
-    `--host=unix://${engineSocket}`,
-    `--cgroup-parent=${cgroupOf(lab.name)}/${board.name}`,
-    "--exec-opt=native.cgroupdriver=cgroupfs",
-    // The board's network is bramble's: the engine neither makes bridges nor rules.
-    "--bridge=none",
-    "--iptables=false",
-    "--userland-proxy=false",
-    "--log-level=warn",
-  ]);
-  await waitUntil(`the engine of ${board.name} answers (see ${logs}/dockerd.log)`, engineReadyMs, () =>
+  const { engineSocket, logs } = boardPaths(lab.name, board.name);
+  const { program } = engines[board.engine];
+  await startService(lab, board, program, await prepareEngine(lab, board, runOn(lab, board)));
+  await waitUntil(`the engine of ${board.name} answers (see ${logs}/${program}.log)`, engineReadyMs, () =>
     ping(engineSocket),
   );
 }

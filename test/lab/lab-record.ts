@@ -2,6 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { z } from "zod";
+import { engineNames } from "../../src/lib/engines.ts";
 import { UsageError } from "../../src/lib/errors.ts";
 import { boardPaths, labRecordPath } from "./lab-names.ts";
 import { ownSystem } from "./lab-systems.ts";
@@ -15,6 +16,7 @@ const boardSchema = z.object({
   voterOnly: z.boolean().optional(),
   /** Whose programs it runs, as `debian-13`. */
   system: z.string().default(ownSystem),
+  engine: z.enum(engineNames).default("docker"),
   /** What its `bramble run` is told beside where its data is. */
   runOptions: z.array(z.string()).default([]),
 });

@@ -2,11 +2,11 @@ import { dockerOf, hasPower } from "./lab-board.ts";
 import { readinessOf } from "./lab-fleet.ts";
 import { type LabBoard, type LabRecord, readLinkRecord } from "./lab-record.ts";
 
-/** The lab as a table: system, power and link of each board, running containers, and what the API says of it. */
+/** The lab as a table: system, engine, power and link of each board, running containers, and what the API says of it. */
 export async function labStatus(lab: LabRecord): Promise<string> {
   const readiness = lab.bramble ? await readinessOf(lab) : undefined;
   const rows = await Promise.all(lab.boards.map((board) => rowOf(lab, board, readiness)));
-  return align([["BOARD", "ADDRESS", "SYSTEM", "VOTER", "POWER", "LINK", "CONTAINERS", "NODE"], ...rows]);
+  return align([["BOARD", "ADDRESS", "SYSTEM", "ENGINE", "VOTER", "POWER", "LINK", "CONTAINERS", "NODE"], ...rows]);
 }
 
 async function rowOf(
@@ -23,6 +23,7 @@ async function rowOf(
     board.name,
     board.address,
     board.system,
+    board.voterOnly ? "-" : board.engine,
     board.voterOnly ? "only" : board.voter ? "yes" : "no",
     power ? "on" : "off",
     (plugged ? "plugged" : "unplugged") + shaped,

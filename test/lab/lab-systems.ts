@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { messageOf, UsageError } from "../../src/lib/errors.ts";
+import { choosePerBoard } from "./choose-per-board.ts";
 
 const cacheDirectory = "/var/cache/bramble-systems";
 export const systemNames: readonly string[] = ["debian-12", "debian-13", "debian-testing"];
@@ -14,30 +15,14 @@ export const ownSystem = readOwnSystem();
 export const otherSystem = ownSystem === "debian-13" ? "debian-12" : "debian-13";
 
 /** Throws `UsageError` for a name that is neither one of `systemNames` nor this machine's system. */
-function checkSystem(system: string): void {
-  if (system === ownSystem || systemNames.includes(system)) return;
+function checkSystem(system: string): string {
+  if (system === ownSystem || systemNames.includes(system)) return system;
   throw new UsageError(`There is no system '${system}': choose one of ${systemNames.join(", ")}`);
 }
 
-/**
- * Each board's system. A choice is `debian-13` for all boards, or `b2,b3=debian-13` for some, which comes before one for all.
- * Other boards have the machine's system. Throws `UsageError` for an unknown system or board.
- */
+/** Each board's system. Boards without a choice have the machine's. Throws `UsageError` for an unknown system or board. */
 export function chooseSystems(boards: readonly string[], choices: readonly string[]): ReadonlyMap<string, string> {
-  const chosen = new Map<string, string>();
-  let forAll = ownSystem;
-  for (const choice of choices) {
-    const [, names, system = ""] = /^(?:(.*)=)?(.*)$/s.exec(choice) ?? [];
-    checkSystem(system);
-    if (names === undefined) forAll = system;
-    for (const name of names?.split(",") ?? []) {
-      if (!boards.includes(name)) {
-        throw new UsageError(`--system ${choice} names no board of this lab: it has ${boards.join(", ")}`);
-      }
-      chosen.set(name, system);
-    }
-  }
-  return new Map(boards.map((name) => [name, chosen.get(name) ?? forAll]));
+  return choosePerBoard("--system", boards, choices, ownSystem, checkSystem);
 }
 
 /** The choices of a test's lab: b2 has the other stable Debian, unless `BRAMBLE_TEST_SYSTEM` names a system for all boards. */
@@ -61,8 +46,19 @@ export function pathWith(system: string, path = process.env["PATH"] ?? ""): stri
 /** Fetches a system's programs from Debian's mirror, unless the machine has them. Several processes may ask at once. */
 export async function fetchSystem(system: string, say: (line: string) => void = () => {}): Promise<void> {
   checkSystem(system);
+  if (system !== ownSystem) await fetchPrograms(system, say);
+}
+
+/** The directory with a system's podman, conmon and crun, which are fetched at their first use. Undefined for this machine's. */
+export async function fetchPodman(system: string, say: (line: string) => void = () => {}): Promise<string | undefined> {
+  if (system === ownSystem) return undefined;
+  await fetchPrograms(`${system}-podman`, say);
+  return programsOf(`${system}-podman`);
+}
+
+async function fetchPrograms(system: string, say: (line: string) => void): Promise<void> {
   const root = join(cacheDirectory, system);
-  if (system === ownSystem || existsSync(`${root}.ready`)) return;
+  if (existsSync(`${root}.ready`)) return;
   say(`fetching the programs of ${system} into ${root}`);
   try {
     await promisify(execFile)(join(import.meta.dirname, "make-system.sh"), [system]);

@@ -2,10 +2,12 @@
 import { existsSync } from "node:fs";
 import { UsageError } from "../../src/lib/errors.ts";
 import type { RunCommand } from "../../src/platform/host/run-command.ts";
+import { testEngine } from "../support/test-engine.ts";
 import { brambleProcess } from "./bramble-process.ts";
 import { kubectlOf } from "./kubectl.ts";
 import { cutPower, dockerOf, hasPower, installBuild, powerOn, runOn } from "./lab-board.ts";
 import { makeBuild, ownBuild } from "./lab-builds.ts";
+import { chooseEngines } from "./lab-engines.ts";
 import { startFleet } from "./lab-fleet.ts";
 import { loadImage } from "./lab-images.ts";
 import { boardAddress, checkLabName, kubeconfigPath, labDirectory } from "./lab-names.ts";
@@ -42,6 +44,8 @@ export interface LabRequest {
   readonly runOptions?: Readonly<Record<string, readonly string[]>>;
   /** As `--system` takes them: `debian-13`, `b2,b3=debian-testing`. None: the machine's system. Default: `mixedSystems`. */
   readonly systems?: readonly string[];
+  /** As `--engine` takes them: `podman`, `b2=podman`. Default: Docker, unless `BRAMBLE_TEST_ENGINE` names another. */
+  readonly engines?: readonly string[];
   /** Boards that run the build of another commit than this checkout's, by name. */
   readonly builds?: Readonly<Record<string, string>>;
   /** Instead of builds: the boards run behind the starter, and can upgrade themselves. */
@@ -83,6 +87,7 @@ export async function upLab(request: LabRequest): Promise<Lab> {
   const names = Array.from({ length: boards }, (_, index) => `b${index + 1}`);
   const systems = chooseSystems(names, request.systems ?? mixedSystems(boards));
   await Promise.all([...new Set(systems.values())].map((system) => fetchSystem(system, say)));
+  const engines = chooseEngines(names, request.engines ?? [testEngine]);
   const builds = await makeBuilds(names, request.builds ?? {}, say);
   if (existsSync(labDirectory(name))) {
     throw new UsageError(`Lab '${name}' is up or was left half made: scripts/lab down --name ${name}`);
@@ -98,6 +103,7 @@ export async function upLab(request: LabRequest): Promise<Lab> {
     boards: [...systems].map(([board, system], index) => ({
       name: board,
       system,
+      engine: engines.get(board) ?? "docker",
       number: index + 1,
       address: boardAddress(subnet, index + 1),
       voter: index < voters,

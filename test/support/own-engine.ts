@@ -3,9 +3,10 @@
  * run side by side, and an agent removes the containers that it does not know.
  */
 import { afterAll } from "vitest";
-import { importBusybox, startPrivateDocker } from "./private-docker.ts";
+import { importBusybox } from "./private-docker.ts";
+import { startPrivateEngine } from "./private-engine.ts";
 
-const engine = await startPrivateDocker();
+const engine = await startPrivateEngine();
 afterAll(() => engine.stop());
 await importBusybox(engine.socketPath, "busybox:test");
 process.env["DOCKER_HOST"] = `unix://${engine.socketPath}`;

@@ -95,10 +95,10 @@ async function endAndForget(containerd: number, directory: string): Promise<void
   await rm(join(directory, "docker.pid"), { force: true });
 }
 
-async function answers(socketPath: string): Promise<void> {
+export async function answers(socketPath: string): Promise<void> {
   const deadline = Date.now() + startMsMax;
   while (!(await ping(socketPath))) {
-    if (Date.now() > deadline) throw new Error(`dockerd did not answer within ${startMsMax} ms`);
+    if (Date.now() > deadline) throw new Error(`the engine did not answer within ${startMsMax} ms`);
     await delay(50);
   }
 }
@@ -117,10 +117,13 @@ export function ping(socketPath: string): Promise<boolean> {
 
 /** With `--live-restore` an engine that ends leaves its containers running. */
 async function removeContainers(socketPath: string): Promise<void> {
-  const docker = (...args: string[]) => run("docker", ["--host", `unix://${socketPath}`, ...args]);
-  const { stdout } = await docker("ps", "--all", "--quiet");
-  const ids = stdout.split("\n").filter((id) => id !== "");
-  if (ids.length > 0) await docker("rm", "--force", ...ids);
+  const ids = await containerIds(socketPath);
+  if (ids.length > 0) await run("docker", ["--host", `unix://${socketPath}`, "rm", "--force", ...ids]);
+}
+
+export async function containerIds(socketPath: string): Promise<readonly string[]> {
+  const { stdout } = await run("docker", ["--host", `unix://${socketPath}`, "ps", "--all", "--quiet"]);
+  return stdout.split("\n").filter((id) => id !== "");
 }
 
 /** Imports `/bin/busybox` (package `busybox-static`) as the image `reference`. */

@@ -3,6 +3,7 @@
  * it stops. A frozen engine keeps its event stream open, so it is also pinged.
  */
 import { endsWithin, pulseMs } from "../../lib/clock.ts";
+import { type EngineName, engines } from "../../lib/engines.ts";
 import { type Fault, FaultError } from "../../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
 import { ensurePauseImage } from "../pause-image/pause-image.ts";
@@ -14,12 +15,12 @@ const pingEveryMs = 8 * pulseMs;
 const probeAnswerMs = 12_000;
 const retryAnswerMs = 5_000;
 
-const engineDown: Fault = {
+const engineDown = (engine: EngineName): Fault => ({
   reason: "ContainerEngineDown",
   message: "the container engine does not answer",
-  remedy: "see `systemctl status docker` on the board",
+  remedy: `see \`systemctl status ${engines[engine].service}\` on the board`,
   condition: "Ready",
-};
+});
 
 interface EngineOptions extends PartContext {
   readonly runtime: Runtime;
@@ -42,7 +43,7 @@ export class EnginePart {
     this.#loop = new PartLoop(
       {
         name: "engine",
-        failure: engineDown,
+        failure: engineDown(options.runtime.engine),
         retryMsMax: 4_000,
         reconcile: (_, signal) => this.#reconcile(signal),
         probe: {
@@ -66,8 +67,9 @@ export class EnginePart {
     if (this.#silentSinceMs !== undefined) runtime.revive(clock.monotonicMs() - this.#silentSinceMs);
     const wasSilent = this.#silentSinceMs !== undefined;
     if (!(await this.#answers(retryAnswerMs))) {
-      const message = `${engineDown.message}: it takes requests and leaves them unanswered`;
-      throw new FaultError({ ...engineDown, message, isSteady: wasSilent && this.#following !== undefined });
+      const down = engineDown(runtime.engine);
+      const message = `${down.message}: it takes requests and leaves them unanswered`;
+      throw new FaultError({ ...down, message, isSteady: wasSilent && this.#following !== undefined });
     }
     if (this.#following === undefined) await this.#connect(signal);
     return { faults: this.#faults };

@@ -6,19 +6,21 @@ import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { partContext } from "../../lib/testing/part-context.ts";
-import { dockerRuntime, dockerSocketPath, keptLogsDirectory } from "../../platform/docker/docker-runtime.ts";
+import { keptLogsDirectory } from "../../platform/docker/docker-runtime.ts";
+import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
 import { loadDockerode } from "../../platform/docker/load-dockerode.ts";
+import { openRuntime } from "../../platform/docker/open-runtime.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
 import { unknownOwner } from "../../protocol/log-runs.ts";
 import { label } from "../pod/observed-pod.ts";
 import { plainContainer } from "../testing/plain-container.ts";
-import { readJsonLog } from "./json-log.ts";
 import { keptFiles } from "./kept-files.ts";
+import { readLogFiles } from "./log-file.ts";
 import { PodLogs, type PodLogsOptions } from "./pod-logs.ts";
 
 const image = "busybox:test";
-const socketPath = dockerSocketPath(process.env);
-const engine = dockerRuntime(socketPath);
+const socketPath = engineSocketPath(process.env);
+const engine = await openRuntime(socketPath);
 const kept = await keptLogsDirectory(socketPath);
 let linkDirectory: string;
 let started: PodLogs | undefined;
@@ -62,7 +64,7 @@ const links = async (folder: string) => (await readdir(join(linkDirectory, folde
 const keptPods = async () => (await keptFiles(kept)).map(({ pod }) => pod);
 const keptText = async () => {
   const paths = (await keptFiles(kept)).map(({ path }) => path);
-  return text(readJsonLog(paths, { timestamps: false, tailLines: undefined, sinceMs: undefined }));
+  return text(readLogFiles(paths, { timestamps: false, tailLines: undefined, sinceMs: undefined }));
 };
 
 it("links a log under a kubelet's names, and keeps the very same file when its container goes", async () => {

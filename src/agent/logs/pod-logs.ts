@@ -161,7 +161,7 @@ export class PodLogs {
       return;
     }
     // Containers of an earlier release have a format that only the engine reads.
-    const { asJsonLog } = await import("./json-log.ts");
+    const { asJsonLog } = await import("./log-file.ts");
     const [path, all] = [pathOf(1), { follow: false, timestamps: true, tailLines: undefined, sinceMs: undefined }];
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
     const file = createWriteStream(path, { mode: 0o600 });

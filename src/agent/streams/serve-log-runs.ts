@@ -2,8 +2,8 @@
 import type { StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
 import { type BoardRun, isOfWorkload, runsMax } from "../../protocol/log-runs.ts";
-import { readJsonLog } from "../logs/json-log.ts";
 import { keptFiles } from "../logs/kept-files.ts";
+import { readLogFiles } from "../logs/log-file.ts";
 import { loggedContainer } from "../logs/logged-container.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { StreamContext } from "./stream-context.ts";
@@ -41,7 +41,7 @@ export async function serveRun(
   const options = { follow: false, timestamps, tailLines, sinceMs };
   stream.accept();
   const lines =
-    container === undefined ? readJsonLog(paths, options) : context.runtime.logs(container.id, options, signal);
+    container === undefined ? readLogFiles(paths, options) : context.runtime.logs(container.id, options, signal);
   for await (const bytes of lines) await stream.write(1, bytes);
   stream.end({ type: "closed" });
 }

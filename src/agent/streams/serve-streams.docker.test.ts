@@ -1,6 +1,7 @@
 import { afterEach, beforeAll, describe, expect, it } from "vitest";
 import { eventually } from "../../lib/testing/eventually.ts";
-import { dockerRuntime, dockerSocketPath } from "../../platform/docker/docker-runtime.ts";
+import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
+import { openRuntime } from "../../platform/docker/open-runtime.ts";
 import { podDialler } from "../../platform/host/network/pod-dialler.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
 import { ensurePauseImage } from "../pause-image/pause-image.ts";
@@ -10,8 +11,8 @@ import { execRequest, logRequest, openStream, plainSpec, podName } from "../test
 import { podObject } from "../testing/test-board.ts";
 
 /** What the agent serves on a real engine; how it gets there is the brokers' tests'. */
-describe("a board's streams on Docker", () => {
-  const runtime = dockerRuntime(dockerSocketPath(process.env));
+describe("a board's streams on Docker", async () => {
+  const runtime = await openRuntime(engineSocketPath(process.env));
   const bench = { runtime, dialler: podDialler(systemClock), clock: systemClock, pod: podObject("web") };
   let attempts = 0;
 

@@ -109,9 +109,10 @@ export function runtimeConformance(name: string, open: () => Runtime): void {
       const sandbox = await begin();
       const joins = { network: { sandbox }, ipc: { sandbox } } as const;
       await begin(joins);
+      const early = await runtime.create(spec(joins));
       await runtime.stop(sandbox, 0);
-      const late = await runtime.create(spec(joins));
-      await expect(runtime.start(late)).rejects.toThrow();
+      await expect(runtime.start(early)).rejects.toThrow();
+      await expect(begin(joins)).rejects.toThrow();
     });
 
     it("knows which images it holds", async () => {

@@ -63,6 +63,7 @@ export interface SimulatedRuntimeOptions {
 }
 
 export class SimulatedRuntime implements Runtime {
+  readonly engine = "docker";
   readonly #options: SimulatedRuntimeOptions;
   /** With the time of their pull. */
   readonly #images: Map<string, number>;

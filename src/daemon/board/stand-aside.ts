@@ -9,7 +9,8 @@ import { type Clock, delay } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import { HealthTable } from "../../lib/parts/health-table.ts";
-import { dockerRuntime, dockerSocketPath } from "../../platform/docker/docker-runtime.ts";
+import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
+import { openRuntime } from "../../platform/docker/open-runtime.ts";
 import type { BoardIdentity } from "../../platform/host/board-identity.ts";
 import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { removeServers } from "../commands/reset.ts";
@@ -32,7 +33,7 @@ export async function standAside(
   const reconcile = async () => {
     // The network first: its tunnel takes the original's packets.
     await removeServers(dataDir, ports.wireguard);
-    const runtime = dockerRuntime(dockerSocketPath(process.env));
+    const runtime = await openRuntime(engineSocketPath(process.env));
     const running = (await runtime.list(label.uid)).filter(({ state }) => state === "running");
     await Promise.all(running.map(({ id, labels }) => runtime.stop(id, Number(labels[label.graceSeconds]) || 1)));
     return undefined;

@@ -9,12 +9,9 @@ import type { ResetOptions } from "../../cli/cli-actions.ts";
 import { defaultDataDir } from "../../cli/shared-options.ts";
 import { TerminalError, UsageError } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/logger.ts";
-import {
-  dockerRuntime,
-  dockerSocketPath,
-  keptLogsDirectory,
-  removeImage,
-} from "../../platform/docker/docker-runtime.ts";
+import { keptLogsDirectory } from "../../platform/docker/docker-runtime.ts";
+import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
+import { openRuntime } from "../../platform/docker/open-runtime.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { removeNetwork } from "../../platform/host/network/start-network.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
@@ -76,11 +73,11 @@ async function requireVoterStopped(dataDir: string): Promise<void> {
 }
 
 async function removePods(keepsLogs: boolean): Promise<void> {
-  const socketPath = dockerSocketPath(process.env);
-  const runtime = dockerRuntime(socketPath);
+  const socketPath = engineSocketPath(process.env);
+  const runtime = await openRuntime(socketPath);
   try {
     for (const { id } of await runtime.list(label.uid)) await runtime.remove(id);
-    await removeImage(socketPath, pauseImage);
+    for (const image of await runtime.images()) if (image.names.includes(pauseImage)) await runtime.removeImage(image);
     await removeDeadLinks(systemLogDirectory);
     for (const folder of ["pods", "containers"]) await removeIfEmpty(join(systemLogDirectory, folder), 1);
     if (!keepsLogs) await rm(await keptLogsDirectory(socketPath), { recursive: true, force: true });

@@ -5,15 +5,15 @@ import { gzipSync } from "node:zlib";
 import { expect, it, onTestFinished } from "vitest";
 import { ownArchitecture } from "../../../scripts/write-image.ts";
 import { dockerArchive, file, makeImage, ociArchive, shellLayer } from "../../images/testing/made-image.ts";
-import { dockerImageStore } from "../../platform/docker/docker-image-store.ts";
-import { dockerSocketPath } from "../../platform/docker/docker-runtime.ts";
+import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
+import { openImageStore } from "../../platform/docker/open-image-store.ts";
 import { runCommand } from "../../platform/host/run-command.ts";
 import { loadBootImages } from "./boot-images.ts";
 
 it("the images on a card are loaded, and those that cannot be are named", async () => {
   const card = mkdtempSync(join(tmpdir(), "card-"));
   onTestFinished(() => rmSync(card, { recursive: true }));
-  const engine = dockerImageStore(dockerSocketPath(process.env));
+  const engine = await openImageStore(engineSocketPath(process.env));
   const options = { engine, architecture: ownArchitecture, scratch: join(card, "scratch"), progress: () => {} };
   expect(await loadBootImages(card, options)).toEqual([]);
   const layers = (version: string) => [shellLayer(), [file("version", version)]];

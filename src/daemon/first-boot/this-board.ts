@@ -1,8 +1,8 @@
 /** The board that this process runs on, as its first boot needs it. */
 import { setTimeout as pause } from "node:timers/promises";
 import { defaultPorts } from "../../cli/shared-options.ts";
-import { dockerImageStore } from "../../platform/docker/docker-image-store.ts";
-import { dockerSocketPath } from "../../platform/docker/docker-runtime.ts";
+import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
+import { openImageStore } from "../../platform/docker/open-image-store.ts";
 import { readBoardFacts } from "../../platform/host/measurements/board-facts.ts";
 import { runCommand } from "../../platform/host/run-command.ts";
 import { systemRandom } from "../../platform/host/system-clock.ts";
@@ -19,7 +19,7 @@ export const thisBoard: FirstBootBoard = {
   ports: defaultPorts,
   async loadImages(bootDir, progress) {
     const { arch: architecture } = await readBoardFacts("/");
-    const engine = dockerImageStore(dockerSocketPath(process.env));
+    const engine = await openImageStore(engineSocketPath(process.env));
     return loadBootImages(bootDir, { engine, architecture, scratch: "/var/tmp", progress });
   },
 };

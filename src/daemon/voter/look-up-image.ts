@@ -6,7 +6,7 @@ import { imageSettingsMap, readImageSettings } from "../../api/rules/images/imag
 import type { LookUpImage } from "../../client/image-pinner.ts";
 import { readBoardSecret } from "../../client/read-board-secret.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
-import { dockerSocketPath } from "../../platform/docker/docker-runtime.ts";
+import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
 
 /** A pod waits meanwhile. */
 const lookUpMsMax = 8_000;
@@ -34,7 +34,7 @@ export const lookUpImage: LookUpImage = (pod, image, client, ended) => {
       image,
       credentials,
       settings,
-      await readEngineNetwork(dockerSocketPath(process.env)),
+      await readEngineNetwork(engineSocketPath(process.env)),
     );
     return describeImage(repository, splitImageName(image).version, signal);
   };

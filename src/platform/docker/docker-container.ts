@@ -9,7 +9,7 @@ import type { RuntimeContainer, RuntimeContainerSpec, RuntimeMount } from "../..
  */
 const logDriver = "json-file";
 const logLimits = { "max-file": "2", compress: "false" };
-const logFileBytesMax = 5_000_000;
+export const logFileBytesMax = 5_000_000;
 
 /** Pods have IPv4 addresses. Without this, any machine on the bridge could assign IPv6 addresses to them. */
 const ipv4Only = { "net.ipv6.conf.default.disable_ipv6": "1" };
@@ -30,7 +30,7 @@ export interface EngineAbilities {
 export function toCreateOptions(spec: RuntimeContainerSpec, abilities: EngineAbilities): ContainerCreateOptions {
   const { resources, security } = spec;
   const hasOwnNetwork = spec.network === "own";
-  const sysctls = { ...(hasOwnNetwork && abilities.hasIpv6 && ipv4Only), ...spec.sysctls };
+  const oomScore = oomScoreOf(spec, abilities);
   return {
     name: spec.name,
     Image: spec.image,
@@ -62,7 +62,7 @@ export function toCreateOptions(spec: RuntimeContainerSpec, abilities: EngineAbi
           CgroupPermissions: readOnly ? "r" : "rwm",
         })),
       }),
-      Sysctls: sysctls,
+      Sysctls: sysctlsOf(spec, abilities),
       ...(spec.runtime !== undefined && { Runtime: spec.runtime }),
       ...(spec.group !== undefined && { CgroupParent: spec.group }),
       // The agent owns restarts: the engine would start members of a sandbox that is not there yet.
@@ -72,9 +72,7 @@ export function toCreateOptions(spec: RuntimeContainerSpec, abilities: EngineAbi
         Config: { ...logLimits, "max-size": `${spec.logFileBytesMax ?? logFileBytesMax}` },
       },
       ...toLimits(resources),
-      ...(resources.oomScoreAdjust !== undefined && {
-        OomScoreAdj: abilities.isProtective ? resources.oomScoreAdjust : Math.max(0, resources.oomScoreAdjust),
-      }),
+      ...(oomScore !== undefined && { OomScoreAdj: oomScore }),
       Privileged: security.privileged,
       ReadonlyRootfs: security.readOnlyRootFilesystem,
       CapAdd: [...security.capabilitiesAdd],
@@ -84,6 +82,15 @@ export function toCreateOptions(spec: RuntimeContainerSpec, abilities: EngineAbi
       ...(security.unmaskedProc === true && { MaskedPaths: [], ReadonlyPaths: [] }),
     },
   };
+}
+
+export function sysctlsOf(spec: RuntimeContainerSpec, { hasIpv6 }: EngineAbilities): Record<string, string> {
+  return { ...(spec.network === "own" && hasIpv6 && ipv4Only), ...spec.sysctls };
+}
+
+export function oomScoreOf({ resources }: RuntimeContainerSpec, { isProtective }: EngineAbilities): number | undefined {
+  const { oomScoreAdjust: score } = resources;
+  return score === undefined || isProtective ? score : Math.max(0, score);
 }
 
 /** Its type lacks the empty propagation, which the engine accepts. */
@@ -168,7 +175,7 @@ const inspected = z.object({
  * The engine's error for a program that the image does not have or that may not be executed. Exit codes do not tell it
  * from a failed mount, which can work the next time. In the words of runc and of crun.
  */
-const unusableProgram = /: exec: "|executable file `/;
+const unusableProgram = /: exec: "|executable file `|open executable: /;
 
 /** Parses the Engine API's `GET /containers/<id>/json`. Throws `ZodError` on an engine that answers something else. */
 export function parseInspected(answer: unknown): RuntimeContainer {

@@ -1,5 +1,7 @@
 import { RuntimeUnavailableError } from "../../agent/ports.ts";
+import { engines } from "../../lib/engines.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
+import { engineAt } from "./engine-socket.ts";
 
 const absent = new Set(["ENOENT", "ECONNREFUSED", "ECONNRESET", "EPIPE", "EACCES", "ENOTSOCK"]);
 
@@ -27,7 +29,7 @@ export function translateError(thrown: unknown): Error {
   if (thrown instanceof RuntimeUnavailableError) return thrown;
   const code = property(thrown, "code");
   if (typeof code === "string" && absent.has(code)) {
-    return new RuntimeUnavailableError(`the Docker engine does not answer: ${messageOf(thrown)}`, { cause: thrown });
+    return new RuntimeUnavailableError(`the container engine does not answer: ${messageOf(thrown)}`, { cause: thrown });
   }
   const said = property(property(thrown, "json"), "message");
   const answer = typeof said === "string" ? said : messageOf(thrown).replace(statusPrefix, "");
@@ -57,20 +59,21 @@ export async function unlessStatus<T>(statuses: readonly number[], question: () 
 
 /** The error message for a board whose engine does not answer at `socketPath`. */
 export function engineMissing(socketPath: string, thrown: unknown): UsageError {
+  const { title, debianPackage, service } = engines[engineAt(socketPath)];
   const cause = { cause: thrown };
   const code = property(thrown, "code");
   if (code === "EACCES") {
-    return new UsageError(`no permission to use the Docker engine at ${socketPath}: run as root`, cause);
+    return new UsageError(`no permission to use the ${title} engine at ${socketPath}: run as root`, cause);
   }
   if (code === "ENOENT") {
     return new UsageError(
-      `no Docker engine at ${socketPath}: install one with "apt install docker.io", start it with ` +
-        `"systemctl start docker", or name its socket in DOCKER_HOST`,
+      `no ${title} engine at ${socketPath}: install one with "apt install ${debianPackage}", start it with ` +
+        `"systemctl start ${service}", or name its socket in DOCKER_HOST`,
       cause,
     );
   }
   return new UsageError(
-    `the Docker engine at ${socketPath} does not answer (${messageOf(thrown)}): start it with "systemctl start docker"`,
+    `the ${title} engine at ${socketPath} does not answer (${messageOf(thrown)}): start it with "systemctl start ${service}"`,
     cause,
   );
 }

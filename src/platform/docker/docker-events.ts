@@ -7,16 +7,15 @@ const eventSchema = z.object({
   Actor: z.object({ ID: z.string(), Attributes: z.record(z.string(), z.string()) }),
 });
 
-/** Reports changes of the containers with `label` until the signal aborts. Throws when the engine ends the stream. */
+/** Reports changes of the containers that match `filters` until the signal aborts. Throws when the engine ends the stream. */
 export async function followEvents(
   docker: Dockerode,
-  label: string,
+  filters: Readonly<Record<string, readonly string[]>>,
   onOpen: () => void,
   onChange: (change: ContainerChange) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const filters = JSON.stringify({ type: ["container"], label: [label], event: ["start", "die", "oom", "destroy"] });
-  const options = { filters, abortSignal: signal };
+  const options = { filters: JSON.stringify({ type: ["container"], ...filters }), abortSignal: signal };
   const stream = await docker.getEvents(options);
   onOpen();
   try {
@@ -34,7 +33,7 @@ export async function followEvents(
     }
   } catch (thrown) {
     if (signal.aborted) return;
-    throw new RuntimeUnavailableError("the Docker engine ended its event stream", { cause: thrown });
+    throw new RuntimeUnavailableError("the container engine ended its event stream", { cause: thrown });
   }
-  if (!signal.aborted) throw new RuntimeUnavailableError("the Docker engine ended its event stream");
+  if (!signal.aborted) throw new RuntimeUnavailableError("the container engine ended its event stream");
 }

@@ -41,7 +41,9 @@ export async function runInside(
     // The engine lets a command run on whose client is gone. An engine that hangs is not waited for.
     if (exec !== undefined) endExec(exec).catch(() => {});
     if (exec === undefined || !(await isAnswered(exec)))
-      throw new RuntimeUnavailableError(`the Docker engine does not answer: command timed out after ${timeoutMs} ms`);
+      throw new RuntimeUnavailableError(
+        `the container engine does not answer: command timed out after ${timeoutMs} ms`,
+      );
     throw new Error(`command timed out after ${timeoutMs} ms`);
   } finally {
     clearTimeout(timer);

@@ -5,12 +5,15 @@ import type { RuntimeContainerSpec } from "../../agent/ports.ts";
 import { InvalidImageNameError, RuntimeUnavailableError } from "../../agent/ports.ts";
 import { conformanceImage, runtimeConformance } from "../../agent/testing/runtime-conformance.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
-import { dockerRuntime, dockerSocketPath, requireDocker } from "./docker-runtime.ts";
+import { requireEngine } from "./docker-runtime.ts";
+import { engineSocketPath } from "./engine-socket.ts";
+import { openRuntime } from "./open-runtime.ts";
 
-runtimeConformance("the Docker engine", () => dockerRuntime(dockerSocketPath(process.env)));
+const runtime = await openRuntime(engineSocketPath(process.env));
 
-describe("dockerRuntime", () => {
-  const runtime = dockerRuntime(dockerSocketPath(process.env));
+runtimeConformance("the engine", () => runtime);
+
+describe("the engine", () => {
   const label = "bramble.io/docker-test";
   const base: RuntimeContainerSpec = {
     name: "",
@@ -84,8 +87,8 @@ describe("dockerRuntime", () => {
   });
 
   it("says in one line what to do where no engine answers", async () => {
-    await expect(requireDocker("/nowhere/docker.sock")).rejects.toThrow(/apt install docker\.io/);
-    await expect(dockerRuntime("/nowhere/docker.sock").list("x")).rejects.toThrow(RuntimeUnavailableError);
+    await expect(requireEngine("/nowhere/docker.sock")).rejects.toThrow(/apt install docker\.io/);
+    await expect((await openRuntime("/nowhere/docker.sock")).list("x")).rejects.toThrow(RuntimeUnavailableError);
   });
 
   it("tells an invalid name of an image from a missing image", async () => {

@@ -12,10 +12,9 @@ import type {
   UsageReading,
 } from "../../agent/ports.ts";
 import { NoSuchPathError } from "../../agent/ports.ts";
-import { UsageError } from "../../lib/errors.ts";
 import { readDiskSpace } from "../host/measurements/disk-space.ts";
 import { groupUsage } from "../host/measurements/process-group-usage.ts";
-import { parseInspected, toCreateOptions, toLimits } from "./docker-container.ts";
+import { type EngineAbilities, parseInspected, toCreateOptions, toLimits } from "./docker-container.ts";
 import { asking, engineMissing, statusOf, unlessStatus } from "./docker-errors.ts";
 import { followEvents } from "./docker-events.ts";
 import { runInside } from "./docker-exec.ts";
@@ -25,6 +24,7 @@ import { finishProgress } from "./docker-progress.ts";
 import { attach, openExec } from "./docker-session.ts";
 import { containersDiskUse, imageDirectory } from "./engine-disk.ts";
 import { EnginePulse } from "./engine-pulse.ts";
+import { engineAt } from "./engine-socket.ts";
 import {
   canMountImages,
   copyingRuncBytesMin,
@@ -37,29 +37,13 @@ import { loadDockerode } from "./load-dockerode.ts";
 import { mayProtectFromOom } from "./oom-protection.ts";
 import { limitPodGroup, removePodGroup } from "./pod-group.ts";
 
-/**
- * The engine's socket: `DOCKER_HOST` if it names a Unix socket, `/var/run/docker.sock` otherwise.
- * Throws `UsageError` for any other `DOCKER_HOST`.
- */
-export function dockerSocketPath(env: Readonly<Record<string, string | undefined>>): string {
-  const host = env["DOCKER_HOST"];
-  if (host === undefined || host === "") return "/var/run/docker.sock";
-  if (host.startsWith("unix://")) return host.slice("unix://".length);
-  throw new UsageError(`DOCKER_HOST is ${host}, but only a local engine can run pods: set it to unix:///<path>`);
-}
-
 /** Resolves when the engine at `socketPath` answers; throws a `UsageError` that says what to install or start. */
-export async function requireDocker(socketPath: string): Promise<void> {
+export async function requireEngine(socketPath: string): Promise<void> {
   try {
     await loadDockerode(socketPath).ping();
   } catch (thrown) {
     throw engineMissing(socketPath, thrown);
   }
-}
-
-/** Removes an image, unless it is missing or in use by a container. */
-export async function removeImage(socketPath: string, reference: string): Promise<void> {
-  await unlessStatus([404, 409], () => loadDockerode(socketPath).getImage(reference).remove());
 }
 
 /** Where logs stay after their containers: beside the engine's own, because a hard link cannot leave a file system. */
@@ -68,12 +52,17 @@ export async function keptLogsDirectory(socketPath: string): Promise<string> {
   return join(dataRoot, "bramble-logs");
 }
 
-/** The engine at `socketPath`, which need not run yet. */
+export function boardAbilities(): EngineAbilities {
+  return { isProtective: mayProtectFromOom(), hasIpv6: existsSync("/proc/sys/net/ipv6") };
+}
+
+/** The engine at `socketPath`, which need not run yet. Boards use `openRuntime`, which also knows Podman. */
 export function dockerRuntime(socketPath: string): Runtime {
   const docker = loadDockerode(socketPath);
   const traits = new EngineTraits(docker);
-  const pulse = new EnginePulse(socketPath);
-  const abilities = { isProtective: mayProtectFromOom(), hasIpv6: existsSync("/proc/sys/net/ipv6") };
+  const engine = engineAt(socketPath);
+  const pulse = new EnginePulse(socketPath, engine);
+  const abilities = boardAbilities();
 
   const inspect = (id: string): Promise<RuntimeContainer | undefined> =>
     unlessStatus([404], async () => parseInspected(await docker.getContainer(id).inspect()));
@@ -101,10 +90,12 @@ export function dockerRuntime(socketPath: string): Runtime {
   };
 
   return {
+    engine,
+
     version: () =>
       asking(async () => {
         const version = await traits.connect();
-        return { name: "docker", version: version.Version, problem: versionProblem(version) };
+        return { name: engine, version: version.Version, problem: versionProblem(version, engine) };
       }),
 
     ping: (signal) => asking(() => pulse.ping(signal)),
@@ -197,12 +188,15 @@ export function dockerRuntime(socketPath: string): Runtime {
 
     load: (archive) => asking(async () => finishProgress(await docker.loadImage(Readable.from([archive])))),
 
-    events: (label, onOpen, onChange, signal) => asking(() => followEvents(docker, label, onOpen, onChange, signal)),
+    events: (label, onOpen, onChange, signal) =>
+      asking(() =>
+        followEvents(docker, { label: [label], event: ["start", "die", "oom", "destroy"] }, onOpen, onChange, signal),
+      ),
   };
 }
 
 /** cgroup v1 refuses a memory limit below what is in use. cgroup v2 accepts it, and kills the container. */
-function requireWithinLimit(usage: UsageReading | undefined, limitBytes: number | undefined): void {
+export function requireWithinLimit(usage: UsageReading | undefined, limitBytes: number | undefined): void {
   if (usage === undefined || limitBytes === undefined || usage.memoryBytes <= limitBytes) return;
   throw new Error(
     `the container uses more memory than its new limit of ${limitBytes} bytes: raise the limit, or wait until it uses less`,

@@ -5,9 +5,10 @@ import type { RuntimeContainerSpec, RuntimeLogOptions, RuntimeSession } from "..
 import { plainContainer } from "../../agent/testing/plain-container.ts";
 import { conformanceImage } from "../../agent/testing/runtime-conformance.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
-import { dockerRuntime, dockerSocketPath } from "./docker-runtime.ts";
+import { engineSocketPath } from "./engine-socket.ts";
+import { openRuntime } from "./open-runtime.ts";
 
-const runtime = dockerRuntime(dockerSocketPath(process.env));
+const runtime = await openRuntime(engineSocketPath(process.env));
 const label = "bramble.io/streams-test";
 const all = { stdin: true, stdout: true, stderr: true, tty: false };
 const { signal } = new AbortController();

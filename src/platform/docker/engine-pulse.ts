@@ -1,6 +1,7 @@
-/** Finds out whether a Docker engine and its containerd answer, and gets the one going that does not. */
+/** Finds out whether the engine and Docker's containerd answer, and gets the one going that does not. */
 import { existsSync } from "node:fs";
 import { connect } from "node:net";
+import { type EngineName, engines } from "../../lib/engines.ts";
 import { activityOf, findListeners, signalProcess } from "../host/frozen-process.ts";
 
 /** Containers end with their engine, unless it has `live-restore`. So it gets much more time than a small server. */
@@ -10,17 +11,19 @@ const containerdSockets = ["/run/docker/containerd/containerd.sock", "/run/conta
 
 export class EnginePulse {
   readonly #socketPath: string;
+  readonly #engine: EngineName;
   #askedLast: readonly [program: string, socket: string] | undefined;
 
-  constructor(socketPath: string) {
+  constructor(socketPath: string, engine: EngineName) {
     this.#socketPath = socketPath;
+    this.#engine = engine;
   }
 
   /** Without an HTTP client, which would cost an idle board several times as much. */
   async ping(signal: AbortSignal): Promise<void> {
-    this.#askedLast = ["dockerd", this.#socketPath];
+    this.#askedLast = [engines[this.#engine].program, this.#socketPath];
     await firstAnswer(this.#socketPath, "GET /_ping HTTP/1.0\r\n\r\n", signal);
-    const containerd = containerdSockets.find(existsSync);
+    const containerd = this.#engine === "docker" ? containerdSockets.find(existsSync) : undefined;
     if (containerd === undefined) return;
     this.#askedLast = ["containerd", containerd];
     // The engine answers pings while it waits for a frozen containerd. One that has ended is started again by itself.

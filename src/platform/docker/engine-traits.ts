@@ -1,16 +1,24 @@
-/** What differs between Docker engines, from their answers to `GET /version` and `GET /info`. */
+/** What differs between engines and their versions, from their answers to `GET /version` and `GET /info`. */
 import type Dockerode from "dockerode";
 import { z } from "zod";
+import type { EngineName } from "../../lib/engines.ts";
 
 /** Docker 20.10 and Docker 29. */
 const apiVersionMin = "1.41";
 const apiVersionMax = "1.52";
+const podmanVersionMin = "4.3";
+
+/** Podman writes `OCI Runtime (crun)` where Docker writes `crun`. */
+const componentName = z
+  .string()
+  .catch("")
+  .transform((name) => name.replace(/^OCI Runtime \((.*)\)$/, "$1"));
 
 const versionSchema = z.object({
   Version: z.string(),
   ApiVersion: z.string().catch(apiVersionMin),
   MinAPIVersion: z.string().catch(apiVersionMin),
-  Components: z.array(z.object({ Name: z.string().catch(""), Version: z.string().catch("") })).catch([]),
+  Components: z.array(z.object({ Name: componentName, Version: z.string().catch("") })).catch([]),
 });
 export type EngineVersion = z.infer<typeof versionSchema>;
 
@@ -74,8 +82,15 @@ function apiVersionFor({ ApiVersion: newest, MinAPIVersion: oldest }: EngineVers
   return isAtLeast(apiVersionMax, oldest) ? apiVersionMax : oldest;
 }
 
-/** Undefined unless the engine is too old. */
-export function versionProblem({ Version: version, ApiVersion: api }: EngineVersion): string | undefined {
+/** Undefined unless the engine is too old, or is not the `expected` one. */
+export function versionProblem(answer: EngineVersion, expected: EngineName): string | undefined {
+  const { Version: version, ApiVersion: api, Components: components } = answer;
+  if (expected === "podman")
+    return isAtLeast(version, podmanVersionMin)
+      ? undefined
+      : `Podman ${version} is too old, so pods may fail to start: install Podman ${podmanVersionMin} or newer`;
+  if (components.some(({ Name }) => Name === "Podman Engine"))
+    return `Podman answers at Docker's socket, so pods may fail to start: run "bramble engine podman", and unset DOCKER_HOST`;
   if (isAtLeast(api, apiVersionMin)) return undefined;
   return `Docker ${version} is too old, so pods may fail to start: install Docker 20.10 or newer, with "apt-get install docker.io" on a current system`;
 }

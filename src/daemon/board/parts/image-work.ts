@@ -23,8 +23,8 @@ import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { gatewayOf } from "../../../network/render/links.ts";
-import { dockerImageStore } from "../../../platform/docker/docker-image-store.ts";
-import { dockerSocketPath } from "../../../platform/docker/docker-runtime.ts";
+import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
+import { openImageStore } from "../../../platform/docker/open-image-store.ts";
 import { bufferCollector } from "../../../platform/host/heap-tuning.ts";
 import { lanLinks } from "../../../platform/host/network/own-address.ts";
 import { readEngineNetwork } from "../../../platform/images/engine-network.ts";
@@ -64,13 +64,13 @@ export class ImageWork {
 
   static async start(context: BoardPartContext, directory: string): Promise<ImageWork> {
     const { node, desired, found, facts, clock } = context;
-    const socketPath = dockerSocketPath(process.env);
+    const socketPath = engineSocketPath(process.env);
     const factsOf = memoize((slice: BoardSlice) => readSlice(slice, context));
     const view = () => factsOf(desired.slice.value);
     const freeBuffers = bufferCollector();
     const images = await BoardImages.open({
       ...{ node, directory, clock, view, architecture: facts.arch, log: context.log.with({ room: "images" }) },
-      engine: dockerImageStore(socketPath),
+      engine: await openImageStore(socketPath),
       neighbours: meshNeighbours(() => work.#server?.address),
       openRepository: async (reference, credentials) =>
         registryRepository(reference, credentials, view().settings, await readEngineNetwork(socketPath)),

@@ -14,7 +14,9 @@ import { serviceRangeOf } from "../../../api/services/service-range.ts";
 import { defaultStaticPodPath } from "../../../cli/cli-actions.ts";
 import { assert } from "../../../lib/assert.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import { dockerRuntime, dockerSocketPath, keptLogsDirectory } from "../../../platform/docker/docker-runtime.ts";
+import { keptLogsDirectory } from "../../../platform/docker/docker-runtime.ts";
+import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
+import { openRuntime } from "../../../platform/docker/open-runtime.ts";
 import { boardTimeZones } from "../../../platform/host/board-time-zones.ts";
 import { serveLocalCommands } from "../../../platform/host/local-commands.ts";
 import { readBoardCapacity } from "../../../platform/host/measurements/board-capacity.ts";
@@ -51,9 +53,9 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
   removeInterruptedClones().catch((thrown: unknown) =>
     log.warn("cannot remove interrupted Git clones from /var/tmp", { error: messageOf(thrown) }),
   );
-  const socketPath = dockerSocketPath(process.env);
+  const socketPath = engineSocketPath(process.env);
   const logs = new PodLogs({
-    ...{ ...context, runtime: dockerRuntime(socketPath), budget: context.upkeep.keptLogs },
+    ...{ ...context, runtime: await openRuntime(socketPath), budget: context.upkeep.keptLogs },
     ...{ linkDirectory: systemLogDirectory, findKeptDirectory: () => keptLogsDirectory(socketPath) },
   });
   const [hardware, keptLogs] = [hardwareReader(clock), () => logs.keptDirectory()];

@@ -124,7 +124,7 @@ describe("bramble local pods", () => {
   it("gives up on a frozen engine", async () => {
     const runtime = Object.create(bench.engine, { list: { value: () => new Promise(() => {}) } });
     const { code, err } = await bramble("local pods frozen", { runtime });
-    expect([code, err]).toEqual([1, expect.stringContaining("the Docker engine has not answered within 15 s")]);
+    expect([code, err]).toEqual([1, expect.stringContaining("the container engine has not answered within 15 s")]);
   });
 
   it("does not guess between namespaces", async () => {

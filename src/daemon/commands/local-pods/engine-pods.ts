@@ -39,7 +39,7 @@ async function* readLog(
     if (leftBytes <= 0) return;
   }
   if (follow && (await engineAnswer(clock, runtime.inspect(id)))?.state === "running")
-    throw new UsageError(`the Docker engine ended the log while container ${name} still runs: try again`);
+    throw new UsageError(`the container engine ended the log while container ${name} still runs: try again`);
 }
 
 async function execute(

@@ -40,7 +40,7 @@ export async function answerWithin<T>(
 
 /** A frozen engine accepts connections and never answers. */
 export function engineAnswer<T>(clock: Clock, answer: Promise<T>, timeoutMs = engineTimeoutMs): Promise<T> {
-  const problem = `the Docker engine has not answered within ${timeoutMs / 1_000} s: it is frozen or overloaded; try again, or restart it with \`systemctl restart docker\``;
+  const problem = `the container engine has not answered within ${timeoutMs / 1_000} s: it is frozen or overloaded; try again, or see \`bramble doctor\``;
   return answerWithin(clock, timeoutMs, answer, problem);
 }
 

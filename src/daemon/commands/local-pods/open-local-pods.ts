@@ -5,7 +5,9 @@ import { join } from "node:path";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import type { LocalPods } from "../../../cli/local/local-pods.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { dockerRuntime, dockerSocketPath, requireDocker } from "../../../platform/docker/docker-runtime.ts";
+import { requireEngine } from "../../../platform/docker/docker-runtime.ts";
+import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
+import { openRuntime } from "../../../platform/docker/open-runtime.ts";
 import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
 import { sendLocalCommand } from "../../../platform/host/local-commands.ts";
 import { systemClock as clock } from "../../../platform/host/system-clock.ts";
@@ -27,8 +29,8 @@ export async function openLocalPods(dataDir: string, warn: (line: string) => voi
   const directory = boardDataDir(dataDir);
   if (directory === undefined)
     throw new UsageError(`${dataDir} belongs to no fleet: run this on a board, or name its --data-dir`);
-  const socketPath = dockerSocketPath(process.env);
-  await engineAnswer(clock, requireDocker(socketPath), pingTimeoutMs);
+  const socketPath = engineSocketPath(process.env);
+  await engineAnswer(clock, requireEngine(socketPath), pingTimeoutMs);
 
   const node = await new FleetDirectory(directory).readIdentity().then(
     (identity) => identity.node,
@@ -47,7 +49,7 @@ export async function openLocalPods(dataDir: string, warn: (line: string) => voi
     ...(hasSlice ? await orNone(readSlicePods(directory, node, scratchDir)) : []),
     ...(await orNone(readStaticPods(directory, node))),
   ];
-  const runtime = dockerRuntime(socketPath);
+  const runtime = await openRuntime(socketPath);
   return enginePods({ node, runtime, stored, clock, terminal: process, isBrambleRunning, kill });
 }
 

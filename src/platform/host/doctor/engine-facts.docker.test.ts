@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { dockerSocketPath } from "../../docker/docker-runtime.ts";
+import { engineSocketPath } from "../../docker/engine-socket.ts";
 import { readEngineFacts } from "./engine-facts.ts";
 
 it("a real engine says what the doctor asks of it", async () => {
-  const facts = await readEngineFacts(dockerSocketPath(process.env));
+  const facts = await readEngineFacts(engineSocketPath(process.env));
   expect(facts).toMatchObject({
     version: expect.stringMatching(/^\d+\.\d+/),
     storageDriver: expect.stringMatching(/./),

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, expect, it } from "vitest";
-import { readJsonLog } from "./json-log.ts";
+import { readLogFiles } from "./log-file.ts";
 
 const directory = await mkdtemp(join(tmpdir(), "bramble-log-"));
 afterAll(() => rm(directory, { recursive: true }));
@@ -17,7 +17,7 @@ await writeFile(
   `${entry("<b>error</b>\n", "03", "stderr")}${entry("line\n", "04")}{"log":"torn\n${"\0".repeat(500)}${entry("no end", "05")}`,
 );
 const read = (options: object = {}) =>
-  text(readJsonLog(paths, { timestamps: false, tailLines: undefined, sinceMs: undefined, ...options }));
+  text(readLogFiles(paths, { timestamps: false, tailLines: undefined, sinceMs: undefined, ...options }));
 
 it("joins the pieces of a line across files, and passes over what a power cut has left", async () => {
   expect(await read()).toBe("one\n<b>error</b>\nlong line\nno end\n");

@@ -1,0 +1,120 @@
+/**
+ * Reads the engines' log files. They have one entry for each line, or for each piece of a longer one: Docker's are JSON
+ * objects, and Podman's have the text format of the Container Runtime Interface.
+ */
+import { createReadStream } from "node:fs";
+import type { RuntimeLogOptions } from "../ports.ts";
+
+/** Longer than any entry, also with every byte escaped. */
+const entryLengthMax = 128 * 1024;
+/** Of a line in pieces; the rest continues in a line of its own. */
+const lineLengthMax = 1024 * 1024;
+/** Texts here have one character for each byte: a piece may end within a character, and a log need not be UTF-8. */
+const bytewise = "latin1";
+/** `2026-01-02T08:49:05.123456789+05:45 stdout F text`, with `P` for a piece that does not end its line. */
+const textEntry = /^\0*(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)) (stdout|stderr) ([FP]) /;
+
+type Options = Omit<RuntimeLogOptions, "follow">;
+type Chunks = AsyncIterable<Uint8Array>;
+
+interface Line {
+  readonly time: string;
+  readonly log: string;
+}
+
+/** `paths` are the parts of one log, the oldest first. */
+export function readLogFiles(paths: readonly string[], options: Options): AsyncGenerator<Uint8Array> {
+  async function* written(): Chunks {
+    for (const path of paths) {
+      yield* createReadStream(path);
+      // It may end within an entry.
+      yield Buffer.from("\n");
+    }
+  }
+  return readLog(written, options, written());
+}
+
+/**
+ * The lines in `entries`, which begin with what is `written` so far and may go on. Entries that a power cut has damaged are left
+ * out.
+ */
+export async function* readLog(written: () => Chunks, options: Options, entries: Chunks): AsyncGenerator<Uint8Array> {
+  let skipped = 0;
+  if (options.tailLines !== undefined) {
+    // Counting first keeps no line in memory.
+    for await (const lines of logLines(written(), options)) skipped += lines.length;
+    skipped = Math.max(0, skipped - options.tailLines);
+  }
+  for await (const lines of logLines(entries, options)) {
+    const shown = lines.slice(skipped).map(({ time, log }) => {
+      const end = log.endsWith("\n") || options.isVerbatim === true ? "" : "\n";
+      return `${options.timestamps ? `${inUtc(time)} ` : ""}${log}${end}`;
+    });
+    skipped = Math.max(0, skipped - lines.length);
+    if (shown.length > 0) yield Buffer.from(shown.join(""), bytewise);
+  }
+}
+
+/** Turns lines with timestamps, as the engine answers with them, into entries. */
+export async function* asJsonLog(chunks: Chunks): AsyncGenerator<string> {
+  for await (const lines of linesOf(chunks)) {
+    for (const line of lines) {
+      const blank = line.indexOf(" ");
+      yield `${JSON.stringify({ log: `${decoded(line.slice(blank + 1))}\n`, time: line.slice(0, blank) })}\n`;
+    }
+  }
+}
+
+/** The lines that each chunk completes. */
+async function* logLines(chunks: Chunks, { sinceMs }: Options): AsyncGenerator<readonly Line[]> {
+  /** By stream: the beginning of a line that is in pieces. */
+  const begun = new Map<unknown, Line>();
+  const isWanted = ({ time }: Line) => sinceMs === undefined || Date.parse(time) >= sinceMs;
+  for await (const texts of linesOf(chunks)) {
+    const lines: Line[] = [];
+    for (const entry of texts.flatMap((text) => parseEntry(text) ?? [])) {
+      const { time = entry.time, log = "" } = begun.get(entry.stream) ?? {};
+      const line = { time, log: log + entry.log };
+      begun.delete(entry.stream);
+      if (entry.log.endsWith("\n")) lines.push(line);
+      else if (line.log.length > lineLengthMax) lines.push({ time, log: `${line.log}\n` });
+      else begun.set(entry.stream, line);
+    }
+    yield lines.filter(isWanted);
+  }
+  yield [...begun.values()].filter(isWanted);
+}
+
+function parseEntry(text: string): (Line & { readonly stream: unknown }) | undefined {
+  const [head, written, stream, tag] = textEntry.exec(text) ?? [];
+  if (head !== undefined && written !== undefined)
+    return { time: written, stream, log: text.slice(head.length) + (tag === "F" ? "\n" : "") };
+  try {
+    const { log, time, stream } = JSON.parse(decoded(text.slice(text.indexOf("{"))));
+    if (typeof log !== "string" || typeof time !== "string") return undefined;
+    return { log: Buffer.from(log).toString(bytewise), time, stream };
+  } catch {
+    return undefined;
+  }
+}
+
+/** With nine digits, so that times sort as text. Docker leaves out zeros at the end, and Podman writes the board's zone. */
+function inUtc(time: string): string {
+  const [, digits = ""] = /\.(\d+)/.exec(time) ?? [];
+  const whole = new Date(time.replace(/\.\d+/, "")).toJSON() ?? time;
+  return `${whole.slice(0, 19)}.${digits.padEnd(9, "0")}Z`;
+}
+
+function decoded(text: string): string {
+  return Buffer.from(text, bytewise).toString();
+}
+
+async function* linesOf(chunks: Chunks): AsyncGenerator<readonly string[]> {
+  let rest = "";
+  for await (const { buffer, byteOffset, length } of chunks) {
+    const lines = (rest + Buffer.from(buffer, byteOffset, length).toString(bytewise)).split("\n");
+    rest = (lines.pop() ?? "").slice(0, entryLengthMax);
+    yield lines;
+  }
+  if (rest !== "") yield [rest];
+}

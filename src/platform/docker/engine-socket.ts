@@ -1,0 +1,29 @@
+/** Which engine a board uses, and where it answers. Neither needs the engine to run. */
+import { existsSync, readlinkSync } from "node:fs";
+import { basename } from "node:path";
+import { type EngineName, engines, podmanSettingsPath } from "../../lib/engines.ts";
+import { UsageError } from "../../lib/errors.ts";
+
+/**
+ * `DOCKER_HOST` if it names a Unix socket, and otherwise the socket of the engine that was chosen for the board. Throws
+ * `UsageError` for any other `DOCKER_HOST`.
+ */
+export function engineSocketPath(env: Readonly<Record<string, string | undefined>>): string {
+  const host = env["DOCKER_HOST"];
+  if (host === undefined || host === "") return engines[existsSync(podmanSettingsPath) ? "podman" : "docker"].socket;
+  if (host.startsWith("unix://")) return host.slice("unix://".length);
+  throw new UsageError(`DOCKER_HOST is ${host}, but only a local engine can run pods: set it to unix:///<path>`);
+}
+
+/** Podman's sockets are named `podman.sock`. The package `podman-docker` makes Docker's socket a link to one. */
+export function engineAt(socketPath: string): EngineName {
+  return basename(linkTarget(socketPath)) === basename(engines.podman.socket) ? "podman" : "docker";
+}
+
+function linkTarget(path: string): string {
+  try {
+    return readlinkSync(path);
+  } catch {
+    return path;
+  }
+}

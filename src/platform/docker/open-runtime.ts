@@ -1,0 +1,10 @@
+/** The `Runtime` port on either engine. The code for Podman loads only where Podman is the engine. */
+import type { Runtime } from "../../agent/ports.ts";
+import { dockerRuntime } from "./docker-runtime.ts";
+import { engineAt } from "./engine-socket.ts";
+
+/** The engine at `socketPath`, which need not run yet. */
+export async function openRuntime(socketPath: string): Promise<Runtime> {
+  if (engineAt(socketPath) === "docker") return dockerRuntime(socketPath);
+  return (await import("../podman/podman-runtime.ts")).podmanRuntime(socketPath);
+}

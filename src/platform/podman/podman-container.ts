@@ -1,0 +1,221 @@
+/**
+ * Translates between the agent's containers and Podman's. They are created through Podman's own API: its copy of Docker's
+ * joins the fields of a mount with commas, and adds writable directories to read-only containers.
+ */
+import { constants } from "node:os";
+import { dirname, join } from "node:path";
+import { z } from "zod";
+import type { RuntimeContainer, RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "../../agent/ports.ts";
+import {
+  type EngineAbilities,
+  logFileBytesMax,
+  oomScoreOf,
+  parseInspected,
+  sysctlsOf,
+  toLimits,
+} from "../docker/docker-container.ts";
+import { keepsInputAnnotation } from "./podman-files.ts";
+
+/** A container as Podman shows it, with what other containers need to join it. */
+export interface PodmanContainer extends RuntimeContainer {
+  readonly hostname: string;
+  /** Mounted while the container runs. */
+  readonly sharedMemory: string;
+  /** Where it writes its files. */
+  readonly layer: string | undefined;
+}
+
+export interface CreateContext extends EngineAbilities {
+  /** As Podman names it. */
+  readonly image: string;
+  /** The running containers whose namespaces it joins, by id. */
+  readonly joined: ReadonlyMap<string, PodmanContainer>;
+  readonly boardHostname: string;
+  /** A file with the profile of `security.seccomp`. */
+  readonly seccompFile: string | undefined;
+  /** For a board on which nobody may raise them, as Podman does by default. */
+  readonly processLimits: readonly { readonly type: string; readonly soft: number; readonly hard: number }[];
+}
+
+/** The first process of each joined container, by its id, as JSON. */
+export const joinsLabel = "bramble.io/joins";
+
+/** Docker sets these in each network namespace that it makes. */
+const dockerSysctls = { "net.ipv4.ip_unprivileged_port_start": "0", "net.ipv4.ping_group_range": "0 2147483647" };
+
+export function joinedIds({ network, ipc, pid }: RuntimeContainerSpec): readonly string[] {
+  return [...new Set([network, ipc, pid].flatMap((each) => (typeof each === "string" ? [] : [each.sandbox])))];
+}
+
+/**
+ * The body of `POST /libpod/containers/create`. Throws for what Podman cannot do.
+ *
+ * Namespaces are joined by their paths. Podman would start a container that is joined by its id, without its network, and
+ * refuse to remove it before all that have ever joined it.
+ */
+export function toSpecGenerator(spec: RuntimeContainerSpec, context: CreateContext): object {
+  const { security } = spec;
+  const joined = (namespace: RuntimeContainerSpec["network"]) =>
+    typeof namespace === "string" ? undefined : context.joined.get(namespace.sandbox);
+  const namespace = (which: RuntimeContainerSpec["network"], file: string, own: string) => {
+    const other = joined(which);
+    if (other !== undefined) return { nsmode: "path", value: `/proc/${other.pid}/ns/${file}` };
+    return { nsmode: which === "host" ? "host" : own };
+  };
+  const joins = Object.fromEntries(Array.from(context.joined, ([id, { pid }]) => [id, pid]));
+  const isOnBoard = spec.network === "host";
+  return {
+    name: spec.name,
+    image: context.image,
+    labels: { ...spec.labels, ...(context.joined.size > 0 && { [joinsLabel]: JSON.stringify(joins) }) },
+    entrypoint: spec.command,
+    command: spec.args,
+    env: Object.fromEntries(spec.env.map((entry) => entry.split(/=(.*)/s))),
+    work_dir: spec.workingDir,
+    create_working_dir: true,
+    user: spec.user,
+    hostname: spec.hostname ?? (isOnBoard ? context.boardHostname : joined(spec.network)?.hostname),
+    stdin: spec.stdin,
+    terminal: spec.tty,
+    ...(spec.stdin && !spec.stdinOnce && { annotations: { [keepsInputAnnotation]: "true" } }),
+    stop_timeout: spec.stopSeconds,
+    stop_signal: spec.stopSignal === undefined ? undefined : signalNumber(spec.stopSignal),
+    netns: namespace(spec.network, "net", "none"),
+    ipcns: namespace(spec.ipc, "ipc", "shareable"),
+    pidns: namespace(spec.pid, "pid", "private"),
+    use_image_hosts: !isOnBoard,
+    use_image_resolve_conf: !isOnBoard,
+    sysctl: { ...(spec.network === "own" && dockerSysctls), ...sysctlsOf(spec, context) },
+    mounts: withSharedMemory(spec.mounts, joined(spec.ipc)).map(toMount),
+    devices: spec.devices?.map(toDevice),
+    oci_runtime: spec.runtime,
+    cgroup_parent: spec.group,
+    // conmon stays in the service's group, so that it does not count towards the limits of a pod.
+    cgroups_mode: "no-conmon",
+    // conmon keeps one file where Docker keeps two.
+    log_configuration: { driver: "k8s-file", size: 2 * (spec.logFileBytesMax ?? logFileBytesMax) },
+    resource_limits: toResources(spec.resources),
+    r_limits: context.processLimits,
+    oom_score_adj: oomScoreOf(spec, context) ?? 0,
+    privileged: security.privileged,
+    read_only_filesystem: security.readOnlyRootFilesystem,
+    no_new_privileges: security.noNewPrivileges,
+    ...toCapabilities(security),
+    groups: security.groups,
+    seccomp_profile_path: context.seccompFile ?? security.seccomp,
+    apparmor_profile: security.appArmor,
+    ...(security.unmaskedProc === true && { unmask: ["ALL"] }),
+    // Podman would add each of these to what the pod asks for.
+    healthconfig: { Test: ["NONE"] },
+    systemd: "false",
+    sdnotifyMode: "ignore",
+    httpproxy: false,
+    manage_password: false,
+  };
+}
+
+/** CPU and memory, for a new container or for a running one, as in the OCI Runtime Specification. */
+export function toResources(resources: RuntimeContainerSpec["resources"]): object {
+  const {
+    CpuPeriod: period,
+    CpuQuota: quota,
+    CpuShares: shares,
+    Memory: limit,
+    MemorySwap: swap,
+  } = toLimits(resources);
+  return { cpu: { period, quota, shares }, ...(limit !== undefined && { memory: { limit, swap } }) };
+}
+
+/** Podman refuses a capability that is both added and dropped. Docker adds it. */
+function toCapabilities({ capabilitiesAdd, capabilitiesDrop }: RuntimeContainerSpec["security"]) {
+  const plain = (name: string) => name.toUpperCase().replace(/^CAP_/, "");
+  const added = capabilitiesAdd.map(plain);
+  return { cap_add: added, cap_drop: capabilitiesDrop.map(plain).filter((name) => !added.includes(name)) };
+}
+
+function withSharedMemory(
+  mounts: readonly RuntimeMount[],
+  owner: PodmanContainer | undefined,
+): readonly RuntimeMount[] {
+  const target = "/dev/shm";
+  if (owner === undefined || mounts.some((mount) => join(mount.target, ".") === target)) return mounts;
+  return [...mounts, { source: owner.sharedMemory, target, readOnly: false }];
+}
+
+function toMount({ source, target, readOnly, readOnlyBelow, propagation }: RuntimeMount): object {
+  if (readOnly && readOnlyBelow === "always")
+    throw new Error(
+      `Podman cannot make the mounts below ${target} read-only: set recursiveReadOnly to IfPossible, or use a board with Docker 25 or newer`,
+    );
+  const spread = propagation === undefined ? "rprivate" : propagation === "both" ? "rshared" : "rslave";
+  return { type: "bind", source, destination: target, options: ["rbind", readOnly ? "ro" : "rw", spread] };
+}
+
+function toDevice({ source, target, readOnly }: RuntimeDevice): object {
+  const path = [source, target].find((each) => each.includes(":"));
+  if (path !== undefined)
+    throw new Error(
+      `Podman cannot pass on the device ${path}, because its path has a colon: choose a path without one`,
+    );
+  return { path: `${source}:${target}:${readOnly ? "r" : "rwm"}` };
+}
+
+/** As the C library counts them. */
+const realTimeSignals = { SIGRTMIN: 34, SIGRTMAX: 64 };
+
+/** `SIGINT`, `SIGRTMIN+3` */
+function signalNumber(name: string): number {
+  const [, base = "", offset = "0"] = /^([A-Z0-9]+)([+-]\d+)?$/.exec(name) ?? [];
+  const numbers: Readonly<Record<string, number>> = { ...constants.signals, ...realTimeSignals, SIGCLD: 17 };
+  const number = numbers[base];
+  if (number === undefined) throw new Error(`there is no signal ${name}: correct the container's stopSignal`);
+  return number + Number(offset);
+}
+
+const inspected = z.looseObject({
+  State: z.looseObject({ Status: z.string(), Running: z.boolean(), Error: z.string().default("") }),
+  LogPath: z.string(),
+  Config: z.looseObject({ Hostname: z.string().catch("") }),
+  GraphDriver: z
+    .object({ Data: z.object({ UpperDir: z.string() }) })
+    .optional()
+    .catch(undefined),
+});
+
+/** What Docker reports for a container that ran when its board lost power. */
+const interruptedExitCode = 255;
+
+/**
+ * Parses Podman's answer to `GET /containers/<id>/json`. `startError` is why its start has failed, which Podman 4.3 does not
+ * record. `bootMs` is when the board started.
+ */
+export function parsePodmanContainer(answer: unknown, startError: string | undefined, bootMs: number): PodmanContainer {
+  const found = inspected.parse(answer);
+  const { Status: status, Running: isRunning, Error: recorded } = found.State;
+  const State = {
+    ...found.State,
+    Status: status === "configured" || status === "initialized" ? "created" : status,
+    Running: isRunning || status === "stopping",
+    Error: recorded || (startError ?? ""),
+  };
+  const container = parseInspected({ ...found, State });
+  return {
+    ...container,
+    ...endOf(container, bootMs),
+    ...(container.startedAtMs !== undefined && { logFile: found.LogPath }),
+    hostname: found.Config.Hostname,
+    sharedMemory: join(dirname(found.LogPath), "shm"),
+    layer: found.GraphDriver?.Data.UpperDir,
+  };
+}
+
+/** After a power cut, Podman 4 shows a container that ran as new, and Podman 5 as successful. */
+function endOf(container: RuntimeContainer, bootMs: number): Partial<RuntimeContainer> {
+  const { state, startedAtMs, finishedAtMs, error } = container;
+  if (state === "running") return {};
+  // The exit codes of a shell, as Docker reports them.
+  if (startedAtMs === undefined) return state === "exited" ? { exitCode: /denied/i.test(error) ? 126 : 127 } : {};
+  // The time of the end is that of a file, from a coarser clock.
+  if (finishedAtMs !== undefined) return { state: "exited", finishedAtMs: Math.max(startedAtMs, finishedAtMs) };
+  return { state: "exited", exitCode: interruptedExitCode, finishedAtMs: Math.max(startedAtMs, bootMs) };
+}

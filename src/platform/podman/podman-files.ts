@@ -1,0 +1,101 @@
+/** The files with which a board runs Podman's service for its pods. `docs/decisions/podman.md` says why. */
+import { engines, podmanSettingsPath } from "../../lib/engines.ts";
+
+/** Of a container whose standard input stays open when a client leaves. */
+export const keepsInputAnnotation = "bramble.io/keeps-input";
+
+/** `[engine]` comes last, so that lines can be added to it. */
+export const podmanSettings = `# The settings of Podman for Bramble's pods, instead of /etc/containers/containers.conf: see containers.conf(5).
+# After a change: systemctl restart ${engines.podman.service}. The pods run on.
+
+[containers]
+# Those that a pod has on every other engine.
+default_capabilities = [
+  "AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD", "NET_BIND_SERVICE", "NET_RAW", "SETFCAP",
+  "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT",
+]
+pids_limit = 0
+
+[engine]
+# A file in memory, where the journal is on the disk.
+events_logger = "file"
+# Each command in a container, such as a probe, leaves a process for so many seconds.
+exit_command_delay = 30
+`;
+
+/** Podman starts this instead of conmon. */
+export const conmonScript = `#!/bin/sh
+# Starts conmon for Bramble's Podman.
+previous='' has_input=''
+for argument; do
+  # conmon marks a container that ran out of memory in its working directory. Podman 4 looks for that in the bundle.
+  [ "$previous" != -b ] || cd "$argument" || exit
+  previous=$argument
+  case $argument in
+    -i) has_input=yes ;;
+    -e) exec conmon "$@" ;;
+    --exit-command) break ;;
+  esac
+done
+# conmon would close the container's standard input when the first client leaves.
+if [ -n "$has_input" ] && grep -qsF '"${keepsInputAnnotation}"' config.json; then set -- --leave-stdin-open "$@"; fi
+exec conmon "$@"
+`;
+
+const { service, socket } = engines.podman;
+const conmonPath = "/etc/bramble/podman-conmon";
+const scratch = `/var/cache/${service}`;
+
+const socketUnit = `[Unit]
+Description=Podman's socket for Bramble
+
+[Socket]
+ListenStream=${socket}
+SocketMode=0600
+RemoveOnStop=yes
+`;
+
+const serviceUnit = `[Unit]
+Description=Podman, which runs Bramble's containers
+Requires=${service}.socket
+After=${service}.socket
+StartLimitIntervalSec=0
+
+[Service]
+Type=exec
+Environment=CONTAINERS_CONF=${podmanSettingsPath}
+# Images are copied there while they are loaded, and a power cut leaves them.
+Environment=TMPDIR=${scratch}
+CacheDirectory=${service}
+ExecStartPre=find ${scratch} -mindepth 1 -delete
+ExecStart=podman --conmon=${conmonPath} system service --time=0
+Restart=always
+RestartSec=1s
+# The containers' conmons are in this unit, and run on.
+KillMode=process
+Delegate=yes
+TasksMax=infinity
+OOMScoreAdjust=-500
+OOMPolicy=continue
+`;
+
+export interface PodmanFile {
+  readonly path: string;
+  readonly text: string;
+  readonly mode?: number;
+}
+
+/** All but the settings, which belong to the board's owner once they are written. */
+export const podmanFiles: readonly PodmanFile[] = [
+  { path: conmonPath, text: conmonScript, mode: 0o755 },
+  { path: `/etc/systemd/system/${service}.socket`, text: socketUnit },
+  { path: `/etc/systemd/system/${service}.service`, text: serviceUnit },
+  {
+    path: "/etc/systemd/system/bramble.service.d/20-podman.conf",
+    text: `[Unit]\nWants=${service}.service\nAfter=${service}.service\n`,
+  },
+  {
+    path: "/etc/containers/containers.conf.d/50-bramble.conf",
+    text: `# So that Bramble notices when the podman command stops or removes a container.\n[engine]\nevents_logger = "file"\n`,
+  },
+];

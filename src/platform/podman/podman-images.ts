@@ -1,0 +1,29 @@
+/**
+ * Translates between the names of images and Podman's. Podman shows each name with its registry, gives `localhost` to an
+ * image that was built or loaded without one, and finds a short name in any registry.
+ */
+import type Dockerode from "dockerode";
+import { digestPattern, fullImageName, shortImageName } from "../../api/rules/images/image-name.ts";
+import { unlessStatus } from "../docker/docker-errors.ts";
+
+const local = "localhost/";
+
+/** The names under which Podman may have `reference`, in the order of preference. */
+export function podmanNames(reference: string): readonly string[] {
+  if (digestPattern.test(reference)) return [reference];
+  const full = fullImageName(reference);
+  const short = shortImageName(full);
+  return short === full ? [full] : [full, `${local}${short}`];
+}
+
+/** The names by which pods may mean an image that Podman shows as `name`. */
+export function podNames(name: string): readonly string[] {
+  return name.startsWith(local) ? [name.slice(local.length), name] : [shortImageName(name)];
+}
+
+/** Undefined if Podman does not have the image. */
+export async function findPodmanName(docker: Dockerode, reference: string): Promise<string | undefined> {
+  for (const name of podmanNames(reference))
+    if ((await unlessStatus([404], () => docker.getImage(name).inspect())) !== undefined) return name;
+  return undefined;
+}

@@ -1,0 +1,67 @@
+/**
+ * Reads a container's log from conmon's file. Podman's own answer has times in whole seconds, and its follower loses lines when
+ * the file is replaced.
+ */
+import { type FileHandle, open, stat } from "node:fs/promises";
+import { setTimeout as pause } from "node:timers/promises";
+import { readLog } from "../../agent/logs/log-file.ts";
+import type { RuntimeLogOptions } from "../../agent/ports.ts";
+import { hasErrorCode } from "../../lib/errors.ts";
+
+const pollMs = 100;
+const chunkBytes = 64 * 1024;
+
+/** `hasEnded` tells that nothing more will be written to the log. */
+export async function* readPodmanLog(
+  path: string,
+  options: RuntimeLogOptions,
+  hasEnded: () => Promise<boolean>,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  let file = await open(path).catch((thrown: unknown) => {
+    if (!hasErrorCode(thrown, "ENOENT")) throw thrown;
+  });
+  if (file === undefined) return;
+  const first = file;
+
+  async function* followed(current: FileHandle): AsyncGenerator<Uint8Array> {
+    for (let position = 0; !signal.aborted; ) {
+      // Both are asked before the file is read, so that nothing is written to it afterwards.
+      const isLast = await hasEnded();
+      const isReplaced = await isOtherFile(path, current);
+      for await (const chunk of chunksOf(current, position)) {
+        position += chunk.length;
+        yield chunk;
+      }
+      if (isReplaced) {
+        await current.close();
+        [file, position] = [await open(path), 0];
+        current = file;
+      } else if (isLast) return;
+      else await pause(pollMs);
+    }
+  }
+
+  try {
+    const written = () => chunksOf(first, 0);
+    yield* readLog(written, options, options.follow ? followed(first) : written());
+  } finally {
+    await file.close();
+  }
+}
+
+async function isOtherFile(path: string, file: FileHandle): Promise<boolean> {
+  const named = await stat(path).catch(() => undefined);
+  return named !== undefined && named.ino !== (await file.stat()).ino;
+}
+
+async function* chunksOf(file: FileHandle, start: number): AsyncGenerator<Uint8Array> {
+  const { size } = await file.stat();
+  for (let position = start; position < size; ) {
+    const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, size - position));
+    const { bytesRead } = await file.read(buffer, 0, buffer.length, position);
+    if (bytesRead === 0) return;
+    position += bytesRead;
+    yield buffer.subarray(0, bytesRead);
+  }
+}

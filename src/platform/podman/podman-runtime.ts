@@ -1,0 +1,217 @@
+/** The `Runtime` port on Podman's service: Docker's, except where Podman answers or behaves differently. */
+import { existsSync, readFileSync } from "node:fs";
+import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
+import { hostname, tmpdir, uptime } from "node:os";
+import { join } from "node:path";
+import type Dockerode from "dockerode";
+import { z } from "zod";
+import { type DiskUse, InvalidImageNameError, type Runtime, type RuntimeContainerSpec } from "../../agent/ports.ts";
+import { digestPattern, fullImageName, isImageName } from "../../api/rules/images/image-name.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { asking, statusOf, unlessStatus } from "../docker/docker-errors.ts";
+import { followEvents } from "../docker/docker-events.ts";
+import { boardAbilities, dockerRuntime, requireWithinLimit } from "../docker/docker-runtime.ts";
+import { loadDockerode } from "../docker/load-dockerode.ts";
+import { directoryUse } from "../host/volumes/directory-use.ts";
+import {
+  type CreateContext,
+  joinedIds,
+  joinsLabel,
+  type PodmanContainer,
+  parsePodmanContainer,
+  toResources,
+  toSpecGenerator,
+} from "./podman-container.ts";
+import { findPodmanName, podmanNames, podNames } from "./podman-images.ts";
+import { readPodmanLog } from "./podman-logs.ts";
+
+const createdSchema = z.object({ Id: z.string() });
+const joinsSchema = z.record(z.string(), z.int());
+
+/** Podman at `socketPath`, which need not run yet. */
+export function podmanRuntime(socketPath: string): Runtime {
+  const runtime = dockerRuntime(socketPath);
+  const docker = loadDockerode(socketPath);
+  const abilities = boardAbilities();
+  const processLimits = abilities.isProtective ? [] : ownProcessLimits();
+  const bootMs = Math.round(Date.now() / 1_000 - uptime()) * 1_000;
+  const startErrors = new Map<string, string>();
+
+  const inspect = (id: string) =>
+    unlessStatus([404], async () =>
+      parsePodmanContainer(await docker.getContainer(id).inspect(), startErrors.get(id), bootMs),
+    );
+
+  const list = async (filters: Readonly<Record<string, string[]>>) => {
+    const found = await asking(() => docker.listContainers({ all: true, filters }));
+    return (await Promise.all(found.map(({ Id }) => inspect(Id)))).filter((container) => container !== undefined);
+  };
+
+  const running = async (id: string): Promise<PodmanContainer> => {
+    const container = await inspect(id);
+    if (container?.state !== "running") throw new Error("the container is not running");
+    return container;
+  };
+
+  const joinable = async (id: string, pid?: number): Promise<PodmanContainer> => {
+    const container = await inspect(id);
+    if (container?.state === "running" && container.pid === (pid ?? container.pid)) return container;
+    throw new Error("cannot join the namespaces of a container that is not running");
+  };
+
+  const create = async (spec: RuntimeContainerSpec, seccompFile: string | undefined) => {
+    const image = await findPodmanName(docker, spec.image);
+    if (image === undefined) throw new Error(`No such image: ${spec.image}`);
+    const joined = new Map(await Promise.all(joinedIds(spec).map(async (id) => [id, await joinable(id)] as const)));
+    const context = { ...abilities, image, joined, seccompFile, processLimits, boardHostname: hostname() };
+    try {
+      return createdSchema.parse(await ask(docker, "POST", "containers/create", toSpecGenerator(spec, context))).Id;
+    } catch (thrown) {
+      // A name that is taken has the status of any other failure.
+      const existing = statusOf(thrown) === undefined ? undefined : await inspect(spec.name);
+      if (existing === undefined) throw thrown;
+      return existing.id;
+    }
+  };
+
+  return {
+    ...runtime,
+
+    // Each container belongs to its conmon.
+    keepsContainers: async () => true,
+
+    list: (label) => list({ label: [label] }),
+
+    inspect,
+
+    create: (spec) => asking(() => withSeccompFile(spec.security.seccomp, (file) => create(spec, file))),
+
+    async start(id) {
+      const container = await inspect(id);
+      if (container?.state === "running") return;
+      // Its namespaces are named by process ids, which other processes may have by now.
+      const joins = joinsSchema.parse(JSON.parse(container?.labels[joinsLabel] ?? "{}"));
+      for (const [joined, pid] of Object.entries(joins)) await joinable(joined, pid);
+      try {
+        await runtime.start(id);
+      } catch (thrown) {
+        startErrors.set(id, messageOf(thrown));
+        throw thrown;
+      }
+    },
+
+    async resize(id, resources) {
+      if (await runtime.limitsMemory()) requireWithinLimit(await runtime.usage(id), resources.memoryBytes);
+      await asking(() => ask(docker, "POST", `containers/${id}/update`, toResources(resources)));
+    },
+
+    async stop(id, graceSeconds) {
+      const container = await inspect(id);
+      if (container?.state !== "running") return;
+      if (container.isPaused === true) await runtime.resume(id);
+      await runtime.stop(id, graceSeconds);
+    },
+
+    async remove(id) {
+      await unlessStatus([404], () => ask(docker, "DELETE", `containers/${id}?force=true&volumes=true&timeout=0`));
+      startErrors.delete(id);
+    },
+
+    openExec: (id, command, options) => running(id).then(() => runtime.openExec(id, command, options)),
+
+    async *logs(id, options, signal) {
+      const container = await inspect(id);
+      if (container === undefined) throw new Error("No such container");
+      const hasEnded = async () => !existsSync(`/proc/${container.pid}`) && (await inspect(id))?.state !== "running";
+      if (container.logFile !== undefined) yield* readPodmanLog(container.logFile, options, hasEnded, signal);
+    },
+
+    // Podman also gives digests to images that were loaded or built, so none is known to be from a registry.
+    async image(reference) {
+      if (!isImageName(reference) && !digestPattern.test(reference))
+        throw new InvalidImageNameError("invalid reference format");
+      for (const name of podmanNames(reference)) {
+        const image = await runtime.image(name);
+        if (image !== undefined) return { id: image.id, user: image.user };
+      }
+      return undefined;
+    },
+
+    images: async () =>
+      (await runtime.images()).map((image) => ({
+        ...image,
+        names: image.names.flatMap(podNames),
+        isFromRegistry: false,
+      })),
+
+    // Without the short forms of `localhost`'s names, which may be those of other images.
+    removeImage: (image) =>
+      runtime.removeImage({
+        ...image,
+        names: image.names
+          .filter((name) => !name.includes("@") && !image.names.includes(`localhost/${name}`))
+          .map(fullImageName),
+      }),
+
+    pull: (reference, signal, credential) => runtime.pull(fullImageName(reference), signal, credential),
+
+    mountsImages: async () => false,
+
+    async diskUse(ids) {
+      const containers = await list(ids === undefined ? {} : { id: [...ids] });
+      return new Map(await Promise.all(containers.map(async (each) => [each.id, await diskUseOf(each)] as const)));
+    },
+
+    // Podman 4.3 matches a label only together with its value.
+    events: (label, onOpen, onChange, signal) =>
+      asking(() =>
+        followEvents(
+          docker,
+          { event: ["start", "died", "remove"] },
+          onOpen,
+          (change) => Object.hasOwn(change.labels, label) && onChange(change),
+          signal,
+        ),
+      ),
+  };
+}
+
+/** A request to Podman's own API, in the oldest version that is supported. */
+function ask(docker: Dockerode, method: "POST" | "DELETE", path: string, body?: object): Promise<unknown> {
+  const [resource, query] = path.split("?");
+  const options = query === undefined ? body : Object.fromEntries(new URLSearchParams(query));
+  const statusCodes = { 200: true, 201: true, 204: true };
+  return new Promise((resolve, reject) =>
+    docker.modem.dial(
+      { path: `/v4.3.0/libpod/${resource}${query === undefined ? "" : "?"}`, method, statusCodes, options },
+      (error, answer) => (error ? reject(error) : resolve(answer)),
+    ),
+  );
+}
+
+/** Podman reads a profile from a file, while it creates the container. */
+async function withSeccompFile<T>(profile: string | undefined, work: (file?: string) => Promise<T>): Promise<T> {
+  if (profile === undefined || profile === "unconfined") return work();
+  const directory = await mkdtemp(join(tmpdir(), "bramble-seccomp-"));
+  try {
+    await writeFile(join(directory, "profile.json"), profile);
+    return await work(join(directory, "profile.json"));
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}
+
+async function diskUseOf({ layer, logFile }: PodmanContainer): Promise<DiskUse> {
+  const own = layer === undefined ? { bytes: 0, inodes: 0 } : await directoryUse(layer);
+  const log = logFile === undefined ? undefined : await stat(logFile).catch(() => undefined);
+  return { bytes: own.bytes + (log?.size ?? 0), inodes: own.inodes + (log === undefined ? 0 : 1) };
+}
+
+/** This process's hard limits of open files and of processes. */
+function ownProcessLimits(): CreateContext["processLimits"] {
+  const table = readFileSync("/proc/self/limits", "utf8");
+  return Object.entries({ nofile: "open files", nproc: "processes" }).flatMap(([type, row]) => {
+    const hard = Number(new RegExp(`^Max ${row} +\\S+ +(\\d+)`, "m").exec(table)?.[1]);
+    return Number.isNaN(hard) ? [] : [{ type, soft: hard, hard }];
+  });
+}
