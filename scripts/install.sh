@@ -10,6 +10,7 @@
 #   --fleet NAME      BRAMBLE_FLEET     what a new fleet is called
 #   --name NAME       BRAMBLE_NAME      this board's name, its host name unless given
 #   --address IP      BRAMBLE_ADDRESS   where other boards reach it, found out unless given
+#   --engine NAME     BRAMBLE_ENGINE    docker, or podman, which takes less memory; a board keeps its engine unless given
 #   --files DIR       BRAMBLE_FILES     the release's files; those beside this script unless given
 #   --url URL         BRAMBLE_URL       where to download them, https://…
 #   --sums SHA256     BRAMBLE_SUMS      what SHA256SUMS itself must be, to trust nobody on the way
@@ -27,6 +28,9 @@ voter=${BRAMBLE_VOTER:-0}
 fleet=${BRAMBLE_FLEET:-}
 name=${BRAMBLE_NAME:-}
 address=${BRAMBLE_ADDRESS:-}
+chosen_engine=docker
+[ ! -e /etc/bramble/podman.conf ] || chosen_engine=podman
+engine=${BRAMBLE_ENGINE:-$chosen_engine}
 files=${BRAMBLE_FILES:-}
 url=${BRAMBLE_URL:-}
 sums=${BRAMBLE_SUMS:-}
@@ -77,7 +81,7 @@ while [ $# -gt 0 ]; do
       sed -n '2,/^set /{/^#/s/^# \{0,1\}//p;}' "$0"
       exit 0
       ;;
-    --join | --token | --fleet | --name | --address | --files | --url | --sums | --wait | --registry-ca)
+    --join | --token | --fleet | --name | --address | --engine | --files | --url | --sums | --wait | --registry-ca)
       [ $# -ge 2 ] || stop "$1 needs a value: see $0 --help"
       case $1 in
         --join) join=$2 ;;
@@ -85,6 +89,7 @@ while [ $# -gt 0 ]; do
         --fleet) fleet=$2 ;;
         --name) name=$2 ;;
         --address) address=$2 ;;
+        --engine) engine=$2 ;;
         --files) files=$2 ;;
         --url) url=$2 ;;
         --sums) sums=$2 ;;
@@ -110,6 +115,7 @@ case $(uname -m) in
 esac
 # A 64-bit kernel runs 32-bit systems too, as Raspberry Pi OS does by default.
 [ "$(getconf LONG_BIT 2>/dev/null || echo 64)" = 64 ] || stop "$no_32_bit"
+case $engine in docker | podman) ;; *) stop "--engine '$engine' is neither docker nor podman" ;; esac
 case $wait_seconds in '' | *[!0-9]*) stop "--wait '$wait_seconds' is not a number of seconds" ;; esac
 if [ -n "$registry_ca" ]; then
   registry=${registry_ca%%=*} ca_file=${registry_ca#*=}
@@ -213,7 +219,12 @@ END
 
 missing=()
 need() { have "$1" || [ -x "/usr/sbin/$1" ] || [ -x "/sbin/$1" ] || missing+=("$2"); }
-need dockerd docker.io
+if [ "$engine" = podman ]; then
+  need podman podman
+  need crun crun
+else
+  need dockerd docker.io
+fi
 need ip iproute2
 need wg wireguard-tools
 need nft nftables
@@ -228,14 +239,14 @@ modinfo wireguard >/dev/null 2>&1 || need wireguard-go wireguard-go
 if [ -S /var/run/docker.sock ]; then
   for index in "${!missing[@]}"; do [ "${missing[$index]}" != docker.io ] || unset "missing[$index]"; done
 fi
-# Where the kernel has AppArmor switched on, the engine starts no container without its parser.
-if grep -qs Y /sys/module/apparmor/parameters/enabled && [[ " ${missing[*]} " == *" docker.io "* ]]; then
+# Where the kernel has AppArmor switched on, Docker starts no container without its parser, and Podman confines none.
+if grep -qs Y /sys/module/apparmor/parameters/enabled && [[ " ${missing[*]} " =~ \ (docker.io|podman)\  ]]; then
   need apparmor_parser apparmor
 fi
 
 # The client is a package of its own from Debian 13 on. Before that, and on Ubuntu, it is part of docker.io.
 lacks_docker_client() {
-  ! have docker && grep -q '^Recommends:.* docker-cli' <<<"$(apt-cache show docker.io 2>/dev/null)"
+  [ "$engine" = docker ] && ! have docker && grep -q '^Recommends:.* docker-cli' <<<"$(apt-cache show docker.io 2>/dev/null)"
 }
 # A package whose absence does not stop an installation, and what the board lacks without it. From the package lists that are
 # there: a site may be offline.
@@ -263,6 +274,11 @@ else
   if lacks_docker_client; then install_if_possible docker-cli "this board has no docker command, as for 'docker load'"; fi
 fi
 if [[ " ${missing[*]} " == *" nftables "* ]]; then require_kernel "Only the packages above were installed"; fi
+if [ "$engine" = podman ] || [ "$chosen_engine" = podman ]; then
+  step "engine"
+  "$scratch/bramble" engine "$engine" | sed 's/^/  /' ||
+    stop "the engine is not set up: see above; 'bramble engine $engine --yes' changes that of a board with pods"
+fi
 examine "what the doctor says of this board"
 
 # --- The program and its service.
@@ -336,12 +352,12 @@ fi
 
 step "service"
 if booted_with_systemd; then
-  systemctl start docker || stop "the Docker engine does not start: see journalctl -u docker"
+  [ "$engine" = podman ] || systemctl start docker || stop "the Docker engine does not start: see journalctl -u docker"
   # Returns when the board looks after its pods.
   systemctl start bramble || stop "bramble does not start: see journalctl -u bramble"
   "$bramble" status --wait "${wait_seconds}s" || stop "the board did not become Ready within $wait_seconds s: see journalctl -u bramble"
 else
-  note "this system was not booted with systemd: start the Docker engine, then run: $bramble run"
+  note "this system was not booted with systemd: start the engine, then run: $bramble run"
 fi
 
 step "done"

@@ -1,7 +1,8 @@
 /** Registers the commands for this board, from founding or joining a fleet to removing the program. */
 
-import { type Command, Option } from "commander";
+import { Argument, type Command, Option } from "commander";
 import { defaultServiceCidr } from "../api/services/service-range.ts";
+import { type EngineName, engineNames, engines } from "../lib/engines.ts";
 import { UsageError } from "../lib/errors.ts";
 import { parseJoinToken } from "../lib/join-token.ts";
 import {
@@ -60,6 +61,16 @@ export function addBoardCommands(program: Command, actions: CliActions, io: CliC
     .action((options: FirstBootOptions) => actions.firstBoot(options, (line) => io.out(`${line}\n`)));
 
   addRunCommand(program, actions, io);
+
+  program
+    .command("engine")
+    .description("show or change this board's container engine")
+    .addArgument(new Argument("[name]", "the engine to use from now on").choices(engineNames))
+    .option("--yes", "confirm that the board's pods end, and start again with the other engine", false)
+    .action(async (engine: EngineName | undefined, { yes }: { yes: boolean }) => {
+      if (engine !== undefined) await actions.chooseEngine({ engine, isConfirmed: yes }, (line) => io.err(`${line}\n`));
+      io.out(`This board uses ${engines[await actions.chosenEngine()].title}.\n`);
+    });
 
   program
     .command("end-pods")

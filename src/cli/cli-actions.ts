@@ -7,6 +7,7 @@ import type { ApiTransport } from "../api/exchange.ts";
 import type { ImagePlatform } from "../api/kinds/bramble/loaded-image.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
 import type { DoctorReport } from "../doctor/finding.ts";
+import type { EngineName } from "../lib/engines.ts";
 import type { JoinToken } from "../lib/join-token.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
 import type { Random } from "../lib/random.ts";
@@ -122,6 +123,12 @@ export interface ResetOptions {
 }
 
 export type LeaveOptions = Pick<ResetOptions, "dataDir" | "keepsPods">;
+
+export interface EngineChoice {
+  readonly engine: EngineName;
+  /** The board's pods may be ended for it. */
+  readonly isConfirmed: boolean;
+}
 
 export interface UninstallOptions {
   readonly dataDir: string;
@@ -348,6 +355,9 @@ export interface CliActions extends ReleaseActions, TrustActions {
   leave(options: LeaveOptions, progress: (line: string) => void): Promise<void>;
   /** Removes the program from the machine, after everything that it created. `progress` is called before each step. */
   uninstall(options: UninstallOptions, progress: (line: string) => void): Promise<void>;
+  chosenEngine(): Promise<EngineName>;
+  /** `progress` is called before each step. */
+  chooseEngine(choice: EngineChoice, progress: (line: string) => void): Promise<void>;
   /** Throws where no voter answers. */
   ownNode(dataDir: string, options?: { readonly withOverview: boolean }): Promise<OwnNode>;
   /** The health table of the bramble that runs here, which needs no voter; undefined if none runs. */

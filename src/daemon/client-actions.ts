@@ -13,6 +13,8 @@ const needBoard = [
   "reset",
   "leave",
   "uninstall",
+  "chosenEngine",
+  "chooseEngine",
   "ownNode",
   "ownHealth",
   "staticPodProblems",

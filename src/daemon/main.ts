@@ -34,6 +34,9 @@ const actions: CliActions = {
   reset: async (options) => (await import("./commands/reset.ts")).resetBoard(options),
   leave: async (options, progress) => (await import("./commands/leave.ts")).leaveFleet(options, progress),
   uninstall: async (options, progress) => (await import("./commands/uninstall.ts")).uninstallBramble(options, progress),
+  chosenEngine: async () => (await import("../platform/docker/engine-socket.ts")).chosenEngine(),
+  chooseEngine: async (choice, progress) =>
+    (await import("./commands/choose-engine.ts")).chooseEngine(choice, progress),
   makeReleaseKey: async (secretPath, publicPath) =>
     (await import("../platform/upgrade/key-files.ts")).writeNewKey(secretPath, publicPath),
   signRelease: async (directory, options) =>

@@ -12,11 +12,13 @@ const good: RequirementFacts = {
     nsenter: true,
     "wireguard-go": false,
     dockerd: false,
+    podman: false,
     unbound: false,
     arping: false,
   },
   kernelWireguard: true,
   engine: "answers",
+  engineName: "docker",
   engineSocket: "/var/run/docker.sock",
 };
 
@@ -45,6 +47,12 @@ describe("missingRequirements", () => {
     ],
     ["an engine that is stopped", { engine: "refused" }, /systemctl start docker/],
     ["an engine that hangs", { engine: "silent" }, /does not answer/],
+    ["no Podman", { engineName: "podman", engine: "absent" }, /no Podman engine .* apt-get install podman crun/],
+    [
+      "only Podman",
+      { programs: { ...good.programs, podman: true }, engine: "absent" },
+      /or use Podman: bramble engine podman/,
+    ],
     ["an engine elsewhere", { engine: "unsupported", engineSocket: "tcp://10.0.0.9:2375" }, /not a local socket/],
   ])("names one requirement for %s", (_, facts, line) => {
     const missing = missingRequirements({ ...good, ...facts });

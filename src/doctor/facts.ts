@@ -1,4 +1,5 @@
 /** The facts about a board that the doctor's checks use. Facts that the board does not provide are undefined. */
+import type { EngineName } from "../lib/engines.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
 import type { FilterTable } from "./packet-filter.ts";
 
@@ -9,12 +10,23 @@ export interface RequirementFacts {
   readonly programs: Readonly<Record<ProgramName, boolean>>;
   /** Built in or loaded; a module that is there but not loaded counts too. */
   readonly kernelWireguard: boolean;
+  readonly engineName: EngineName;
   readonly engine: "answers" | "absent" | "refused" | "silent" | "unsupported";
   /** The path asked, or the whole of a `DOCKER_HOST` that names no path. */
   readonly engineSocket: string;
 }
 
-export const programNames = ["ip", "wg", "nft", "nsenter", "wireguard-go", "dockerd", "unbound", "arping"] as const;
+export const programNames = [
+  "ip",
+  "wg",
+  "nft",
+  "nsenter",
+  "wireguard-go",
+  "dockerd",
+  "podman",
+  "unbound",
+  "arping",
+] as const;
 export type ProgramName = (typeof programNames)[number];
 
 /** By the names in `programs.ts`; absent if missing. The version is undefined if the program does not tell it. */

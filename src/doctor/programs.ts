@@ -1,4 +1,5 @@
 /** The programs that Bramble runs on a board. `docs/requirements.md` shows this table, and a test keeps the two equal. */
+import type { EngineName } from "../lib/engines.ts";
 
 export interface Program {
   readonly name: string;
@@ -20,10 +21,13 @@ function range(oldest: string, newestTried: string, argument: string, before: st
   return { oldest, newestTried, asked: [argument, new RegExp(String.raw`${before}(\d+(?:\.\d+)*)`)] };
 }
 
-export const engineVersions: VersionRange = { oldest: "20.10", newestTried: "28.5" };
+export const engineVersions: Readonly<Record<EngineName, VersionRange>> = {
+  docker: { oldest: "20.10", newestTried: "28.5" },
+  podman: { oldest: "4.3", newestTried: "5.4" },
+};
 
 export const programs: readonly Program[] = [
-  { name: "dockerd", debianPackage: "docker.io", use: "containers", versions: engineVersions },
+  { name: "dockerd", debianPackage: "docker.io", use: "containers", versions: engineVersions.docker },
   {
     name: "nft",
     debianPackage: "nftables",
@@ -77,6 +81,8 @@ export const programs: readonly Program[] = [
   { name: "ssh", debianPackage: "openssh-client", use: "ManifestSources over SSH, and backups over SFTP" },
   { name: "restic", debianPackage: "restic", use: "backups", versions: range("0.14", "0.18", "version", "restic ") },
   { name: "mount.nfs", debianPackage: "nfs-common", use: "NFS volumes" },
+  { name: "podman", debianPackage: "podman", use: "containers, instead of Docker", versions: engineVersions.podman },
+  { name: "crun", debianPackage: "crun", use: "Podman's containers" },
 ];
 
 /** Undefined for a program that is not in the table. */

@@ -3,9 +3,9 @@
 export const engineNames = ["docker", "podman"] as const;
 export type EngineName = (typeof engineNames)[number];
 
-export interface Engine {
+interface Engine {
   readonly title: string;
-  readonly program: string;
+  readonly program: "dockerd" | "podman";
   readonly debianPackage: string;
   /** The systemd service that answers at `socket`. */
   readonly service: string;

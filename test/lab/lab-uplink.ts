@@ -22,7 +22,15 @@ const number = 250;
 /** It goes with the lab. */
 export async function layUplink(lab: LabRecord): Promise<LabUplink> {
   const address = boardAddress(lab.subnet, number);
-  const far: LabBoard = { name: `b${number}`, system: "", number, address, voter: false, runOptions: [] };
+  const far: LabBoard = {
+    name: `b${number}`,
+    system: "",
+    number,
+    address,
+    engine: "docker" as const,
+    voter: false,
+    runOptions: [],
+  };
   await layCable(lab, far);
   await setPort(lab, far, "up");
   const prefix = ["nsenter", `--net=${namespacePath(boardNamespace(lab.name, far.name))}`];

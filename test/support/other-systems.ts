@@ -1,8 +1,9 @@
 /** The test files that run once more with the programs of other systems: those in which a program's version matters. */
-import { otherSystem } from "../lab/lab-systems.ts";
+import { otherSystem, ownSystem } from "../lab/lab-systems.ts";
 
 interface AdapterFiles {
   readonly system: string;
+  readonly engine?: "podman";
   readonly docker: readonly string[];
   readonly root: readonly string[];
 }
@@ -26,20 +27,34 @@ const testing: AdapterFiles = {
   root: [...stable.root, "src/platform/ingress/acme-authority.root.test.ts"],
 };
 
+const podman = (system: string, ...docker: readonly string[]): AdapterFiles => ({
+  system,
+  engine: "podman",
+  docker,
+  root: [],
+});
+const usual = [stable, podman(ownSystem, "src/platform/docker/docker-runtime.docker.test.ts")];
+const long = [stable, testing, ...[ownSystem, otherSystem].map((system) => podman(system, "src/**/*.docker.test.ts"))];
+
 interface Project {
   readonly test: { readonly name: string; readonly include: string[] };
 }
 
-/** Vitest's projects, and copies of `docker` and `root` for other systems, named as `root:debian-13`. */
+/** Vitest's projects, and copies of `docker` and `root` for other systems, named as `root:debian-13` or `docker:debian-13-podman`. */
 export function withOtherSystems<P extends Project>(projects: readonly P[], env = process.env): P[] {
-  // A run that names its system is for that one alone.
-  if (env["BRAMBLE_TEST_SYSTEM"]) return [...projects];
-  const others = env["BRAMBLE_TEST_LONG"] === "1" ? [stable, testing] : [stable];
-  const copies = others.flatMap(({ system, ...files }) =>
+  // A run that names its system or engine is for that one alone.
+  if (env["BRAMBLE_TEST_SYSTEM"] || env["BRAMBLE_TEST_ENGINE"]) return [...projects];
+  const others = env["BRAMBLE_TEST_LONG"] === "1" ? long : usual;
+  const copies = others.flatMap(({ system, engine, ...files }) =>
     projects.flatMap((project) => {
       const { name } = project.test;
       if (name !== "docker" && name !== "root") return [];
-      const own = { name: `${name}:${system}`, include: [...files[name]], env: { BRAMBLE_TEST_SYSTEM: system } };
+      if (files[name].length === 0) return [];
+      const own = {
+        name: `${name}:${system}${engine === undefined ? "" : `-${engine}`}`,
+        include: [...files[name]],
+        env: { BRAMBLE_TEST_SYSTEM: system, BRAMBLE_TEST_ENGINE: engine ?? "" },
+      };
       return [{ ...project, test: { ...project.test, ...own } }];
     }),
   );

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { mkdtemp, open, rm } from "node:fs/promises";
+import { mkdtemp, open, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { boardMounts } from "../../src/platform/host/volumes/board-mounts.ts";
@@ -24,12 +24,15 @@ async function startPrivatePodman(): Promise<PrivateDocker> {
   // crun refuses a machine that has controllers in both versions of cgroups.
   const runtime = existsSync("/sys/fs/cgroup/unified") ? "runc" : "crun";
   const system = process.env["BRAMBLE_TEST_SYSTEM"] || ownSystem;
+  // Docker trusts registries on the loopback interface by itself.
+  const env = { ...process.env, CONTAINERS_REGISTRIES_CONF: join(directory, "registries.conf") };
+  await writeFile(env.CONTAINERS_REGISTRIES_CONF, '[[registry]]\nlocation = "127.0.0.1"\ninsecure = true\n');
   let service: ChildProcess;
 
   const start = async () => {
     const { command, socketPath } = await podmanService(directory, system, runtime, places);
     await using log = await open(join(directory, "podman.log"), "a");
-    service = spawn(command[0], command.slice(1), { stdio: ["ignore", log.fd, log.fd] });
+    service = spawn(command[0], command.slice(1), { env, stdio: ["ignore", log.fd, log.fd] });
     await answers(socketPath);
     return socketPath;
   };

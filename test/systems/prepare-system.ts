@@ -13,9 +13,9 @@ import { addressOf, laptopAddress, type System } from "./systems.ts";
 export const cacheDirectory = process.env["BRAMBLE_SYSTEMS_CACHE"] ?? "/var/cache/bramble-virtual-machines";
 
 const basePackages = "systemd-sysv udev dbus kmod openssh-server ca-certificates busybox-static tzdata".split(" ");
-/** What `install.sh` and Bramble may install. */
+/** What `install.sh` and Bramble may install, beside the engine. */
 const shelfPackages =
-  "docker.io apparmor iproute2 wireguard-tools nftables conntrack iptables procps unbound iputils-arping haproxy";
+  "apparmor iproute2 wireguard-tools nftables conntrack iptables procps unbound iputils-arping haproxy";
 const shelf = "/srv/debian";
 const unusedFiles = ["doc", "man", "info", "locale"].map((name) => `/usr/share/${name}/*`);
 const unusedDrivers = "sound drivers/gpu drivers/media drivers/iio drivers/net/wireless drivers/net/ethernet".split(
@@ -118,9 +118,13 @@ function unpackKernel({ architecture }: System): string {
 }
 
 /** The packages are stored without compression, which an emulated processor would take minutes to undo. */
-function fillShelf({ suite }: System): string {
+function fillShelf({ suite, engine }: System): string {
+  const packages =
+    engine === "podman"
+      ? `podman crun ${shelfPackages}`
+      : `docker.io ${shelfPackages} ${suite === "bookworm" ? "" : "docker-cli"}`;
   return `set -e
-    ${download} ${shelfPackages} ${suite === "bookworm" ? "" : "docker-cli"}
+    ${download} ${packages}
     mkdir -p "$1${shelf}"
     cd "$1${shelf}"
     for package in "$1"/var/cache/apt/archives/*.deb; do

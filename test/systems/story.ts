@@ -5,7 +5,8 @@ import { eventually, type Fleet, timeoutSeconds } from "./fleet.ts";
 import { greedy, guest, lateService, limited, nodePortOf, site, web, webOnlyPolicy } from "./manifests.ts";
 import type { Board } from "./virtual-machine.ts";
 
-const install = `/release/install.sh --wait ${timeoutSeconds}`;
+const install = ({ engine }: Board) =>
+  `/release/install.sh --wait ${timeoutSeconds}${engine === "docker" ? "" : ` --engine ${engine}`}`;
 const evictionThresholdMebibytes = 300;
 
 export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
@@ -19,12 +20,12 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
 
   async "installs the release and its packages, and founds or joins a fleet"(fleet) {
     const [first, ...others] = fleet.boards;
-    expect(await first.run(install)).toMatch(/is a voter of the fleet .* and Ready/);
+    expect(await first.run(install(first))).toMatch(/is a voter of the fleet .* and Ready/);
     await followFirewallAdvice(first);
     writeFileSync(fleet.kubeconfig, await first.run("cat /var/lib/bramble/admin.kubeconfig"), { mode: 0o600 });
     for (const board of others) {
       const token = /BR1\S+/.exec(await first.run("bramble token create"))?.[0];
-      const output = await board.run(`${install} --join ${first.address} --token ${token}`);
+      const output = await board.run(`${install(board)} --join ${first.address} --token ${token}`);
       expect(output).toMatch(/is a board of the fleet .* and Ready/);
       await followFirewallAdvice(board);
     }
@@ -32,7 +33,7 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
 
   "runs a Deployment": (fleet) =>
     onEach(fleet, async (board) => {
-      await board.run("docker load --input /release/hello.tar");
+      await board.run(`${board.engine} load --input /release/hello.tar`);
       await apply(fleet, `${web(board)}---\n${guest(board)}`);
       await eventually(() => fleet.kubectl(`get deployment web-${board.name}`), " 1/1 ");
     }),
@@ -87,11 +88,14 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
     }),
 
   async "keeps its pods through a restart of bramble, and follows Services afterwards"(fleet) {
-    await onEach(fleet, async ({ run }) => {
-      const containers = await run("docker ps --quiet");
+    await onEach(fleet, async ({ run, engine }) => {
+      const containers = await run(`${engine} ps --quiet`);
       await run(`echo 'evictionHard: memory.available<${evictionThresholdMebibytes}Mi' >>/etc/bramble/config.yaml`);
       await run(`systemctl restart bramble && bramble status --wait ${timeoutSeconds}s`);
-      expect(await run("docker ps --quiet")).toBe(containers);
+      expect(await run(`${engine} ps --quiet`)).toBe(containers);
+      if (engine !== "podman") return;
+      await run(`systemctl restart bramble-podman && bramble status --wait ${timeoutSeconds}s`);
+      expect(await run("podman ps --quiet")).toBe(containers);
     });
     for (const to of fleet.boards) {
       await apply(fleet, lateService(to));

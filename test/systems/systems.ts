@@ -1,4 +1,6 @@
 /** The systems that the story is played on. Two of them form a fleet, so that each is the other's second board. */
+import type { EngineName } from "../../src/lib/engines.ts";
+
 export interface System {
   /** Also its host name, and the name of its Node. */
   readonly name: string;
@@ -11,6 +13,7 @@ export interface System {
   /** False boots it with `cgroup_disable=memory`, as Raspberry Pi OS does. */
   readonly hasMemoryCgroup: boolean;
   readonly hasUfw: boolean;
+  readonly engine: EngineName;
   readonly imageStore: "classic" | "containerd";
 }
 
@@ -19,12 +22,13 @@ const plain = {
   packages: [],
   hasMemoryCgroup: true,
   hasUfw: false,
+  engine: "docker",
   imageStore: "classic",
 } as const;
 
 type FleetSystems = readonly [System, ...System[]];
 
-/** The first of each pair founds the fleet, and the second joins it. */
+/** The first of each founds the fleet, and a second joins it. */
 const fleets: readonly FleetSystems[] = [
   [
     { ...plain, name: "debian-12", suite: "bookworm", host: 12 },
@@ -51,6 +55,7 @@ const fleets: readonly FleetSystems[] = [
       packages: ["docker.io", "docker-cli"],
     },
   ],
+  [{ ...plain, name: "debian-13-podman", suite: "trixie", host: 23, engine: "podman" }],
 ];
 
 /** All fleets, or one of the systems in `names`, which are separated by commas. Throws for an unknown name. */

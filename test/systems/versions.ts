@@ -5,8 +5,10 @@ const ofPackage = (name: string) => `dpkg-query --show --showformat='\${source:U
 const columns: Readonly<Record<string, string>> = {
   system: "uname -n",
   kernel: "uname -r",
-  cgroup: `docker info --format 'v{{.CgroupVersion}}, {{.CgroupDriver}}{{if not .MemoryLimit}}, no memory{{end}}'`,
-  engine: "docker info --format '{{.ServerVersion}}, {{.Driver}}'",
+  cgroup: `docker info --format 'v{{.CgroupVersion}}, {{.CgroupDriver}}{{if not .MemoryLimit}}, no memory{{end}}' 2>/dev/null ||
+    podman info --format '{{.Host.CgroupsVersion}}, {{.Host.CgroupManager}}'`,
+  engine: `docker info --format '{{.ServerVersion}}, {{.Driver}}' 2>/dev/null ||
+    podman info --format 'Podman {{.Version.Version}}, {{.Store.GraphDriverName}}'`,
   nft: ofPackage("nftables"),
   unbound: ofPackage("unbound"),
   HAProxy: ofPackage("haproxy"),

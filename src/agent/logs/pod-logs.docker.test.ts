@@ -22,6 +22,11 @@ const image = "busybox:test";
 const socketPath = engineSocketPath(process.env);
 const engine = await openRuntime(socketPath);
 const kept = await keptLogsDirectory(socketPath);
+/** The engine's directory of containers, and its entry for the line `hello`. */
+const [containers, hello] = {
+  docker: ["containers", /^\{"log":"hello\\n","stream":"stdout",.*\}\n$/] as const,
+  podman: ["overlay-containers", /^\S+ stdout F hello\n$/] as const,
+}[engine.engine];
 let linkDirectory: string;
 let started: PodLogs | undefined;
 
@@ -72,7 +77,7 @@ it("links a log under a kubelet's names, and keeps the very same file when its c
   const id = await run(logs, "web-1", "echo hello; exit 3");
   const link = join(linkDirectory, "containers", `web-1_home_main-${id}.log`);
   const line = await eventually("it is linked", () => readFile(link, "utf8"));
-  expect(JSON.parse(line)).toMatchObject({ log: "hello\n", stream: "stdout" });
+  expect(line).toMatch(hello);
   const { ino } = await stat(join(linkDirectory, "pods/home_web-1_uid-web-1/main/0.log"));
   await logs.runtime.remove(id);
   const [file] = await keptFiles(kept);
@@ -82,7 +87,7 @@ it("links a log under a kubelet's names, and keeps the very same file when its c
 });
 
 it.each([
-  ["the engine's containers, as Fluent Bit and Alloy do", join(dirname(kept), "containers")],
+  ["the engine's containers, as Fluent Bit and Alloy do", join(dirname(kept), containers)],
   ["the directory above the engine's, as Vector does", `${dirname(dirname(kept))}/`],
 ])("can be read by a collector that mounts %s", async (_, files) => {
   await run(startLogs(), "web-1", "echo hello");
@@ -93,10 +98,11 @@ it.each([
   });
   await engine.start(id);
   const { output } = await engine.exec(id, ["sh", "-c", `cat ${linkDirectory}/containers/*.log`], 10_000);
-  expect(JSON.parse(output)).toMatchObject({ log: "hello\n" });
+  expect(output).toMatch(hello);
 });
 
-it("copies the log of a container that an earlier release has made", async () => {
+// No earlier release knew Podman.
+it.runIf(engine.engine === "docker")("copies the log of a container that an earlier release has made", async () => {
   const { [label.workload]: _, ...labels } = labelsOf("web-1");
   const container = await loadDockerode(socketPath).createContainer({
     ...{ Image: image, Cmd: ["echo", "from before"], Labels: labels },
@@ -112,7 +118,8 @@ it("copies the log of a container that an earlier release has made", async () =>
 it("makes room at the cost of the workload that talks most", async () => {
   const logs = startLogs({ bytesMax: 250_000 });
   await logs.runtime.remove(await run(logs, "quiet-1", "echo once"));
-  for (const pod of ["loud-1", "loud-2", "loud-3"]) await logs.runtime.remove(await run(logs, pod, "seq 1200"));
+  for (const pod of ["loud-1", "loud-2", "loud-3"])
+    await logs.runtime.remove(await run(logs, pod, `yes ${"x".repeat(1_000)} | head -n 80`));
   await expect.poll(keptPods).toEqual(["loud-2", "loud-3", "quiet-1"]);
 });
 

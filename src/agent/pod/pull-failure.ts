@@ -24,7 +24,8 @@ const explanations: readonly (readonly [answer: RegExp, explain: (host: string, 
   ],
   [
     /HTTP response to HTTPS client/i,
-    (host) => `the registry has no TLS: add ${host} to insecure-registries in /etc/docker/daemon.json`,
+    (host) =>
+      `the registry has no TLS: add ${host} to insecure-registries in /etc/docker/daemon.json, or for Podman mark it as insecure in /etc/containers/registries.conf`,
   ],
   [/not yet valid|has expired/i, () => "check the board's clock, and the registry's certificate"],
   [

@@ -32,6 +32,8 @@ const noActions: CliActions = {
   reset: unexpected,
   leave: unexpected,
   uninstall: unexpected,
+  chosenEngine: unexpected,
+  chooseEngine: unexpected,
   makeReleaseKey: unexpected,
   signRelease: unexpected,
   openRelease: unexpected,

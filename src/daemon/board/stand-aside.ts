@@ -4,7 +4,6 @@
  */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { label } from "../../agent/pod/observed-pod.ts";
 import { type Clock, delay } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
@@ -16,6 +15,7 @@ import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { removeServers } from "../commands/reset.ts";
 import { startLoop, together } from "./board-part.ts";
 import { startHealthRecord } from "./parts/health-record.ts";
+import { stopPods } from "./stop-pods.ts";
 
 const checkMs = 2_000;
 
@@ -33,9 +33,7 @@ export async function standAside(
   const reconcile = async () => {
     // The network first: its tunnel takes the original's packets.
     await removeServers(dataDir, ports.wireguard);
-    const runtime = await openRuntime(engineSocketPath(process.env));
-    const running = (await runtime.list(label.uid)).filter(({ state }) => state === "running");
-    await Promise.all(running.map(({ id, labels }) => runtime.stop(id, Number(labels[label.graceSeconds]) || 1)));
+    await stopPods(await openRuntime(engineSocketPath(process.env)));
     return undefined;
   };
   const failure: Fault = { ...fault, reason: "CopyStillRuns", message: "the pods of this copy cannot be stopped" };

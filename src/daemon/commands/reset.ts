@@ -33,7 +33,7 @@ export async function resetBoard({ dataDir, keepsData = false, keepsPods = false
   await requireStopped(directory);
   // The machine's engine and network are none of bramble's business.
   if (voterOnly) return keepsData ? undefined : emptyDirectory(dataDir);
-  if (!keepsPods) await removePods(keepsData);
+  if (!keepsPods) await removePods(engineSocketPath(process.env), keepsData);
   await removeServers(dataDir, ports.wireguard);
   await removeData({ dataDir, keepsData, keepsPods }, boardMounts);
   // They are the service's. After it has forgotten its fleet, it runs the package's version again.
@@ -72,8 +72,7 @@ async function requireVoterStopped(dataDir: string): Promise<void> {
   }
 }
 
-async function removePods(keepsLogs: boolean): Promise<void> {
-  const socketPath = engineSocketPath(process.env);
+export async function removePods(socketPath: string, keepsLogs: boolean): Promise<void> {
   const runtime = await openRuntime(socketPath);
   try {
     for (const { id } of await runtime.list(label.uid)) await runtime.remove(id);

@@ -3,9 +3,9 @@ import { existsSync } from "node:fs";
 import { rm, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { UninstallOptions } from "../../cli/cli-actions.ts";
-import { UsageError } from "../../lib/errors.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { CommandError, type RunCommand, runCommand } from "../../platform/host/run-command.ts";
+import { type RunCommand, runCommand, succeeds } from "../../platform/host/run-command.ts";
+import { removePodmanService } from "../../platform/podman/podman-service.ts";
 import { programDirectory } from "../../platform/upgrade/program-directory.ts";
 import { resetBoard } from "./reset.ts";
 
@@ -51,6 +51,7 @@ export async function uninstallBramble(
     }
     if (purge) await rm(dataDir, { recursive: true, force: true });
   }
+  await removePodmanService({ root, run });
   if (await succeeds(run, ["dpkg-query", "--status", "bramble"])) {
     progress("removing the package");
     await run(["dpkg", "--purge", "bramble"]);
@@ -79,14 +80,4 @@ async function letStartAgain(dropIns: string, unit: string, run: RunCommand): Pr
 
 async function isOfAFleet(dataDir: string): Promise<boolean> {
   return (await new FleetDirectory(dataDir).findIdentity()) !== undefined;
-}
-
-async function succeeds(run: RunCommand, command: readonly [string, ...string[]]): Promise<boolean> {
-  try {
-    await run(command);
-    return true;
-  } catch (error) {
-    if (error instanceof CommandError || error instanceof UsageError) return false;
-    throw error;
-  }
 }

@@ -4,10 +4,11 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect, it, onTestFinished } from "vitest";
 import { ownArchitecture } from "../../../scripts/write-image.ts";
+import { plainContainer } from "../../agent/testing/plain-container.ts";
 import { dockerArchive, file, makeImage, ociArchive, shellLayer } from "../../images/testing/made-image.ts";
 import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
 import { openImageStore } from "../../platform/docker/open-image-store.ts";
-import { runCommand } from "../../platform/host/run-command.ts";
+import { openRuntime } from "../../platform/docker/open-runtime.ts";
 import { loadBootImages } from "./boot-images.ts";
 
 it("the images on a card are loaded, and those that cannot be are named", async () => {
@@ -34,5 +35,8 @@ it("the images on a card are loaded, and those that cannot be are named", async 
     `Images/foreign.tar: the image has no build for this board's architecture, ${ownArchitecture}, only for s390x`,
   ]);
   expect((await engine.names()).toSorted()).toEqual(["busybox:test", "shop:1", "tool:1"]);
-  expect(await runCommand(["docker", "run", "--rm", "--network=none", "tool:1", "cat", "/version"])).toBe("tool");
+  const runtime = await openRuntime(engineSocketPath(process.env));
+  const id = await runtime.create({ ...plainContainer, name: "tool", image: "tool:1", command: ["sleep", "600"] });
+  await runtime.start(id);
+  expect(await runtime.exec(id, ["cat", "/version"], 20_000)).toMatchObject({ output: "tool" });
 });

@@ -1,17 +1,21 @@
 /**
- * Whether the Docker engine is suitable. Whether there is one at all is a requirement, checked in `requirements.ts`.
+ * Whether the engine is suitable. Whether there is one at all is a requirement, checked in `requirements.ts`.
  */
+import { type EngineName, engines } from "../../lib/engines.ts";
 import type { EngineFacts, HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 import { engineVersions, placeOfVersion } from "../programs.ts";
 import { untried } from "./programs.ts";
 
 const configuration = "/etc/docker/daemon.json";
+const rootless = "its containers have a separate network, to which bramble cannot connect pods";
 
-export function checkEngine({ engine, kernel }: HostFacts): readonly Finding[] {
+export function checkEngine({ engine, kernel, requirements }: HostFacts): readonly Finding[] {
   if (engine === undefined) return [];
+  if (requirements.engineName === "podman")
+    return [...checkVersion(engine, "podman"), ...checkPodman(engine, requirements.programs.dockerd)];
   return [
-    ...checkVersion(engine),
+    ...checkVersion(engine, "docker"),
     ...checkRootless(engine),
     ...checkStorageDriver(engine),
     ...checkLimits(engine, kernel.cgroupMemory),
@@ -19,21 +23,53 @@ export function checkEngine({ engine, kernel }: HostFacts): readonly Finding[] {
   ];
 }
 
-function checkVersion({ version }: EngineFacts): readonly Finding[] {
+function checkVersion({ version }: EngineFacts, name: EngineName): readonly Finding[] {
   if (/^24\.0\.[0-2]\b/.test(version)) return [forgetfulEngine(version)];
-  const place = placeOfVersion(version, engineVersions);
+  const [{ title, debianPackage }, range] = [engines[name], engineVersions[name]];
+  const place = placeOfVersion(version, range);
   if (place === "tried") return [];
-  if (place === "newer")
-    return [{ check: "engine-version", ...untried("Docker", version, engineVersions.newestTried) }];
+  if (place === "newer") return [{ check: "engine-version", ...untried(title, version, range.newestTried) }];
   return [
     {
       check: "engine-version",
       severity: "error",
-      what: `the Docker engine is ${version}`,
-      why: `bramble needs an engine of version ${engineVersions.oldest} or newer`,
-      fix: "apt-get install docker.io from a current release of the distribution",
+      what: `the ${title} engine is ${version}`,
+      why: `bramble needs an engine of version ${range.oldest} or newer`,
+      fix: `apt-get install ${debianPackage} from a current release of the distribution`,
     },
   ];
+}
+
+function checkPodman({ securityOptions, storageDriver }: EngineFacts, hasDocker: boolean): readonly Finding[] {
+  const findings: Finding[] = [];
+  if (isRootless(securityOptions)) {
+    const fix = "unset DOCKER_HOST, then bramble engine podman";
+    findings.push({ check: "engine-kind", severity: "error", what: "Podman runs without root", why: rootless, fix });
+  }
+  if (storageDriver === "vfs")
+    findings.push(
+      copyingDriver(
+        'bramble drain this board, podman system reset, and set driver = "overlay" in /etc/containers/storage.conf',
+      ),
+    );
+  if (hasDocker)
+    findings.push({
+      check: "second-engine",
+      severity: "note",
+      what: "Docker is installed, although this board uses Podman",
+      why: "it starts with the board, and takes about 110 MB of memory",
+      fix: "apt-get remove docker.io containerd, if nothing else needs it",
+    });
+  return findings;
+}
+
+function isRootless(securityOptions: readonly string[]): boolean {
+  return securityOptions.some((option) => option.startsWith("name=rootless"));
+}
+
+function copyingDriver(fix: string): Finding {
+  const why = "every container copies its whole image: starts are slow, the disk fills up, and an SD card wears out";
+  return { check: "storage-driver", severity: "warning", what: "the engine's storage driver is vfs", why, fix };
 }
 
 /** https://github.com/moby/moby/issues/45788 */
@@ -50,10 +86,8 @@ function forgetfulEngine(version: string): Finding {
 function checkRootless({ securityOptions, dataRoot }: EngineFacts): readonly Finding[] {
   const check = "engine-kind";
   const fix = "apt-get install docker.io, and set DOCKER_HOST to its socket";
-  if (securityOptions.some((option) => option.startsWith("name=rootless"))) {
-    const why = "its containers have a separate network, to which bramble cannot connect pods";
-    return [{ check, severity: "error", what: "the Docker engine runs without root", why, fix }];
-  }
+  if (isRootless(securityOptions))
+    return [{ check, severity: "error", what: "the Docker engine runs without root", why: rootless, fix }];
   if (securityOptions.some((option) => option.startsWith("name=userns"))) {
     const why = "inside pods, files from the agent belong to no user, and volumes cannot be written";
     const remap = `remove userns-remap from ${configuration}, then systemctl restart docker`;
@@ -69,10 +103,7 @@ function checkRootless({ securityOptions, dataRoot }: EngineFacts): readonly Fin
 function checkStorageDriver({ storageDriver }: EngineFacts): readonly Finding[] {
   const check = "storage-driver";
   const fix = `set "storage-driver": "overlay2" in ${configuration}, then systemctl restart docker; images are pulled again`;
-  if (storageDriver === "vfs") {
-    const why = "every container copies its whole image: starts are slow, the disk fills up, and an SD card wears out";
-    return [{ check, severity: "warning", what: "the engine's storage driver is vfs", why, fix }];
-  }
+  if (storageDriver === "vfs") return [copyingDriver(fix)];
   if (storageDriver === "devicemapper" || storageDriver === "aufs") {
     const why = "newer engines no longer support it, and lose all images";
     return [{ check, severity: "warning", what: `the engine's storage driver is ${storageDriver}`, why, fix }];

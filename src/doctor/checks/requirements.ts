@@ -1,4 +1,5 @@
 /** The requirements of `bramble run`, which checks exactly these before it starts. */
+import { type EngineName, engines } from "../../lib/engines.ts";
 import type { RequirementFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 import { debianPackageOf } from "../programs.ts";
@@ -48,8 +49,9 @@ function checkWireguard({ kernelWireguard, programs }: RequirementFacts): readon
   ];
 }
 
-function checkEngineAnswers({ engine, engineSocket, programs }: RequirementFacts): readonly Finding[] {
-  const why = "pods are containers of the board's Docker engine";
+function checkEngineAnswers({ engine, engineName, engineSocket, programs }: RequirementFacts): readonly Finding[] {
+  const { title, program, service } = engines[engineName];
+  const why = `pods are containers of the board's ${title} engine`;
   const finding = (what: string, fix: string): readonly Finding[] => [
     { check: "engine", severity: "error", what, why, fix },
   ];
@@ -57,21 +59,18 @@ function checkEngineAnswers({ engine, engineSocket, programs }: RequirementFacts
     case "answers":
       return [];
     case "absent":
-      return programs.dockerd
-        ? finding(`the Docker engine is not running: ${engineSocket} does not exist`, "systemctl enable --now docker")
-        : finding(
-            `there is no Docker engine at ${engineSocket}`,
-            "apt-get install docker.io, or set DOCKER_HOST to the socket of one",
-          );
+      return programs[program]
+        ? finding(`the ${title} engine is not running: ${engineSocket} does not exist`, startFixes[engineName])
+        : finding(`there is no ${title} engine at ${engineSocket}`, installFix(engineName, programs.podman));
     case "refused":
       return finding(
-        `the Docker engine at ${engineSocket} refuses connections`,
-        "start the Docker engine with systemctl start docker",
+        `the ${title} engine at ${engineSocket} refuses connections`,
+        `start the ${title} engine with systemctl start ${service}`,
       );
     case "silent":
       return finding(
-        `the Docker engine at ${engineSocket} does not answer`,
-        "see journalctl -u docker, then restart it with systemctl restart docker",
+        `the ${title} engine at ${engineSocket} does not answer`,
+        `see journalctl -u ${service}, then restart it with systemctl restart ${service}`,
       );
     case "unsupported":
       return finding(
@@ -79,4 +78,11 @@ function checkEngineAnswers({ engine, engineSocket, programs }: RequirementFacts
         "use DOCKER_HOST=unix:///path/to/docker.sock",
       );
   }
+}
+
+const startFixes = { docker: "systemctl enable --now docker", podman: "bramble engine podman" };
+
+function installFix(engine: EngineName, hasPodman: boolean): string {
+  if (engine === "podman") return "apt-get install podman crun, then bramble engine podman";
+  return `apt-get install docker.io, or ${hasPodman ? "use Podman: bramble engine podman" : "set DOCKER_HOST to the socket of one"}`;
 }

@@ -60,7 +60,7 @@ function checkSpace({ path, purpose, freeBytes }: StorageFacts): readonly Findin
         purpose === "data"
           ? "a voter with a full disk accepts no writes, and a board cannot save its desired state"
           : "there is no space for images of new pods",
-      fix: "docker system prune --all removes images that no container uses; apt-get clean, journalctl --vacuum-size=50M",
+      fix: "docker system prune --all, or the same with podman, removes images that no container uses; apt-get clean, journalctl --vacuum-size=50M",
     },
   ];
 }

@@ -50,7 +50,7 @@ export function hardwareFaults(reading: HardwareReading, lasts: (reason: string)
     ...found(used >= (lasts("DiskNearlyFull") ? freedShare : fullShare), {
       reason: "DiskNearlyFull",
       message: "the disk with the board's data is nearly full",
-      remedy: "remove unused images and volumes: docker system df shows what uses the space",
+      remedy: "remove unused images and volumes: docker system df or podman system df shows what uses the space",
       isCritical: used >= nearlyNoneLeftShare,
     }),
     ...found(diskLifeUsedPercent >= wornPercent, {

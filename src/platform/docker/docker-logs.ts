@@ -3,6 +3,7 @@ import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
 import type { RuntimeLogOptions } from "../../agent/ports.ts";
 import { FrameReader } from "./demultiplex.ts";
+import { dial } from "./dial.ts";
 import { translateError } from "./docker-errors.ts";
 import { LogLines } from "./log-lines.ts";
 
@@ -53,15 +54,9 @@ interface Question {
 }
 
 /** As `Container.logs` does, which gathers the whole answer unless it follows. */
-function ask(docker: Dockerode, { path, query, abortSignal }: Question): Promise<AsyncIterable<Uint8Array>> {
-  return new Promise((resolve, reject) => {
-    docker.modem.dial(
-      { path, method: "GET", isStream: true, statusCodes: { 200: true }, options: query, abortSignal },
-      (error, answer) => {
-        if (error) reject(error);
-        else if (answer instanceof Readable) resolve(answer);
-        else reject(new Error("the engine answered without a stream"));
-      },
-    );
-  });
+async function ask(docker: Dockerode, { path, query, abortSignal }: Question): Promise<AsyncIterable<Uint8Array>> {
+  const request = { path, method: "GET", isStream: true, statusCodes: { 200: true }, options: query, abortSignal };
+  const answer = await dial(docker, request);
+  if (answer instanceof Readable) return answer;
+  throw new Error("the engine answered without a stream");
 }

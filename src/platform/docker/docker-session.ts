@@ -8,6 +8,7 @@ import type { RuntimeSession, RuntimeSessionOptions } from "../../agent/ports.ts
 import { assert } from "../../lib/assert.ts";
 import { doublingMs } from "../../lib/backoff.ts";
 import { demultiplex, type EngineFrame } from "./demultiplex.ts";
+import { dial } from "./dial.ts";
 import { statusOf } from "./docker-errors.ts";
 
 /**
@@ -61,7 +62,9 @@ export async function attach(
 ): Promise<RuntimeSession> {
   const container = docker.getContainer(id);
   const options = { stream: true, stdin, stdout, stderr: stderr && !tty, detachKeys };
-  const socket = duplex(await container.attach({ ...options, hijack: true }));
+  // Not `container.attach`: it sends the options as a body, too, which Podman passes on to the container's input.
+  const request = { path: `/containers/${id}/attach?`, method: "POST", hijack: true, isStream: true };
+  const socket = duplex(await dial(docker, { ...request, statusCodes: { 200: true }, options, file: Buffer.alloc(0) }));
   return {
     ...talk(socket, tty),
     resize: (columns, rows) => resizing(tty, () => container.resize({ w: columns, h: rows })),
@@ -72,8 +75,7 @@ export async function attach(
   };
 }
 
-/** dockerode's type is too narrow: the socket is a Duplex. */
-function duplex(socket: NodeJS.ReadWriteStream): Duplex {
+function duplex(socket: unknown): Duplex {
   assert(socket instanceof Duplex, "a hijacked connection goes both ways");
   return socket;
 }

@@ -48,7 +48,7 @@ afterEach(async () => {
   for (const { id } of await runtime.list(label)) await runtime.remove(id);
 });
 
-describe("a command on the Docker engine", () => {
+describe("a command on the engine", () => {
   it.each([0, 1, 7, 137])("tells that it ended with %d", async (code) => {
     const session = await runtime.openExec(await begun(), sh(`exit ${code}`), all);
     await heard(session);
@@ -57,7 +57,9 @@ describe("a command on the Docker engine", () => {
 
   it("that cannot be found says so and fails", async () => {
     const session = await runtime.openExec(await begun(), ["no-such-program"], all);
-    expect((await heard(session))[1].toString()).toMatch(/executable file not found/);
+    const said = await heard(session);
+    // Docker says so on the standard output.
+    expect(`${said[1]}${said[2]}`).toMatch(/executable file not found/);
     // A shell says 127, the engine 126 or 127 by its version.
     expect([126, 127]).toContain(await session.exitCode());
   });
@@ -132,7 +134,7 @@ describe("a command on the Docker engine", () => {
   });
 });
 
-describe("attaching to a container on the Docker engine", () => {
+describe("attaching to a container on the engine", () => {
   it("hears what it prints from now on, and is its input; the first to leave ends that where it is asked for", async () => {
     const id = await begin("while read line; do echo got $line; done; echo over", { stdin: true, stdinOnce: true });
     const session = await runtime.attach(id, all);
@@ -156,7 +158,7 @@ describe("attaching to a container on the Docker engine", () => {
   });
 });
 
-describe("a container's log on the Docker engine", () => {
+describe("a container's log on the engine", () => {
   const ended = async (script: string) => {
     const id = await begin(script);
     await eventually("it has ended", async () => (await runtime.inspect(id))?.state === "exited", 20_000);

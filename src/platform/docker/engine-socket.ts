@@ -1,8 +1,13 @@
 /** Which engine a board uses, and where it answers. Neither needs the engine to run. */
 import { existsSync, readlinkSync } from "node:fs";
-import { basename } from "node:path";
+import { basename, join } from "node:path";
 import { type EngineName, engines, podmanSettingsPath } from "../../lib/engines.ts";
 import { UsageError } from "../../lib/errors.ts";
+
+/** `root` is `/` on a board. */
+export function chosenEngine(root = "/"): EngineName {
+  return existsSync(join(root, podmanSettingsPath)) ? "podman" : "docker";
+}
 
 /**
  * `DOCKER_HOST` if it names a Unix socket, and otherwise the socket of the engine that was chosen for the board. Throws
@@ -10,7 +15,7 @@ import { UsageError } from "../../lib/errors.ts";
  */
 export function engineSocketPath(env: Readonly<Record<string, string | undefined>>): string {
   const host = env["DOCKER_HOST"];
-  if (host === undefined || host === "") return engines[existsSync(podmanSettingsPath) ? "podman" : "docker"].socket;
+  if (host === undefined || host === "") return engines[chosenEngine()].socket;
   if (host.startsWith("unix://")) return host.slice("unix://".length);
   throw new UsageError(`DOCKER_HOST is ${host}, but only a local engine can run pods: set it to unix:///<path>`);
 }

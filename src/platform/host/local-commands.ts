@@ -67,3 +67,8 @@ export async function sendLocalCommand(name: string, path = socketPath): Promise
   if (problem !== "") throw new Error(problem);
   return true;
 }
+
+/** The refusal of an unknown command is an answer, too, and every release gives it. */
+export function isBrambleRunning(): Promise<boolean> {
+  return sendLocalCommand("ping").catch(() => true);
+}

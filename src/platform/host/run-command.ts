@@ -106,3 +106,14 @@ export function missingProgram(program: string): UsageError {
 function isMissing(error: Error): boolean {
   return "code" in error && error.code === "ENOENT";
 }
+
+/** False if the program fails or is missing. */
+export async function succeeds(run: RunCommand, command: readonly [string, ...string[]]): Promise<boolean> {
+  try {
+    await run(command);
+    return true;
+  } catch (error) {
+    if (error instanceof CommandError || error instanceof UsageError) return false;
+    throw error;
+  }
+}

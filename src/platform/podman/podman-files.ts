@@ -44,7 +44,7 @@ exec conmon "$@"
 
 const { service, socket } = engines.podman;
 const conmonPath = "/etc/bramble/podman-conmon";
-const scratch = `/var/cache/${service}`;
+export const podmanScratch = `/var/cache/${service}`;
 
 const socketUnit = `[Unit]
 Description=Podman's socket for Bramble
@@ -65,9 +65,9 @@ StartLimitIntervalSec=0
 Type=exec
 Environment=CONTAINERS_CONF=${podmanSettingsPath}
 # Images are copied there while they are loaded, and a power cut leaves them.
-Environment=TMPDIR=${scratch}
+Environment=TMPDIR=${podmanScratch}
 CacheDirectory=${service}
-ExecStartPre=find ${scratch} -mindepth 1 -delete
+ExecStartPre=find ${podmanScratch} -mindepth 1 -delete
 ExecStart=podman --conmon=${conmonPath} system service --time=0
 Restart=always
 RestartSec=1s
@@ -79,7 +79,7 @@ OOMScoreAdjust=-500
 OOMPolicy=continue
 `;
 
-export interface PodmanFile {
+interface PodmanFile {
   readonly path: string;
   readonly text: string;
   readonly mode?: number;

@@ -8,6 +8,7 @@ import { z } from "zod";
 import { type DiskUse, InvalidImageNameError, type Runtime, type RuntimeContainerSpec } from "../../agent/ports.ts";
 import { digestPattern, fullImageName, isImageName } from "../../api/rules/images/image-name.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { dial } from "../docker/dial.ts";
 import { asking, statusOf, unlessStatus } from "../docker/docker-errors.ts";
 import { followEvents } from "../docker/docker-events.ts";
 import { boardAbilities, dockerRuntime, requireWithinLimit } from "../docker/docker-runtime.ts";
@@ -45,12 +46,6 @@ export function podmanRuntime(socketPath: string): Runtime {
   const list = async (filters: Readonly<Record<string, string[]>>) => {
     const found = await asking(() => docker.listContainers({ all: true, filters }));
     return (await Promise.all(found.map(({ Id }) => inspect(Id)))).filter((container) => container !== undefined);
-  };
-
-  const running = async (id: string): Promise<PodmanContainer> => {
-    const container = await inspect(id);
-    if (container?.state !== "running") throw new Error("the container is not running");
-    return container;
   };
 
   const joinable = async (id: string, pid?: number): Promise<PodmanContainer> => {
@@ -113,11 +108,15 @@ export function podmanRuntime(socketPath: string): Runtime {
     },
 
     async remove(id) {
-      await unlessStatus([404], () => ask(docker, "DELETE", `containers/${id}?force=true&volumes=true&timeout=0`));
+      await unlessStatus([404], () =>
+        ask(docker, "DELETE", `containers/${id}?`, { force: true, volumes: true, timeout: 0 }),
+      );
       startErrors.delete(id);
     },
 
-    openExec: (id, command, options) => running(id).then(() => runtime.openExec(id, command, options)),
+    exec: (id, command, timeoutMs, signal) => runtime.exec(id, command, timeoutMs, signal).catch(notRunning),
+
+    openExec: (id, command, options) => runtime.openExec(id, command, options).catch(notRunning),
 
     async *logs(id, options, signal) {
       const container = await inspect(id);
@@ -176,17 +175,16 @@ export function podmanRuntime(socketPath: string): Runtime {
   };
 }
 
-/** A request to Podman's own API, in the oldest version that is supported. */
-function ask(docker: Dockerode, method: "POST" | "DELETE", path: string, body?: object): Promise<unknown> {
-  const [resource, query] = path.split("?");
-  const options = query === undefined ? body : Object.fromEntries(new URLSearchParams(query));
+/** In Docker's words, which people know from Kubernetes. */
+function notRunning(thrown: unknown): never {
+  if (!messageOf(thrown).includes("exec sessions on running containers")) throw thrown;
+  throw new Error("the container is not running", { cause: thrown });
+}
+
+/** A request to Podman's own API, in the oldest version that is supported. `options` are its query if `path` ends with `?`. */
+function ask(docker: Dockerode, method: "POST" | "DELETE", path: string, options: object): Promise<unknown> {
   const statusCodes = { 200: true, 201: true, 204: true };
-  return new Promise((resolve, reject) =>
-    docker.modem.dial(
-      { path: `/v4.3.0/libpod/${resource}${query === undefined ? "" : "?"}`, method, statusCodes, options },
-      (error, answer) => (error ? reject(error) : resolve(answer)),
-    ),
-  );
+  return dial(docker, { path: `/v4.3.0/libpod/${path}`, method, statusCodes, options });
 }
 
 /** Podman reads a profile from a file, while it creates the container. */
@@ -207,11 +205,10 @@ async function diskUseOf({ layer, logFile }: PodmanContainer): Promise<DiskUse> 
   return { bytes: own.bytes + (log?.size ?? 0), inodes: own.inodes + (log === undefined ? 0 : 1) };
 }
 
-/** This process's hard limits of open files and of processes. */
+/** This process's hard limits of open files and of processes. Podman lowers its own of the latter to the kernel's. */
 function ownProcessLimits(): CreateContext["processLimits"] {
   const table = readFileSync("/proc/self/limits", "utf8");
-  return Object.entries({ nofile: "open files", nproc: "processes" }).flatMap(([type, row]) => {
-    const hard = Number(new RegExp(`^Max ${row} +\\S+ +(\\d+)`, "m").exec(table)?.[1]);
-    return Number.isNaN(hard) ? [] : [{ type, soft: hard, hard }];
-  });
+  const own = (row: string) => Number(new RegExp(`^Max ${row} +\\S+ +(\\d+)`, "m").exec(table)?.[1] ?? "Infinity");
+  const nproc = Math.min(own("processes"), Number(readFileSync("/proc/sys/kernel/pid_max", "utf8")));
+  return Object.entries({ nofile: own("open files"), nproc }).map(([type, hard]) => ({ type, soft: hard, hard }));
 }

@@ -9,7 +9,7 @@ import { requireEngine } from "../../../platform/docker/docker-runtime.ts";
 import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
 import { openRuntime } from "../../../platform/docker/open-runtime.ts";
 import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
-import { sendLocalCommand } from "../../../platform/host/local-commands.ts";
+import { isBrambleRunning } from "../../../platform/host/local-commands.ts";
 import { systemClock as clock } from "../../../platform/host/system-clock.ts";
 // The bundler would otherwise cut the agent's files that this command shares into further parts, which every running
 // board would load (`docs/decisions/program-parts.md`).
@@ -51,11 +51,6 @@ export async function openLocalPods(dataDir: string, warn: (line: string) => voi
   ];
   const runtime = await openRuntime(socketPath);
   return enginePods({ node, runtime, stored, clock, terminal: process, isBrambleRunning, kill });
-}
-
-/** The refusal of an unknown command is an answer, too, and every release gives it. */
-function isBrambleRunning(): Promise<boolean> {
-  return sendLocalCommand("ping").catch(() => true);
 }
 
 function kill(pid: number): void {

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { testEngine } from "../../../../test/support/test-engine.ts";
 import { engineSocketPath } from "../../docker/engine-socket.ts";
 import { readEngineFacts } from "./engine-facts.ts";
 
@@ -8,7 +9,7 @@ it("a real engine says what the doctor asks of it", async () => {
     version: expect.stringMatching(/^\d+\.\d+/),
     storageDriver: expect.stringMatching(/./),
     dataRoot: expect.stringMatching(/^\//),
-    liveRestore: true,
+    liveRestore: testEngine === "docker",
     inSwarm: false,
   });
 });

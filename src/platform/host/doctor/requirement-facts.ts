@@ -3,11 +3,12 @@ import { connect } from "node:net";
 import { delimiter, join } from "node:path";
 import { type ProgramName, programNames, type RequirementFacts } from "../../../doctor/facts.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
+import { engines, podmanSettingsPath } from "../../../lib/engines.ts";
+import { engineAt } from "../../docker/engine-socket.ts";
 import { directoryRoot } from "./directory-root.ts";
 import { moduleState } from "./kernel-facts.ts";
 
 const engineTimeoutMs = 10_000;
-const defaultEngineSocket = "/var/run/docker.sock";
 
 export interface ProcessContext {
   readonly env: NodeJS.ProcessEnv;
@@ -25,7 +26,9 @@ export async function gatherRequirementFacts(
   root: HostRoot = directoryRoot("/"),
   { env, platform, uid }: ProcessContext = thisProcess,
 ): Promise<RequirementFacts> {
-  const { PATH: path = "", DOCKER_HOST: dockerHost = `unix://${defaultEngineSocket}` } = env;
+  const path = env["PATH"] ?? "";
+  const chosen = (await root.exists(podmanSettingsPath)) ? "podman" : "docker";
+  const dockerHost = env["DOCKER_HOST"] || `unix://${engines[chosen].socket}`;
   const found = await Promise.all(programNames.map((name) => isProgram(root, name, path)));
   const programs = Object.fromEntries(programNames.map((name, index) => [name, found[index] ?? false]));
   return {
@@ -49,10 +52,12 @@ export async function isProgram(root: HostRoot, name: string, path: string): Pro
 async function askEngine(
   root: HostRoot,
   dockerHost: string,
-): Promise<Pick<RequirementFacts, "engine" | "engineSocket">> {
-  if (!dockerHost.startsWith("unix://")) return { engine: "unsupported", engineSocket: dockerHost };
+): Promise<Pick<RequirementFacts, "engine" | "engineName" | "engineSocket">> {
+  if (!dockerHost.startsWith("unix://"))
+    return { engine: "unsupported", engineName: "docker", engineSocket: dockerHost };
   const engineSocket = dockerHost.slice("unix://".length);
-  return { engine: await pingEngine(root.socket(engineSocket)), engineSocket };
+  const socket = root.socket(engineSocket);
+  return { engine: await pingEngine(socket), engineName: engineAt(socket), engineSocket };
 }
 
 function pingEngine(socketPath: string): Promise<RequirementFacts["engine"]> {
