@@ -1,7 +1,12 @@
 /** Podman's service with the settings of an installed board, for a lab or a test. Neither has systemd. */
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { conmonScript, podmanSettings } from "../../src/platform/podman/podman-files.ts";
+import {
+  conmonScript,
+  podmanEnvironment,
+  podmanFlags,
+  podmanSettings,
+} from "../../src/platform/podman/podman-files.ts";
 import { fetchPodman } from "../lab/lab-systems.ts";
 
 /** Writes its files into `directory`. `flags` are further ones of the `podman` command. */
@@ -27,7 +32,10 @@ export async function podmanService(
   await mkdir(scratch, { recursive: true });
   await writeFile(settings, `${podmanSettings}${own.join("\n")}\n`);
   await writeFile(conmon, conmonScript.replaceAll("exec conmon", `exec ${programs}/conmon`), { mode: 0o755 });
-  const podman = [join(programs, "podman"), `--conmon=${conmon}`, ...flags];
+  const podman = [join(programs, "podman"), podmanFlags, `--conmon=${conmon}`, ...flags];
   const service = ["system", "service", "--time=0", `unix://${socketPath}`];
-  return { command: ["env", `CONTAINERS_CONF=${settings}`, `TMPDIR=${scratch}`, ...podman, ...service], socketPath };
+  return {
+    command: ["env", podmanEnvironment, `CONTAINERS_CONF=${settings}`, `TMPDIR=${scratch}`, ...podman, ...service],
+    socketPath,
+  };
 }

@@ -115,6 +115,14 @@ export function runtimeConformance(name: string, open: () => Runtime): void {
       await expect(begin(joins)).rejects.toThrow();
     });
 
+    it("removes a container that others have joined, and keeps those", async () => {
+      const sandbox = await begin();
+      const member = await begin({ network: { sandbox }, ipc: { sandbox } });
+      await runtime.stop(member, 0);
+      await runtime.remove(sandbox);
+      expect((await runtime.list(label)).map(({ id }) => id)).toEqual([member]);
+    });
+
     it("knows which images it holds", async () => {
       runtime ??= open();
       expect(await runtime.image(conformanceImage)).toMatchObject({ user: "" });

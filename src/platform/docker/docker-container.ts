@@ -175,7 +175,7 @@ const inspected = z.object({
  * The engine's error for a program that the image does not have or that may not be executed. Exit codes do not tell it
  * from a failed mount, which can work the next time. In the words of runc and of crun.
  */
-const unusableProgram = /: exec: "|executable file `|open executable: /;
+const unusableProgram = /: exec: "|executable file `|open executable: |is not executable/;
 
 /** Parses the Engine API's `GET /containers/<id>/json`. Throws `ZodError` on an engine that answers something else. */
 export function parseInspected(answer: unknown): RuntimeContainer {

@@ -86,6 +86,25 @@ describe("the engine", () => {
     expect(text).toMatch(/Read-only file system/);
   });
 
+  it("changes the limit of a running container", async () => {
+    const id = await runtime.create({ ...base, name: "resized", command: ["sleep", "600"] });
+    await runtime.start(id);
+    await runtime.resize(id, { memoryBytes: 64 * 1024 * 1024 });
+    const limit = ["cat", "/sys/fs/cgroup/memory/memory.limit_in_bytes", "/sys/fs/cgroup/memory.max"];
+    expect((await runtime.exec(id, limit, 20_000)).output).toContain("67108864");
+  });
+
+  it("tells that a container has run out of memory", async () => {
+    // The engine begins to watch for that only after the start.
+    const id = await runtime.create({
+      ...base,
+      name: "greedy",
+      command: ["sh", "-c", "sleep 1; x=a; while :; do x=$x$x; done"],
+    });
+    await runtime.start(id);
+    await expect.poll(() => runtime.inspect(id)).toMatchObject({ state: "exited", outOfMemory: true });
+  });
+
   it("says in one line what to do where no engine answers", async () => {
     await expect(requireEngine("/nowhere/docker.sock")).rejects.toThrow(/apt install docker\.io/);
     await expect((await openRuntime("/nowhere/docker.sock")).list("x")).rejects.toThrow(RuntimeUnavailableError);

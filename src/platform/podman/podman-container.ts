@@ -19,8 +19,8 @@ import { keepsInputAnnotation } from "./podman-files.ts";
 /** A container as Podman shows it, with what other containers need to join it. */
 export interface PodmanContainer extends RuntimeContainer {
   readonly hostname: string;
-  /** Mounted while the container runs. */
-  readonly sharedMemory: string;
+  /** Podman keeps its log and its shared memory there. */
+  readonly directory: string;
   /** Where it writes its files. */
   readonly layer: string | undefined;
 }
@@ -42,6 +42,9 @@ export const joinsLabel = "bramble.io/joins";
 
 /** Docker sets these in each network namespace that it makes. */
 const dockerSysctls = { "net.ipv4.ip_unprivileged_port_start": "0", "net.ipv4.ping_group_range": "0 2147483647" };
+
+/** Podman 5 changes no limit of a container whose check has no timeout. That is in nanoseconds. */
+const noHealthCheck = { Test: ["NONE"], Timeout: 1e9, Retries: 1 };
 
 export function joinedIds({ network, ipc, pid }: RuntimeContainerSpec): readonly string[] {
   return [...new Set([network, ipc, pid].flatMap((each) => (typeof each === "string" ? [] : [each.sandbox])))];
@@ -106,11 +109,10 @@ export function toSpecGenerator(spec: RuntimeContainerSpec, context: CreateConte
     apparmor_profile: security.appArmor,
     ...(security.unmaskedProc === true && { unmask: ["ALL"] }),
     // Podman would add each of these to what the pod asks for.
-    healthconfig: { Test: ["NONE"] },
+    healthconfig: noHealthCheck,
     systemd: "false",
     sdnotifyMode: "ignore",
     httpproxy: false,
-    manage_password: false,
   };
 }
 
@@ -139,7 +141,7 @@ function withSharedMemory(
 ): readonly RuntimeMount[] {
   const target = "/dev/shm";
   if (owner === undefined || mounts.some((mount) => join(mount.target, ".") === target)) return mounts;
-  return [...mounts, { source: owner.sharedMemory, target, readOnly: false }];
+  return [...mounts, { source: join(owner.directory, "shm"), target, readOnly: false }];
 }
 
 function toMount({ source, target, readOnly, readOnlyBelow, propagation }: RuntimeMount): object {
@@ -186,17 +188,23 @@ const inspected = z.looseObject({
 const interruptedExitCode = 255;
 
 /**
- * Parses Podman's answer to `GET /containers/<id>/json`. `startError` is why its start has failed, which Podman 4.3 does not
- * record. `bootMs` is when the board started.
+ * Parses Podman's answer to `GET /containers/<id>/json`. `startError` tells why its start has failed, if Podman does not.
+ * `bootMs` is when the board started.
  */
-export function parsePodmanContainer(answer: unknown, startError: string | undefined, bootMs: number): PodmanContainer {
+export function parsePodmanContainer(
+  answer: unknown,
+  startError: (directory: string) => string,
+  bootMs: number,
+): PodmanContainer {
   const found = inspected.parse(answer);
   const { Status: status, Running: isRunning, Error: recorded } = found.State;
+  const directory = dirname(found.LogPath);
+  const isNew = ["created", "configured", "initialized"].includes(status);
   const State = {
     ...found.State,
-    Status: status === "configured" || status === "initialized" ? "created" : status,
+    Status: isNew ? "created" : status,
     Running: isRunning || status === "stopping",
-    Error: recorded || (startError ?? ""),
+    Error: recorded || (isNew ? startError(directory) : ""),
   };
   const container = parseInspected({ ...found, State });
   return {
@@ -204,7 +212,7 @@ export function parsePodmanContainer(answer: unknown, startError: string | undef
     ...endOf(container, bootMs),
     ...(container.startedAtMs !== undefined && { logFile: found.LogPath }),
     hostname: found.Config.Hostname,
-    sharedMemory: join(dirname(found.LogPath), "shm"),
+    directory,
     layer: found.GraphDriver?.Data.UpperDir,
   };
 }
@@ -214,7 +222,8 @@ function endOf(container: RuntimeContainer, bootMs: number): Partial<RuntimeCont
   const { state, startedAtMs, finishedAtMs, error } = container;
   if (state === "running") return {};
   // The exit codes of a shell, as Docker reports them.
-  if (startedAtMs === undefined) return state === "exited" ? { exitCode: /denied/i.test(error) ? 126 : 127 } : {};
+  if (startedAtMs === undefined)
+    return state === "exited" ? { exitCode: /permission denied/i.test(error) ? 126 : 127 } : {};
   // The time of the end is that of a file, from a coarser clock.
   if (finishedAtMs !== undefined) return { state: "exited", finishedAtMs: Math.max(startedAtMs, finishedAtMs) };
   return { state: "exited", exitCode: interruptedExitCode, finishedAtMs: Math.max(startedAtMs, bootMs) };

@@ -42,6 +42,12 @@ if [ -n "$has_input" ] && grep -qsF '"${keepsInputAnnotation}"' config.json; the
 exec conmon "$@"
 `;
 
+/** Go collects garbage when the heap has grown by this percentage, and not before it has 4 MB times that. */
+export const podmanEnvironment = "GOGC=50";
+
+/** Podman answers each failed request with its cause, and would also log an error whenever it shows an ended container. */
+export const podmanFlags = "--log-level=fatal";
+
 const { service, socket } = engines.podman;
 const conmonPath = "/etc/bramble/podman-conmon";
 export const podmanScratch = `/var/cache/${service}`;
@@ -63,12 +69,12 @@ StartLimitIntervalSec=0
 
 [Service]
 Type=exec
-Environment=CONTAINERS_CONF=${podmanSettingsPath}
+Environment=CONTAINERS_CONF=${podmanSettingsPath} ${podmanEnvironment}
 # Images are copied there while they are loaded, and a power cut leaves them.
 Environment=TMPDIR=${podmanScratch}
 CacheDirectory=${service}
 ExecStartPre=find ${podmanScratch} -mindepth 1 -delete
-ExecStart=podman --conmon=${conmonPath} system service --time=0
+ExecStart=podman ${podmanFlags} --conmon=${conmonPath} system service --time=0
 Restart=always
 RestartSec=1s
 # The containers' conmons are in this unit, and run on.

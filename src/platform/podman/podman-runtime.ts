@@ -36,11 +36,10 @@ export function podmanRuntime(socketPath: string): Runtime {
   const abilities = boardAbilities();
   const processLimits = abilities.isProtective ? [] : ownProcessLimits();
   const bootMs = Math.round(Date.now() / 1_000 - uptime()) * 1_000;
-  const startErrors = new Map<string, string>();
 
   const inspect = (id: string) =>
     unlessStatus([404], async () =>
-      parsePodmanContainer(await docker.getContainer(id).inspect(), startErrors.get(id), bootMs),
+      parsePodmanContainer(await docker.getContainer(id).inspect(), readStartError, bootMs),
     );
 
   const list = async (filters: Readonly<Record<string, string[]>>) => {
@@ -90,7 +89,7 @@ export function podmanRuntime(socketPath: string): Runtime {
       try {
         await runtime.start(id);
       } catch (thrown) {
-        startErrors.set(id, messageOf(thrown));
+        if (container !== undefined) await recordStartError(container.directory, messageOf(thrown));
         throw thrown;
       }
     },
@@ -111,7 +110,6 @@ export function podmanRuntime(socketPath: string): Runtime {
       await unlessStatus([404], () =>
         ask(docker, "DELETE", `containers/${id}?`, { force: true, volumes: true, timeout: 0 }),
       );
-      startErrors.delete(id);
     },
 
     exec: (id, command, timeoutMs, signal) => runtime.exec(id, command, timeoutMs, signal).catch(notRunning),
@@ -185,6 +183,19 @@ function notRunning(thrown: unknown): never {
 function ask(docker: Dockerode, method: "POST" | "DELETE", path: string, options: object): Promise<unknown> {
   const statusCodes = { 200: true, 201: true, 204: true };
   return dial(docker, { path: `/v4.3.0/libpod/${path}`, method, statusCodes, options });
+}
+
+/** Podman 4.3 does not record why a start has failed. The file goes with the container. */
+const startErrorFile = "bramble-start-error";
+
+function recordStartError(directory: string, error: string): Promise<void> {
+  // On a full disk the container counts as new, and is made again.
+  return writeFile(join(directory, startErrorFile), error).catch(() => {});
+}
+
+function readStartError(directory: string): string {
+  const path = join(directory, startErrorFile);
+  return existsSync(path) ? readFileSync(path, "utf8") : "";
 }
 
 /** Podman reads a profile from a file, while it creates the container. */
