@@ -126,6 +126,8 @@ export interface RuntimeContainerSpec {
   };
   /** From `limitTogether`. */
   readonly group?: string;
+  /** Containers with the same value share the engine's process that watches over them, where the engine can do that. */
+  readonly shim?: string;
   /** The name of an OCI runtime that the engine knows; by default the engine's own. */
   readonly runtime?: string;
   readonly security: {

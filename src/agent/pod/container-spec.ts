@@ -21,12 +21,14 @@ export function sandboxSpec(pod: Pod, address: string | undefined, attempt: numb
   const { hostNetwork, hostIPC, hostPID, shareProcessNamespace, terminationGracePeriodSeconds } = pod.spec;
   const sysctls = podSysctls(pod);
   const isVisible = shareProcessNamespace === true || hostPID === true;
+  const name = engineName(pod, "sandbox", attempt);
   return {
-    name: engineName(pod, "sandbox", attempt),
+    name,
     image: pauseImage,
     labels: {
       ...podLabels(pod, "sandbox"),
       [label.attempt]: `${attempt}`,
+      [label.shim]: name,
       ...(address !== undefined && { [label.address]: address }),
     },
     command: undefined,
@@ -46,6 +48,7 @@ export function sandboxSpec(pod: Pod, address: string | undefined, attempt: numb
     stopSeconds: shareProcessNamespace === true ? terminationGracePeriodSeconds : 0,
     ...(Object.keys(sysctls).length > 0 && { sysctls }),
     resources: { cpuShares: cpuSharesMin, oomScoreAdjust: sandboxOomScoreAdjust },
+    shim: name,
     security: {
       privileged: false,
       readOnlyRootFilesystem: true,
@@ -123,6 +126,8 @@ export function containerSpec(
   const { container, role, sandbox, attempt, backoffLevel, boardRestarts, targetId } = start;
   const { hostNetwork, hostIPC, hostPID, shareProcessNamespace } = pod.spec;
   const runtime = ownValue(pod.metadata.annotations, runtimeHandlerAnnotation);
+  // A shim ends with its last container, and would take the next one along. Only a sandbox keeps it between two starts.
+  const shim = sandbox.labels[label.shim];
   const inSandbox = { sandbox: sandbox.id };
   const ownProcesses = targetId === undefined ? "own" : { sandbox: targetId };
   const args = container.args?.map((argument) => expand(argument, variables));
@@ -163,6 +168,7 @@ export function containerSpec(
     resources: containerLimits(pod, container, boardMemoryBytes),
     ...(runtime !== undefined && { runtime }),
     ...(group !== undefined && { group }),
+    ...(shim !== undefined && { shim }),
     security: containerSecurity(pod, container, seccompProfile),
   };
 }

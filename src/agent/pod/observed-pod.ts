@@ -24,6 +24,8 @@ export const label = {
   boardRestarts: "bramble.io/board-restarts",
   limits: "bramble.io/limits",
   group: "bramble.io/group",
+  /** On a sandbox: the shim that it shares with its containers. */
+  shim: "bramble.io/shim",
   /** The files that it got for its Devices, as JSON. */
   devices: "bramble.io/devices",
 } as const;

@@ -65,6 +65,8 @@ export function toCreateOptions(spec: RuntimeContainerSpec, abilities: EngineAbi
       Sysctls: sysctls,
       ...(spec.runtime !== undefined && { Runtime: spec.runtime }),
       ...(spec.group !== undefined && { CgroupParent: spec.group }),
+      // Engines before 24 pass over it.
+      ...(spec.shim !== undefined && { Annotations: { "io.containerd.runc.v2.group": spec.shim } }),
       // The agent owns restarts: the engine would start members of a sandbox that is not there yet.
       RestartPolicy: { Name: "no" },
       LogConfig: {
