@@ -23,11 +23,10 @@ const parts: readonly Part[] = [
   { bench: "commit", rows: ["commits", "device-bytes"] },
   { bench: "failover", rows: ["failover"], only: "paused" },
   { bench: "start", rows: ["start", "first-writes"] },
-  { bench: "pod-start", rows: ["pod-start"] },
+  { bench: "pod-start", rows: ["pod-start", "one-pod"] },
+  { bench: "power-on", rows: ["power-on"] },
   { bench: "memory", rows: ["memory"] },
 ];
-/** How long `memory` measures. */
-const seconds = 40;
 
 /** Where the figures are kept for the next run, unless `--out` names a file. */
 export const lastFigures = join(
@@ -49,7 +48,6 @@ export async function all(
   const run: BenchRun = {
     ...bench,
     quick: true,
-    seconds,
     keep: () => {},
     wants: (row) => wanted.has(row),
     reached: (figure) => figures.push(figure),

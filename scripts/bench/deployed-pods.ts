@@ -27,7 +27,8 @@ export interface PodsReached {
   readonly readyMs: number;
 }
 
-const checkEveryMs = 100;
+/** A list costs the voter more with each pod in it. */
+const checkEveryMs = (pods: number) => 10 + 3 * pods;
 const deadlineMs = 180_000;
 
 export class DeployedPods {
@@ -91,7 +92,7 @@ export class DeployedPods {
       if (areAll(({ spec }) => spec.nodeName !== undefined)) reached.boundMs ??= nowMs;
       if (areAll(({ status }) => status.phase === "Running")) reached.runningMs ??= nowMs;
       if (areAll(isReady)) return { boundMs: nowMs, runningMs: nowMs, ...reached, readyMs: nowMs };
-      await pause(checkEveryMs);
+      await pause(checkEveryMs(replicas));
     }
     throw new Error(`${replicas} pods were not Ready within ${deadlineMs / 1_000} s`);
   }

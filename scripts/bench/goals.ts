@@ -12,9 +12,6 @@ export interface GoalFigure {
   readonly goal: { readonly atLeast: number } | { readonly atMost: number };
 }
 
-/** Resident memory of an idle `bramble` process, in MB. */
-export const memoryGoals = { leaderMb: 110, plainMb: 70 };
-
 const storedSchema = z.object({ at: z.string(), figures: z.record(z.string(), z.number()) });
 
 export function isReached({ value, goal }: GoalFigure): boolean {

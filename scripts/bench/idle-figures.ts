@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { bytesToStorage } from "../../test/lab/bramble-process.ts";
 import { boardNamespace } from "../../test/lab/lab-names.ts";
 import { initOf, type NamespaceProcess, processesIn } from "../../test/lab/namespace-processes.ts";
+import { boardMemory } from "./board-memory.ts";
 import { cpuSeconds, residentMb } from "./process-figures.ts";
 
 export interface BoardFigures {
@@ -10,6 +11,8 @@ export interface BoardFigures {
   readonly processMb: number;
   /** Of the engine with its containerd. */
   readonly engineMb: number;
+  /** Of all the board's programs, in MB of 2²⁰ bytes. */
+  readonly boardMb: number;
   /** Of all the board's processes. */
   readonly cpuSeconds: number;
   readonly sentBytes: number;
@@ -32,6 +35,7 @@ export function readBoard(lab: string, board: string): BoardFigures {
   return {
     processMb: sum(bramble, residentMb),
     engineMb: sum(engine, residentMb),
+    boardMb: boardMemory(lab, board).allMb,
     cpuSeconds: sum([...bramble, ...tunnels, ...engine], cpuSeconds),
     sentBytes,
     receivedBytes,
@@ -46,6 +50,7 @@ export function since(now: BoardFigures, before: BoardFigures | undefined): Boar
   return {
     processMb: now.processMb,
     engineMb: now.engineMb,
+    boardMb: now.boardMb,
     cpuSeconds: now.cpuSeconds - before.cpuSeconds,
     sentBytes: now.sentBytes - before.sentBytes,
     receivedBytes: now.receivedBytes - before.receivedBytes,

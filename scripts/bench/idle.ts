@@ -13,7 +13,6 @@ import { removeLab } from "../../test/lab/remove-lab.ts";
 import { waitUntil } from "../../test/lab/wait-until.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { DeployedPods } from "./deployed-pods.ts";
-import { memoryGoals } from "./goals.ts";
 import { type BoardFigures, readBoard, since } from "./idle-figures.ts";
 import { leaves } from "./leftovers.ts";
 import { formSwarm } from "./swarm.ts";
@@ -24,7 +23,7 @@ const roles = ["leader", "board", "metered board"] as const;
 /** What the start left to do comes to rest within this. The lab has no resolver, which boards report for a minute. */
 const restMs = 120_000;
 const services = 50;
-const goals = { sentShare: 0.5, meteredShare: 1 / 20, cpuShare: 1 };
+const goals = { leaderMb: 110, sentShare: 0.5, meteredShare: 1 / 20, cpuShare: 1 };
 
 type Figures = Readonly<Record<System, readonly BoardFigures[]>>;
 
@@ -95,11 +94,14 @@ function readAll(labs: Readonly<Record<System, Lab>>): Figures {
 }
 
 function print({ bramble, swarm, engines }: Figures, seconds: number): void {
-  console.log(`idle for ${seconds} s, side by side       RSS MB   CPU s   sent B/s   received B/s   written bytes`);
+  console.log(
+    `idle for ${seconds} s, side by side       RSS MB   whole board   CPU s   sent B/s   received B/s   written bytes`,
+  );
   const row = (name: string, residentMb: number, figures: BoardFigures) => {
-    const { cpuSeconds, sentBytes, receivedBytes, writtenBytes } = figures;
+    const { boardMb, cpuSeconds, sentBytes, receivedBytes, writtenBytes } = figures;
     const cells = [
       residentMb.toFixed(0).padStart(8),
+      boardMb.toFixed(0).padStart(14),
       cpuSeconds.toFixed(2).padStart(8),
       (sentBytes / seconds).toFixed(0).padStart(11),
       (receivedBytes / seconds).toFixed(0).padStart(15),
@@ -121,7 +123,7 @@ function print({ bramble, swarm, engines }: Figures, seconds: number): void {
   const [ourCpu, theirCpu] = [ours, theirs].map((all) => all.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0));
   const written = bramble.reduce((sum, { processWrittenBytes }) => sum + processWrittenBytes, 0);
   console.log(`
-leader and agent in one: ${leader.residentMb.toFixed(0)} MB RSS (goal ≤ ${memoryGoals.leaderMb})
+leader and agent in one: ${leader.residentMb.toFixed(0)} MB RSS (goal ≤ ${goals.leaderMb})
 written by bramble on all boards, with ${services} Services: ${written} bytes (goal 0)
 sent by a board: × ${(board.sentBytes / workerSent).toFixed(2)} of a worker (goal ≤ ${goals.sentShare}); on a metered link × ${(metered.sentBytes / workerSent).toFixed(3)} (goal ≤ ${goals.meteredShare}); by the leader × ${(leader.sentBytes / manager.sentBytes).toFixed(2)} of the manager
 processor time of all three boards beyond bare engines: × ${((ourCpu ?? 0) / (theirCpu ?? 0)).toFixed(2)} of Swarm's (goal ≤ ${goals.cpuShare})`);

@@ -1,48 +1,91 @@
-/** Resident memory of voters, one of them the leader, and of a plain board, all of them with a DaemonSet running. */
+/** The memory of whole boards, with each engine: a fleet's only voter, and a plain board without pods and with ten. */
 
-import { readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
-import { brambleProcess } from "../../test/lab/bramble-process.ts";
-import type { Lab } from "../../test/lab/lab.ts";
-import { leaderOf } from "../../test/lab/leader.ts";
+import { type Lab, type LabRequest, upLab } from "../../test/lab/lab.ts";
+import { removeLab } from "../../test/lab/remove-lab.ts";
 import type { BenchRun } from "./bench-run.ts";
-import { memoryGoals } from "./goals.ts";
-import { median } from "./statistics.ts";
+import { type BoardMemory, boardMemory } from "./board-memory.ts";
+import { DeployedPods } from "./deployed-pods.ts";
+import { leaves } from "./leftovers.ts";
+import { benchLab } from "./on-lab.ts";
 
-const samples = 8;
+const pods = 10;
+const podMbMax = 4;
+const dockerGoals = { idle: 180, withPods: 230, voter: 205 };
 
-export async function memory(lab: Lab, { seconds, reached }: BenchRun): Promise<void> {
-  const leader = await leaderOf(lab);
-  console.log("board     seconds  VmRSS MB  RssAnon MB");
-  const resident = { leader: [] as number[], plain: [] as number[] };
-  for (let sample = 0; sample < samples; sample += 1) {
-    await pause((seconds / samples) * 1_000);
-    for (const { name, voter } of lab.record.boards) {
-      const { rss, anonymous } = readMemory(brambleProcess(lab.record.name, name));
-      const role = name === leader ? `${name}*` : name;
-      const at = Math.round(((sample + 1) * seconds) / samples);
-      console.log(
-        `${role.padEnd(10)}${String(at).padStart(7)}${rss.toFixed(1).padStart(10)}${anonymous.toFixed(1).padStart(12)}`,
-      );
-      // Boards give back what their start needed within some seconds.
-      if (sample < samples / 2) continue;
-      if (name === leader) resident.leader.push(rss);
-      else if (!voter) resident.plain.push(rss);
-    }
-  }
-  const [leaderMb, plainMb] = [median(resident.leader), median(resident.plain)];
-  reached({ row: "memory", name: "leader", value: leaderMb, goal: { atMost: memoryGoals.leaderMb } });
-  console.log(
-    `\n* leader, voter and agent in one: median ${leaderMb.toFixed(1)} MB RSS (goal at most ${memoryGoals.leaderMb} MB)`,
-  );
-  if (Number.isNaN(plainMb)) return;
-  reached({ row: "memory", name: "plain board", value: plainMb, goal: { atMost: memoryGoals.plainMb } });
-  console.log(`plain board: median ${plainMb.toFixed(1)} MB RSS (goal at most ${memoryGoals.plainMb} MB)`);
+interface Engine {
+  readonly title: string;
+  readonly lab: Pick<LabRequest, "systems">;
+  readonly goals: typeof dockerGoals;
 }
 
-/** In MB of 10⁶ bytes. */
-function readMemory(pid: number): { rss: number; anonymous: number } {
-  const status = readFileSync(`/proc/${pid}/status`, "utf8");
-  const of = (field: string) => (Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(status)?.[1]) * 1_024) / 1e6;
-  return { rss: of("VmRSS"), anonymous: of("RssAnon") };
+const engines: readonly Engine[] = [
+  { title: "Docker of Debian 12", lab: { systems: ["debian-12"] }, goals: dockerGoals },
+  { title: "Docker of Debian 13", lab: { systems: ["debian-13"] }, goals: dockerGoals },
+];
+
+type Figures = Readonly<Record<keyof typeof dockerGoals, BoardMemory>>;
+
+/** The fleets rest side by side, twice for half of `seconds`. */
+export async function memory(bench: BenchRun): Promise<void> {
+  const restMs = (bench.quick ? 60 : bench.seconds / 2) * 1_000;
+  const nameOf = (at: number) => `${benchLab}-${at + 1}`;
+  const removeAll = async () => {
+    for (const at of engines.keys()) await removeLab(nameOf(at));
+  };
+  const forgotten = leaves(removeAll);
+  try {
+    await removeAll();
+    const fleets: { engine: Engine; lab: Lab }[] = [];
+    for (const [at, engine] of engines.entries()) {
+      const say = (line: string) => console.error(`${engine.title}: ${line}`);
+      const lab = await upLab({ name: nameOf(at), boards: 2, voters: 1, bramble: true, ...engine.lab, say });
+      fleets.push({ engine, lab });
+    }
+    const results = await Promise.all(
+      fleets.map(async ({ engine, lab }) => ({ engine, figures: await measure(lab, restMs) })),
+    );
+    for (const { engine, figures } of results) report(engine, figures, bench);
+    bench.keep(results);
+  } finally {
+    await removeAll();
+    forgotten();
+  }
+}
+
+async function measure(lab: Lab, restMs: number): Promise<Figures> {
+  const { name } = lab.record;
+  await pause(restMs);
+  const [voter, idle] = [boardMemory(name, "b1"), boardMemory(name, "b2")];
+  await lab.kubectl(["cordon", "b1"]);
+  const deployed = new DeployedPods(lab, "ten");
+  await deployed.apply(pods, 300);
+  await deployed.whenReady(pods, performance.now());
+  await pause(restMs);
+  return { idle, withPods: boardMemory(name, "b2"), voter };
+}
+
+function report({ title, goals }: Engine, figures: Figures, { reached }: BenchRun): void {
+  const boards = [
+    ["idle", "plain board"],
+    ["withPods", `plain board with ${pods} pods`],
+    ["voter", "only voter"],
+  ] as const;
+  console.log(`\n${title.padEnd(28)}   all   own   goal`);
+  for (const [key, board] of boards) {
+    const { allMb, ownMb, programs } = figures[key];
+    const parts = programs.map(
+      (each) =>
+        `${each.name}${each.processes > 1 ? ` × ${each.processes}` : ""} ${(each.ownMb + each.filesMb).toFixed(0)}`,
+    );
+    const cells = [allMb, ownMb, goals[key]].map((mb) => mb.toFixed(0).padStart(6));
+    console.log(`  ${board.padEnd(26)}${cells.join("")}    ${parts.sort().join(", ")}`);
+    reached({ row: "memory", name: `${title}, ${board}`, value: allMb, goal: { atMost: goals[key] } });
+  }
+  const podMb = (figures.withPods.allMb - figures.idle.allMb) / pods;
+  const ownPodMb = (figures.withPods.ownMb - figures.idle.ownMb) / pods;
+  console.log(
+    `  ${"each pod".padEnd(26)}${[podMb, ownPodMb, podMbMax].map((mb) => mb.toFixed(1).padStart(6)).join("")}`,
+  );
+  reached({ row: "memory", name: `${title}, each pod`, value: podMb, goal: { atMost: podMbMax } });
 }

@@ -3,19 +3,19 @@ import { readFileSync } from "node:fs";
 
 /** In MB of 10⁶ bytes. */
 export function residentMb(pid: number): number {
-  return statusMb(pid, "VmRSS");
+  return (statusKibibytes(pid, "VmRSS") * 1_024) / 1e6;
 }
 
 /** The most that the process has had since it started. */
 export function residentPeakMb(pid: number): number {
-  return statusMb(pid, "VmHWM");
+  return (statusKibibytes(pid, "VmHWM") * 1_024) / 1e6;
 }
 
-function statusMb(pid: number, field: string): number {
+export function statusKibibytes(pid: number, field: string): number {
   const line = readFileSync(`/proc/${pid}/status`, "utf8")
     .split("\n")
     .find((each) => each.startsWith(`${field}:`));
-  return (Number(/\d+/.exec(line ?? "")?.[0]) * 1_024) / 1e6;
+  return Number(/\d+/.exec(line ?? "")?.[0]);
 }
 
 /** User and system time since the start, in ticks of 10 ms as Linux counts them. */

@@ -26,6 +26,7 @@ import { onLab } from "./on-lab.ts";
 import { podChurn } from "./pod-churn.ts";
 import { podStart } from "./pod-start.ts";
 import { pods } from "./pods.ts";
+import { powerOn } from "./power-on.ts";
 import { drawProfiles, keepProfile, profileInto } from "./profile/profiles.ts";
 import { rest } from "./rest.ts";
 import { rollout } from "./rollout.ts";
@@ -39,7 +40,7 @@ import { webhooks } from "./webhooks.ts";
 const benches: Readonly<Record<string, (run: BenchRun) => Promise<void>>> = {
   all: (run) => all(run, benches, values.out ?? lastFigures),
   network,
-  memory: (run) => onLab((lab) => memory(lab, run), { boards: 4, voters: 3 }),
+  memory,
   "idle-writes": ({ seconds }) => onLab((lab) => idleWrites(lab, seconds)),
   idle,
   boards,
@@ -47,6 +48,7 @@ const benches: Readonly<Record<string, (run: BenchRun) => Promise<void>>> = {
   pods,
   "pod-start": podStart,
   "pod-churn": podChurn,
+  "power-on": powerOn,
   api,
   "api-server": apiServer,
   commit,
