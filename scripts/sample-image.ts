@@ -1,7 +1,7 @@
 /** The sample image: busybox answering HTTP on 8080 with who it is and who asks. Equal inputs give an equal image id. */
 import { existsSync, readFileSync } from "node:fs";
 import { UsageError } from "../src/lib/errors.ts";
-import { busyboxFiles, busyboxPath, ownArchitecture, writeImage } from "./write-image.ts";
+import { busyboxFiles, busyboxPath, type ImageDefinition, ownArchitecture, writeImage } from "./write-image.ts";
 
 export const sampleImageName = "bramble/hello:1";
 
@@ -23,16 +23,20 @@ export interface SampleProgram {
 
 const ownProgram: SampleProgram = { busybox: busyboxPath, architecture: ownArchitecture };
 
-/** Writes the image as an archive for `docker load`. Throws `UsageError` without Debian's static busybox. */
+/**
+ * Writes the image as an archive for `docker load`; with another name and further files, a new version of it. Throws
+ * `UsageError` without Debian's static busybox.
+ */
 export async function writeSampleImage(
   path: string,
   { busybox, architecture }: SampleProgram = ownProgram,
+  { name, files }: Pick<ImageDefinition, "name" | "files"> = { name: sampleImageName, files: [] },
 ): Promise<void> {
   if (!existsSync(busybox)) {
     throw new UsageError("The sample image is made from busybox: apt-get install busybox-static");
   }
   await writeImage(path, {
-    name: sampleImageName,
+    name,
     architecture,
     createdBy: "scripts/make-sample-image",
     files: [
@@ -41,6 +45,7 @@ export async function writeSampleImage(
       { name: "www/", mode: 0o755 },
       { name: "www/cgi-bin/", mode: 0o755 },
       { name: "www/cgi-bin/index.cgi", mode: 0o755, content: answer },
+      ...files,
     ],
     config: {
       Env: ["PATH=/bin"],

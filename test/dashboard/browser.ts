@@ -1,9 +1,10 @@
 /** A real Chromium, and pages in it that note whatever goes wrong in them. */
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type BrowserContext, chromium, type Page } from "playwright-core";
 
+const program = process.env["BRAMBLE_CHROMIUM"] ?? "/usr/bin/chromium";
 const flags = [
   ...["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking"],
   ...["--disable-component-update", "--disable-sync", "--disable-dev-shm-usage"],
@@ -23,6 +24,8 @@ export interface PageOptions {
   readonly isDark?: boolean;
   /** Addresses by the name that resolves to each, in place of DNS. */
   readonly hosts?: Readonly<Record<string, string>>;
+  /** The path of one in which the browser runs. */
+  readonly networkNamespace?: string;
 }
 
 export class Browser implements AsyncDisposable {
@@ -34,11 +37,12 @@ export class Browser implements AsyncDisposable {
     this.#profile = profile;
   }
 
-  static async open({ width = 1280, height = 860, isDark = false, hosts = {} }: PageOptions = {}): Promise<Browser> {
+  static async open(options: PageOptions = {}): Promise<Browser> {
+    const { width = 1280, height = 860, isDark = false, hosts = {}, networkNamespace } = options;
     const rules = Object.entries(hosts).map(([name, address]) => `MAP ${name} ${address}`);
     const profile = await mkdtemp(join(tmpdir(), "bramble-chromium-"));
     const context = await chromium.launchPersistentContext(profile, {
-      executablePath: process.env["BRAMBLE_CHROMIUM"] ?? "/usr/bin/chromium",
+      executablePath: networkNamespace === undefined ? program : await programIn(networkNamespace, profile),
       args: rules.length === 0 ? flags : [...flags, `--host-resolver-rules=${rules.join(",")}`],
       headless: true,
       // The fleet's CA is nobody's but its own.
@@ -66,6 +70,14 @@ export class Browser implements AsyncDisposable {
     await this.#context.close();
     await rm(this.#profile, { recursive: true, force: true });
   }
+}
+
+/** Playwright starts one file, and talks to it through pipes. */
+async function programIn(networkNamespace: string, directory: string): Promise<string> {
+  const script = join(directory, "start");
+  const line = `exec nsenter --net='${networkNamespace}' '${program}' --no-proxy-server "$@"`;
+  await writeFile(script, `#!/bin/sh\n${line}\n`, { mode: 0o755 });
+  return script;
 }
 
 export interface WatchedPage {

@@ -11,10 +11,11 @@ export function nodePortOf({ host }: System): number {
   return 30_000 + host;
 }
 
-export const web = (system: System) => `apiVersion: apps/v1
+export const web = (system: System, replicas = 1) => `apiVersion: apps/v1
 kind: Deployment
 metadata: {name: web-${system.name}}
 spec:
+  replicas: ${replicas}
   selector: {matchLabels: {app: web, board: ${system.name}}}
   template:
     metadata: {labels: {app: web, board: ${system.name}}}

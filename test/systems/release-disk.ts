@@ -13,10 +13,17 @@ const releaseScript = join(import.meta.dirname, "../../scripts/release.ts");
 export async function releaseFor(systems: readonly System[], out: string): Promise<string> {
   const given = process.env["BRAMBLE_SYSTEMS_RELEASE"];
   if (given !== undefined) return given;
+  await buildRelease(systems, out);
+  return out;
+}
+
+/** `version`: what the release calls itself, instead of the checkout's version. */
+export async function buildRelease(systems: readonly System[], out: string, version?: string): Promise<void> {
   const needed = architectures.filter(({ debian }) => systems.some(({ architecture }) => architecture === debian));
   const only = needed.length === 1 ? needed.flatMap(({ name }) => ["--arch", name]) : [];
-  await runTool([process.execPath, releaseScript, ...only, "--out", out, "--compression", "gzip", "--no-figures"]);
-  return out;
+  const named = version === undefined ? [] : ["env", `BRAMBLE_BUILD_VERSION=${version}`];
+  const options = [...only, "--out", out, "--compression", "gzip", "--no-figures"];
+  await runTool([...named, process.execPath, releaseScript, ...options]);
 }
 
 export async function writeReleaseDisk(
