@@ -12,16 +12,19 @@ import { benchLab } from "./on-lab.ts";
 const pods = 10;
 const podMbMax = 4;
 const dockerGoals = { idle: 180, withPods: 230, voter: 205 };
+const podmanGoals = { idle: 130, withPods: 160, voter: 160 };
 
 interface Engine {
   readonly title: string;
-  readonly lab: Pick<LabRequest, "systems">;
+  readonly lab: Pick<LabRequest, "systems" | "engines">;
   readonly goals: typeof dockerGoals;
 }
 
 const engines: readonly Engine[] = [
   { title: "Docker of Debian 12", lab: { systems: ["debian-12"] }, goals: dockerGoals },
   { title: "Docker of Debian 13", lab: { systems: ["debian-13"] }, goals: dockerGoals },
+  { title: "Podman of Debian 12", lab: { systems: ["debian-12"], engines: ["podman"] }, goals: podmanGoals },
+  { title: "Podman of Debian 13", lab: { systems: ["debian-13"], engines: ["podman"] }, goals: podmanGoals },
 ];
 
 type Figures = Readonly<Record<keyof typeof dockerGoals, BoardMemory>>;

@@ -9,7 +9,7 @@ interface AdapterFiles {
 
 const stable: AdapterFiles = {
   system: otherSystem,
-  docker: ["src/platform/**/*.docker.test.ts", "src/agent/pull-secret.docker.test.ts"],
+  docker: ["src/platform/**/*.docker.test.ts", "src/agent/{pod-shim,pull-secret}.docker.test.ts"],
   root: [
     "src/platform/{nftables,names}/*.root.test.ts",
     "src/platform/host/network/{docker-forward-filter,lan-answers,policies,services}.root.test.ts",
