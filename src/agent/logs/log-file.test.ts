@@ -30,3 +30,17 @@ it("gives the last lines, those since a time, and times with nine digits", async
   expect(await read({ tailLines: 0 })).toBe("");
   expect(await read({ sinceMs: Date.UTC(2026, 0, 1, 0, 0, 3) })).toBe("<b>error</b>\nno end\n");
 });
+
+it("reads Podman's entries, with their times in UTC and with a character that is in two pieces", async () => {
+  const head = (second: string, tag: string) => `2026-01-01T05:45:${second}.000000001+05:45 stdout ${tag} `;
+  const path = join(directory, "ctr.log");
+  const entries = `${head("01", "F")}{"a":1}\n${head("02", "P")}\xc3\n${head("03", "F")}\xa4\r\n${head("04", "P")}end\n`;
+  await writeFile(path, entries, "latin1");
+  const options = { tailLines: undefined, sinceMs: undefined };
+  expect(await text(readLogFiles([path], { ...options, timestamps: false, isVerbatim: true }))).toBe(
+    '{"a":1}\nä\r\nend',
+  );
+  expect(await text(readLogFiles([path], { ...options, timestamps: true, tailLines: 1 }))).toBe(
+    "2026-01-01T00:00:04.000000001Z end\n",
+  );
+});

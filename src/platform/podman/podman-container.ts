@@ -3,7 +3,7 @@
  * joins the fields of a mount with commas, and adds writable directories to read-only containers.
  */
 import { constants } from "node:os";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { z } from "zod";
 import type { RuntimeContainer, RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "../../agent/ports.ts";
 import {
@@ -140,7 +140,7 @@ function withSharedMemory(
   owner: PodmanContainer | undefined,
 ): readonly RuntimeMount[] {
   const target = "/dev/shm";
-  if (owner === undefined || mounts.some((mount) => join(mount.target, ".") === target)) return mounts;
+  if (owner === undefined || mounts.some((mount) => resolve(mount.target) === target)) return mounts;
   return [...mounts, { source: join(owner.directory, "shm"), target, readOnly: false }];
 }
 
