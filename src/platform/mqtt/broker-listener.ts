@@ -1,5 +1,5 @@
 /** The TLS port of a broker: accepts connections, tracks them, and takes renewed certificates while it listens. */
-import type { AddressInfo, Server as NetServer, Socket } from "node:net";
+import { type AddressInfo, createServer as createNetServer, type Server as NetServer, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { createServer, type SecureVersion, type Server, type TLSSocket } from "node:tls";
 import { messageOf, UsageError } from "../../lib/errors.ts";
@@ -31,13 +31,14 @@ export interface BrokerListenerOptions {
 
 export class BrokerListener {
   readonly #options: BrokerListenerOptions;
-  readonly #server: Server;
+  readonly #server = createNetServer((socket) => this.#accept(socket));
+  readonly #tls: Server;
   readonly #connections = new Set<Duplex>();
 
   constructor(options: BrokerListenerOptions) {
     const { credentials, requiresCertificate, handshakeMsMax, connectionsMax, logger, onConnection } = options;
     this.#options = options;
-    this.#server = createServer(
+    this.#tls = createServer(
       {
         ...this.#secureContext(credentials),
         requestCert: true,
@@ -47,8 +48,7 @@ export class BrokerListener {
       onConnection,
     );
     this.#server.maxConnections = connectionsMax;
-    this.#server.on("connection", (socket: Socket) => this.track(socket));
-    this.#server.on("tlsClientError", (error) => logger.debug("handshake refused", { reason: messageOf(error) }));
+    this.#tls.on("tlsClientError", (error) => logger.debug("handshake refused", { reason: messageOf(error) }));
   }
 
   /** Throws `UsageError` with the port's number if the port is taken, and `AbsentAddressError`. */
@@ -79,7 +79,7 @@ export class BrokerListener {
    */
   reload(credentials: TlsCredentials): void {
     requireUsable(credentials);
-    this.#server.setSecureContext(this.#secureContext(credentials));
+    this.#tls.setSecureContext(this.#secureContext(credentials));
   }
 
   /** Stops listening. `endSessions` ends the connections of the broker's clients; all others are closed afterwards. */
@@ -89,6 +89,21 @@ export class BrokerListener {
     // A connection that has not finished its handshake is no client yet, and would keep the server open.
     for (const connection of this.#connections) connection.destroy();
     await closed;
+  }
+
+  /**
+   * TLS begins once the client's first bytes are there. Node sizes a connection's buffer for incoming records by them, and
+   * adds 16 KiB; without them it takes 64 KiB, for as long as the connection lasts.
+   */
+  #accept(socket: Socket): void {
+    this.track(socket);
+    const giveUp = () => socket.destroy();
+    socket.on("error", giveUp).setTimeout(this.#options.handshakeMsMax, giveUp);
+    socket.once("readable", () => {
+      socket.setTimeout(0);
+      if (socket.readableLength === 0) giveUp();
+      else this.#tls.emit("connection", socket);
+    });
   }
 
   #secureContext({ caPem, certificatePem, keyPem }: TlsCredentials) {

@@ -2,7 +2,9 @@
 import type { Client } from "aedes";
 import type { Logger } from "../../lib/logger.ts";
 import { unsentBytesMax } from "./link-limits.ts";
-import { nodeTopic } from "./topics.ts";
+import { publishPacket } from "./publish-packet.ts";
+import { nodeTopic, streamKind } from "./topics.ts";
+import { writeAtOnce, writeInPieces } from "./write-in-pieces.ts";
 
 export type PresenceHandler = (node: string, connected: boolean) => void;
 
@@ -49,6 +51,7 @@ export class ConnectedBoards {
     this.#clients.set(node, client);
     this.#names.add(node);
     this.#silentSinceMs.delete(node);
+    writeInPieces(client.conn);
     // The socket, not the broker's own event: that one is lost when a connection is replaced while it is closing.
     client.conn.once("close", () => this.#remove(node, client));
     for (const handler of this.#arrivalHandlers) handler(node);
@@ -70,9 +73,12 @@ export class ConnectedBoards {
       client.conn.destroy();
       return;
     }
-    const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
-    const topic = nodeTopic(this.#fleet, node, "down", kind);
-    client.publish({ cmd: "publish", topic, payload: bytes, qos: 0, dup: false, retain: false }, () => {});
+    // Few boards ever get a stream, which may be an image of a gigabyte.
+    if (kind === streamKind) writeAtOnce(client.conn);
+    // Not through Aedes, whose writer keeps 8 KiB for each length of a packet that it has seen.
+    const packet = publishPacket(nodeTopic(this.#fleet, node, "down", kind), payload);
+    // A connection is added just before its CONNACK, which no packet may precede.
+    setImmediate(() => client.conn.writable && client.conn.write(packet));
   }
 
   /** Disconnects a board whose machine has not answered since `sinceMs`. */

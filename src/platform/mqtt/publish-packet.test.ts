@@ -15,11 +15,14 @@ function taken(chunk: Buffer): { readonly messages: string[]; readonly others: B
 }
 
 describe("a message without an acknowledgement", () => {
-  it.each([0, 80, 81, 127, 128, 16_000, 16_384, 17_000])("is what the library writes, with %i bytes", (byteCount) => {
-    const payload = Buffer.alloc(byteCount, "x");
-    expect(publishPacket(topic, payload)).toEqual(published(topic, payload));
-    expect(publishPacket("größe", payload)).toEqual(published("größe", payload));
-  });
+  it.each([0, 80, 81, 127, 128, 16_000, 16_384, 17_000, 2_097_152])(
+    "is what the library writes, with %i bytes",
+    (byteCount) => {
+      const payload = Buffer.alloc(byteCount, "x");
+      for (const name of [topic, "größe"])
+        expect(publishPacket(name, payload).equals(published(name, payload))).toBe(true);
+    },
+  );
 
   it("is taken from between other packets, which stay as they are", () => {
     const ping = generate({ cmd: "pingreq" });

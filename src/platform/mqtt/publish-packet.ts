@@ -12,7 +12,7 @@ export const shortMessageBytesMax = 16 * 1_024;
 export function publishPacket(topic: string, payload: Uint8Array): Buffer {
   const topicBytes = Buffer.byteLength(topic);
   const bodyBytes = 2 + topicBytes + payload.byteLength;
-  const lengthBytes = bodyBytes < 0x80 ? 1 : bodyBytes < 0x4000 ? 2 : 3;
+  const lengthBytes = bodyBytes < 0x80 ? 1 : bodyBytes < 0x4000 ? 2 : bodyBytes < 0x20_0000 ? 3 : 4;
   const packet = Buffer.allocUnsafe(1 + lengthBytes + bodyBytes);
   packet[0] = publishType;
   let rest = bodyBytes;
