@@ -25,12 +25,14 @@ import { FleetStream } from "./fleet-part/fleet-stream.ts";
 import { informStream } from "./fleet-part/informed-stream.ts";
 import { answerImageQuestion } from "./images/answer-image-question.ts";
 import { type PresenceChannel, reportPresence } from "./presence/presence-reporter.ts";
+import { byPublicKey } from "./reports/plan.ts";
 import { ReportReceiver } from "./reports/report-receiver.ts";
 import { informerSource } from "./slice/informer-source.ts";
 import type { FleetVoter } from "./slice/reductions.ts";
 import { SharedRead } from "./slice/shared-read.ts";
 import { SliceSender } from "./slice/slice-sender.ts";
 import { answerTokenRequest } from "./tokens/token-issuer.ts";
+import { Turns } from "./turns.ts";
 import { keepVoterLabel } from "./voter-label.ts";
 
 export interface BoardsOptions extends Environment {
@@ -89,10 +91,11 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
     clock,
   });
   const cachedPod = (namespace: string, name: string) => pods.cache.get(`${namespace}/${name}`);
-  const cachedNodes = () => source.nodeInformer.cache.values();
+  const nodesWithKey = source.nodeInformer.cache.indexBy(byPublicKey).get;
   const pinner = new ImagePinner({ lookUpImage: noRegistry, ...options });
   const selectsSecretsBy = (label: string) => source.values.selectsSecretsBy(label);
-  const desk = new ReportReceiver({ client, links, cachedPod, cachedNodes, selectsSecretsBy, clock, random, log });
+  const turns = new Turns(clock);
+  const desk = new ReportReceiver({ ...options, turns, cachedPod, nodesWithKey, selectsSecretsBy });
 
   links.onMessage((board, kind, payload) => {
     if (signal.aborted) return;
@@ -108,7 +111,8 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
       } else if (kind === "part") {
         slices.answerPart(board, partQuestionSchema.parse(body));
       } else if (kind === "token") {
-        void answerTokenRequest({ client, links, cachedPod, log }, board, tokenRequestSchema.parse(body), signal);
+        const request = tokenRequestSchema.parse(body);
+        turns.take(() => answerTokenRequest({ client, links, cachedPod, log }, board, request, signal));
       } else if (kind === "image") {
         void answerImageQuestion({ pinner, links, cachedPod, log }, board, imageQuestionSchema.parse(body), signal);
       } else {

@@ -6,10 +6,7 @@
  */
 import { z } from "zod";
 
-/**
- * Far less than any broker takes: Node's TLS keeps for each connection as much memory as its largest write took, and a
- * voter has a thousand boards.
- */
+/** Far less than any broker takes. */
 export const partBytesMax = 64 << 10;
 
 /** Which part of which message of the session. The board's question is the same without `count`. */
@@ -24,20 +21,31 @@ export type PartHead = z.infer<typeof partHeadSchema>;
 
 const lineFeed = 10;
 
-export function partCount(message: Uint8Array): number {
-  return Math.ceil(message.byteLength / partBytesMax);
+/** The bytes of a message, in pieces that messages to other boards may share. */
+export type Pieces = readonly Uint8Array[];
+
+export function partCount(message: Pieces): number {
+  return Math.ceil(byteLengthOf(message) / partBytesMax);
 }
 
 /** The part of `message` that is asked for, as it travels. */
-export function encodePart(message: Uint8Array, question: PartQuestion): Uint8Array {
+export function encodePart(message: Pieces, question: PartQuestion): Uint8Array {
   const { session, sequence, index } = question;
   const head: PartHead = { session, sequence, index, count: partCount(message) };
   const line = new TextEncoder().encode(`${JSON.stringify(head)}\n`);
-  const bytes = message.subarray(index * partBytesMax, (index + 1) * partBytesMax);
-  const part = new Uint8Array(line.byteLength + bytes.byteLength);
+  let start = index * partBytesMax;
+  const part = new Uint8Array(line.byteLength + Math.min(partBytesMax, byteLengthOf(message) - start));
   part.set(line);
-  part.set(bytes, line.byteLength);
+  for (const piece of message) {
+    const inside = piece.subarray(Math.max(0, start), Math.max(0, start + partBytesMax));
+    if (inside.byteLength > 0) part.set(inside, line.byteLength + Math.max(0, -start));
+    start -= piece.byteLength;
+  }
   return part;
+}
+
+function byteLengthOf(message: Pieces): number {
+  return message.reduce((sum, piece) => sum + piece.byteLength, 0);
 }
 
 /** Throws where the head is none. */

@@ -6,7 +6,7 @@ import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { usedOnAnnotation } from "../../api/volume-names.ts";
 import type { ApiClient } from "../../client/api-client.ts";
-import { isAlreadyExists, isNotFound } from "../../client/refusal.ts";
+import { isAlreadyExists, isConflict, isNotFound } from "../../client/refusal.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import type { ReportItem } from "../../protocol/board-link.ts";
@@ -24,9 +24,9 @@ import {
 export interface ItemContext {
   readonly client: ApiClient;
   readonly board: string;
-  /** The pod as this voter last saw it, which saves a read if nothing has changed. */
+  /** The pod as this voter last saw it, which saves a read. */
   readonly cachedPod: (namespace: string, name: string) => Pod | undefined;
-  readonly cachedNodes: () => Iterable<Node>;
+  readonly nodesWithKey: (key: string) => readonly Node[];
   readonly selectsSecretsBy: (label: string) => boolean;
   readonly nowMs: number;
   readonly signal: AbortSignal;
@@ -39,7 +39,7 @@ export interface ItemContext {
 export async function applyItem(context: ItemContext, item: ReportItem): Promise<Refusal | undefined> {
   switch (item.type) {
     case "node": {
-      const { reported, owner } = withoutForeignKey(context.board, item.node, context.cachedNodes());
+      const { reported, owner } = withoutForeignKey(context.board, item.node, context.nodesWithKey);
       const refusal = await applyNode(context, { ...item, node: reported });
       if (refusal !== undefined || owner === undefined) return refusal;
       return { kind: "refused", why: `its WireGuard key is that of node "${owner}"` };
@@ -96,21 +96,36 @@ async function applyPodStatus(
   context: ItemContext,
   { namespace, name, uid, status, mirror }: Extract<ReportItem, { type: "podStatus" }>,
 ): Promise<Refusal | undefined> {
-  const { client, board, cachedPod, signal } = context;
+  const { client, board, signal } = context;
   const refusal = mirror && (await applyMirrorPod(context, mirror, { namespace, name }));
   if (refusal !== undefined) {
     await applyEvent(context, mirrorRefused(context, `${namespace}/${name}`, refusal.why));
     return refusal;
   }
-  const cached = cachedPod(namespace, name);
-  if (cached !== undefined && planPodStatusReport(board, uid, status, cached).kind === "unchanged") return undefined;
-  const current = await client.find(podResource, { namespace, name }, signal);
-  const decision = planPodStatusReport(board, uid, status, current);
-  if (decision.kind === "refused") return decision;
-  if (decision.kind === "update" && current !== undefined) {
-    await unlessGone(client.updateStatus(podResource, { ...current, status: decision.status }, signal));
+  return withPod(context, { namespace, name }, async (pod) => {
+    const decision = planPodStatusReport(board, uid, status, pod);
+    if (decision.kind === "update" && pod !== undefined)
+      await unlessGone(client.updateStatus(podResource, { ...pod, status: decision.status }, signal));
+    return decision.kind === "refused" ? decision : undefined;
+  });
+}
+
+/**
+ * Tries `apply` with the cached pod, which saves a read. If the cache lacks the pod, or may be the cause of a refusal or a
+ * conflict, the pod is read from the API.
+ */
+async function withPod(
+  { client, cachedPod, signal }: ItemContext,
+  place: { readonly namespace: string; readonly name: string },
+  apply: (pod: Pod | undefined) => Promise<Refusal | undefined>,
+): Promise<Refusal | undefined> {
+  const cached = cachedPod(place.namespace, place.name);
+  try {
+    if (cached !== undefined && (await apply(cached)) === undefined) return undefined;
+  } catch (error) {
+    if (!isConflict(error)) throw error;
   }
-  return undefined;
+  return apply(await client.find(podResource, place, signal));
 }
 
 /** Creates the API's copy of a static pod, unless it is there. */

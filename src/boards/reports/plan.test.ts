@@ -144,11 +144,11 @@ describe("what a board may say", () => {
   it("leaves a WireGuard key to the board that has it", () => {
     const key = "bramble.io/wireguard-public-key";
     const claiming = (name: string) => makeNode(name, { metadata: { annotations: { [key]: "k2", note: "x" } } });
-    expect(withoutForeignKey("b1", claiming("b1"), [makeNode("b1"), claiming("b2")])).toMatchObject({
+    expect(withoutForeignKey("b1", claiming("b1"), () => [claiming("b2")])).toMatchObject({
       reported: { metadata: { annotations: { note: "x" } } },
       owner: "b2",
     });
-    expect(withoutForeignKey("b2", claiming("b2"), [makeNode("b1"), claiming("b2")])).toEqual({
+    expect(withoutForeignKey("b2", claiming("b2"), () => [claiming("b2")])).toEqual({
       reported: claiming("b2"),
       owner: undefined,
     });

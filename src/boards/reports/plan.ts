@@ -99,17 +99,21 @@ function withAdvertised(reported: Node["status"], known: Node["status"]["capacit
 export function withoutForeignKey(
   board: string,
   reported: unknown,
-  nodes: Iterable<Node>,
+  nodesWithKey: (key: string) => readonly Node[],
 ): { readonly reported: unknown; readonly owner: string | undefined } {
   const node = nodeSchema.safeParse(reported).data;
   const key = node?.metadata.annotations?.[publicKeyAnnotation];
   if (node === undefined || key === undefined) return { reported, owner: undefined };
-  for (const { metadata } of nodes) {
-    if (metadata.name === board || metadata.annotations?.[publicKeyAnnotation] !== key) continue;
-    const { [publicKeyAnnotation]: _, ...annotations } = node.metadata.annotations ?? {};
-    return { reported: { ...node, metadata: { ...node.metadata, annotations } }, owner: metadata.name };
-  }
-  return { reported, owner: undefined };
+  const owner = nodesWithKey(key).find(({ metadata }) => metadata.name !== board)?.metadata.name;
+  if (owner === undefined) return { reported, owner };
+  const { [publicKeyAnnotation]: _, ...annotations } = node.metadata.annotations ?? {};
+  return { reported: { ...node, metadata: { ...node.metadata, annotations } }, owner };
+}
+
+/** For an index of Nodes by their WireGuard keys. */
+export function byPublicKey({ metadata }: Node): readonly string[] {
+  const key = metadata.annotations?.[publicKeyAnnotation];
+  return key === undefined ? [] : [key];
 }
 
 export type MirrorDecision =

@@ -13,6 +13,7 @@ import { delay } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import type { Ack, BoardLinks, Report, ReportItem } from "../../protocol/board-link.ts";
+import type { Turns } from "../turns.ts";
 import { applyItem } from "./apply-item.ts";
 
 /**
@@ -34,8 +35,9 @@ interface Desk {
 export interface ReportReceiverOptions extends Environment {
   readonly client: ApiClient;
   readonly links: Pick<BoardLinks, "send">;
+  readonly turns: Turns;
   readonly cachedPod: (namespace: string, name: string) => Pod | undefined;
-  readonly cachedNodes: () => Iterable<Node>;
+  readonly nodesWithKey: (key: string) => readonly Node[];
   readonly selectsSecretsBy: (label: string) => boolean;
 }
 
@@ -74,7 +76,7 @@ export class ReportReceiver {
     }
     if (report.sequence !== desk.committed + 1) return;
     desk.applying = report.sequence;
-    void this.#apply(board, desk, report);
+    this.#options.turns.take(() => this.#apply(board, desk, report));
   }
 
   async #apply(board: string, desk: Desk, report: Report): Promise<void> {
@@ -93,11 +95,11 @@ export class ReportReceiver {
 
   /** Never throws. A refused item is dropped; other failures are retried until the session ends. */
   async #applyUntilDone(board: string, item: ReportItem, signal: AbortSignal): Promise<void> {
-    const { client, cachedPod, cachedNodes, selectsSecretsBy, clock, random, log } = this.#options;
+    const { client, cachedPod, nodesWithKey, selectsSecretsBy, clock, random, log } = this.#options;
     for (let attempt = 0; !signal.aborted; attempt += 1) {
       try {
         const refusal = await applyItem(
-          { client, board, cachedPod, cachedNodes, selectsSecretsBy, nowMs: clock.nowMs(), signal },
+          { client, board, cachedPod, nodesWithKey, selectsSecretsBy, nowMs: clock.nowMs(), signal },
           item,
         );
         if (refusal !== undefined) log.warn("report refused", { board, type: item.type, reason: refusal.why });

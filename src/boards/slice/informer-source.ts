@@ -28,7 +28,7 @@ import { upgradeSource } from "../upgrade/upgrade-source.ts";
 import { boardValues } from "./board-values.ts";
 import { Peers } from "./peers.ts";
 import { mapsOfAllBoards, type SliceSource } from "./plan.ts";
-import { type FleetVoter, peerNode } from "./reductions.ts";
+import { type FleetVoter, isSameForBoard, peerNode } from "./reductions.ts";
 
 const byNodeName = (pod: Pod): readonly string[] => (pod.spec.nodeName === undefined ? [] : [pod.spec.nodeName]);
 const byReference = (pod: Pod): readonly string[] =>
@@ -83,7 +83,11 @@ export function informerSource(
   const touchNamespace = (namespace = "") => touch(podsByNamespace.get(namespace).flatMap(byNodeName));
   let peers: Peers | undefined;
 
-  pods.onChange((change) => touch(bothSides(change).flatMap(byNodeName)));
+  pods.onChange((change) => {
+    // Most changes are the boards' own reports.
+    if (change.type === "updated" && isSameForBoard(change.old, change.object)) return;
+    touch(bothSides(change).flatMap(byNodeName));
+  });
   nodes.onChange((change) => {
     const [before, after] = [change.type === "updated" ? change.old : undefined, change.object];
     const isSameForPeers =

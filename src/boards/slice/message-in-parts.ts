@@ -1,12 +1,12 @@
 /** Sends one slice message to a board in parts, each when the board requests it (`protocol/slice-parts.ts`). */
 import type { Clock } from "../../lib/clock.ts";
-import { encodePart, type PartQuestion, partCount } from "../../protocol/slice-parts.ts";
+import { encodePart, type PartQuestion, type Pieces, partCount } from "../../protocol/slice-parts.ts";
 
 /** A board requests the next part at once. After this time, a part or a request was lost. */
 const repeatMs = 60_000;
 
 export class MessageInParts {
-  readonly #message: Uint8Array;
+  readonly #message: Pieces;
   readonly #first: PartQuestion;
   readonly #send: (part: Uint8Array) => void;
   readonly #clock: Clock;
@@ -14,7 +14,7 @@ export class MessageInParts {
 
   /** Sends the first part. */
   constructor(
-    message: Uint8Array,
+    message: Pieces,
     place: { readonly session: string; readonly sequence: number },
     send: (part: Uint8Array) => void,
     clock: Clock,

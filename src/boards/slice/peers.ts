@@ -3,6 +3,7 @@
  * slices: with a thousand boards there would be a million entries. Pure.
  */
 import type { Node } from "../../api/kinds/node.ts";
+import { memoize } from "../../lib/memoize.ts";
 import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 import { peerNode } from "./reductions.ts";
 
@@ -12,37 +13,47 @@ export interface SliceChange {
   readonly removes: readonly string[];
 }
 
+type Around = readonly [before: Uint8Array, after: Uint8Array];
+
+/** Texts that follow one another, one for each Node. */
+interface Joined {
+  readonly bytes: Buffer;
+  /** Where each text begins, and last where they all end. */
+  readonly starts: readonly number[];
+}
+
 export class Peers {
-  /** By `sliceKey`. */
+  /** By `sliceKey`, in the order of the keys. */
   readonly objects: ReadonlyMap<string, SliceObject>;
-  /** In the format of `sliceInventory`, each line with its end. */
-  readonly inventory: string;
-  /** Where each object's line begins in `inventory`. */
-  readonly #starts = new Map<string, number>();
+  readonly #keys: readonly string[];
+  #inventory: Joined | undefined;
+  #json: Joined | undefined;
   /** The last computed difference. Boards at the same state get the same one. */
   #latest: { readonly next: Peers; readonly change: SliceChange } | undefined;
 
   constructor(nodes: Iterable<Node>) {
-    const entries = Array.from(nodes, (node) => {
-      const object = peerNode(node);
-      const key = sliceKey(object);
-      return { key, object, line: lineOf(key, object) };
-    }).sort((one, other) => (one.line < other.line ? -1 : 1));
-    this.objects = new Map(entries.map(({ key, object }) => [key, object]));
-    let length = 0;
-    for (const { key, line } of entries) {
-      this.#starts.set(key, length);
-      length += line.length;
-    }
-    this.inventory = entries.map(({ line }) => line).join("");
+    const entries = Array.from(nodes, (node) => entryOf(peerNode(node))).sort(([a], [b]) => (a < b ? -1 : 1));
+    this.objects = new Map(entries);
+    this.#keys = entries.map(([key]) => key);
   }
 
-  /** The inventory in which `object` replaces the one with the same key; undefined if there is none. */
-  inventoryWith(key: string, object: SliceObject): string | undefined {
-    const [start, held] = [this.#starts.get(key), this.objects.get(key)];
-    if (start === undefined || held === undefined) return undefined;
-    const end = start + lineOf(key, held).length;
-    return this.inventory.slice(0, start) + lineOf(key, object) + this.inventory.slice(end);
+  /** The lines of `sliceInventory` before and after that of `key`, each after its line break. */
+  inventoryAround(key: string): Around {
+    this.#inventory ??= joined(Array.from(this.objects.values(), peerLine));
+    return this.#around(this.#inventory, key);
+  }
+
+  /** The objects before and after that of `key` in JSON, each after a comma. */
+  jsonAround(key: string): Around {
+    this.#json ??= joined(Array.from(this.objects.values(), peerJson));
+    return this.#around(this.#json, key);
+  }
+
+  /** There need not be a Node with the key. */
+  #around({ bytes, starts }: Joined, key: string): Around {
+    const found = this.#keys.findIndex((other) => other >= key);
+    const at = found < 0 ? this.#keys.length : found;
+    return [bytes.subarray(0, starts[at]), bytes.subarray(starts[this.objects.has(key) ? at + 1 : at])];
   }
 
   /** The changes from these peers to `next`. */
@@ -58,6 +69,16 @@ export class Peers {
   }
 }
 
-export function lineOf(key: string, object: SliceObject): string {
-  return `${key} ${object.metadata.resourceVersion}\n`;
+export function lineOf(object: SliceObject): string {
+  return `\n${sliceKey(object)} ${object.metadata.resourceVersion}`;
+}
+
+const entryOf = memoize((peer: SliceObject) => [sliceKey(peer), peer] as const);
+const peerLine = memoize(lineOf);
+const peerJson = memoize((peer: SliceObject) => `,${JSON.stringify(peer)}`);
+
+function joined(texts: readonly string[]): Joined {
+  const starts = [0];
+  for (const text of texts) starts.push((starts.at(-1) ?? 0) + Buffer.byteLength(text));
+  return { bytes: Buffer.from(texts.join("")), starts };
 }

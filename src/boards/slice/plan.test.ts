@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Namespace } from "../../api/kinds/namespace.ts";
@@ -15,9 +16,11 @@ import {
   makeVolume,
   readyConditions,
 } from "../../client/testing/objects.ts";
-import { type SliceObject, sliceInventory, sliceKey } from "../../protocol/board-link.ts";
+import { type SliceObject, sliceInventory, sliceKey, sliceMessageSchema } from "../../protocol/board-link.ts";
 import { Peers } from "./peers.ts";
-import { inventoryOf, objectsOf, planChange, planSlice, type Slice, type SliceSource, sentOf } from "./plan.ts";
+import { planChange, planSlice, type Slice, type SliceSource, sentOf } from "./plan.ts";
+import { SliceDigest } from "./slice-digest.ts";
+import { encodeWhole } from "./slice-message.ts";
 
 interface Content {
   readonly nodes?: readonly Node[];
@@ -44,6 +47,13 @@ function worldOf(content: Content): SliceSource {
     imagesFor: () => [],
     policiesIn: (namespace) => policies.filter(({ metadata }) => metadata.namespace === namespace),
   };
+}
+
+/** As a board receives them. */
+function objectsOf(slice: Slice): readonly SliceObject[] {
+  const pieces = encodeWhole({ session: "s", sequence: 0, digest: "" }, slice);
+  const message = sliceMessageSchema.parse(JSON.parse(Buffer.concat(pieces).toString()));
+  return message.type === "whole" ? message.objects : [];
 }
 
 const byKey = (slice: Slice) => new Map(objectsOf(slice).map((object) => [sliceKey(object), object]));
@@ -222,7 +232,13 @@ describe("planChange", () => {
         for (const object of change?.upserts ?? []) held.set(sliceKey(object), object);
         expect(versions(held.values())).toEqual(versions(objectsOf(to)));
         expect(planChange(sentOf(to), to)).toBeUndefined();
-        expect(inventoryOf(to)).toBe(sliceInventory(objectsOf(to)));
+        const digest = new SliceDigest();
+        // The peers that a board has may be older than its own Node, or lack it.
+        const late = to.own.has("Node /b1") ? { own: to.own, peers: from.peers } : from;
+        for (const each of [from, late, to]) {
+          expect(byKey(each).size).toBe(objectsOf(each).length);
+          expect(digest.of(each)).toBe(hash("sha256", sliceInventory(objectsOf(each))));
+        }
       }),
       { numRuns: 40 },
     );

@@ -14,8 +14,8 @@ import { type ReferencedKind, referencesOf } from "../../api/pod-references.ts";
 import { fleetNamesMap } from "../../api/rules/fleet-names.ts";
 import { imageSettingsMap } from "../../api/rules/images/image-settings.ts";
 import { selectsPod } from "../../api/rules/network-policy/pod-isolation.ts";
-import { type SliceObject, sliceInventory, sliceKey } from "../../protocol/board-link.ts";
-import { lineOf, type Peers, type SliceChange } from "./peers.ts";
+import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
+import type { Peers, SliceChange } from "./peers.ts";
 import {
   type FleetVoter,
   fleetObject,
@@ -59,7 +59,8 @@ export interface Slice {
   readonly peers: Peers;
 }
 
-export function planSlice(board: string, source: SliceSource): Slice {
+/** With `held`, the peers that the board has already, the slice keeps these: that costs the same in a fleet of any size. */
+export function planSlice(board: string, source: SliceSource, held?: Peers): Slice {
   const own = new Map<string, SliceObject>();
   const add = (stored: SliceObject) => {
     const object = source.withValues(board, stored);
@@ -90,7 +91,8 @@ export function planSlice(board: string, source: SliceSource): Slice {
     }
   }
   for (const object of planPolicies(source.podsOn(board), source)) add(object);
-  return { own, peers: source.peers() };
+  // The board's deleted Node would return as one of the earlier peers.
+  return { own, peers: held === undefined || node === undefined ? source.peers() : held };
 }
 
 /**
@@ -107,23 +109,11 @@ function planPolicies(pods: readonly Pod[], source: SliceSource): readonly Slice
   return [...policies.map(policyForBoard), ...namespaces.map(namespaceForBoard)];
 }
 
-export function objectsOf({ own, peers }: Slice): SliceObject[] {
-  const others = Array.from(peers.objects).flatMap(([key, object]) => (own.has(key) ? [] : [object]));
-  return [...own.values(), ...others];
-}
+export const nodePrefix = "Node /";
 
-const nodePrefix = "Node /";
-
-/** `sliceInventory` of the whole slice, computed without going through all other boards. */
-export function inventoryOf(slice: Slice): string {
-  const { own, peers } = slice;
-  const [ownNode] = Array.from(own).filter(([key]) => key.startsWith(nodePrefix));
-  const nodes = ownNode === undefined ? peers.inventory : peers.inventoryWith(...ownNode);
-  if (nodes === undefined) return sliceInventory(objectsOf(slice));
-  const lines = Array.from(own, ([key, object]) => lineOf(key, object)).sort();
-  const before = lines.filter((line) => line < nodePrefix);
-  const after = lines.filter((line) => line > nodePrefix && !line.startsWith(nodePrefix));
-  return [...before, nodes, ...after].join("").slice(0, -1);
+/** The key of the board's own Node. If it has none, a key that no Node has. */
+export function ownNodeKey(own: Slice["own"]): string {
+  return own.keys().find((key) => key.startsWith(nodePrefix)) ?? nodePrefix;
 }
 
 /** The state that was sent to a board: the versions of its own objects by key, and the peers. */

@@ -15,6 +15,7 @@ import {
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { siteLabel } from "../../api/rules/images/image-settings.ts";
 import { contentVersion } from "../../lib/content-version.ts";
+import { sameJson } from "../../lib/same-json.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
 
 const meshAnnotations = [
@@ -44,13 +45,20 @@ export function whole(object: ApiObject): SliceObject {
  * version does change when the pod ends, and with conditions that others set for readiness gates.
  */
 export function podForBoard(pod: Pod): SliceObject {
-  return remember(pod, () => {
-    const { resourceVersion: _, managedFields: __, ...metadata } = pod.metadata;
-    const gates = new Set((pod.spec.readinessGates ?? []).map(({ conditionType }) => conditionType));
-    const conditions = pod.status.conditions?.filter(({ type }) => gates.has(type));
-    const ended = pod.status.phase === "Succeeded" || pod.status.phase === "Failed" ? pod.status.phase : undefined;
-    return versioned(pod, contentVersion([metadata, pod.spec, ended, conditions ?? []]));
-  });
+  return remember(pod, () => versioned(pod, contentVersion(versionedOfPod(pod))));
+}
+
+/** Whether both have the same version in `podForBoard`, which takes much longer to compute. */
+export function isSameForBoard(one: Pod, other: Pod): boolean {
+  return sameJson(versionedOfPod(one), versionedOfPod(other));
+}
+
+function versionedOfPod(pod: Pod): unknown {
+  const { resourceVersion: _, managedFields: __, ...metadata } = pod.metadata;
+  const gates = new Set((pod.spec.readinessGates ?? []).map(({ conditionType }) => conditionType));
+  const conditions = pod.status.conditions?.filter(({ type }) => gates.has(type));
+  const ended = pod.status.phase === "Succeeded" || pod.status.phase === "Failed" ? pod.status.phase : undefined;
+  return [metadata, pod.spec, ended, conditions ?? []];
 }
 
 /** Another board's Node, reduced to the fields that the mesh and the exchange of images need. */

@@ -1,23 +1,15 @@
 /** Sends slices to the boards connected here: the whole slice first, then each change. */
-import { createHash } from "node:crypto";
 import { backoffMs } from "../../lib/backoff.ts";
 import { type Clock, delay } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Random } from "../../lib/random.ts";
-import type { BoardLinks, Hello, SliceMessage } from "../../protocol/board-link.ts";
-import { type PartQuestion, partBytesMax } from "../../protocol/slice-parts.ts";
+import type { BoardLinks, Hello } from "../../protocol/board-link.ts";
+import { type PartQuestion, type Pieces, partCount } from "../../protocol/slice-parts.ts";
 import { MessageInParts } from "./message-in-parts.ts";
-import {
-  inventoryOf,
-  objectsOf,
-  planChange,
-  planSlice,
-  type SentSlice,
-  type Slice,
-  type SliceSource,
-  sentOf,
-} from "./plan.ts";
+import { planChange, planSlice, type SentSlice, type SliceSource, sentOf } from "./plan.ts";
+import { SliceDigest } from "./slice-digest.ts";
+import { encodeMessage, encodeWhole } from "./slice-message.ts";
 
 /** Delay that collects changes before they are sent: one decision often changes several objects of a board. */
 const gatherMs = 10;
@@ -31,6 +23,9 @@ interface Session {
   readonly takesParts: boolean;
   /** Undefined until the board's `hello` is answered. */
   sent: SentSlice | undefined;
+  /** Changes of other boards wait for the turn of all boards, so that a joining board costs one round and not many. */
+  arePeersDue: boolean;
+  readonly digest: SliceDigest;
   sequence: number;
   /** The message that the board is receiving. Changes wait until it is complete. */
   inParts: MessageInParts | undefined;
@@ -72,6 +67,8 @@ export class SliceSender {
       ended: new AbortController(),
       takesParts: hello.takesParts === true,
       sent: undefined,
+      arePeersDue: false,
+      digest: new SliceDigest(),
       sequence: 0,
       inParts: undefined,
     };
@@ -108,7 +105,10 @@ export class SliceSender {
     if (board === undefined) {
       this.#cancelFlushOfAll ??= clock.after(gatherMs + gatherForEachMs * this.#sessions.size, () => {
         this.#cancelFlushOfAll = undefined;
-        for (const name of this.#sessions.keys()) this.#sendChange(name);
+        for (const [name, session] of this.#sessions) {
+          session.arePeersDue = true;
+          this.#sendChange(name);
+        }
       });
       return;
     }
@@ -137,48 +137,42 @@ export class SliceSender {
     }
     if (signal.aborted) return;
     const slice = planSlice(board, source);
-    const digest = digestOf(slice);
+    const digest = session.digest.of(slice);
     session.sent = sentOf(slice);
     const trustedNowMs = this.#options.trustedNowMs?.();
     const timeMs = trustedNowMs === undefined ? undefined : Math.floor(trustedNowMs);
     const common = { session: session.id, sequence: session.sequence, digest, ...(timeMs !== undefined && { timeMs }) };
-    this.#send(
-      board,
-      session,
-      held === digest ? { type: "current", ...common } : { type: "whole", ...common, objects: objectsOf(slice) },
-    );
+    const message = held === digest ? encodeMessage({ type: "current", ...common }) : encodeWhole(common, slice);
+    this.#send(board, session, message);
   }
 
   #sendChange(board: string): void {
     const session = this.#sessions.get(board);
     if (session?.sent === undefined || session.inParts !== undefined) return;
-    const slice = planSlice(board, this.#options.source);
+    const slice = planSlice(board, this.#options.source, session.arePeersDue ? undefined : session.sent.peers);
     const change = planChange(session.sent, slice);
-    if (change === undefined) return;
+    session.arePeersDue = false;
     session.sent = sentOf(slice);
+    if (change === undefined) return;
     session.sequence += 1;
-    this.#send(board, session, {
+    const message = encodeMessage({
       type: "change",
       session: session.id,
       sequence: session.sequence,
-      digest: digestOf(slice),
+      digest: session.digest.of(slice),
       upserts: [...change.upserts],
       removes: [...change.removes],
     });
+    this.#send(board, session, message);
   }
 
-  #send(board: string, session: Session, message: SliceMessage): void {
-    const bytes = new TextEncoder().encode(JSON.stringify(message));
+  #send(board: string, session: Session, message: Pieces): void {
     const { links, clock } = this.#options;
-    if (bytes.byteLength <= partBytesMax || !session.takesParts) {
-      links.send(board, "slice", bytes);
+    if (partCount(message) === 1 || !session.takesParts) {
+      links.send(board, "slice", Buffer.concat(message));
       return;
     }
     const place = { session: session.id, sequence: session.sequence };
-    session.inParts = new MessageInParts(bytes, place, (part) => links.send(board, "part", part), clock);
+    session.inParts = new MessageInParts(message, place, (part) => links.send(board, "part", part), clock);
   }
-}
-
-function digestOf(slice: Slice): string {
-  return createHash("sha256").update(inventoryOf(slice)).digest("hex");
 }

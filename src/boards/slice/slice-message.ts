@@ -1,0 +1,20 @@
+/** Encodes the messages of `down/slice`. */
+import type { SliceMessage } from "../../protocol/board-link.ts";
+import type { Pieces } from "../../protocol/slice-parts.ts";
+import { ownNodeKey, type Slice } from "./plan.ts";
+
+type Whole = Extract<SliceMessage, { readonly type: "whole" }>;
+
+export function encodeMessage(message: Exclude<SliceMessage, Whole>): Pieces {
+  return [Buffer.from(JSON.stringify(message))];
+}
+
+const end = "]}";
+
+/** The Nodes of the other boards are encoded once, and their bytes are shared: a thousand boards may return at once. */
+export function encodeWhole(head: Omit<Whole, "type" | "objects">, { own, peers }: Slice): Pieces {
+  // `own` has the voters at least, and so ends with an object that the peers' first comma can follow.
+  const message: Whole = { type: "whole", ...head, objects: Array.from(own.values()) };
+  const text = JSON.stringify(message).slice(0, -end.length);
+  return [Buffer.from(text), ...peers.jsonAround(ownNodeKey(own)), Buffer.from(end)];
+}
