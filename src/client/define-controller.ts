@@ -13,6 +13,9 @@ export type Wake = (key: string, delayMs?: number) => void;
 /** A source of changes: from now on it calls `wake` with the keys that they concern. */
 export type Watch = (wake: Wake) => void;
 
+/** Milliseconds, or what computes them at each change. */
+type Delay = number | (() => number);
+
 export interface ControllerDeclaration<T extends ApiObject>
   extends Pick<ControllerOptions, "name" | "reconcile" | "concurrency"> {
   /** The kind that it reconciles. A change of an object wakes the controller with that object's key. */
@@ -22,7 +25,7 @@ export interface ControllerDeclaration<T extends ApiObject>
   /** Whether `owner` adopts an object of these kinds that has no controller. Then a change of the orphan wakes it, too. */
   readonly adopts?: (owner: T, orphan: ApiObject) => boolean;
   /** Waits this long after a change of an owned object, so that one reconcile covers many changes. */
-  readonly gatherMs?: number;
+  readonly gatherMs?: Delay;
   /** All other reasons to reconcile; see `watch`. */
   readonly watches?: readonly Watch[];
 }
@@ -49,11 +52,11 @@ export function defineController<T extends ApiObject>(
 export function watch<T extends ApiObject>(
   informer: Informer<T>,
   keysOf: (change: Change<T>) => Iterable<string> = ({ key }) => [key],
-  delayMs = 0,
+  delayMs: Delay = 0,
 ): Watch {
   return (wake) => {
     informer.onChange((change) => {
-      for (const key of keysOf(change)) wake(key, delayMs);
+      for (const key of keysOf(change)) wake(key, typeof delayMs === "number" ? delayMs : delayMs());
     });
   };
 }

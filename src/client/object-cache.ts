@@ -32,6 +32,8 @@ export interface ObjectCache<T> {
   get(key: string): T | undefined;
   /** Can be iterated any number of times. */
   values(): Iterable<T>;
+  /** All objects. Returns the same list until one of them changes, so that what is derived from it can be kept. */
+  list(): readonly T[];
   /** The index by `valuesOf`. Pass the same function each time to share the index. */
   indexBy(valuesOf: (object: T) => readonly string[]): Index<T>;
 }
@@ -40,6 +42,7 @@ export interface ObjectCache<T> {
 export class IndexedCache<T extends ApiObject> implements ObjectCache<T> {
   readonly #objects = new Map<string, T>();
   readonly #indexes = new Map<(object: T) => readonly string[], Map<string, Bucket<T>>>();
+  #list: readonly T[] | undefined;
 
   get size(): number {
     return this.#objects.size;
@@ -51,6 +54,11 @@ export class IndexedCache<T extends ApiObject> implements ObjectCache<T> {
 
   values(): Iterable<T> {
     return { [Symbol.iterator]: () => this.#objects.values() };
+  }
+
+  list(): readonly T[] {
+    this.#list ??= Array.from(this.#objects.values());
+    return this.#list;
   }
 
   keys(): Iterable<string> {
@@ -84,6 +92,7 @@ export class IndexedCache<T extends ApiObject> implements ObjectCache<T> {
   }
 
   delete(key: string): T | undefined {
+    this.#list = undefined;
     const previous = this.#objects.get(key);
     if (previous === undefined) return undefined;
     this.#objects.delete(key);

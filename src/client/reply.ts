@@ -5,11 +5,6 @@ import type { ApiReply } from "../api/exchange.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import { apiVersionOfResource, type Resource } from "../api/resource.ts";
 
-/** Checks only the fields that every object has. The server has made the object from the kind's own schema. */
-const objectSchema = z.looseObject({
-  kind: z.string().optional(),
-  metadata: z.looseObject({ name: z.string().optional() }),
-});
 const listSchema = z.looseObject({
   metadata: z.looseObject({ resourceVersion: z.string().optional(), continue: z.string().optional() }),
   items: z.array(z.unknown()),
@@ -30,7 +25,7 @@ export function successBody(reply: ApiReply): unknown {
 
 /** An object of `resource`. Throws if the server has returned another kind. */
 export function objectOf<T extends ApiObject>(resource: Resource<T>, body: unknown): T {
-  const { kind } = objectSchema.parse(body);
+  const { kind } = headOf(body);
   if (kind !== undefined && kind !== resource.kind)
     throw new Error(`expected a ${resource.kind}, but the server returned a ${kind}`);
   // Items of a list may omit `apiVersion` and `kind`.
@@ -46,6 +41,17 @@ export function listOf<T extends ApiObject>(resource: Resource<T>, body: unknown
     ...(metadata.continue && { continue: metadata.continue }),
     items: items.map((item) => objectOf(resource, item)),
   };
+}
+
+/**
+ * Checks only what every object has: the server has made it from the kind's own schema. Without a schema, which would copy
+ * the object for each informer at each change.
+ */
+function headOf(body: unknown): { readonly kind?: unknown } {
+  const hasMetadata = typeof body === "object" && body !== null && "metadata" in body;
+  if (!hasMetadata || typeof body.metadata !== "object" || body.metadata === null)
+    throw new Error("expected an object with metadata, but the server returned something else");
+  return "kind" in body ? body : {};
 }
 
 function asRecord(body: unknown): object {

@@ -6,6 +6,7 @@ import { fullImageName } from "../api/rules/images/image-name.ts";
 import { imagesOfNode } from "../api/rules/images/image-pins.ts";
 import { type ImageUse, imageUsesOf } from "../api/rules/images/pod-images.ts";
 import type { ImagePinner } from "../client/image-pinner.ts";
+import { memoize } from "../lib/memoize.ts";
 import type { KnownImage, Placement } from "./candidate.ts";
 import { architectureOf } from "./filters/images-built.ts";
 
@@ -19,13 +20,20 @@ export function knownImages(pod: Pod, pinner: Pinner): Pick<Placement, "images">
 
 /** The images to ask registries about before the pod is placed. Only where boards differ does the answer decide anything. */
 export function imagesToLookUp(pod: Pod, nodes: readonly Node[], pinner: Pinner): readonly ImageUse[] {
-  const architectures = new Set(nodes.map((node) => architectureOf({ node })).filter(Boolean));
-  if (architectures.size < 2 || takesAnyArchitecture(pod)) return [];
-  const isEverywhere = ({ image }: ImageUse) => nodes.every((node) => imagesOfNode(node).has(fullImageName(image)));
+  if (!isMixed(nodes) || takesAnyArchitecture(pod)) return [];
+  const isEverywhere = ({ image }: ImageUse) => imagesOfAll(nodes).has(fullImageName(image));
   return imageUsesOf(pod).filter(
     (use) => use.policy !== "Never" && !isEverywhere(use) && known(pod, use, pinner) === undefined,
   );
 }
+
+const isMixed = memoize(
+  (nodes: readonly Node[]) => new Set(nodes.map((node) => architectureOf({ node })).filter(Boolean)).size > 1,
+);
+
+const imagesOfAll = memoize((nodes: readonly Node[]) =>
+  nodes.map(imagesOfNode).reduce((shared, images) => shared.intersection(images)),
+);
 
 function known(pod: Pod, use: ImageUse, pinner: Pinner): KnownImage | undefined {
   const { image, policy } = use;

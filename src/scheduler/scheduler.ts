@@ -119,7 +119,7 @@ export function schedulerController(context: ControllerContext, lookUpImage: Loo
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const pod = pods.cache.get(key);
     if (pod === undefined || !isPending(pod)) return done;
-    const unknown = imagesToLookUp(pod, Array.from(nodes.cache.values()), pinner);
+    const unknown = imagesToLookUp(pod, nodes.cache.list(), pinner);
     // If a registry does not answer, the pod's board finds out what it can, and says so.
     if (unknown.length > 0) await Promise.allSettled(unknown.map((use) => pinner.pin(pod, use, signal)));
     return place(key, signal);

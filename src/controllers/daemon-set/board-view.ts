@@ -4,6 +4,7 @@ import { isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-st
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import { type Placement, placementOn } from "../../api/rules/daemon-set/placement.ts";
 import { hashLabel } from "../../api/rules/daemon-set/template-hash.ts";
+import { memoize } from "../../lib/memoize.ts";
 import { availableInMs } from "../pod-availability.ts";
 import { boardOfPod } from "./pod-for-board.ts";
 import type { Target, TargetOf } from "./targets.ts";
@@ -48,14 +49,18 @@ export function viewBoards(
   pods: readonly Pod[],
   { nowMs, awayMs }: Times,
 ): { readonly boards: readonly BoardView[]; readonly withoutBoard: readonly Pod[] } {
-  const byBoard = Map.groupBy([...pods].sort(byAge), boardOfPod);
-  const boards = [...nodes]
-    .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
-    .map((node) => viewBoard(targetOf, node, byBoard.get(node.metadata.name) ?? [], { nowMs, awayMs }));
+  const byBoard = Map.groupBy(pods, boardOfPod);
+  const boards = byName(nodes).map((node) =>
+    viewBoard(targetOf, node, byBoard.get(node.metadata.name)?.sort(byAge) ?? [], { nowMs, awayMs }),
+  );
   const known = new Set(nodes.map((node) => node.metadata.name));
   const withoutBoard = pods.filter((pod) => !known.has(boardOfPod(pod) ?? ""));
   return { boards, withoutBoard };
 }
+
+const byName = memoize((nodes: readonly Node[]) =>
+  nodes.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1)),
+);
 
 function viewBoard(targetOf: TargetOf, node: Node, pods: readonly Pod[], times: Times): BoardView {
   const target = targetOf(node, pods);

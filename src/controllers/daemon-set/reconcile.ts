@@ -32,8 +32,11 @@ import { podForBoard } from "./pod-for-board.ts";
 
 /** How long a board keeps its failed pod before the next try. */
 const failedPodBackoff = { delayMsMin: 1000, delayMsMax: 900_000 };
-/** Delay after changes of pods: a thousand boards report at once, and each reconcile counts all pods. */
-const gatherMs = 20;
+/**
+ * Delay after changes of pods and Nodes. Each reconcile goes through all boards, so the delay grows with them: planning takes
+ * the same share of the time in a fleet of any size.
+ */
+const gatherMsOf = (boardCount: number) => Math.max(20, boardCount / 5);
 
 export function daemonSetController(context: ControllerContext, gates: RolloutGates): Controller {
   const { client, informers, clock } = context;
@@ -59,7 +62,7 @@ export function daemonSetController(context: ControllerContext, gates: RolloutGa
     const gate = gates.of(set, () => templateHash(set));
     if (gate === "pending") return done;
     const uid = set.metadata.uid ?? "";
-    const boards = Array.from(nodes.cache.values());
+    const boards = nodes.cache.list();
     const waitMs = (board: string) => backoff.waitMs(`${uid} ${board}`, clock.monotonicMs());
     const plan = planDaemonSet({
       set,
@@ -122,6 +125,7 @@ export function daemonSetController(context: ControllerContext, gates: RolloutGa
     return revisions.keep(set, hash, (revision) => needed.has(versionOfPod(revision)), signal);
   }
 
+  const gatherMs = () => gatherMsOf(nodes.cache.size);
   nodes.onChange((change) => {
     away.note(change.key, change.type === "deleted" ? undefined : change.object, clock.monotonicMs());
   });
@@ -134,10 +138,13 @@ export function daemonSetController(context: ControllerContext, gates: RolloutGa
     gatherMs,
     watches: [
       ...gates.watches(daemonSetResource.kind, sets),
-      watch(nodes, (change) =>
-        change.type === "updated" && !affectsPlacement(change.old, change.object)
-          ? []
-          : Array.from(sets.cache.values(), objectKey),
+      watch(
+        nodes,
+        (change) =>
+          change.type === "updated" && !affectsPlacement(change.old, change.object)
+            ? []
+            : Array.from(sets.cache.values(), objectKey),
+        gatherMs,
       ),
     ],
     reconcile,
