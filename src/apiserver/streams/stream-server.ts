@@ -19,10 +19,7 @@ import { connectionAt } from "./connect-options.ts";
 import { FleetObjects } from "./fleet-objects.ts";
 import { httpLogClient, openWebSocketLog } from "./log/log-clients.ts";
 import { openLog } from "./log/serve-log.ts";
-import { openPortForward } from "./port-forward/serve-port-forward.ts";
 import { FleetProxy } from "./proxy/fleet-proxy.ts";
-import { openRemoteCommand } from "./remote-command/serve-command.ts";
-import { openImageUpload } from "./serve-image-upload.ts";
 import { type StreamPlace, streamPlace } from "./stream-place.ts";
 import { type StreamSources, type Upgrade, upgradeProtocol } from "./upgrade.ts";
 import { refuseUpgrade } from "./upgrade-answer.ts";
@@ -126,7 +123,8 @@ export class StreamServer {
     const upgrade: Upgrade = { request, socket, head, query: queryOf(request), protocol, signal };
     if (volume !== undefined) return openVolumeCopy(this.#sources, volume, upgrade);
     const receiver = uploadBoard(target.path);
-    if (receiver !== undefined) return openImageUpload(this.#sources, receiver, upgrade);
+    if (receiver !== undefined)
+      return (await import("./serve-image-upload.ts")).openImageUpload(this.#sources, receiver, upgrade);
     if (place === undefined) {
       const aggregated = await aggregator.apis.at(target.path);
       if (aggregated === undefined) throw ApiError.noSuchPath();
@@ -136,10 +134,12 @@ export class StreamServer {
     await this.#admit(request, place, identity, signal);
     switch (place.type) {
       case "exec":
-      case "attach":
+      case "attach": {
+        const { openRemoteCommand } = await import("./remote-command/serve-command.ts");
         return openRemoteCommand(this.#sources, { ...place, type: place.type }, upgrade);
+      }
       case "portforward":
-        return openPortForward(this.#sources, place, upgrade);
+        return (await import("./port-forward/serve-port-forward.ts")).openPortForward(this.#sources, place, upgrade);
       case "proxy":
         return this.#proxy.upgrade(upgrade, place);
       case "log":

@@ -3,7 +3,6 @@ import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
-import { createWebSocketStream } from "ws";
 import { ApiError } from "../../api/api-error.ts";
 import type { Identity } from "../../api/exchange.ts";
 import type { Logger } from "../../lib/logger.ts";
@@ -44,6 +43,7 @@ export async function upgradeToTelemetry(
     refuseForeignHost(request, isOwnHost);
     refuseForeignOrigin(request);
     const protocol = negotiateWebSocket(request, ["mqtt"]);
+    const { createWebSocketStream } = await import("ws");
     const webSocket = await acceptWebSocket(request, socket, head, protocol, messageBytesMax);
     if (webSocket === undefined) return;
     socket.setKeepAlive(true, keepAliveProbeMs);

@@ -122,6 +122,9 @@ const largeHeapBoardBytesMin = 1e9;
 /** How far a large heap may grow beyond its live objects before it is collected. */
 const largeHeapGrowthPercent = 40;
 
+/** Without the second, V8 keeps the functions that a voter's quick compiler has compiled, and their bytecode. */
+const codeFlags = ["stress-flush-code", "flush-baseline-code"];
+
 /** The heap of this process. */
 export const v8Heap: Heap = {
   loosen() {
@@ -132,10 +135,10 @@ export const v8Heap: Heap = {
   tighten({ dropsCode }) {
     setFlagsFromString("--heap-growing-percent=0");
     setFlagsFromString("--optimize-for-size");
-    if (dropsCode) setFlagsFromString("--stress-flush-code");
+    if (dropsCode) for (const flag of codeFlags) setFlagsFromString(`--${flag}`);
     // V8 returns memory only when it collects, which an idle process does not do. This takes 60 ms and frees 90 MB.
     collector()({ type: "major", flavor: "last-resort" });
-    setFlagsFromString("--no-stress-flush-code");
+    for (const flag of codeFlags) setFlagsFromString(`--no-${flag}`);
   },
 };
 

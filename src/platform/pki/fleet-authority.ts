@@ -2,6 +2,7 @@
 import { createPrivateKey, randomBytes, type webcrypto, X509Certificate } from "node:crypto";
 import { defaultServiceRange } from "../../api/services/service-range.ts";
 import { TerminalError } from "../../lib/errors.ts";
+import { remembered } from "../../lib/remembered.ts";
 import { exportKeyPem } from "./board-key.ts";
 import {
   type AlternativeName,
@@ -98,7 +99,7 @@ export function openFleetAuthority(
     names: readonly AlternativeName[],
     { usages, days } = boardTerms(x509, lifeDays),
   ) => {
-    const ca = new x509.X509Certificate(caPem);
+    const ca = await issuerOf(caPem, x509);
     const certificate = await x509.X509CertificateGenerator.create({
       subject: [{ CN: [subject.commonName] }, ...subject.organizations.map((group) => ({ O: [group] }))],
       issuer: ca.subjectName,
@@ -112,7 +113,7 @@ export function openFleetAuthority(
         new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
         new x509.ExtendedKeyUsageExtension([...usages]),
         await x509.SubjectKeyIdentifierExtension.create(publicKey),
-        await x509.AuthorityKeyIdentifierExtension.create(ca),
+        ca.keyIdentifier,
         ...(names.length === 0 ? [] : [new x509.SubjectAlternativeNameExtension([...names])]),
       ],
     });
@@ -139,6 +140,16 @@ export function openFleetAuthority(
       ),
   };
 }
+
+/** What a certificate takes from the authority's. Reading it is a third of the work of a signature. */
+const issuerOf = remembered(
+  async (caPem, x509: X509) => {
+    const ca = new x509.X509Certificate(caPem);
+    const keyIdentifier = await x509.AuthorityKeyIdentifierExtension.create(ca);
+    return { subjectName: ca.subjectName, notAfter: ca.notAfter, keyIdentifier };
+  },
+  { keptMax: 1 },
+);
 
 /** Makes a key for a certificate. */
 async function signPair(sign: (x509: X509, publicKey: webcrypto.CryptoKey) => Promise<string>): Promise<KeyPair> {

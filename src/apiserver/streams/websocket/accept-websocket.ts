@@ -1,7 +1,7 @@
 /** Accepts a WebSocket: chooses the protocol, checks the origin, and bounds the size of messages. */
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
-import { type WebSocket, WebSocketServer } from "ws";
+import type { WebSocket } from "ws";
 import { ApiError } from "../../../api/api-error.ts";
 
 /** Clients send what they read from files and pipes, mostly 32 to 64 KiB; a message is held until it is whole. */
@@ -50,6 +50,8 @@ export async function acceptWebSocket(
   protocol: string,
   maxPayload = messageBytesMax,
 ): Promise<WebSocket | undefined> {
+  const { WebSocketServer } = await import("ws");
+  if (socket.destroyed) return undefined;
   // Unpacking is what makes a small message large, so packed ones are not taken.
   const server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload, perMessageDeflate: false });
   // Kubernetes names a protocol with a slash, which is no token and which ws refuses to read or write.
