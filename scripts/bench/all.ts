@@ -12,6 +12,8 @@ interface Part {
   readonly rows: readonly GoalRow[];
   /** The bench's own `--only`. */
   readonly only?: string;
+  /** The bench's own `--boards`. */
+  readonly boards?: number;
 }
 
 /** One voter and one API server of Kubernetes serve all rows about the API. */
@@ -26,6 +28,8 @@ const parts: readonly Part[] = [
   { bench: "pod-start", rows: ["pod-start", "one-pod"] },
   { bench: "power-on", rows: ["power-on"] },
   { bench: "memory", rows: ["memory"] },
+  { bench: "boards", rows: ["boards"], boards: 200 },
+  { bench: "boards", rows: ["thousand-boards"], boards: 1_000 },
 ];
 
 /** Where the figures are kept for the next run, unless `--out` names a file. */
@@ -67,10 +71,10 @@ export async function all(
   // Voters at rest need no processor time: everything else is measured during their five minutes.
   let resting: Resting | undefined;
   if (wanted.has("rest")) resting = await measure("writes before the rest", () => startRest({ ...run, quick: false }));
-  for (const { bench: name, rows, only } of parts) {
+  for (const { bench: name, rows, only, boards = run.boards } of parts) {
     const part = benches[name];
     if (part === undefined) throw new Error(`there is no bench ${name}`);
-    if (rows.some((row) => wanted.has(row))) await measure(name, () => part({ ...run, only }));
+    if (rows.some((row) => wanted.has(row))) await measure(name, () => part({ ...run, only, boards }));
   }
   if (resting !== undefined) await measure("rest", () => resting.finish());
   console.log(`\n${goalTable(chosen, figures, last).join("\n")}`);

@@ -23,7 +23,8 @@ const image = "bramble/hello:1";
 const deadlineMs = 300_000;
 /** As boards do unless told otherwise. */
 const measureEveryMs = 30_000;
-const goals = { rolloutSeconds: 30, interactionMs: 100, residentMb: 512 };
+/** `joinedMb` is for 200 boards; `rolloutSeconds` and `peakMb` are for 1,000. */
+const goals = { joinedMb: 180, rolloutSeconds: 15, peakMb: 300, interactionMs: 100 };
 
 export async function boards(bench: BenchRun): Promise<void> {
   const count = bench.boards ?? (bench.quick ? 50 : 200);
@@ -56,12 +57,9 @@ export async function boards(bench: BenchRun): Promise<void> {
       await waitUntil("all boards are Ready", deadlineMs, async () => (await readyNodes(lab)) === count + 1);
     });
     note(`${count} boards have joined`);
-    await lab.kubectl(["apply", "-f", "-"], JSON.stringify(daemonSet("1")));
-    const begunCpu = cpuSeconds(voter);
-    const created = await seconds(() => rolledOut(lab, count + 1));
-    const createdCpu = cpuSeconds(voter) - begunCpu;
-    await lab.kubectl(["apply", "-f", "-"], JSON.stringify(daemonSet("2")));
-    const updated = await seconds(() => rolledOut(lab, count + 1));
+    if (count === 200) bench.reached({ row: "boards", value: residentMb(voter), goal: { atMost: goals.joinedMb } });
+    const created = await rollOut(lab, voter, "1", count + 1);
+    const updated = await rollOut(lab, voter, "2", count + 1);
     note("a DaemonSet has been rolled out twice");
     const [, token = ""] = /(eyJ\S+)/.exec(await lab.on(founder)([brambleProgram, "dashboard"])) ?? [];
     await using browser = await Browser.open();
@@ -75,16 +73,43 @@ export async function boards(bench: BenchRun): Promise<void> {
     const peakMb = residentPeakMb(voter);
     console.log(`
 ${count} boards joined and Ready in ${joined.toFixed(1)} s
-a DaemonSet on all of them in ${created.toFixed(1)} s (${createdCpu.toFixed(1)} s of the voter's processor time), its new template in ${updated.toFixed(1)} s (goal ≤ ${goals.rolloutSeconds} s)
-the voter's RSS at its highest: ${peakMb.toFixed(0)} MB (goal ≤ ${goals.residentMb} MB)
+a DaemonSet on all of them in ${rolloutText(created)}
+its new template in ${rolloutText(updated)} (goal with 1,000 boards ≤ ${goals.rolloutSeconds} s)
+the voter's RSS at its highest: ${peakMb.toFixed(0)} MB (goal with 1,000 boards ≤ ${goals.peakMb} MB)
 ${latencies.count} interactions: p50 ${latencies.p50Ms} ms, p95 ${latencies.p95Ms} ms, longest ${latencies.maxMs} ms (goal: under ${goals.interactionMs} ms)`);
+    if (count === 1_000) {
+      const row = "thousand-boards";
+      bench.reached({ row, name: "seconds", value: updated.seconds, goal: { atMost: goals.rolloutSeconds } });
+      bench.reached({ row, name: "the voter's highest memory, MB", value: peakMb, goal: { atMost: goals.peakMb } });
+    }
     await keepBoardProfiles(lab);
-    bench.keep({ count, resident, peakMb, joined, created, createdCpu, updated, latencies });
+    bench.keep({ count, resident, peakMb, joined, created, updated, latencies });
   } finally {
     ending.abort(new Error("the bench is over"));
     await removeLab(name);
     removed();
   }
+}
+
+interface Rollout {
+  readonly seconds: number;
+  readonly voterCpuSeconds: number;
+  /** Of this process, which runs the boards on the voter's machine. */
+  readonly boardsCpuSeconds: number;
+}
+
+async function rollOut(lab: Lab, voter: number, template: string, count: number): Promise<Rollout> {
+  await lab.kubectl(["apply", "-f", "-"], JSON.stringify(daemonSet(template)));
+  const [voterBefore, boardsBefore] = [cpuSeconds(voter), cpuSeconds(process.pid)];
+  return {
+    seconds: await seconds(() => rolledOut(lab, count)),
+    voterCpuSeconds: cpuSeconds(voter) - voterBefore,
+    boardsCpuSeconds: cpuSeconds(process.pid) - boardsBefore,
+  };
+}
+
+function rolloutText({ seconds, voterCpuSeconds, boardsCpuSeconds }: Rollout): string {
+  return `${seconds.toFixed(1)} s; processor time: ${voterCpuSeconds.toFixed(1)} s for the voter, ${boardsCpuSeconds.toFixed(1)} s for all boards`;
 }
 
 function daemonSet(template: string) {

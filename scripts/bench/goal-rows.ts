@@ -21,6 +21,8 @@ const rows = {
   "device-bytes": { title: "bytes on the device × etcd" },
   failover: { title: "paused leader → next write × etcd" },
   memory: { title: "memory of a whole board, MB" },
+  boards: { title: "memory of a voter with 200 boards, MB" },
+  "thousand-boards": { title: "a DaemonSet's new template on 1,000 boards" },
   rest: { title: "a voter's memory at rest after many writes × a new one" },
   "first-writes": { title: "written to disk while a new fleet starts, MB" },
   watchers: { title: "500 watchers: the last one after the commit, ms" },
