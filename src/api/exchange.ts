@@ -6,14 +6,14 @@ export interface ApiRequest {
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
   /** The patch type for PATCH; JSON otherwise. */
-  readonly contentType?: string;
+  readonly contentType?: string | undefined;
   readonly body?: unknown;
   /** The form that is asked for, such as a Table; the object itself unless given. Over HTTP only. */
   readonly accept?: string;
   /** Of a body that came as text, whose unknown fields are then looked for as well. */
-  readonly duplicateFields?: readonly DuplicateField[];
+  readonly duplicateFields?: readonly DuplicateField[] | undefined;
   /** The program that asks, as HTTP names it: `kubectl/v1.33.0 (linux/arm64)`. Who writes is known by its first word, and how old it is. */
-  readonly userAgent?: string;
+  readonly userAgent?: string | undefined;
   /** Whether the answer to a GET may be text already, as the one who asks would only write it out. Within a server only. */
   readonly asText?: boolean;
 }

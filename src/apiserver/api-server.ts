@@ -132,41 +132,33 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const eventContext = { ...context, objects: createObjectStore(events, clock, prepareShared) };
   const contextOf: ContextOf = (resource, stepAside = () => {}) => {
     const kept = resource.backing === "events" ? eventContext : context;
-    return { ...kept, objects: inVersionOf(resource, convertedObjects(resource, kept.objects, converter, stepAside)) };
+    const objects = inVersionOf(resource, convertedObjects(resource, kept.objects, converter, stepAside));
+    return objects === kept.objects ? kept : { ...kept, objects };
   };
 
   const signFrontProxy = options.signFrontProxy ?? (() => Promise.reject(new Error("this server has no certificate")));
   const aggregator = new Aggregator(new AggregatedApis(fleet), extensions, keepFrontProxy(signFrontProxy, clock));
+  const dispatching = { kinds, apis: aggregator.apis, contextOf };
   const server: ApiServer = {
     access,
     aggregator,
     kinds,
 
     async request(request, identity, { fence, signal, stepAside = () => {} } = {}) {
-      // A retried verb repeats its warnings; the set removes duplicates.
-      const warnings = new Set<string>();
-      const warn = (text: string) => void warnings.add(text);
-      const notes = new Map<string, string>();
-      const note = (key: string, value: string) => void notes.set(key, value);
-      const asides = () => ({
-        ...(warnings.size > 0 && { warnings: [...warnings] }),
-        ...(notes.size > 0 && { notes: Object.fromEntries(notes) }),
-      });
+      const asides = new Asides();
       try {
         const aggregated = await aggregator.apis.at(request.path);
         if (aggregated !== undefined) {
           stepAside();
           return await aggregator.request(aggregated, request, identity, signal);
         }
-        const reply = await dispatch({ kinds, apis: aggregator.apis, contextOf }, request, {
-          ...{ identity, fence, signal, stepAside, warn, note },
-          answers: new Map(),
-        });
-        return { ...reply, ...asides() };
+        const { warn, note } = asides;
+        const caller = { identity, fence, signal, stepAside, warn, note, answers: new Map() };
+        return asides.addTo(await dispatch(dispatching, request, caller));
       } catch (thrown) {
         if (signal?.aborted) throw signal.reason;
         const { code, status } = refusalOf(thrown, log);
-        return { status: code, body: status, ...asides() };
+        return asides.addTo({ status: code, body: status });
       }
     },
 
@@ -227,6 +219,28 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     }),
   };
   return server;
+}
+
+/** The warnings for a request's client and the notes for its audit log. Most requests have neither. */
+class Asides {
+  /** A retried verb repeats its warnings; the set removes duplicates. */
+  #warnings: Set<string> | undefined;
+  #notes: Record<string, string> | undefined;
+
+  readonly warn = (text: string): void => {
+    this.#warnings ??= new Set();
+    this.#warnings.add(text);
+  };
+
+  readonly note = (key: string, value: string): void => {
+    this.#notes ??= {};
+    this.#notes[key] = value;
+  };
+
+  addTo(reply: ApiReply): ApiReply {
+    const warned = this.#warnings === undefined ? reply : { ...reply, warnings: [...this.#warnings] };
+    return this.#notes === undefined ? warned : { ...warned, notes: this.#notes };
+  }
 }
 
 /** An error that ends a running watch is its last event. */

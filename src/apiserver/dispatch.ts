@@ -108,7 +108,25 @@ export async function toVerbRequest(
   if (deprecation !== undefined) caller.warn(deprecation);
   const { query = {}, contentType, body, duplicateFields, userAgent, asText = false } = request;
   const { namespace, subresource } = path;
-  return { resource, namespace, subresource, query, contentType, body, duplicateFields, userAgent, asText, ...caller };
+  const { identity, fence, signal, stepAside, warn, note, answers } = caller;
+  return {
+    resource,
+    namespace,
+    subresource,
+    query,
+    contentType,
+    body,
+    duplicateFields,
+    userAgent,
+    asText,
+    identity,
+    fence,
+    signal,
+    stepAside,
+    warn,
+    note,
+    answers,
+  };
 }
 
 /** Reviews have no names, so that there is nothing at the path of one. */

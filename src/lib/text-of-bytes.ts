@@ -13,11 +13,13 @@ export class UnreadableTextError extends Error {
   }
 }
 
+const utf8 = new TextDecoder("utf-8", { fatal: true });
+
 /** Without its byte-order mark. Throws `UnreadableTextError` where the bytes are neither encoding. */
 export function textOfBytes(bytes: Uint8Array): string {
   const encoding = encodingOf(bytes);
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    return (encoding === "utf-8" ? utf8 : new TextDecoder(encoding, { fatal: true })).decode(bytes);
   } catch {
     const before = new TextDecoder(encoding).decode(bytes).split("\uFFFD", 1)[0] ?? "";
     const line = before.split(/\r\n?|\n/).length;

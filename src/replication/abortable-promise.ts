@@ -20,7 +20,7 @@ export function abortablePromise<T>(
       forget();
       reject(signal?.reason);
     };
-    signal?.addEventListener("abort", onAbort, { once: true });
+    signal?.addEventListener("abort", onAbort);
     forget = register((outcome) => {
       signal?.removeEventListener("abort", onAbort);
       if (outcome instanceof Error) reject(outcome);

@@ -15,8 +15,11 @@ interface Proposal {
   readonly command: Uint8Array;
   readonly expiresAtTick: number;
   readonly settle: Settle<TxnResult>;
+}
+
+interface WaitingProposal extends Proposal {
   /** The first tick at which it may be sent, so that a leader that refuses it is not asked without pause. */
-  notBeforeTick: number;
+  readonly notBeforeTick: number;
 }
 
 interface SentProposal extends Proposal {
@@ -36,7 +39,7 @@ export class Proposals {
   readonly incarnation: string;
   readonly #origin: string;
   readonly #limits: ProposalLimits;
-  #waiting: Proposal[] = [];
+  #waiting: WaitingProposal[] = [];
   readonly #sent = new Map<number, SentProposal>();
   #counter = 0;
   #tick = 0;
@@ -61,7 +64,7 @@ export class Proposals {
   submit(command: Uint8Array, signal?: AbortSignal): Promise<TxnResult> {
     return abortablePromise<TxnResult>(signal, (settle) => {
       const expiresAtTick = this.#tick + this.#limits.callTimeoutTicks;
-      const proposal: Proposal = { command, expiresAtTick, notBeforeTick: this.#tick, settle };
+      const proposal: WaitingProposal = { command, expiresAtTick, notBeforeTick: this.#tick, settle };
       if (this.#waiting.length + this.#sent.size >= this.#limits.proposalsMax) {
         settle(new NoLeaderError("too many writes wait for the leader: try again"));
       } else this.#waiting.push(proposal);
@@ -74,10 +77,11 @@ export class Proposals {
     const due = this.#waiting.filter((proposal) => proposal.notBeforeTick <= this.#tick);
     if (due.length === 0) return [];
     this.#waiting = this.#waiting.filter((proposal) => proposal.notBeforeTick > this.#tick);
-    return due.map((proposal) => {
+    return due.map(({ command, expiresAtTick, settle }) => {
       this.#counter += 1;
-      const sent = { ...proposal, counter: this.#counter, term, isAccepted: false, sentAtTick: this.#tick };
-      this.#sent.set(sent.counter, sent);
+      const counter = this.#counter;
+      const sent = { command, expiresAtTick, settle, counter, term, isAccepted: false, sentAtTick: this.#tick };
+      this.#sent.set(counter, sent);
       return sent;
     });
   }

@@ -204,6 +204,7 @@ export class RaftDriver {
   }
 
   #sendAll(messages: readonly Message[]): void {
+    if (messages.length === 0) return;
     const context = this.#context ?? peersOf(this.raft).find((peer) => peer.id === this.raft.id)?.context ?? "";
     for (const message of messages) {
       this.#transport.send(message.to as VoterId, "raft", encodeMessage(message, context));
@@ -259,6 +260,7 @@ export class RaftDriver {
     const { role, commitIndex } = this.raft;
     if (role !== "leader" || commitIndex === this.#broadcastIndex) return;
     this.#broadcastIndex = commitIndex;
+    if (peersOf(this.raft).every(({ id }) => id === this.raft.id)) return;
     this.#clock.after(0, () => {
       this.#guard(() => broadcastCommit(this.raft));
       this.schedule();

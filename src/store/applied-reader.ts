@@ -29,26 +29,33 @@ export class AppliedReader implements StoreReader {
   async get(key: StoreKey): Promise<KeyValue | undefined> {
     const version = this.#state.index.visible(key);
     if (version === undefined) return undefined;
-    const [found] = await this.#state.keyValues([version], true);
-    return found;
+    const value = this.#state.valueInMemory(version) ?? (await this.#state.values([version], true))[0];
+    return keyValue(version, value);
   }
 
   async range(request: RangeRequest): Promise<RangeResult> {
     const { index } = this.#state;
+    const { prefix, after } = request;
     const at = request.revision ?? index.revision;
     index.requireReadable(at);
     const versions: Version[] = [];
-    let remaining = 0;
-    for (const version of index.range(request.prefix, request.after, at)) {
-      if (versions.length !== request.limit) versions.push(version);
-      else remaining += 1;
-      if (remaining > 0 && request.counts !== true) break;
+    let more = false;
+    for (const version of index.range(prefix, after, at)) {
+      more = versions.length === request.limit;
+      if (more) break;
+      versions.push(version);
     }
-    const items = await this.#state.keyValues(versions, false);
-    return { items, revision: at, more: remaining > 0, ...(request.counts === true && { remaining }) };
+    const remaining = request.counts === true ? index.count(prefix, after, at) - versions.length : undefined;
+    const values = versions.length === 0 ? [] : await this.#state.values(versions, false);
+    const items = versions.map((version, place) => keyValue(version, values[place]));
+    return remaining === undefined ? { items, revision: at, more } : { items, revision: at, more, remaining };
   }
 
   watch(request: WatchRequest): AsyncIterable<WatchBatch> {
     return this.#watches.watch(request);
   }
+}
+
+function keyValue({ key, createRevision, modRevision }: Version, value = ""): KeyValue {
+  return { key, value, createRevision, modRevision };
 }

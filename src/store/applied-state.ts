@@ -5,7 +5,6 @@
 import { crc32 } from "node:zlib";
 import { damagedState, valueKey } from "./layout.ts";
 import type { StateBackend } from "./state-backend.ts";
-import type { KeyValue } from "./types.ts";
 import type { Version } from "./version.ts";
 import type { VersionIndex } from "./version-index.ts";
 
@@ -39,14 +38,23 @@ export class AppliedState {
     this.#cache.clear();
   }
 
-  /** The backend holds the value of `version`, so it leaves the overlay. */
-  releaseValue(version: Version): void {
-    if (version.overlay !== undefined) this.#cache.set(version, version.overlay);
-    version.overlay = undefined;
+  /** The backend holds the values of `versions`, so they leave the overlay. */
+  releaseValues(versions: readonly Version[]): void {
+    const released = new Map<Version, string>();
+    for (const version of versions) {
+      if (version.overlay !== undefined) released.set(version, version.overlay);
+      version.overlay = undefined;
+    }
+    this.#cache.add(released);
   }
 
   forget(version: Version): void {
     this.#cache.delete(version);
+  }
+
+  /** The value of a put, unless it must be read from the backend. */
+  valueInMemory(version: Version): string | undefined {
+    return version.overlay ?? this.#cache.get(version);
   }
 
   /**
@@ -56,23 +64,14 @@ export class AppliedState {
    * into the cache; long lists should not. Throws `TerminalError` if a stored value has changed.
    */
   async values(versions: readonly Version[], remember: boolean): Promise<string[]> {
-    const found = versions.map((version) => version.overlay ?? this.#cache.get(version));
+    const found = versions.map((version) => this.valueInMemory(version));
+    if (found.every((value) => value !== undefined)) return found;
     const missing = versions.filter((_, at) => found[at] === undefined);
-    if (missing.length === 0) return found.filter((value) => value !== undefined);
     const generation = this.#generation;
     const read = await this.#backend.getMany(missing.map((version) => valueKey(generation, version)));
     const stored = new Map(missing.map((version, at) => [version, verified(version, read[at])]));
-    if (remember && generation === this.#generation) {
-      for (const [version, value] of stored) this.#cache.set(version, value);
-    }
+    if (remember && generation === this.#generation) this.#cache.add(stored);
     return versions.map((version, at) => found[at] ?? stored.get(version) ?? "");
-  }
-
-  async keyValues(versions: readonly Version[], remember: boolean): Promise<KeyValue[]> {
-    const values = await this.values(versions, remember);
-    return versions.map(({ key, createRevision, modRevision }, at) => {
-      return { key, value: values[at] ?? "", createRevision, modRevision };
-    });
   }
 }
 
@@ -81,9 +80,19 @@ function verified(version: Version, value: string | undefined): string {
   throw damagedState(`${version.key} at revision ${version.modRevision}`);
 }
 
-/** Recently used values. Most watches read the values just written, and those that they replaced. */
+interface Cached {
+  readonly value: string;
+  /** Whether it was read since it was last the oldest. */
+  isUsed: boolean;
+}
+
+/**
+ * Recently used values. Most watches read the values just written, and those that they replaced. A read only marks its
+ * value: moving it to the end of the map would make each later read of it slower, until V8 rebuilds the map.
+ */
 class ValueCache {
-  readonly #values = new Map<Version, string>();
+  /** Oldest first. */
+  readonly #values = new Map<Version, Cached>();
   readonly #sizeMax: number;
   #size = 0;
 
@@ -93,31 +102,34 @@ class ValueCache {
   }
 
   get(version: Version): string | undefined {
-    const value = this.#values.get(version);
-    if (value === undefined) return undefined;
-    // A map iterates in insertion order, so reinserting keeps the least recently used value first.
-    this.#values.delete(version);
-    this.#values.set(version, value);
-    return value;
+    const cached = this.#values.get(version);
+    if (cached !== undefined) cached.isUsed = true;
+    return cached?.value;
   }
 
-  set(version: Version, value: string): void {
-    this.delete(version);
-    this.#values.set(version, value);
-    this.#size += value.length;
-    for (const [oldest] of this.#values) {
+  /** Adds values, and then makes space for them. */
+  add(values: Iterable<readonly [Version, string]>): void {
+    for (const [version, value] of values) this.#append(version, value);
+    for (const [oldest, { value, isUsed }] of this.#values) {
       if (this.#size <= this.#sizeMax) break;
-      this.delete(oldest);
+      if (isUsed) this.#append(oldest, value);
+      else this.delete(oldest);
     }
   }
 
   delete(version: Version): void {
-    this.#size -= this.#values.get(version)?.length ?? 0;
+    this.#size -= this.#values.get(version)?.value.length ?? 0;
     this.#values.delete(version);
   }
 
   clear(): void {
     this.#values.clear();
     this.#size = 0;
+  }
+
+  #append(version: Version, value: string): void {
+    this.delete(version);
+    this.#values.set(version, { value, isUsed: false });
+    this.#size += value.length;
   }
 }

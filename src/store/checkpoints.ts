@@ -79,10 +79,8 @@ export class Checkpoints {
     this.#tail = this.#tail.then(async () => {
       await this.#backend.write(operations);
       this.#durable = record;
-      for (const version of added) {
-        this.#overlaySize -= version.size;
-        this.#state.releaseValue(version);
-      }
+      for (const { size } of added) this.#overlaySize -= size;
+      this.#state.releaseValues(added);
     });
     return this.#tail;
   }

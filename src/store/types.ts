@@ -89,7 +89,8 @@ export interface WatchRequest {
   readonly signal: AbortSignal;
   /**
    * Reports the store's revision to a watch whose prefix does not change, `everyMs` after the first change elsewhere;
-   * so never while nothing changes. Without it, such a watch gets a report every hundred revisions.
+   * so never while nothing changes. Without it, such a watch gets a report whenever a fifth of the history has
+   * passed, at most every hundred revisions.
    */
   readonly progress?: { readonly clock: Clock; readonly everyMs: number };
 }

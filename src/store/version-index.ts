@@ -1,6 +1,7 @@
 /** The index of all versions of all keys, without their values. The state machine keeps it in memory. */
 import { assert } from "../lib/assert.ts";
 import { addToInventory, changeInventory, type Inventory, takeInventory } from "./inventory.ts";
+import { firstIndex, SortedKeys } from "./sorted-keys.ts";
 import { type Revision, RevisionUnavailableError, revision, type StoreKey } from "./types.ts";
 import { compareVersions, type Version } from "./version.ts";
 
@@ -12,6 +13,8 @@ export class VersionIndex {
   #revision = revision(0);
   #compacted = revision(0);
   readonly #keys = new SortedKeys();
+  /** The keys whose history ends with a delete. */
+  readonly #deleted = new SortedKeys();
   readonly #histories = new Map<StoreKey, Version[]>();
   #log: Version[] = [];
   #inventory: Inventory = takeInventory([]);
@@ -55,6 +58,8 @@ export class VersionIndex {
     this.#log.push(version);
     this.#inventory = addToInventory(this.#inventory, version);
     const history = this.#histories.get(version.key);
+    if (version.type === "delete") this.#deleted.add(version.key);
+    else if (history?.at(-1)?.type === "delete") this.#deleted.remove(version.key);
     if (history !== undefined) {
       history.push(version);
     } else {
@@ -96,6 +101,17 @@ export class VersionIndex {
     }
   }
 
+  /** The number of puts that `range` gives. Its cost depends on the changes since `at`, not on that number. */
+  count(prefix: string, after: StoreKey | undefined, at: Revision): number {
+    let count = this.#keys.count(prefix, after) - this.#deleted.count(prefix, after);
+    for (const { key, type, createRevision, modRevision } of this.changesAfter(at)) {
+      if (!key.startsWith(prefix) || (after !== undefined && key <= after)) continue;
+      if (type === "delete") count += 1;
+      else if (createRevision === modRevision) count -= 1;
+    }
+    return count;
+  }
+
   /** The versions after `after`, in order. Do not change the index during the iteration. */
   *changesAfter(after: Revision): Generator<Version> {
     for (let at = this.#logPosition(after); at < this.#log.length; at += 1) {
@@ -118,66 +134,18 @@ export class VersionIndex {
     if (history.length === 0) {
       this.#histories.delete(key);
       this.#keys.remove(key);
+      this.#deleted.remove(key);
     }
     return dropped;
   }
 
   /** The position of the first version after `after`. */
   #logPosition(after: Revision): number {
-    let low = 0;
-    let high = this.#log.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const version = this.#log[middle];
-      if (version !== undefined && version.modRevision <= after) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstIndex(this.#log.length, (at) => (this.#log[at]?.modRevision ?? after) > after);
   }
 }
 
 function visibleIn(history: readonly Version[] | undefined, at: Revision): Version | undefined {
   const last = history?.findLast((version) => version.modRevision <= at);
   return last?.type === "put" ? last : undefined;
-}
-
-/** A sorted set of up to tens of thousands of keys, in UTF-16 order, for fast prefix ranges. */
-class SortedKeys {
-  readonly #keys: string[] = [];
-
-  get size(): number {
-    return this.#keys.length;
-  }
-
-  add(key: string): void {
-    const at = this.#lowerBound(key);
-    if (this.#keys[at] !== key) this.#keys.splice(at, 0, key);
-  }
-
-  remove(key: string): void {
-    const at = this.#lowerBound(key);
-    if (this.#keys[at] === key) this.#keys.splice(at, 1);
-  }
-
-  /** Keys that begin with `prefix` and come after `after`. Do not change the set during the iteration. */
-  *withPrefix(prefix: string, after?: string): Generator<string> {
-    const start = after !== undefined && after > prefix ? after : prefix;
-    for (let at = this.#lowerBound(start); at < this.#keys.length; at += 1) {
-      const key = this.#keys[at];
-      if (key === undefined || !key.startsWith(prefix)) return;
-      if (key !== after) yield key;
-    }
-  }
-
-  #lowerBound(key: string): number {
-    let low = 0;
-    let high = this.#keys.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const candidate = this.#keys[middle];
-      if (candidate !== undefined && candidate < key) low = middle + 1;
-      else high = middle;
-    }
-    return low;
-  }
 }

@@ -9,15 +9,11 @@ import type { AppliedState } from "./applied-state.ts";
 import { type Revision, SlowWatcherError, type StoreEvent, type WatchBatch, type WatchRequest } from "./types.ts";
 import type { Version } from "./version.ts";
 import type { VersionIndex } from "./version-index.ts";
+import { silentRevisionsMax, WaitingWatches } from "./waiting-watches.ts";
 
 /** A batch ends with the revision that reaches one of these limits; the size is in UTF-16 units. */
 const batchEventsMax = 250;
 const batchSizeMax = 500_000;
-/**
- * After this many revisions without a change under its prefix, a watch still reports its progress. Else its last
- * revision might be compacted when the client resumes. The request may ask for more frequent reports.
- */
-const silentRevisionsMax = 100;
 
 interface Change {
   readonly version: Version;
@@ -41,26 +37,9 @@ const sharedBatchesMax = 50;
  */
 const sharedSizeMax = 1_000_000;
 
-interface Waiter {
-  readonly prefix: string;
-  /** The last revision that was searched, and the last one that was reported to the consumer. */
-  seen: Revision;
-  readonly reported: Revision;
-  readonly wake: () => void;
-  /** There is a new revision without a change under the prefix. */
-  readonly notePassed: () => void;
-}
-
-interface Waited {
-  /** Up to this revision there is no change under the prefix. */
-  readonly seen: Revision;
-  /** Whether to report that revision. */
-  readonly isProgressDue: boolean;
-}
-
 export class WatchHub {
   readonly #state: AppliedState;
-  readonly #waiters = new Set<Waiter>();
+  readonly #waiting = new WaitingWatches();
   #closed = false;
   /** What watches of the same keys read of the newest revision: there may be hundreds of them. */
   readonly #shared = new Map<string, Batch>();
@@ -73,16 +52,12 @@ export class WatchHub {
 
   /** Call this when `versions`, all of the newest revision, have been added to the index. */
   announce(versions: readonly Version[]): void {
-    for (const waiter of this.#waiters) {
-      const isAffected = versions.some((version) => version.key.startsWith(waiter.prefix));
-      if (isAffected || this.#state.index.revision - waiter.reported >= silentRevisionsMax) waiter.wake();
-      else waiter.notePassed();
-    }
+    this.#waiting.announce(versions, this.#state.index);
   }
 
   /** Wakes every watch; call this when a snapshot has replaced the state. */
   wakeAll(): void {
-    for (const waiter of this.#waiters) waiter.wake();
+    this.#waiting.wakeAll();
   }
 
   /** Ends every watch. */
@@ -106,9 +81,9 @@ export class WatchHub {
       }
       const { changes, reached, events: reading } = this.#batchAfter(index, prefix, seen);
       seen = reached;
-      const isReportDue = seen - reported >= (isProgressDue ? 1 : silentRevisionsMax);
+      const isReportDue = seen - reported >= (isProgressDue ? 1 : silentRevisionsMax(index));
       if (changes.length === 0 && !isReportDue) {
-        ({ seen, isProgressDue } = await this.#next(request, seen, reported));
+        ({ seen, isProgressDue } = await this.#waiting.wait(request, seen, reported));
         continue;
       }
       const events = await reading;
@@ -144,50 +119,26 @@ export class WatchHub {
     if (this.#shared.get(key) === batch) this.#shared.delete(key);
   }
 
-  /** Resolves when there may be something to report. */
-  #next({ prefix, signal, progress }: WatchRequest, seen: Revision, reported: Revision): Promise<Waited> {
-    return new Promise((resolve) => {
-      let cancelTimer: (() => void) | undefined;
-      const finish = (isProgressDue: boolean) => {
-        cancelTimer?.();
-        this.#waiters.delete(waiter);
-        signal.removeEventListener("abort", wake);
-        resolve({ seen: waiter.seen, isProgressDue });
-      };
-      const wake = () => finish(false);
-      const startTimer = () => {
-        cancelTimer ??= progress?.clock.after(progress.everyMs, () => finish(true));
-      };
-      const notePassed = () => {
-        waiter.seen = this.#state.index.revision;
-        startTimer();
-      };
-      const waiter: Waiter = { prefix, seen, reported, wake, notePassed };
-      this.#waiters.add(waiter);
-      signal.addEventListener("abort", wake, { once: true });
-      if (seen > reported) startTimer();
-    });
-  }
-
   async #events(changes: readonly Change[]): Promise<StoreEvent[]> {
-    const puts = changes.flatMap(({ version, before }) => [version, before]).filter(isPut);
+    const puts: Version[] = [];
+    for (const { version, before } of changes) {
+      if (before !== undefined) puts.push(before);
+      if (version.type === "put") puts.push(version);
+    }
     const values = await this.#state.values(puts, true);
-    const byVersion = new Map(puts.map((version, at) => [version, values[at] ?? ""]));
-    return changes.map(({ version, before }) => {
-      const { type, key, createRevision, modRevision } = version;
-      const previous = before && byVersion.get(before);
-      const event = { type, key, createRevision, revision: modRevision };
-      if (type === "delete") return { ...event, value: previous ?? "" };
-      return { ...event, value: byVersion.get(version) ?? "", ...(previous !== undefined && { previous }) };
+    let at = 0;
+    return changes.map(({ version: { type, key, createRevision, modRevision: revision }, before }) => {
+      const previous = before === undefined ? undefined : values[at++];
+      if (type === "delete") return { type, key, createRevision, revision, value: previous ?? "" };
+      const value = values[at++] ?? "";
+      return previous === undefined
+        ? { type, key, createRevision, revision, value }
+        : { type, key, createRevision, revision, value, previous };
     });
   }
 }
 
 const noEvents: Promise<readonly StoreEvent[]> = Promise.resolve([]);
-
-function isPut(version: Version | undefined): version is Version {
-  return version?.type === "put";
-}
 
 /** One batch of changes under `prefix` after `after`. `reached` is the last revision that was searched. */
 function nextChanges(index: VersionIndex, prefix: string, after: Revision) {

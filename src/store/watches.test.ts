@@ -152,6 +152,26 @@ describe("a watch", () => {
     expect(watch.reached).toBe(101);
   });
 
+  it("reports its progress after a fifth of a long history", async () => {
+    const driven = await DrivenMachine.open();
+    driven.put(Array(1_000).fill("/theirs"));
+    const watch = new WatchCollector(driven.machine.reader, "/mine/", revision(1_000));
+    await Promise.resolve();
+    driven.put(Array(248).fill("/theirs"));
+    await new Promise((resolve) => setImmediate(resolve));
+    expect(watch.reached).toBe(1_000);
+    driven.put(["/theirs"]);
+    await watch.until(() => watch.reached === 1_249);
+  });
+
+  it.each(["", "/", "/a", "/a/", "/a/b", "/a/b/", "/a/b/c"])("of '%s' wakes for the key /a/b/c", async (prefix) => {
+    const driven = await DrivenMachine.open();
+    const watch = new WatchCollector(driven.machine.reader, prefix, start);
+    await Promise.resolve();
+    driven.put(["other", "/a/b/c"]);
+    await watch.until(() => watch.events.at(-1)?.key === "/a/b/c");
+  });
+
   it("goes on across a restored snapshot that still has its history", async () => {
     const leader = await DrivenMachine.open();
     leader.put(["/a", "/b"]);

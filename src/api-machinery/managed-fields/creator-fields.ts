@@ -31,14 +31,15 @@ function levelText(value: unknown, type: FieldType, unowned = none, isEver = fal
   if (typeof value !== "object" || value === null) return "";
   if (isPlainObject(value)) {
     if (type.type !== "struct" && type.type !== "map" && type.type !== "unknown") return "";
-    return joinTexts(
-      namesIn(value, unowned).flatMap((name) => {
-        const [member, inner] = [value[name], typeOf(type, name)];
-        const isThere = isEver && typeof member === "object" && inner.type !== "atomic" && isEverPresent(type, name);
-        const below = levelText(member, inner, none, isThere);
-        return isThere && below === "" ? [] : nodeText(elementToText(fieldElement(name)), !isThere, below);
-      }),
-    );
+    const texts: string[] = [];
+    for (const name of namesIn(value, unowned)) {
+      const member = value[name];
+      const inner = typeof member === "object" ? typeOf(type, name) : undefined;
+      const isThere = isEver && inner !== undefined && inner.type !== "atomic" && isEverPresent(type, name);
+      const below = inner === undefined ? "" : levelText(member, inner, none, isThere);
+      if (!isThere || below !== "") texts.push(nodeText(elementToText(fieldElement(name)), !isThere, below));
+    }
+    return joinTexts(texts);
   }
   const parts = divide(value, type);
   if (parts === undefined) return "";

@@ -13,10 +13,13 @@ export function validateChoice(value: string | undefined, choices: readonly stri
 
 /** Names each value that has come before. */
 export function validateUnique(values: readonly string[], pathOf: (index: number) => string): Cause[] {
+  const causes: Cause[] = [];
+  if (values.length < 2) return causes;
   const known = new Set<string>();
-  return values.flatMap((value, index) =>
-    known.size === known.add(value).size ? [duplicate(pathOf(index), value)] : [],
-  );
+  values.forEach((value, index) => {
+    if (known.size === known.add(value).size) causes.push(duplicate(pathOf(index), value));
+  });
+  return causes;
 }
 
 /** `path` is that of the list. */
@@ -25,7 +28,12 @@ export function validateEach<Item>(
   path: string,
   validate: (item: Item, path: string) => readonly Cause[],
 ): Cause[] {
-  return items?.flatMap((item, index) => validate(item, `${path}[${index}]`)) ?? [];
+  // Every write passes here many times, and V8's `flatMap` takes ten times as long as a loop.
+  const causes: Cause[] = [];
+  items?.forEach((item, index) => {
+    for (const cause of validate(item, `${path}[${index}]`)) causes.push(cause);
+  });
+  return causes;
 }
 
 export function validateAtMost(value: number | undefined, max: number, maxName: string, path: string): Cause[] {

@@ -39,6 +39,8 @@ export interface AdmissionContext {
 
 /** Admission webhooks. Each function throws `ApiError` where one of them refuses the request, or fails and must not. */
 export interface Webhooks {
+  /** Whether it is known that there are neither webhooks nor policies, as in most fleets. */
+  readonly areNone: boolean;
   /**
    * The object as the mutating webhooks leave it. If one of them has changed it, `complete` adds what the server itself
    * adds to objects, and webhooks that want to see later changes are asked once more.
@@ -95,10 +97,10 @@ export interface SideWrites {
 export const noSideWrites: SideWrites = { compares: [], mutations: [] };
 
 /** In the same order. Nothing is written twice: no two steps write the same keys. */
-export function allWrites(...writes: readonly SideWrites[]): SideWrites {
+export function allWrites(first: SideWrites, second: SideWrites): SideWrites {
   return {
-    compares: writes.flatMap(({ compares }) => compares),
-    mutations: writes.flatMap(({ mutations }) => mutations),
+    compares: [...first.compares, ...second.compares],
+    mutations: [...first.mutations, ...second.mutations],
   };
 }
 

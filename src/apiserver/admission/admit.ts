@@ -102,8 +102,9 @@ export async function admit(
   request: ObjectAdmissionRequest,
   check: (object: ApiObject) => void | Promise<void>,
 ): Promise<Admitted> {
-  const { charge, ...admitted } = await admitUncharged(context, request, check);
-  return { ...admitted, ...allWrites(admitted, await charge()) };
+  const admitted = await admitUncharged(context, request, check);
+  const { compares, mutations } = allWrites(admitted, await admitted.charge());
+  return { object: admitted.object, complete: admitted.complete, compares, mutations };
 }
 
 /** As `admit`, but for the quotas, which the caller charges. */
@@ -113,28 +114,37 @@ export async function admitUncharged(
   check: (object: ApiObject) => void | Promise<void>,
 ): Promise<Uncharged> {
   const withDefaults = (object: ApiObject) =>
-    decideSurely(context, request, () => runMutatingSteps(context, { ...request, object }));
-  const submitted = await withDefaults(request.object);
-  const webhooks = new Set<string>();
-  const onChangedBy = (webhook: string) => void webhooks.add(webhook);
-  const object = await context.webhooks.mutate({ ...request, object: submitted, onChangedBy }, withDefaults);
-  const judged = await decideSurely(context, request, async () => {
+    decideSurely(context, request, () => runMutatingSteps(context, withObject(request, object)));
+  const submitted = withObject(request, await withDefaults(request.object));
+  const changers: string[] = [];
+  const onChangedBy = (webhook: string) => void changers.push(webhook);
+  const { webhooks } = context;
+  const object = webhooks.areNone
+    ? submitted.object
+    : await webhooks.mutate({ ...submitted, onChangedBy }, withDefaults);
+  const mutated = withObject(submitted, object);
+  const { completed, complete, writes } = await decideSurely(context, request, async () => {
     try {
       await check(object);
     } catch (thrown) {
       // The client may not know that it is not its own object that is invalid.
-      for (const webhook of webhooks)
+      for (const webhook of changers)
         request.warn(`admission webhook "${webhook}" changed the object that was refused`);
       throw thrown;
     }
-    const { complete, ...claims } = await allocateToService(context, { ...request, object });
-    const completed = { ...request, object: complete(object) };
-    return { completed, complete, ...allWrites(claims, await runValidatingSteps(context, completed)) };
+    const claims = await allocateToService(context, mutated);
+    const completed = withObject(mutated, claims.complete(object));
+    const writes = allWrites(claims, await runValidatingSteps(context, completed));
+    return { completed, complete: claims.complete, writes };
   });
-  const { completed, ...admitted } = judged;
-  await context.webhooks.validate(completed);
+  if (!webhooks.areNone) await webhooks.validate(completed);
   const charge = async () => (await chargeQuotas(context, inStoredVersion(completed))) ?? noSideWrites;
-  return { object, ...admitted, charge: () => decideSurely(context, request, charge) };
+  const { compares, mutations } = writes;
+  return { object, complete, compares, mutations, charge: () => decideSurely(context, request, charge) };
+}
+
+function withObject(request: ObjectAdmissionRequest, object: ApiObject): ObjectAdmissionRequest {
+  return object === request.object ? request : { ...request, object };
 }
 
 /**
@@ -160,8 +170,7 @@ async function runMutatingSteps(context: AdmissionContext, request: ObjectAdmiss
   let current = request;
   for (const mutate of mutatingSteps) {
     const changed = mutate(context, current);
-    const object = changed instanceof Promise ? await changed : changed;
-    if (object !== current.object) current = { ...current, object };
+    current = withObject(current, changed instanceof Promise ? await changed : changed);
   }
   return current.object;
 }

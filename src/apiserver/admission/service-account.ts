@@ -1,5 +1,5 @@
 /** ServiceAccounts of pods: each pod gets an account, its image pull secrets, and a token unless it declines one. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { ApiError } from "../../api/api-error.ts";
 import type { Container } from "../../api/kinds/container.ts";
 import { isNamespace, isServiceAccount } from "../../api/kinds/kind-guards.ts";
@@ -25,6 +25,7 @@ const tokenPath = "/var/run/secrets/kubernetes.io/serviceaccount";
 const tokenSeconds = 3607;
 const rootCaName = "kube-root-ca.crt";
 const suffixLetters = "bcdfghjklmnpqrstvwxz2456789";
+const suffixLength = 5;
 
 export const serviceAccountOfPod: MutatingStep = ofNewPods(async (context, request, object) => {
   // Its board runs the pod as it is. Its name must not give it an account, and the voter has checked that it has none.
@@ -85,8 +86,10 @@ function hasTokenMount({ volumeMounts = [] }: Container): boolean {
 function tokenVolumeName(volumes: readonly Volume[], uid = ""): string {
   const taken = new Set(volumes.map(({ name }) => name));
   for (let turn = 0; ; turn += 1) {
-    const hash = createHash("sha256").update(`${uid} ${turn}`).digest().subarray(0, 5);
-    const suffix = Array.from(hash, (byte) => suffixLetters[byte % suffixLetters.length]).join("");
+    const digest = hash("sha256", `${uid} ${turn}`);
+    let suffix = "";
+    for (let at = 0; at < 2 * suffixLength; at += 2)
+      suffix += suffixLetters[Number.parseInt(digest.slice(at, at + 2), 16) % suffixLetters.length];
     if (!taken.has(`kube-api-access-${suffix}`)) return `kube-api-access-${suffix}`;
   }
 }

@@ -22,8 +22,8 @@ const pageItems = 500;
 
 /** The API that a path belongs to, as the name of its APIService: `/apis/example.com/v1/…` is of `v1.example.com`. */
 function apiNameOf(path: string): string | undefined {
-  const [, root, group = "", version = ""] = path.split("/", 4);
-  return root === "apis" && group !== "" && version !== "" ? `${version}.${group}` : undefined;
+  const found = /^\/apis\/([^/]+)\/([^/]+)/.exec(path);
+  return found === null ? undefined : `${found[2]}.${found[1]}`;
 }
 
 export class AggregatedApis {

@@ -59,9 +59,10 @@ export function attributesOf(request: Pick<ApiRequest, "method" | "path" | "quer
 
 /** Path segments after a subresource belong to its backend: `…/services/web/proxy/index.html`. */
 function resourcePath(path: string): ResourcePath | undefined {
+  const whole = parseRoute(path);
+  if (whole?.type === "resource") return whole.path;
   const segments = path.split("/");
-  const ends = subresourceSegments.filter((length) => length < segments.length);
-  for (const end of [segments.length, ...ends]) {
+  for (const end of subresourceSegments.filter((length) => length < segments.length)) {
     const route = parseRoute(segments.slice(0, end).join("/"));
     if (route?.type === "resource") return route.path;
   }

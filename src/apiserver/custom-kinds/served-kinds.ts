@@ -35,15 +35,14 @@ export class ServedKinds {
    * of all namespaces can be listed.
    */
   async findAt({ group, version, plural, namespace, name }: ResourcePath): Promise<AnyResource | undefined> {
-    const resource = await this.#find(group, version, plural);
+    const resource = findResource(group, version, plural) ?? (await this.#findCustom(group, version, plural));
     if (resource === undefined) return undefined;
     const isInPlace = resource.namespaced ? namespace !== undefined || name === undefined : namespace === undefined;
     return isInPlace ? resource : undefined;
   }
 
-  async #find(group: string, version: string, plural: string): Promise<AnyResource | undefined> {
-    const own = findResource(group, version, plural);
-    if (own !== undefined || !group.includes(".")) return own;
+  async #findCustom(group: string, version: string, plural: string): Promise<AnyResource | undefined> {
+    if (!group.includes(".")) return undefined;
     const key = objectKey(customResourceDefinitionResource, { name: `${plural}.${group}` });
     const found = await this.#objects.reader.get(key);
     if (found === undefined) this.#made.delete(key);

@@ -75,10 +75,12 @@ export class EncryptedStore implements ReplicatedStore {
     return this.#store.missingMajority();
   }
 
-  async transact(txn: Txn, signal?: AbortSignal): Promise<TxnResult> {
-    if (!txn.mutations.some(({ type, key }) => type === "put" && isConfidential(key))) {
-      return this.#store.transact(txn, signal);
-    }
+  transact(txn: Txn, signal?: AbortSignal): Promise<TxnResult> {
+    const hasSecrets = txn.mutations.some(({ type, key }) => type === "put" && isConfidential(key));
+    return hasSecrets ? this.#transactEncrypted(txn, signal) : this.#store.transact(txn, signal);
+  }
+
+  async #transactEncrypted(txn: Txn, signal: AbortSignal | undefined): Promise<TxnResult> {
     const key = await writingKey(this.#store, this.#keyring, signal);
     const mutations = key === undefined ? txn.mutations : txn.mutations.map((mutation) => encrypted(mutation, key));
     return this.#store.transact({ ...txn, mutations }, signal);
@@ -128,13 +130,14 @@ function decryptingReader(store: Pick<ReplicatedStore, "reader">, keyring: Keyri
     get revision() {
       return store.reader.revision;
     },
-    async get(key) {
-      const found = await store.reader.get(key);
-      return found === undefined || !isConfidential(key) ? found : openItem(found);
+    get(key) {
+      const reading = store.reader.get(key);
+      return isConfidential(key) ? reading.then((found) => found && openItem(found)) : reading;
     },
-    async range(request) {
-      const found = await store.reader.range(request);
-      return mayHold(request.prefix) ? { ...found, items: found.items.map(openItem) } : found;
+    range(request) {
+      const reading = store.reader.range(request);
+      if (!mayHold(request.prefix)) return reading;
+      return reading.then((found) => ({ ...found, items: found.items.map(openItem) }));
     },
     watch: (request) => {
       const batches = store.reader.watch(request);

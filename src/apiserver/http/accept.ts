@@ -1,4 +1,5 @@
 /** Negotiates the form of an answer (RFC 9110 §12.5.1, without weights). */
+import { remembered } from "../../lib/remembered.ts";
 
 export type ResponseForm =
   | { readonly form: "plain" }
@@ -15,8 +16,7 @@ const jsonTypes = new Set(["application/json", "application/*", "*/*"]);
  */
 export function negotiateForm(accept: string | undefined, isStored = true): ResponseForm | undefined {
   if (accept === undefined || accept.trim() === "") return plain;
-  for (const clause of accept.split(",")) {
-    const { type, parameters } = parseMediaType(clause);
+  for (const { type, parameters } of mediaTypes(accept)) {
     if (!jsonTypes.has(type)) continue;
     const as = parameters.get("as");
     if (as === undefined) return plain;
@@ -31,34 +31,35 @@ export function negotiateForm(accept: string | undefined, isStored = true): Resp
 
 /** Whether the list prefers YAML to every form of JSON. */
 export function prefersYaml(accept = ""): boolean {
-  const types = accept.split(",").map((clause) => parseMediaType(clause).type);
-  return types.find((type) => type === yamlType || jsonTypes.has(type)) === yamlType;
+  return mediaTypes(accept).find(({ type }) => type === yamlType || jsonTypes.has(type))?.type === yamlType;
 }
 
 /** Whether the list names `type` itself, as clients of OpenAPI do. */
 export function acceptsType(accept: string | undefined, type: string): boolean {
-  return accept?.split(",").some((clause) => parseMediaType(clause).type === type) ?? false;
+  return accept !== undefined && mediaTypes(accept).some((clause) => clause.type === type);
 }
 
 /** Whether `gzip` is among the content codings that the client takes (RFC 9110 §12.5.3). */
-export function acceptsGzip(acceptEncoding: string | undefined): boolean {
-  return (
-    acceptEncoding?.split(",").some((clause) => {
-      const { type, parameters } = parseMediaType(clause);
-      return (type === "gzip" || type === "*") && Number(parameters.get("q") ?? "1") > 0;
-    }) ?? false
+export function acceptsGzip(acceptEncoding = ""): boolean {
+  return mediaTypes(acceptEncoding).some(
+    ({ type, parameters }) => (type === "gzip" || type === "*") && Number(parameters.get("q") ?? "1") > 0,
   );
 }
 
-/** `type` in lower case and without parameters, which are given apart. */
-export function parseMediaType(text: string): {
+interface MediaType {
+  /** In lower case. */
   readonly type: string;
   readonly parameters: ReadonlyMap<string, string>;
-} {
+}
+
+/** A client sends the same headers with every request. */
+const mediaTypes = remembered((list): readonly MediaType[] => list.split(",").map((clause) => parseMediaType(clause)));
+
+export const parseMediaType = remembered((text): MediaType => {
   const [type = "", ...rest] = text.split(";");
   const parameters = rest.map((parameter): [string, string] => {
     const [name = "", value = ""] = parameter.split("=");
     return [name.trim().toLowerCase(), value.trim()];
   });
   return { type: type.trim().toLowerCase(), parameters: new Map(parameters) };
-}
+});

@@ -55,14 +55,14 @@ export async function readBytes(request: IncomingMessage, bytesMax: number): Pro
       reject(ApiError.tooLarge(bytesMax));
     };
     if (request.destroyed) reject(new Error("the client is gone"));
-    request.on("data", take).once("end", resolve).once("error", reject);
+    request.on("data", take).on("end", resolve).on("error", reject);
   });
   const [first] = chunks;
   if (whole !== undefined) return whole.subarray(0, length);
   return first !== undefined && first.length === length ? first : Buffer.concat(chunks, length);
 }
 
-async function parseText(type: string, text: string): Promise<Submission> {
+function parseText(type: string, text: string): Submission | Promise<Submission> {
   if (isYaml(type)) return startsObject(text) ? parseEither(text) : parseYamlText(text);
   // kubectl sends some bodies without a content type; they are JSON, a person's may be YAML.
   if (type === "") return /^\s*[[{]/u.test(text) ? parseJsonBody(text) : parseYamlText(text);

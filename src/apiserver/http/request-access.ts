@@ -83,7 +83,8 @@ async function identify(request: IncomingMessage, access: Access): Promise<Ident
 export async function admitRequest(request: IncomingMessage, access: Access): Promise<AdmittedRequest> {
   const line = requestLine(request);
   const { target, method } = line;
-  const attributes = logRunsRight(line) ?? uploadRight(line) ?? attributesOf({ method, ...target });
+  const { path, query } = target;
+  const attributes = logRunsRight(line) ?? uploadRight(line) ?? attributesOf({ method, path, query });
   const trail = access.audit?.trailOf(request);
   trail?.asked(attributes);
   const isUpgrade = request.headers.upgrade !== undefined;
@@ -94,7 +95,7 @@ export async function admitRequest(request: IncomingMessage, access: Access): Pr
     if (decision.type !== "allowed") throw forbidden(identity, needed, decision.reason);
     // A plain answer has completed its audit entry before the connection closes.
     if (isUpgrade) request.socket.once("close", () => trail?.complete(switchingProtocols));
-    return { ...line, identity, attributes };
+    return { target, method, identity, attributes };
   } catch (thrown) {
     if (isUpgrade && thrown instanceof ApiError) trail?.complete(thrown.code);
     throw thrown;

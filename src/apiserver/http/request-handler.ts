@@ -5,7 +5,7 @@ import { refusalOf } from "../error-reply.ts";
 import { RequestMeters } from "../metrics/request-meters.ts";
 import { refuseForeignPages } from "./foreign-pages.ts";
 import type { HttpExchange, HttpServices } from "./http-exchange.ts";
-import { httpRoutes, type Route } from "./http-routes.ts";
+import { type Answer, httpRoutes, type Route } from "./http-routes.ts";
 import { refuseUpload } from "./refuse-upload.ts";
 import { admissions, requestLine } from "./request-access.ts";
 import { boundInFlight, type InFlight, LargeBodies, releasable, within } from "./request-limits.ts";
@@ -58,8 +58,10 @@ export function createRequestHandler(options: HttpServices) {
     const gone = new AbortController();
     const end = meters.begin(request);
     const trail = options.apiServer.access.audit?.trailOf(request);
-    response.once("close", () => {
-      gone.abort(clientGone);
+    let isAnswered = false;
+    response.on("close", () => {
+      // A route that has sent its own answer has nothing left to end, and the event would cost a fiftieth of a write.
+      if (!isAnswered || !response.writableFinished) gone.abort(clientGone);
       end(response.headersSent ? response.statusCode : 0);
       trail?.complete(response.headersSent ? response.statusCode : undefined);
     });
@@ -70,12 +72,13 @@ export function createRequestHandler(options: HttpServices) {
         place.leave();
         listPlace.leave();
       };
-      const limits = { signal: gone.signal, stepAside, largeBodies, budgets };
-      const exchange = { request, response, ...requestLine(request), ...limits };
+      const { target, method } = requestLine(request);
+      const exchange = { request, response, target, method, signal: gone.signal, stepAside, largeBodies, budgets };
       const route = routes.find(({ match }) => match(exchange));
       assert(route !== undefined, "the last route matches every request");
-      const stream = await within(limitsOf(route, exchange, place, listPlace), () => answer(route, exchange, options));
-      if (stream !== undefined) await within([streams], stream);
+      const given = await within(limitsOf(route, exchange, place, listPlace), () => answer(route, exchange, options));
+      isAnswered = given === undefined;
+      if (typeof given === "function") await within([streams], given);
     } catch (thrown) {
       if (gone.signal.aborted) return;
       await sendRefusal(request, response, thrown, options);
@@ -83,19 +86,14 @@ export function createRequestHandler(options: HttpServices) {
   };
 }
 
-/** Answers, or returns a function that streams the answer; the request then counts as a stream instead. */
-async function answer(
-  route: Route,
-  exchange: HttpExchange,
-  { apiServer, isOwnHost }: HttpServices,
-): Promise<(() => Promise<void>) | undefined> {
+/** Returns the route's answer. A reply is sent here; a function is left to the caller, to count as a stream instead. */
+async function answer(route: Route, exchange: HttpExchange, { apiServer, isOwnHost }: HttpServices): Promise<Answer> {
   const { request, response } = exchange;
   refuseForeignPages(request, isOwnHost);
   const caller = await admissions[route.access](request, apiServer.access);
   const given = await route.serve(exchange, caller);
-  if (given === undefined || typeof given === "function") return given;
-  await sendReply(request, response, given);
-  return undefined;
+  if (typeof given === "object") await sendReply(request, response, given);
+  return given;
 }
 
 /** A response that has begun can only be cut off. */

@@ -39,14 +39,16 @@ export function releasable(bound: InFlight): InFlight & { leave(): void } {
 
 /** Runs `action` while it counts towards all `bounds`. Throws `ApiError` (429) at the limit of any. */
 export async function within<T>(bounds: readonly InFlight[], action: () => Promise<T>): Promise<T> {
-  const [bound, ...others] = bounds;
-  if (bound === undefined) return action();
-  const leave = bound.enter();
-  if (leave === undefined) throw ApiError.tooManyRequests("too many requests at once; try again", retrySeconds);
+  const leaving: (() => void)[] = [];
   try {
-    return await within(others, action);
+    for (const bound of bounds) {
+      const leave = bound.enter();
+      if (leave === undefined) throw ApiError.tooManyRequests("too many requests at once; try again", retrySeconds);
+      leaving.push(leave);
+    }
+    return await action();
   } finally {
-    leave();
+    for (const leave of leaving) leave();
   }
 }
 
@@ -80,17 +82,16 @@ export class LargeBodies {
   }
 
   /**
-   * Runs `action` on a body that has arrived completely, one large body at a time: a slow sender must not delay the
+   * Runs `action` on a large body that has arrived completely, one at a time: a slow sender must not delay the
    * others. The next one begins when the action ends, or calls `endTurn` because it only waits from then on.
    */
-  async workOn<T>(body: Buffer, action: (body: Buffer, endTurn: () => void) => Promise<T>): Promise<T> {
-    if (body.length < largeBytesMin) return action(body, () => {});
+  async workOn<T>(action: (endTurn: () => void) => Promise<T>): Promise<T> {
     const work = Promise.withResolvers<T>();
     await this.#turns.run("", async () => {
       // Between two of them the event loop runs everything else, heartbeats first of all.
       await new Promise<void>((resolve) => setImmediate(resolve));
       const turn = Promise.withResolvers<void>();
-      action(body, turn.resolve).then(work.resolve, work.reject).finally(turn.resolve);
+      action(turn.resolve).then(work.resolve, work.reject).finally(turn.resolve);
       await turn.promise;
     });
     return work.promise;

@@ -1,5 +1,5 @@
 /** Answers one request: JSON with its length, compressed where that is worth the client's and the board's while. */
-import type { IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import { constants, gzip } from "node:zlib";
 import { isPlainObject } from "../../api/meta/schema.ts";
 import { textOfWritten } from "../storage/object-codec.ts";
@@ -79,11 +79,9 @@ export async function sendReply(request: IncomingMessage, response: ServerRespon
   const packed = isWorthIt ? await compress(reply.body) : undefined;
   const body = packed ?? reply.body;
   if (response.destroyed) return;
-  response.writeHead(reply.status, {
-    "content-length": body.length,
-    ...(packed !== undefined && { "content-encoding": "gzip" }),
-    ...replyHeaders(reply),
-  });
+  const head: OutgoingHttpHeaders = { "content-length": body.length };
+  if (packed !== undefined) head["content-encoding"] = "gzip";
+  response.writeHead(reply.status, Object.assign(head, replyHeaders(reply)));
   if (request.method === "HEAD") response.end();
   else if (body.length <= writeBytesMax) response.end(body);
   else {

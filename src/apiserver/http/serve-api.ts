@@ -12,9 +12,10 @@ import { yamlOfJson, yamlOfWritten } from "../rendering/yaml-answer.ts";
 import { booleanOption } from "../routing/query-options.ts";
 import { parseRoute } from "../routing/route.ts";
 import { negotiateForm, parseMediaType, prefersYaml, yamlType } from "./accept.ts";
+import { endOfRound } from "./end-of-round.ts";
 import type { HttpExchange, HttpServices } from "./http-exchange.ts";
 import { readBytes, type Submission, understandBody } from "./read-body.ts";
-import { bodyBytesMax, release } from "./request-limits.ts";
+import { bodyBytesMax, largeBytesMin, release } from "./request-limits.ts";
 import type { RequestTarget } from "./request-target.ts";
 import { sendPieces } from "./send-pieces.ts";
 import { apiReply, type HttpReply, jsonType, sendReply, withWarnings } from "./send-reply.ts";
@@ -28,15 +29,19 @@ export async function serveApi(
   services: HttpServices,
 ): Promise<(() => Promise<void>) | undefined> {
   const { request, method, largeBodies } = exchange;
-  if (method === "GET") return serveRequest(exchange, identity, services, toApiRequest(exchange, {}));
-  const sent = await readBytes(request, bodyBytesMax);
-  return largeBodies.workOn(sent, async (bytes, endTurn) => {
+  if (method === "GET") return serveRequest(exchange, identity, services, {});
+  const bytes = await readBytes(request, bodyBytesMax);
+  if (bytes.length < largeBytesMin) {
+    await endOfRound();
+    return serveRequest(exchange, identity, services, await understandBody(request, bytes));
+  }
+  return largeBodies.workOn(async (endTurn) => {
     const submission = await understandBody(request, bytes).finally(() => release(bytes));
     const stepAside = () => {
       endTurn();
       exchange.stepAside();
     };
-    return serveRequest({ ...exchange, stepAside }, identity, services, toApiRequest(exchange, submission));
+    return serveRequest({ ...exchange, stepAside }, identity, services, submission);
   });
 }
 
@@ -44,23 +49,23 @@ async function serveRequest(
   exchange: HttpExchange,
   identity: Identity,
   { apiServer, documents, clock }: HttpServices,
-  apiRequest: ApiRequest,
+  submission: Submission,
 ): Promise<(() => Promise<void>) | undefined> {
   const { request, response, target, method, signal, stepAside, budgets } = exchange;
   const document = method === "GET" ? await documents.reply(target, request.headers) : undefined;
   if (document !== undefined) return sendOrStream(request, response, document);
-  apiServer.access.audit?.trailOf(request).submitted(apiRequest.body);
+  apiServer.access.audit?.trailOf(request).submitted(submission.body);
   const resource = await shownResource(apiServer.kinds, target.path);
   const isWatch = method === "GET" && booleanOption(target.query, "watch");
   const isYaml = !isWatch && prefersYaml(request.headers.accept);
   const rendering = isYaml ? asItself : negotiateRendering(exchange, resource);
   if (isWatch) {
-    const events = await apiServer.openWatch(apiRequest, identity, signal);
+    const events = await apiServer.openWatch(toApiRequest(exchange, submission, false), identity, signal);
     const rendered = renderEvents(resource, events, rendering, () => clock.nowMs());
     return () => writeWatchStream(response, rendered, clock);
   }
   const asText = method === "GET" && rendering.form.form === "plain";
-  const reply = await apiServer.request({ ...apiRequest, asText }, identity, { signal, stepAside });
+  const reply = await apiServer.request(toApiRequest(exchange, submission, asText), identity, { signal, stepAside });
   if (reply.notes !== undefined) apiServer.access.audit?.trailOf(request).noted(reply.notes);
   const { status, body, warnings } = reply;
   if (body instanceof WrittenJson) {
@@ -87,13 +92,11 @@ async function sendOrStream(
   return undefined;
 }
 
-function toApiRequest({ request, target, method }: HttpExchange, submission: Submission): ApiRequest {
-  const contentType = parseMediaType(request.headers["content-type"] ?? "").type;
-  const { path, query } = target;
-  const userAgent = request.headers["user-agent"];
-  const program = userAgent === undefined ? {} : { userAgent };
-  if (method === "GET") return { method, path, query, ...program };
-  return { method, path, query, ...program, ...(contentType !== "" && { contentType }), ...submission };
+function toApiRequest({ request, target, method }: HttpExchange, submission: Submission, asText: boolean): ApiRequest {
+  const { "content-type": type = "", "user-agent": userAgent } = request.headers;
+  const contentType = method === "GET" ? undefined : parseMediaType(type).type || undefined;
+  const { body, duplicateFields } = submission;
+  return { method, path: target.path, query: target.query, userAgent, contentType, body, duplicateFields, asText };
 }
 
 /** Whether a request is for a list, not for a watch that may begin with one. */

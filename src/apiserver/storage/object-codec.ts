@@ -12,6 +12,7 @@ import {
   type ManagedFieldsEntry,
   textOfEntry,
 } from "../../api-machinery/managed-fields/fields-entry.ts";
+import { remembered } from "../../lib/remembered.ts";
 import type { Revision } from "../../store/types.ts";
 
 /** Stored objects were parsed by their kind's schema when they were written, and are trusted here. */
@@ -20,9 +21,8 @@ export function decodeObject(value: string, revision: Revision): ApiObject {
   const object = JSON.parse(text) as ApiObject;
   const { metadata } = object;
   metadata.resourceVersion = String(revision);
-  const entries: readonly ManagedFieldsEntry[] | undefined =
-    managers === undefined ? metadata.managedFields : JSON.parse(managers);
-  if (entries !== undefined) metadata.managedFields = unpackManagers(entries);
+  if (managers !== undefined) metadata.managedFields = [...readManagers(managers, value).entries];
+  else if (metadata.managedFields !== undefined) metadata.managedFields = unpackManagers(metadata.managedFields);
   return object;
 }
 
@@ -59,7 +59,7 @@ export function divideStored(value: string): StoredLines {
 export function objectText(value: string, revision: Revision): string {
   const { text, metadataEnd, managers } = divideStored(value);
   if (metadataEnd === undefined) return JSON.stringify(decodeObject(value, revision));
-  const fields = managers === undefined ? "" : `,"managedFields":${managersText(managers)}`;
+  const fields = managers === undefined ? "" : `,"managedFields":${readManagers(managers, value).text}`;
   return `${text.slice(0, metadataEnd)},"resourceVersion":"${revision}"${fields}${text.slice(metadataEnd)}`;
 }
 
@@ -112,10 +112,38 @@ function unpackManagers(entries: readonly ManagedFieldsEntry[]): ManagedFieldsEn
   });
 }
 
-/** The JSON of what `unpackManagers` makes. */
-function managersText(packed: string): string {
-  const entries: readonly ManagedFieldsEntry[] = JSON.parse(packed);
-  return `[${entries.map(entryText).join(",")}]`;
+/** The second line's managers in both forms that readers need, each made when it is first asked for. */
+class StoredManagers {
+  readonly #packed: readonly ManagedFieldsEntry[];
+  #entries: readonly ManagedFieldsEntry[] | undefined;
+  #text: string | undefined;
+
+  constructor(packed: string) {
+    this.#packed = JSON.parse(packed);
+  }
+
+  get entries(): readonly ManagedFieldsEntry[] {
+    this.#entries ??= unpackManagers(this.#packed);
+    return this.#entries;
+  }
+
+  /** The JSON of `entries`. */
+  get text(): string {
+    this.#text ??= `[${this.#packed.map(entryText).join(",")}]`;
+    return this.#text;
+  }
+}
+
+const recentManagers = remembered((packed) => new StoredManagers(packed), { keptMax: 16 });
+/** A part of a text keeps all of it in memory. */
+const rememberedLengthMax = 16_384;
+
+/**
+ * The answer to a write and its watchers read the same managers, and so do objects that were made alike within a
+ * second, such as the pods of a rollout. `packed` is a part of `value`.
+ */
+function readManagers(packed: string, value: string): StoredManagers {
+  return value.length <= rememberedLengthMax ? recentManagers(packed) : new StoredManagers(packed);
 }
 
 function entryText(entry: ManagedFieldsEntry): string {

@@ -32,7 +32,7 @@ export function withDeadline<T>(
   const cancel = clock.after(deadlineMs, () =>
     cutShort(whyLate?.() ?? new DeadlineError(`no answer from the fleet within ${deadlineMs / 1000} s`)),
   );
-  caller?.addEventListener("abort", onCallerAbort, { once: true });
+  caller?.addEventListener("abort", onCallerAbort);
   action(controller.signal).then(
     (result) => {
       end();

@@ -55,7 +55,7 @@ export async function createFrom(
   for (let attempts = 0; attempts < attemptsMax; attempts += 1) {
     // Before the lock: a slow webhook must not delay other objects.
     const admitted = await newObject(context, request, submitted, birth);
-    const created = await createCharged(context, request, admitted.charge, async (charges) => {
+    const created = await createCharged(context, request, admitted.charge, (charges) => {
       const { compares, mutations } = allWrites(admitted, charges);
       const object = admitted.complete(recordCreation(context, request, admitted.object, applied ?? sent));
       return writeNew(context, request, { object, compares, mutations, isNamed }, options);
@@ -93,14 +93,14 @@ function newBirth({ random, newUid, clock }: ServerContext, { metadata }: ApiObj
 }
 
 /** As it is to be stored; throws `ApiError` where it is not valid. */
-async function newObject(
+function newObject(
   context: ServerContext,
   request: VerbRequest,
   submitted: ApiObject,
-  { name, ...birth }: Birth,
+  { name, uid, creationTimestamp }: Birth,
 ): Promise<Uncharged> {
   const { resource, namespace } = request;
-  const given = { namespace: resource.namespaced ? namespace : undefined, ...birth, selfLink: undefined };
+  const given = { namespace: resource.namespaced ? namespace : undefined, uid, creationTimestamp, selfLink: undefined };
   const settle = (next: ApiObject) =>
     resource.prepareForCreate(withoutClientZeros(request, { ...next, metadata: { ...next.metadata, ...given } }));
   const object = settle({ ...submitted, metadata: { ...submitted.metadata, name } });

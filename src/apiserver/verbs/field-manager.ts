@@ -3,6 +3,7 @@ import { ApiError } from "../../api/api-error.ts";
 import { apiVersionOfResource } from "../../api/resource.ts";
 import { type Cause, forbidden, invalid, required, tooLong } from "../../api/validation/cause.ts";
 import type { ManagerKey, Operation } from "../../api-machinery/managed-fields/manager.ts";
+import { remembered } from "../../lib/remembered.ts";
 import { booleanOption } from "../routing/query-options.ts";
 import type { VerbRequest } from "./verb-context.ts";
 
@@ -12,14 +13,14 @@ export const applyPatchType = "application/apply-patch+yaml";
 
 export function managerOf(request: VerbRequest, operation: Operation): ManagerKey {
   const { resource, subresource = "", query } = request;
-  const manager = query["fieldManager"] || programName(request.userAgent) || userName(request);
+  const manager = query["fieldManager"] || programName(request.userAgent ?? "") || userName(request);
   return { manager, operation, apiVersion: apiVersionOfResource(resource), subresource };
 }
 
-function programName(userAgent = ""): string {
+const programName = remembered((userAgent) => {
   const [first = ""] = userAgent.split("/");
   return first.replaceAll(new RegExp(unprintable, "gu"), "").slice(0, nameLengthMax);
-}
+});
 
 /**
  * Programs of the fleet itself have a user and no user agent: `voter` for `system:voter:b1`, the same on every board, or

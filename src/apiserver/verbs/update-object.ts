@@ -78,10 +78,11 @@ export async function updateObject(
       checkPreconditions(resource, current, submitted.metadata);
       const settle = (next: ApiObject) =>
         keepPlace(merge(resource, withoutClientZeros(request, next, current.object), current.object), current.object);
-      const { object, complete, ...writes } = await admitUpdate(context, request, settle(submitted), current, settle);
+      const admitted = await admitUpdate(context, request, settle(submitted), current, settle);
+      const { object, complete, compares, mutations } = admitted;
       const next = complete(record(object, current.object, submitted.metadata.managedFields));
       // A deleted object waits for its finalizers, and goes with the last of them.
-      return { type: isReadyForRemoval(next) ? "delete" : "put", object: next, ...writes };
+      return { type: isReadyForRemoval(next) ? "delete" : "put", object: next, compares, mutations };
     },
   );
   return decision.object;
@@ -91,7 +92,7 @@ function keepPlace(next: ApiObject, { metadata: { name, namespace, resourceVersi
   return { ...next, metadata: { ...next.metadata, name, namespace, resourceVersion } };
 }
 
-async function admitUpdate(
+function admitUpdate(
   context: ServerContext,
   request: ObjectRequest,
   object: ApiObject,

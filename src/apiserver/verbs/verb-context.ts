@@ -79,8 +79,22 @@ export interface ObjectRequest extends VerbRequest {
 export function admissionOf<Details extends AdmissionDetails>(request: VerbRequest, details: Details) {
   const { resource, subresource, namespace, identity, warn, note, query, signal, stepAside, answers } = request;
   const name = details.oldObject?.metadata.name ?? details.object?.metadata.name ?? "";
-  const asked = { resource, subresource, namespace, name, identity, warn, note, query, signal, stepAside, answers };
-  return { ...asked, dryRun: dryRunOption(query), ...details };
+  const dryRun = dryRunOption(query);
+  return {
+    resource,
+    subresource,
+    namespace,
+    name,
+    identity,
+    warn,
+    note,
+    query,
+    signal,
+    stepAside,
+    answers,
+    dryRun,
+    ...details,
+  };
 }
 
 interface AdmissionDetails extends Pick<AdmissionRequest, "operation" | "oldObject" | "options"> {

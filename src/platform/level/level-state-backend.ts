@@ -52,10 +52,7 @@ export class LevelStateBackend implements StateBackend {
     await this.#level.batch(operations, { sync: true });
     // A batch is kept in memory whole, whatever the buffer's size, until the next write moves it to a table. At rest
     // none comes, so it is moved now. A range without keys moves the buffer and compacts nothing.
-    const size = batch.reduce(
-      (sum, { key, ...rest }) => sum + key.length + ("value" in rest ? rest.value.length : 0),
-      0,
-    );
+    const size = batch.reduce((sum, each) => sum + each.key.length + (each.type === "put" ? each.value.length : 0), 0);
     if (size > settings.writeBufferSize) await compactRange(this.#level, pastLastKey, pastLastKey);
   }
 

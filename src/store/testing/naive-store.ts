@@ -39,7 +39,8 @@ export class NaiveStore {
     const all = Array.from(this.#states[at]?.values() ?? [])
       .filter((item) => item.key.startsWith(prefix) && item.key > after)
       .sort((a, b) => (a.key < b.key ? -1 : 1));
-    return { items: all.slice(0, limit), revision: at, more: all.length > limit };
+    const counted = request.counts === true && { remaining: Math.max(0, all.length - limit) };
+    return { items: all.slice(0, limit), revision: at, more: all.length > limit, ...counted };
   }
 
   eventsAfter(after: Revision, prefix: string): StoreEvent[] {

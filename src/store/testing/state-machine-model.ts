@@ -161,7 +161,7 @@ class ModelRun {
       prefix,
       revision: at,
       ...(after !== undefined && { after }),
-      ...(limit !== undefined && { limit }),
+      ...(limit !== undefined && { limit, counts: true }),
     };
     if (at < this.#naive.compacted) {
       await expect(this.#machine.reader.range(request)).rejects.toThrow(RevisionUnavailableError);

@@ -38,6 +38,10 @@ export class AdmissionPolicies {
     });
   }
 
+  get isEmpty(): boolean {
+    return this.#configured.isEmpty;
+  }
+
   /** Throws `ApiError` where a policy refuses the request. */
   async validate(submitted: Submitted): Promise<void> {
     const policies = await this.#configured.matching(submitted);

@@ -48,6 +48,10 @@ export class ConfiguredPolicies<Policy extends AnyPolicy, Binding extends AnyBin
     this.#bindings = new FollowedIndex({ ...services, prefix, empty: () => new Bindings(isBinding) });
   }
 
+  get isEmpty(): boolean {
+    return this.#policies.isEmpty;
+  }
+
   matching(asked: AskedAbout): ReturnType<RuleIndex<ConfiguredPolicy<Policy>>["matching"]> {
     return this.#policies.matching(asked);
   }

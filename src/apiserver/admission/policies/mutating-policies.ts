@@ -50,6 +50,10 @@ export class MutatingPolicies {
     });
   }
 
+  get isEmpty(): boolean {
+    return this.#configured.isEmpty;
+  }
+
   matching(asked: AskedAbout): readonly MutatingPolicy[] | Promise<readonly MutatingPolicy[]> {
     return this.#configured.matching(asked);
   }

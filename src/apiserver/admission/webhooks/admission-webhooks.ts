@@ -48,6 +48,11 @@ export class AdmissionWebhooks implements Webhooks {
     this.#mutatingPolicies = new MutatingPolicies(options);
   }
 
+  get areNone(): boolean {
+    const { mutating, validating } = this.#configured;
+    return mutating.isEmpty && validating.isEmpty && this.#policies.isEmpty && this.#mutatingPolicies.isEmpty;
+  }
+
   async mutate(
     request: ObjectAdmissionRequest,
     complete: (object: ApiObject) => Promise<ApiObject>,

@@ -58,9 +58,14 @@ export class RuleIndex<Entry> {
     this.#index = new FollowedIndex({ objects, prefix, empty: () => new Entries(entriesOf, ruled), log });
   }
 
+  /** False until the first request has built the index. */
+  get isEmpty(): boolean {
+    return this.#index.built?.isEmpty === true;
+  }
+
   /** Most fleets configure none, which needs no promise to wait for. */
   matching(asked: AskedAbout): readonly Matched<Entry>[] | Promise<readonly Matched<Entry>[]> {
-    if (asked.resource.group === exemptGroup || this.#index.built?.isEmpty === true) return [];
+    if (asked.resource.group === exemptGroup || this.isEmpty) return [];
     return this.#matching(asked);
   }
 

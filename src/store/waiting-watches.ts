@@ -1,0 +1,120 @@
+/**
+ * The watches that have read everything and wait for more. A change costs only the watches that it concerns: a leader's
+ * controllers alone keep dozens, and each client may add its own.
+ */
+import { type Revision, revision, type WatchRequest } from "./types.ts";
+import type { Version } from "./version.ts";
+import type { VersionIndex } from "./version-index.ts";
+
+export interface Waited {
+  /** Up to this revision there is no change under the prefix. */
+  readonly seen: Revision;
+  /** Whether to report that revision. */
+  readonly isProgressDue: boolean;
+}
+
+interface Waiter {
+  readonly prefix: string;
+  /** The last revision that was reported to the consumer. */
+  readonly reported: Revision;
+  wake(): void;
+  /** There is a revision without a change under the prefix. */
+  notePassed(): void;
+}
+
+/**
+ * After this many revisions without a change under its prefix, a watch still reports its progress: a fifth of the
+ * history, and at least a hundred. Else its last revision might be compacted when the client resumes.
+ */
+export function silentRevisionsMax(index: Pick<VersionIndex, "revision" | "compacted">): number {
+  return Math.max(100, Math.floor((index.revision - index.compacted) / 5));
+}
+
+export class WaitingWatches {
+  /** By their prefixes up to the last slash. */
+  readonly #byFolder = new Map<string, Set<Waiter>>();
+  /** Those that no revision has passed yet. */
+  readonly #recent = new Set<Waiter>();
+  /** Every watch that a change up to here concerns was woken. */
+  #announced = revision(0);
+  /** No waiter has reported an earlier revision. */
+  #reportedMin = Number.POSITIVE_INFINITY;
+
+  /** `versions` are all of the newest revision of `index`. */
+  announce(versions: readonly Version[], index: VersionIndex): void {
+    for (const { key } of versions) this.#wakeAffected(key);
+    this.#announced = index.revision;
+    for (const waiter of this.#recent) {
+      this.#recent.delete(waiter);
+      waiter.notePassed();
+    }
+    const dueThrough = index.revision - silentRevisionsMax(index);
+    if (this.#reportedMin <= dueThrough) this.#wakeThrough(dueThrough);
+  }
+
+  wakeAll(): void {
+    this.#wakeThrough(Number.POSITIVE_INFINITY);
+  }
+
+  /** Resolves when there may be something to report. `seen` is the newest revision. */
+  wait({ prefix, signal, progress }: WatchRequest, seen: Revision, reported: Revision): Promise<Waited> {
+    return new Promise((resolve) => {
+      let cancelTimer: (() => void) | undefined;
+      const finish = (isProgressDue: boolean) => {
+        cancelTimer?.();
+        this.#remove(waiter);
+        signal.removeEventListener("abort", wake);
+        resolve({ seen: revision(Math.max(seen, this.#announced)), isProgressDue });
+      };
+      const wake = () => finish(false);
+      const notePassed = () => {
+        cancelTimer ??= progress?.clock.after(progress.everyMs, () => finish(true));
+      };
+      const waiter: Waiter = { prefix, reported, wake, notePassed };
+      this.#add(waiter);
+      signal.addEventListener("abort", wake);
+      if (seen > reported) notePassed();
+    });
+  }
+
+  #wakeAffected(key: string): void {
+    let end = 0;
+    do {
+      const waiters = this.#byFolder.get(key.slice(0, end));
+      if (waiters !== undefined) for (const waiter of waiters) if (key.startsWith(waiter.prefix)) waiter.wake();
+      end = key.indexOf("/", end) + 1;
+    } while (end > 0);
+  }
+
+  /** Wakes those that have reported no later revision. */
+  #wakeThrough(reported: number): void {
+    this.#reportedMin = Number.POSITIVE_INFINITY;
+    for (const waiters of this.#byFolder.values()) {
+      for (const waiter of waiters) {
+        if (waiter.reported <= reported) waiter.wake();
+        else this.#reportedMin = Math.min(this.#reportedMin, waiter.reported);
+      }
+    }
+  }
+
+  #add(waiter: Waiter): void {
+    const folder = folderOf(waiter.prefix);
+    const waiters = this.#byFolder.get(folder);
+    if (waiters === undefined) this.#byFolder.set(folder, new Set([waiter]));
+    else waiters.add(waiter);
+    this.#recent.add(waiter);
+    this.#reportedMin = Math.min(this.#reportedMin, waiter.reported);
+  }
+
+  #remove(waiter: Waiter): void {
+    const folder = folderOf(waiter.prefix);
+    const waiters = this.#byFolder.get(folder);
+    waiters?.delete(waiter);
+    if (waiters?.size === 0) this.#byFolder.delete(folder);
+    this.#recent.delete(waiter);
+  }
+}
+
+function folderOf(prefix: string): string {
+  return prefix.slice(0, prefix.lastIndexOf("/") + 1);
+}
