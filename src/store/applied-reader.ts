@@ -46,7 +46,7 @@ export class AppliedReader implements StoreReader {
       versions.push(version);
     }
     const remaining = request.counts === true ? index.count(prefix, after, at) - versions.length : undefined;
-    const values = versions.length === 0 ? [] : await this.#state.values(versions, false);
+    const values = versions.length === 0 || request.keysOnly === true ? [] : await this.#state.values(versions, false);
     const items = versions.map((version, place) => keyValue(version, values[place]));
     return remaining === undefined ? { items, revision: at, more } : { items, revision: at, more, remaining };
   }

@@ -71,6 +71,8 @@ export interface RangeRequest {
   readonly revision?: Revision;
   /** Also count the remaining keys. */
   readonly counts?: boolean;
+  /** Reads nothing from disk: all values are empty. */
+  readonly keysOnly?: boolean;
 }
 
 export interface RangeResult {

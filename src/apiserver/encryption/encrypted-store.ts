@@ -136,7 +136,7 @@ function decryptingReader(store: Pick<ReplicatedStore, "reader">, keyring: Keyri
     },
     range(request) {
       const reading = store.reader.range(request);
-      if (!mayHold(request.prefix)) return reading;
+      if (request.keysOnly === true || !mayHold(request.prefix)) return reading;
       return reading.then((found) => ({ ...found, items: found.items.map(openItem) }));
     },
     watch: (request) => {

@@ -24,6 +24,8 @@ export interface ObjectStore {
   readonly shared: Pick<SharedObjects, "at">;
   /** An object as its clients see it: JSON and a line break. Shared: never to be changed. */
   json(key: StoreKey, revision: Revision, value: string): Buffer;
+  /** As `json`, if that version was read lately. Absent where JSON is not kept. */
+  keptJson?(key: StoreKey, revision: Revision): Buffer | undefined;
   /** An object that is not shared: the state before a change. */
   decode(value: string, revision: Revision): ApiObject;
   /** This voter's state, which may lag behind the fleet's. */
@@ -56,6 +58,7 @@ export function createObjectStore(
     reader,
     shared,
     json: (key, revision, value) => encoded.at(key, revision, value),
+    keptJson: (key, revision) => encoded.kept(key, revision),
     decode: decodeObject,
     async get(key) {
       const found = await reader.get(key);

@@ -29,15 +29,21 @@ export class SharedJson {
 
   /** The JSON of the object that `value` is at `revision`, and a line break. Never to be changed. */
   at(key: StoreKey, revision: Revision, value: string): Buffer {
+    const kept = this.kept(key, revision);
+    if (kept !== undefined) return kept;
     const known = this.#kept.get(key);
-    if (known?.revision === revision) {
-      known.isInUse = true;
-      return known.json;
-    }
     const json = jsonLine(objectText(value, revision));
     // An older version, read by a list that goes on, does not take the place of the current one.
     if (known === undefined || known.revision < revision) this.#keep(key, { revision, json, isInUse: true }, known);
     return json;
+  }
+
+  /** As `at`, if that version was read lately. */
+  kept(key: StoreKey, revision: Revision): Buffer | undefined {
+    const known = this.#kept.get(key);
+    if (known?.revision !== revision) return undefined;
+    known.isInUse = true;
+    return known.json;
   }
 
   /** A full store keeps what it has: a list that is longer than it would otherwise push out all that it needs next. */

@@ -5,6 +5,8 @@ import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { type AnyResource, apiVersionOfResource } from "../../api/resource.ts";
 import {
   type KeyValue,
+  type RangeRequest,
+  type RangeResult,
   type Revision,
   RevisionUnavailableError,
   type StoreKey,
@@ -43,9 +45,7 @@ export async function listObjects(context: ServerContext, request: VerbRequest):
 /** As `listObjects`, as text. Reading the pieces throws what reading the store throws. */
 export async function listObjectsText(context: ServerContext, request: VerbRequest): Promise<WrittenJson> {
   const { objects } = context;
-  const pages = await openList(context, request, ({ key, modRevision, value }) =>
-    objects.json(key, modRevision, value),
-  );
+  const pages = await openList(context, request, asJson(objects));
   return new WrittenJson(listPieces(`${JSON.stringify(headOf(request.resource)).slice(0, -1)},"items":[`, pages));
 }
 
@@ -88,25 +88,33 @@ function listEnd({ revision, next, remaining = 0 }: PageEnd): ListEnd {
   };
 }
 
-/** Turns a found object into an item. */
-type Take<Item> = (found: KeyValue) => Item;
+/** What the items of a list are. */
+interface Form<Item> {
+  take(found: KeyValue): Item;
+  /** Of an object that was taken lately, without its value. */
+  readonly kept?: ((key: StoreKey, revision: Revision) => (Item & { readonly length: number }) | undefined) | undefined;
+}
 
-function asObject({ shared }: ObjectStore): Take<ApiObject> {
-  return ({ key, modRevision, value }) => shared.at(key, modRevision, value);
+function asObject({ shared }: ObjectStore): Form<ApiObject> {
+  return { take: ({ key, modRevision, value }) => shared.at(key, modRevision, value) };
+}
+
+function asJson({ json, keptJson }: ObjectStore): Form<Buffer> {
+  return { take: ({ key, modRevision, value }) => json(key, modRevision, value), kept: keptJson };
 }
 
 /** Waits until this voter has the state that is asked for; reading it comes after. Throws `ApiError`. */
 async function openList<Item>(
   { objects }: ServerContext,
   { resource, namespace, query, signal }: VerbRequest,
-  take: Take<Item>,
+  form: Form<Item>,
 ): Promise<AsyncIterable<Page<Item>>> {
   const selection = parseSelection(resource, query);
   const prefix = selectedPrefix(resource, namespace, selection);
   const limit = limitOption(query);
   const wanted = wantedList(query, prefix);
   await waitForState(objects, wanted, signal);
-  const reading = { objects, prefix, selection, take, limit };
+  const reading = { objects, prefix, selection, form, limit };
   if (wanted.type === "exact") return readPages(reading, { revision: wanted.revision });
   return wanted.type === "rest" ? readRest(reading, wanted.position) : readPages(reading, {});
 }
@@ -155,7 +163,7 @@ interface Reading<Item> {
   readonly objects: ObjectStore;
   readonly prefix: StoreKey;
   readonly selection: Selection;
-  readonly take: Take<Item>;
+  readonly form: Form<Item>;
   readonly limit: number | undefined;
 }
 
@@ -200,7 +208,7 @@ export async function readSelected(
   prefix: StoreKey,
   selection: Selection,
 ): Promise<{ readonly items: readonly ApiObject[]; readonly revision: Revision }> {
-  const reading = { objects, prefix, selection, take: asObject(objects), limit: undefined };
+  const reading = { objects, prefix, selection, form: asObject(objects), limit: undefined };
   const { items, end } = await gather(readPages(reading, {}));
   return { items, revision: end.revision };
 }
@@ -217,33 +225,25 @@ async function gather<Item>(
 }
 
 /** Page after page at one revision, until as many objects match as are wanted or none is left. */
-async function* readPages<Item>(
-  { objects, prefix, selection, take, limit = Number.POSITIVE_INFINITY }: Reading<Item>,
-  start: ListStart,
-): AsyncGenerator<Page<Item>, void, undefined> {
+async function* readPages<Item>(reading: Reading<Item>, start: ListStart): AsyncGenerator<Page<Item>, void, undefined> {
+  const { prefix, selection, limit = Number.POSITIVE_INFINITY } = reading;
   const { isEverything } = selection;
-  const isMatch = ({ key, modRevision, value }: KeyValue) =>
-    isEverything || selection.matches(objects.shared.at(key, modRevision, value));
   let { revision, after } = start;
   let pageItems = firstPageItems;
   for (let left = limit; ; ) {
-    const page = await objects.reader.range({
+    const request = {
       prefix,
       limit: isEverything ? Math.min(pageItems, left) : pageItems,
       ...(after !== undefined && { after }),
       ...(revision !== undefined && { revision }),
       ...(isEverything && left <= pageItems && { counts: true }),
-    });
+    };
+    const { page, items, length, passed } =
+      (await keptPage(reading, request)) ?? (await readPage(reading, request, left));
+    const isCut = passed < page.items.length;
     revision = page.revision;
-    pageItems = itemsOfLength(page.items);
-    const items: Item[] = [];
-    let isCut = false;
-    for (const found of page.items) {
-      isCut = items.length === left;
-      if (isCut) break;
-      if (isMatch(found)) items.push(take(found));
-      after = found.key;
-    }
+    after = page.items[passed - 1]?.key ?? after;
+    pageItems = Math.min(pageItemsMax, Math.max(1, Math.floor((pageLength * page.items.length) / (length + 1))));
     left -= items.length;
     const isOver = isCut || left === 0;
     if (isOver && (isCut || page.more)) {
@@ -259,8 +259,48 @@ async function* readPages<Item>(
   }
 }
 
-/** The number of objects of this size in a page. */
-function itemsOfLength(known: readonly KeyValue[]): number {
-  const length = known.reduce((sum, { value }) => sum + value.length, 1);
-  return Math.min(pageItemsMax, Math.max(1, Math.floor((pageLength * known.length) / length)));
+interface TakenPage<Item> {
+  readonly page: RangeResult;
+  readonly items: readonly Item[];
+  /** The size of the page's objects together. */
+  readonly length: number;
+  /** How many of them were looked at. */
+  readonly passed: number;
+}
+
+/** Takes at most `itemsMax` selected objects. */
+async function readPage<Item>(
+  { objects, selection, form }: Reading<Item>,
+  request: RangeRequest,
+  itemsMax: number,
+): Promise<TakenPage<Item>> {
+  const page = await objects.reader.range(request);
+  const items: Item[] = [];
+  let passed = 0;
+  for (const found of page.items) {
+    if (items.length === itemsMax) break;
+    const { key, modRevision, value } = found;
+    if (selection.isEverything || selection.matches(objects.shared.at(key, modRevision, value)))
+      items.push(form.take(found));
+    passed += 1;
+  }
+  return { page, items, length: page.items.reduce((sum, { value }) => sum + value.length, 0), passed };
+}
+
+/** A page whose items are all kept. Reading their values again from the disk would be half of a repeated list's cost. */
+async function keptPage<Item>(
+  { objects, selection, form: { kept } }: Reading<Item>,
+  request: RangeRequest,
+): Promise<TakenPage<Item> | undefined> {
+  if (kept === undefined || !selection.isEverything) return undefined;
+  const page = await objects.reader.range({ ...request, keysOnly: true });
+  const items: Item[] = [];
+  let length = 0;
+  for (const { key, modRevision } of page.items) {
+    const item = kept(key, modRevision);
+    if (item === undefined) return undefined;
+    items.push(item);
+    length += item.length;
+  }
+  return { page, items, length, passed: items.length };
 }
