@@ -113,7 +113,7 @@ async function asFunction(text: string): Promise<string> {
   // Here and not by esbuild, which would take parts for packages, whose exports it converts.
   const required = text.replace(/\bimport\(("\.\/[^"]+")\)/g, "Promise.resolve().then(()=>require($1))");
   const { charset, lineLimit, minifySyntax, minifyWhitespace, target } = shared;
-  const { code } = await transform(required, {
+  const { code } = await transform(withPlainExports(required), {
     ...{ charset, lineLimit, minifySyntax, minifyWhitespace, target },
     // For Node, esbuild would list each part's exports a second time.
     platform: "neutral",
@@ -124,6 +124,23 @@ async function asFunction(text: string): Promise<string> {
   const short = code.replaceAll(/\bimport_chunk_(?=[A-Z0-9]{8})/g, "_");
   // As ES modules are, and esbuild does not say for them.
   return `(function(require,exports,module){"use strict";${inAscii(short)}\n})`;
+}
+
+/**
+ * esbuild's CommonJS exports pass through two getters, one of them shared by all names. V8 can inline neither, and they
+ * took a twentieth of a write's time. Here functions are plain properties; variables may change, and get a getter each.
+ */
+function withPlainExports(text: string): string {
+  const [statement, list] = /\bexport\s*\{([\w$,\s]+)\};\s*$/.exec(text) ?? [];
+  if (statement === undefined || list === undefined || /\bexport\s+default\b/.test(text)) return text;
+  const functions = new Set(Array.from(text.matchAll(/\bfunction[\s*]+([\w$]+)\(/g), ([, name]) => name));
+  const [plain, getters]: [string[], string[]] = [[], []];
+  for (const item of list.split(",")) {
+    const [local = "", exported = local] = item.trim().split(/\s+as\s+/);
+    if (functions.has(local)) plain.push(`${exported}:${local}`);
+    else getters.push(`get ${exported}(){return ${local}}`);
+  }
+  return `${text.slice(0, -statement.length)}module.exports={${[...plain, ...getters]}};`;
 }
 
 /** `classic-level` looks for its native part in its own directory; the executable's is handed to it. */
