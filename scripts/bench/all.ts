@@ -14,11 +14,22 @@ interface Part {
   readonly only?: string;
 }
 
-/** One voter and one API server of Kubernetes serve all rows about the API. */
+/** One API server of Kubernetes serves all rows about the API. */
 const parts: readonly Part[] = [
   {
     bench: "api-server",
-    rows: ["configmaps", "configmaps-p99", "pods", "scheduled-pods", "kubectl", "lists", "bindings", "watchers"],
+    rows: [
+      "configmaps",
+      "configmaps-p99",
+      "pods",
+      "pods-p99",
+      "scheduled-pods",
+      "kubectl",
+      "lists",
+      "lists-p99",
+      "bindings",
+      "watchers",
+    ],
   },
   { bench: "commit", rows: ["commits", "device-bytes"] },
   { bench: "failover", rows: ["failover"], only: "paused" },
@@ -77,7 +88,7 @@ export async function all(
   if (resting !== undefined) await measure("rest", () => resting.finish());
   console.log(`\n${goalTable(chosen, figures, last).join("\n")}`);
   if (wanted.size < chosen.size)
-    console.log("\nrows beside Kubernetes need --kubernetes DIRECTORY, with its running API server and kube-scheduler");
+    console.log("\nrows beside Kubernetes need --kubernetes DIRECTORY: scripts/kubernetes start DIRECTORY");
   writeLast(path, new Date().toISOString(), figures, last);
   console.log(`\nkept in ${path} for the next run`);
   if (failures.length > 0) throw new Error(`not everything was measured: ${failures.join("; ")}`);

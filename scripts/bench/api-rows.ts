@@ -6,9 +6,8 @@ import { podText } from "./pod-shape.ts";
 export interface ApiRow {
   readonly name: string;
   readonly clients: readonly number[];
-  /** The row of goals that shows its requests a second, and their number × Kubernetes. */
+  /** The row of goals that shows its requests a second × Kubernetes. */
   readonly row: GoalRow;
-  readonly goal: number;
   /** The row that shows its p99. */
   readonly p99Row?: GoalRow;
   request(api: ComparedApi, client: number, turn: number): Promise<unknown>;
@@ -17,14 +16,15 @@ export interface ApiRow {
 }
 
 const each = [1, 10, 50];
-const goals = { configMaps: 2, others: 1.5 };
 
-const createPod = {
-  clients: each,
-  goal: goals.others,
-  request: ({ client, path }, at, turn) => client.size("POST", path("pods"), podText(`p-${at}-${turn}`)),
-  clear: deletePods,
-} satisfies Omit<ApiRow, "name" | "row">;
+function createPod(schedulerName?: string): Omit<ApiRow, "name" | "row"> {
+  return {
+    clients: each,
+    request: ({ client, path }, at, turn) =>
+      client.size("POST", path("pods"), podText(`p-${at}-${turn}`, schedulerName)),
+    clear: deletePods,
+  };
+}
 
 export const apiRows: readonly ApiRow[] = [
   {
@@ -32,7 +32,6 @@ export const apiRows: readonly ApiRow[] = [
     clients: each,
     row: "configmaps",
     p99Row: "configmaps-p99",
-    goal: goals.configMaps,
     request: ({ client, path }, at, turn) => client.size("POST", path("configmaps"), configMapText(`c-${at}-${turn}`)),
     clear: ({ client, path }) => client.size("DELETE", `${path("configmaps")}?labelSelector=made`),
   },
@@ -41,7 +40,6 @@ export const apiRows: readonly ApiRow[] = [
     clients: each,
     row: "configmaps",
     p99Row: "configmaps-p99",
-    goal: goals.configMaps,
     request: ({ client, path }, at, turn) => {
       const patch = JSON.stringify({ data: { turn: String(turn) } });
       return client.size("PATCH", `${path("configmaps")}/stored-${at}`, patch, "application/merge-patch+json");
@@ -52,19 +50,18 @@ export const apiRows: readonly ApiRow[] = [
     clients: each,
     row: "configmaps",
     p99Row: "configmaps-p99",
-    goal: goals.configMaps,
     request: ({ client, path }, at, turn) =>
       client.size("GET", `${path("configmaps")}/stored-${(at * 7 + turn) % storedConfigMaps}`),
   },
-  { name: "create pod", row: "pods", ...createPod },
+  { name: "create pod", row: "pods", p99Row: "pods-p99", ...createPod("nobody") },
   {
     name: "list 500",
     clients: [10],
     row: "lists",
-    goal: goals.others,
+    p99Row: "lists-p99",
     request: ({ client, path }) => client.size("GET", `${path("configmaps")}?limit=${storedConfigMaps}`),
   },
 ];
 
 /** Sent while a scheduler runs. */
-export const scheduledRow: ApiRow = { name: "schedule pod", row: "scheduled-pods", ...createPod };
+export const scheduledRow: ApiRow = { name: "schedule pod", row: "scheduled-pods", ...createPod() };

@@ -2,14 +2,17 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { writeKubeconfig } from "../../src/platform/host/clients/kubeconfig.ts";
+import { brambleProcess } from "../../test/lab/bramble-process.ts";
+import type { Lab } from "../../test/lab/lab.ts";
 import { apiRows } from "./api-rows.ts";
 import { printApiRows } from "./api-table.ts";
-import { type ApiTurn, measureRow, profiled } from "./api-turns.ts";
-import type { BenchRun } from "./bench-run.ts";
+import { type ApiTurn, measureRow, profiled, type Timing } from "./api-turns.ts";
+import { type BenchRun, isChosen } from "./bench-run.ts";
 import { type ComparedApi, clearApi, prepareApi } from "./compared-api.ts";
 import { KubeScheduler } from "./kube-scheduler.ts";
 import { openKubernetes } from "./kubernetes-server.ts";
 import { leaves } from "./leftovers.ts";
+import { onLab } from "./on-lab.ts";
 import { OurVoters } from "./our-voters.ts";
 import { measureScheduling } from "./scheduling.ts";
 import { median } from "./statistics.ts";
@@ -20,47 +23,75 @@ const watchers = 500;
 const lastWatcherMs = 5;
 
 export async function apiServer(bench: BenchRun): Promise<void> {
-  const isChosen = (name: string) => bench.only === undefined || name.startsWith(bench.only);
-  const chosen = apiRows.filter(
-    ({ name, row, p99Row }) => isChosen(name) && (bench.wants(row) || (p99Row !== undefined && bench.wants(p99Row))),
-  );
   // Several short rounds in turns say more than a long one: the machine's other work changes over time.
   const timing = bench.quick ? { warmUpMs: 300, ms: 600 } : { warmUpMs: 1_000, ms: 3_000 };
-  const place = join(bench.directory, "api-server");
-  mkdirSync(place);
-  const ours = await OurVoters.start(place, { voters: 1 });
-  const apis: ComparedApi[] = [];
-  const turns: ApiTurn[] = [];
-  const lastDelaysMs: Record<string, number> = {};
+  const theirs = bench.kubernetes === undefined ? [] : [await kubernetesApi(bench.kubernetes)];
   try {
-    apis.push(await ourApi(ours, place));
-    if (bench.kubernetes !== undefined) apis.push(await kubernetesApi(bench.kubernetes));
-    for (let round = 0; round < rounds; round += 1) {
-      for (const row of chosen) {
-        for (const clients of row.clients) {
-          for (const api of apis) turns.push(await measureRow(row, clients, api, timing));
+    const turns = await measureRequests(bench, theirs, timing);
+    bench.keep({ turns, ...(await measureWithBareNodes(bench, theirs, timing)) });
+  } finally {
+    for (const api of theirs) {
+      await api.schedule?.(false);
+      await clearApi(api);
+      api.client.close();
+    }
+  }
+}
+
+/** Ours is the only board of a lab, as users run it: its agent and its controllers see every write. */
+async function measureRequests(bench: BenchRun, theirs: readonly ComparedApi[], timing: Timing): Promise<ApiTurn[]> {
+  const chosen = apiRows.filter(
+    ({ name, row, p99Row }) =>
+      isChosen(bench, name) && (bench.wants(row) || (p99Row !== undefined && bench.wants(p99Row))),
+  );
+  const turns: ApiTurn[] = [];
+  if (chosen.length === 0) return turns;
+  const measure = async (lab: Lab) => {
+    const ours = await labApi(lab);
+    try {
+      for (let round = 0; round < rounds; round += 1) {
+        for (const row of chosen) {
+          for (const clients of row.clients) {
+            for (const api of [ours, ...theirs]) turns.push(await measureRow(row, clients, api, timing));
+          }
         }
       }
+    } finally {
+      ours.client.close();
     }
-    if (chosen.length > 0) printApiRows(chosen, turns, bench);
-    if (isChosen("watch") && bench.wants("watchers")) {
+  };
+  await onLab(measure, { boards: 1, voters: 1 });
+  printApiRows(chosen, turns, bench);
+  return turns;
+}
+
+/** Ours is a voter without an agent, whose scheduler can be stopped and takes Nodes without boards. */
+async function measureWithBareNodes(bench: BenchRun, theirs: readonly ComparedApi[], timing: Timing) {
+  const place = join(bench.directory, "api-server");
+  mkdirSync(place);
+  const voters = await OurVoters.start(place, { voters: 1 });
+  const lastDelaysMs: Record<string, number> = {};
+  let ours: ComparedApi | undefined;
+  try {
+    ours = await ourApi(voters, place);
+    const apis = [ours, ...theirs];
+    if (isChosen(bench, "watch") && bench.wants("watchers")) {
       for (const api of apis) {
         const measure = () => watchFanOut(api.client, watchers, bench.quick ? 20 : 100);
         lastDelaysMs[api.name] = median((await profiled(api, "watch", measure)).lastDelaysMs);
       }
       printWatchers(lastDelaysMs, bench);
     }
-    const scheduling = await measureScheduling(bench, apis, place, timing);
-    bench.keep({ turns, lastDelaysMs, scheduling });
+    return { lastDelaysMs, scheduling: await measureScheduling(bench, apis, place, timing) };
   } finally {
-    for (const api of apis) {
-      // A voter that has failed was reported before, and must not keep the others from being cleared.
-      await api.schedule?.(false).catch(() => {});
-      if (api.name === "kubernetes") await clearApi(api);
-      api.client.close();
-    }
-    await ours.stop();
+    ours?.client.close();
+    await voters.stop();
   }
+}
+
+function labApi({ record, kubeconfig }: Lab): Promise<ComparedApi> {
+  const pids = record.boards.map(({ name }) => brambleProcess(record.name, name));
+  return prepareApi({ name: "bramble", pids, kubeconfig, schedule: undefined }, openKubernetes(kubeconfig).target);
 }
 
 async function ourApi(ours: OurVoters, place: string): Promise<ComparedApi> {
@@ -70,7 +101,6 @@ async function ourApi(ours: OurVoters, place: string): Promise<ComparedApi> {
   const administrator = { caPem: target.ca, certificatePem: target.cert, keyPem: target.key };
   writeFileSync(kubeconfig, writeKubeconfig({ fleet: "bench", server, ...administrator }), { mode: 0o600 });
   const schedule = async (on: boolean) => {
-    if (!on && !ours.voter(0).isRunning) return;
     await ours.voter(0).ask({ type: "control", on }, "controls");
   };
   return prepareApi({ name: "bramble", pids: [...ours.pids.values()], kubeconfig, schedule }, target);

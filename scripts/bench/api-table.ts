@@ -4,13 +4,14 @@ import type { ApiTurn } from "./api-turns.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { median } from "./statistics.ts";
 
-const p99Goal = 0.7;
+const goal = 2;
+const p99Goal = 0.8;
 type Field = "opsPerSecond" | "p50Ms" | "p99Ms" | "cpuMicros";
 
 export function printApiRows(rows: readonly ApiRow[], turns: readonly ApiTurn[], { reached }: BenchRun): void {
   const names = [...new Set(turns.map(({ server }) => server))];
   console.log("medians                        ops/s   p50 ms   p99 ms   CPU µs a request");
-  for (const { name, clients: counts, row, p99Row, goal } of rows) {
+  for (const { name, clients: counts, row, p99Row } of rows) {
     for (const clients of counts) {
       const of = (server: string, field: Field) =>
         median(

@@ -21,3 +21,8 @@ export interface BenchRun {
   /** A figure for the table of `all`. */
   reached(figure: GoalFigure): void;
 }
+
+/** Whether `--only` leaves the part that is called `name`. */
+export function isChosen({ only }: BenchRun, name: string): boolean {
+  return only === undefined || name.startsWith(only);
+}

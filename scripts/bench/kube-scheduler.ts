@@ -20,15 +20,13 @@ export class KubeScheduler {
 
   async start(): Promise<void> {
     const limits = [`--kube-api-qps=${requestsPerSecond}`, `--kube-api-burst=${requestsPerSecond}`];
-    const ports = ["--port=0", "--secure-port=0"];
-    const options = [`--kubeconfig=${this.#kubeconfig}`, "--leader-elect=false", ...ports, ...limits];
+    const options = [`--kubeconfig=${this.#kubeconfig}`, "--leader-elect=false", "--secure-port=0", ...limits];
     const started = spawn(this.#program, options, { stdio: ["ignore", "ignore", "pipe"] });
     this.#process = started;
     let message = "";
     started.stderr.setEncoding("utf8").on("data", (text: string) => {
       message = (message + text).slice(-messageLengthMax);
     });
-    // Releases from 1.24 on refuse `--port`.
     started.once("close", (status) => {
       if (this.#process === started) console.error(`kube-scheduler ended with status ${status}:\n${message}`);
     });

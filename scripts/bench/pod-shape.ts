@@ -9,7 +9,8 @@ export const defaultAccount = JSON.stringify({
   metadata: { name: "default" },
 });
 
-export function podText(name: string): string {
+/** No scheduler binds a pod whose `schedulerName` is another than its own. */
+export function podText(name: string, schedulerName?: string): string {
   const container = {
     name: "main",
     image: "registry.example/team/application:1.2.3",
@@ -24,6 +25,6 @@ export function podText(name: string): string {
     apiVersion: "v1",
     kind: "Pod",
     metadata: { name, labels: { "app.kubernetes.io/name": "application", "bench/pod": name } },
-    spec: { automountServiceAccountToken: false, containers: [container] },
+    spec: { schedulerName, automountServiceAccountToken: false, containers: [container] },
   });
 }

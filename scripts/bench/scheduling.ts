@@ -3,7 +3,7 @@ import { scheduledRow } from "./api-rows.ts";
 import { printApiRows } from "./api-table.ts";
 import { type ApiTurn, measureRow, type Timing } from "./api-turns.ts";
 import { addBareNodes, removeBareNodes } from "./bare-nodes.ts";
-import type { BenchRun } from "./bench-run.ts";
+import { type BenchRun, isChosen } from "./bench-run.ts";
 import { bindWaitingPods } from "./bound-pods.ts";
 import { type ComparedApi, deletePods } from "./compared-api.ts";
 import { type KubectlTimes, timeKubectl } from "./kubectl-pods.ts";
@@ -20,11 +20,10 @@ interface Round {
 
 /** Measures the servers in turns; those without a scheduler are left out. Returns the raw data. */
 export async function measureScheduling(bench: BenchRun, all: readonly ComparedApi[], place: string, timing: Timing) {
-  const isChosen = (name: string) => bench.only === undefined || name.startsWith(bench.only);
   const parts = {
-    bind: isChosen("bind") && bench.wants("bindings"),
-    create: isChosen(scheduledRow.name) && bench.wants("scheduled-pods"),
-    kubectl: isChosen("kubectl") && bench.wants("kubectl"),
+    bind: isChosen(bench, "bind") && bench.wants("bindings"),
+    create: isChosen(bench, scheduledRow.name) && bench.wants("scheduled-pods"),
+    kubectl: isChosen(bench, "kubectl") && bench.wants("kubectl"),
   };
   const apis = all.filter(({ schedule }) => schedule !== undefined);
   const bindings: Round[] = [];
