@@ -97,7 +97,7 @@ describe(`512 MB on ${system.name}`, () => {
     expect(await board.run("free -m")).toMatch(/^Mem: +4\d\d .*\nSwap: +0 /m);
     const manifests = `${web(system, pods)}---\n${site(system)}`;
     await eventually(() => fleet.kubectl("apply --validate=false --openapi-patch=false -f -", manifests), "");
-    const link = /https:\S+/.exec(await board.run("bramble dashboard"))?.[0] ?? "";
+    const link = /https:\S+#\S+/.exec(await board.run("bramble dashboard"))?.[0] ?? "";
     browser = await Browser.open({ networkNamespace: `/run/netns/${lan}` });
     ({ page } = await browser.page());
     await page.goto(link, { timeout: timeoutSeconds * 1_000 });

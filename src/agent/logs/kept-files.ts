@@ -2,11 +2,12 @@
  * The logs of removed containers: hard links to the engine's files, so that no line is written twice. Their names say all
  * that is known of them: `<namespace>/<resource>/<workload>/<pod>/<container>_<run>_<start>_<end>_<exit code>_<part>.log`.
  */
-import { link, mkdir, readdir, stat } from "node:fs/promises";
+import { link, readdir, stat } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import type { PodOwner } from "../../api/rules/pod-owner.ts";
 import { hasErrorCode } from "../../lib/errors.ts";
 import type { BoardRun } from "../../protocol/log-runs.ts";
+import { makeDirectories } from "../volumes/make-path.ts";
 import type { LoggedContainer } from "./logged-container.ts";
 
 export interface KeptFile extends BoardRun {
@@ -35,7 +36,7 @@ export function keptPath(root: string, logged: LoggedContainer, part: 0 | 1, now
 export async function keepFile(source: string, target: string): Promise<number> {
   const { size = 0 } = (await stat(source).catch(() => undefined)) ?? {};
   if (size === 0) return 0;
-  await mkdir(dirname(target), { recursive: true, mode: 0o700 });
+  await makeDirectories(dirname(target), 0o700);
   await link(source, target).catch((thrown: unknown) => {
     if (!hasErrorCode(thrown, "EEXIST")) throw thrown;
   });

@@ -1,6 +1,7 @@
 /** `/var/log/pods` and `/var/log/containers`: links to the engine's logs, with the names that a kubelet gives them. */
-import { lstat, mkdir, readdir, readlink, rm, rmdir, stat, symlink } from "node:fs/promises";
+import { lstat, readdir, readlink, rm, rmdir, stat, symlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { makeDirectories } from "../volumes/make-path.ts";
 import type { LoggedContainer } from "./logged-container.ts";
 
 export const systemLogDirectory = "/var/log";
@@ -57,7 +58,7 @@ function linksOf(root: string, { namespace, pod, podUid, container, attempt, id 
 
 async function ensureLink(target: string, path: string): Promise<void> {
   if ((await readlink(path).catch(() => undefined)) === target) return;
-  await mkdir(dirname(path), { recursive: true });
+  await makeDirectories(dirname(path));
   await rm(path, { force: true });
   await symlink(target, path);
 }

@@ -1,6 +1,6 @@
 /** The part of a board that links containers' logs for collectors, and keeps them within a budget when containers go. */
 import { createWriteStream } from "node:fs";
-import { mkdir, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
 import type { UpkeepSettings } from "../../api/rules/node-pressure/upkeep-settings.ts";
@@ -10,6 +10,7 @@ import { Semaphore } from "../../lib/semaphore.ts";
 import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { Runtime } from "../ports.ts";
+import { makeDirectories } from "../volumes/make-path.ts";
 import { keepFile, keptFiles, keptPath, withSizes } from "./kept-files.ts";
 import { linkLog, removeDeadLinks, removeIfEmpty, unlinkLog } from "./log-links.ts";
 import { type LoggedContainer, loggedContainer } from "./logged-container.ts";
@@ -163,7 +164,7 @@ export class PodLogs {
     // Containers of an earlier release have a format that only the engine reads.
     const { asJsonLog } = await import("./log-file.ts");
     const [path, all] = [pathOf(1), { follow: false, timestamps: true, tailLines: undefined, sinceMs: undefined }];
-    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    await makeDirectories(dirname(path), 0o700);
     const file = createWriteStream(path, { mode: 0o600 });
     await pipeline(asJsonLog(this.#options.runtime.logs(id, all, AbortSignal.timeout(copyMsMax))), file);
     this.#keptBytes += file.bytesWritten;

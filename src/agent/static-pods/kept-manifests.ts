@@ -2,10 +2,11 @@
  * The newest good version of each manifest, on the board's disk. So pods start after a power cut although the URL of
  * their manifest does not answer, and go on while somebody edits a file. `bramble status` reads the problems.
  */
-import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
+import { readFile, rename, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
 import { messageOf } from "../../lib/errors.ts";
+import { makeDirectories } from "../volumes/make-path.ts";
 
 const keptSchema = z.object({
   manifests: z.array(z.object({ place: z.string(), name: z.string(), documents: z.array(z.unknown()) })),
@@ -37,7 +38,7 @@ export async function staticPodProblems(dataDir: string): Promise<readonly strin
 /** Only root can read the file, because manifests may hold passwords. */
 export async function writeKeptManifests(dataDir: string, kept: KeptManifests): Promise<void> {
   const path = keptManifestsPath(dataDir);
-  await mkdir(dirname(path), { recursive: true });
+  await makeDirectories(dirname(path));
   await writeFile(`${path}.new`, JSON.stringify(kept), { mode: 0o600, flush: true });
   await rename(`${path}.new`, path);
 }

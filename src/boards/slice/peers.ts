@@ -17,7 +17,7 @@ type Around = readonly [before: Uint8Array, after: Uint8Array];
 
 /** Texts that follow one another, one for each Node. */
 interface Joined {
-  readonly bytes: Buffer;
+  readonly bytes: Uint8Array;
   /** Where each text begins, and last where they all end. */
   readonly starts: readonly number[];
 }
@@ -78,7 +78,10 @@ const peerLine = memoize(lineOf);
 const peerJson = memoize((peer: SliceObject) => `,${JSON.stringify(peer)}`);
 
 function joined(texts: readonly string[]): Joined {
-  const starts = [0];
-  for (const text of texts) starts.push((starts.at(-1) ?? 0) + Buffer.byteLength(text));
-  return { bytes: Buffer.from(texts.join("")), starts };
+  const encoder = new TextEncoder();
+  const [whole, starts] = [texts.join(""), [0]];
+  const bytes = encoder.encode(whole);
+  const isAscii = bytes.length === whole.length;
+  for (const text of texts) starts.push((starts.at(-1) ?? 0) + (isAscii ? text : encoder.encode(text)).length);
+  return { bytes, starts };
 }

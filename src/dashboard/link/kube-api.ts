@@ -31,7 +31,7 @@ export interface KubeRequest {
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly body?: unknown;
-  readonly contentType?: string;
+  readonly contentType?: string | undefined;
   readonly accept?: string;
   /** For a request that may take longer than usual. */
   readonly timeoutMs?: number;

@@ -43,7 +43,10 @@ describe("a new container", () => {
   const joined = new Map([["s", parsed({ Status: "running", Running: true, Pid: 7 })]]);
   const context = { image: "i", joined, boardHostname: "b", seccompFile: undefined, processLimits: [] };
   const made = (changes: Partial<RuntimeContainerSpec>) =>
-    toSpecGenerator({ ...plainContainer, name: "c", ...changes }, { ...context, isProtective: true, hasIpv6: true });
+    toSpecGenerator(
+      { ...plainContainer, name: "c", image: "i", ...changes },
+      { ...context, isProtective: true, hasIpv6: true },
+    );
   const mount = { source: "/data", target: "/dev/shm/", readOnly: true };
   const inSandbox = { network: { sandbox: "s" }, ipc: { sandbox: "s" } };
 

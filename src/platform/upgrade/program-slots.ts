@@ -3,9 +3,10 @@
  * Whatever changes the starter's choice is a single rename, made after all that it points to is on the disk.
  */
 import { existsSync } from "node:fs";
-import { chmod, mkdir, open, readdir, readFile, readlink, rename, rm, stat, statfs, symlink } from "node:fs/promises";
+import { chmod, open, readdir, readFile, readlink, rename, rm, stat, statfs, symlink } from "node:fs/promises";
 import { uptime } from "node:os";
 import { dirname, join } from "node:path";
+import { makeDirectories } from "../../agent/volumes/make-path.ts";
 import type { ReleaseFile } from "../../api/rules/upgrade/release-list.ts";
 import { compareVersions, isVersion } from "../../api/rules/upgrade/versions.ts";
 import { assert } from "../../lib/assert.ts";
@@ -195,7 +196,7 @@ export class ProgramSlots implements Slots {
 
 /** Open to every user in spite of the service's umask: all of them run the current version. */
 async function makeDirectory(path: string): Promise<void> {
-  await mkdir(path, { recursive: true });
+  await makeDirectories(path);
   await chmod(path, 0o755);
 }
 

@@ -1,7 +1,8 @@
 /** The directory in which a target keeps one copy, and the steps by which it goes from one complete copy to the next. */
-import { lstat, mkdir, open, opendir, rename, unlink } from "node:fs/promises";
+import { lstat, open, opendir, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
+import { makeDirectories } from "../../../agent/volumes/make-path.ts";
 import { CopyError } from "../../../copies/copy-error.ts";
 import { type CopyRecord, copyRecord } from "../../../copies/transfer/messages.ts";
 import { runLongCommand } from "../../host/run-command.ts";
@@ -50,8 +51,7 @@ export class Place {
   /** `isFirst`: there is no complete copy, so whatever is here is a remainder. */
   async beginJournal(isFirst: boolean): Promise<void> {
     if (isFirst) await this.#clear();
-    for (const path of [this.journal, this.files, this.inodes, this.listing])
-      await mkdir(path, { recursive: true, mode: 0o700 });
+    for (const path of [this.journal, this.files, this.inodes, this.listing]) await makeDirectories(path, 0o700);
   }
 
   async commit(record: CopyRecord, passes: number, calls: FileCalls): Promise<void> {
@@ -81,7 +81,7 @@ export class Place {
   async moveTo(directory: string): Promise<CopyRecord | undefined> {
     const record = await readRecord(this.#record);
     if (record !== undefined && (await exists(this.files))) {
-      await mkdir(dirname(directory), { recursive: true, mode: 0o700 });
+      await makeDirectories(dirname(directory), 0o700);
       await rename(this.files, directory);
     } else if ((await exists(this.files)) || !(await exists(directory))) {
       throw new CopyError("NoCopy", "this board has no complete copy of the volume");
