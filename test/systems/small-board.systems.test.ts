@@ -19,6 +19,7 @@ import { type Board, boardOn, layLan, removeLan, startMachine } from "./virtual-
 const system = chosenFleets(process.env["BRAMBLE_SYSTEMS"] ?? "debian-13")
   .flat()
   .reduce((first) => first);
+const { engine } = system;
 const lan = "bramble-systems-small";
 const logs = join(cacheDirectory, "logs");
 const pods = 15;
@@ -44,7 +45,7 @@ describe(`512 MB on ${system.name}`, () => {
 
   const shown = async () => (await page.locator("body").textContent()) ?? "";
   const visit = () => fleet.curl("--header", `Host: ${system.name}.example.org`, `http://${board.address}/`);
-  const containers = () => board.run("docker ps --quiet | sort");
+  const containers = () => board.run(`${engine} ps --quiet | sort`);
 
   async function expectAllWell(after: string): Promise<void> {
     const counts = "{.status.replicas}/{.status.updatedReplicas}/{.status.availableReplicas}";
@@ -81,7 +82,9 @@ describe(`512 MB on ${system.name}`, () => {
     await board.run(`mkfifo /run/never && echo '${noteLeastMemory}' >/run/note && systemd-run bash /run/note`);
     // An emulated board starts slowly.
     await board.run(`systemctl set-environment BRAMBLE_TRIAL_SECONDS=${timeoutSeconds}`);
-    await board.run(`/release/install.sh --wait ${timeoutSeconds} && docker load --input /release/hello.tar`);
+    await board.run(
+      `/release/install.sh --engine ${engine} --wait ${timeoutSeconds} && ${engine} load --input /release/hello.tar`,
+    );
     writeFileSync(fleet.kubeconfig, await board.run("cat /var/lib/bramble/admin.kubeconfig"), { mode: 0o600 });
   });
 
@@ -107,7 +110,10 @@ describe(`512 MB on ${system.name}`, () => {
     const next = { name: "web", image: nextImage, imagePullPolicy: "IfNotPresent" };
     const patch = JSON.stringify({ spec: { template: { spec: { containers: [next] } } } });
     await eventually(() => fleet.kubectl(`patch deployment ${deployment} -p ${patch}`), "patched");
-    await eventually(() => board.run(`docker ps --all --quiet --filter ancestor=${sampleImageName} | wc -l`), /^0$/m);
+    await eventually(
+      () => board.run(`${engine} ps --all --quiet --filter ancestor=${sampleImageName} | wc -l`),
+      /^0$/m,
+    );
     await expectAllWell("the rollout");
 
     const before = await containers();
