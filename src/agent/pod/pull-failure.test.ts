@@ -25,7 +25,7 @@ it.each([
   ],
   [
     'Get "https://registry.home:5000/v2/": http: server gave HTTP response to HTTPS client',
-    "the registry has no TLS: add registry.home:5000 to insecure-registries in /etc/docker/daemon.json",
+    "the registry has no TLS: add registry.home:5000 to insecure-registries in /etc/docker/daemon.json, or for Podman mark it as insecure in /etc/containers/registries.conf",
   ],
   ["dial tcp: lookup registry.home: no such host", "registry.home:5000 cannot be reached from this board"],
 ])("%s: %s", (answer, explanation) => {

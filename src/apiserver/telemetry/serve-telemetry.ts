@@ -43,7 +43,7 @@ export async function upgradeToTelemetry(
     refuseForeignHost(request, isOwnHost);
     refuseForeignOrigin(request);
     const protocol = negotiateWebSocket(request, ["mqtt"]);
-    const { createWebSocketStream } = await import("ws");
+    const { createWebSocketStream } = await import("../streams/websocket/ws-package.ts");
     const webSocket = await acceptWebSocket(request, socket, head, protocol, messageBytesMax);
     if (webSocket === undefined) return;
     socket.setKeepAlive(true, keepAliveProbeMs);

@@ -50,7 +50,7 @@ export async function acceptWebSocket(
   protocol: string,
   maxPayload = messageBytesMax,
 ): Promise<WebSocket | undefined> {
-  const { WebSocketServer } = await import("ws");
+  const { WebSocketServer } = await import("./ws-package.ts");
   if (socket.destroyed) return undefined;
   // Unpacking is what makes a small message large, so packed ones are not taken.
   const server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload, perMessageDeflate: false });
