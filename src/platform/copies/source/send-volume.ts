@@ -47,6 +47,7 @@ export async function sendVolume(
   const { clock } = context;
   await using root = await open(directory, pathOnly | constants.O_DIRECTORY);
   const { copy } = await channel.expect("copy");
+  // Always awaited: a promise that rejects while the files are being closed would count as unhandled, and end the process.
   const end = async (state: CopyState, hasChanged: boolean, heldMs: number) => {
     if (!hasChanged) await channel.send({ type: "unchanged", time: state.time });
     await channel.expect("done");
@@ -58,7 +59,7 @@ export async function sendVolume(
   if (copy !== undefined && proven !== undefined) {
     const time = clock.nowMs();
     const { digest, problem } = await surveyVolume(root, channel.signal);
-    if (digest === proven && problem === undefined) return end({ ...copy, time }, false, 0);
+    if (digest === proven && problem === undefined) return await end({ ...copy, time }, false, 0);
   }
 
   const scratchDirectory = await context.scratchDirectory();
@@ -74,7 +75,7 @@ export async function sendVolume(
   const first = await runPass(source, atTarget, channel);
   if (copy !== undefined && !first.hasChanged && first.isComplete) {
     if (!first.hasDoubts) context.provenSurveys.set(copy.id, first.digest);
-    return end(first, false, 0);
+    return await end(first, false, 0);
   }
   const { last, heldMs } = await finishPasses(source, first, options);
   const known = new Set(atTarget);
@@ -83,7 +84,7 @@ export async function sendVolume(
   const { time, files, bytes } = last;
   const record = { time, files, bytes, pages: [...last.pages], ...(!last.hasDoubts && { survey: last.digest }) };
   await channel.send({ type: "commit", record });
-  return end(last, true, heldMs);
+  return await end(last, true, heldMs);
 }
 
 /** Runs passes until one has seen the volume as it was at one moment. */

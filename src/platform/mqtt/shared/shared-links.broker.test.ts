@@ -184,7 +184,10 @@ describe("on a shared broker", () => {
     heard.length = 0;
     await open.mosquitto.restart();
     await settled(two, one, heard);
-    await eventually("the board is back", () => states.length === 3 && reported.length === 2, 10_000);
+    await eventually("the board is back", () => states.length === 3, 10_000);
+    // Its own hello is lost if it was back before the voter. An agent then repeats it.
+    await link.send("hello", bytes("hi"));
+    await eventually("the voter hears the board", () => reported.length >= 2);
     expect(states).toEqual([true, false, true]);
     // That nobody could be heard says nothing about the boards.
     expect(presence).toEqual([]);
