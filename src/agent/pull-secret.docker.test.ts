@@ -13,12 +13,13 @@ const waitMs = 60_000;
 const socketPath = engineSocketPath(process.env);
 const runtime = await openRuntime(socketPath);
 let registry: DockerRegistry;
+let digest = "";
 let board: TestBoard;
 
 beforeAll(async () => {
   registry = await startDockerRegistry();
   await registry.push(socketPath, "busybox:test", "farm/tool:1");
-  await registry.push(socketPath, "busybox:test", "other/tool:1");
+  digest = await registry.push(socketPath, "busybox:test", "other/tool:1");
   board = await TestBoard.make(runtime, systemClock);
   await board.startAgent();
   board.voter.connect();
@@ -78,9 +79,8 @@ it("tries every password for a registry, that for the image's path first, and ta
   const { names = [] } =
     (await runtime.images()).find((one) => one.names.includes(`${registry.host}/farm/tool:1`)) ?? {};
   // The containerd store lists the digest with only one of the image's names.
-  const digest = names.find((name) => name.includes("@"));
-  expect(digest).toMatch(/@sha256:/);
-  run("digest", `other/tool@${digest?.split("@")[1]}`);
+  expect(names.map((name) => name.split("@")[1])).toContain(digest);
+  run("digest", `other/tool@${digest}`);
   await runs("digest");
 });
 

@@ -22,8 +22,8 @@ export interface DockerRegistry {
   readonly host: string;
   /** The certificate of the CA that engines must trust, except on the loopback interface. */
   readonly caPath: string;
-  /** Copies an image from the engine at `socketPath` into the registry. `name` is without the host: `farm/tool:1`. */
-  push(socketPath: string, image: string, name: string): Promise<void>;
+  /** Copies an image from the engine at `socketPath` into the registry. `name` is without the host: `farm/tool:1`. Resolves with its digest there. */
+  push(socketPath: string, image: string, name: string): Promise<string>;
   /** The same without an engine. */
   upload(image: Pick<MadeImage, "root" | "blobs">, name: string): Promise<void>;
   stop(): Promise<void>;
@@ -76,8 +76,9 @@ export async function startDockerRegistry(given?: RegistryPlace): Promise<Docker
       const docker = ["docker", "--config", place("client"), "--host", `unix://${socketPath}`] as const;
       const target = `${host}/${name}`;
       await runCommand([...docker, "tag", image, target]);
-      await runCommand([...docker, "push", "--quiet", target]);
+      const printed = await runCommand([...docker, "push", target]);
       await runCommand([...docker, "rmi", target]);
+      return printed.match(/sha256:[0-9a-f]{64}/g)?.at(-1) ?? "";
     },
     async upload({ root, blobs }, name) {
       const [repository, tag] = name.split(":");

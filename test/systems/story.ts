@@ -109,7 +109,7 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
         "for table in bramble bramble-services; do nft delete table ip $table; done; pkill -STOP -x unbound",
       );
       await eventually(() => fetchIn(board, "late"), /hello/);
-      await eventually(() => board.run("bramble status"), /and Ready\.\s*$/);
+      await eventually(() => board.run("bramble status"), /^(?!.*This board has).*and Ready\./s);
     }),
 
   async "brings everything back after a reboot"(fleet) {

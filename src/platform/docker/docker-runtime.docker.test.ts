@@ -64,7 +64,7 @@ describe("the engine", () => {
     // Its first process is the sandbox's, for it shares the process namespace.
     const { output } = await runtime.exec(member, ["sh", "-c", "hostname; cat /proc/1/cmdline; echo; id; pwd"], 20_000);
     // Podman gives the user a name.
-    expect(output).toMatch(/^pod-0\n\/pause\0\nuid=1000(\(1000\))? gid=1000.*\n\/tmp\n$/);
+    expect(output).toMatch(/^pod-0\n\/pause\0\nuid=1000(\(\S+\))? gid=1000.*\n\/tmp\n$/);
     const { cpuNs = 0, memoryBytes = 0 } = (await runtime.usage(member)) ?? {};
     expect([cpuNs > 0, memoryBytes > 0, memoryBytes < 32 * 1024 * 1024]).toEqual([true, true, true]);
     await runtime.remove(member);

@@ -141,14 +141,17 @@ export function podmanRuntime(socketPath: string): Runtime {
         isFromRegistry: false,
       })),
 
-    // Without the short forms of `localhost`'s names, which may be those of other images.
-    removeImage: (image) =>
-      runtime.removeImage({
-        ...image,
-        names: image.names
-          .filter((name) => !name.includes("@") && !image.names.includes(`localhost/${name}`))
-          .map(fullImageName),
-      }),
+    async removeImage(image) {
+      // Without the short forms of `localhost`'s names, which may be those of other images.
+      const names = image.names.filter((name) => !name.includes("@") && !image.names.includes(`localhost/${name}`));
+      try {
+        await runtime.removeImage({ ...image, names: names.map(fullImageName) });
+      } catch (thrown) {
+        // An image that has got another name stays. Podman 5 says so with the status of an internal error.
+        const left = (await runtime.images()).find(({ id }) => id === image.id)?.names.flatMap(podNames) ?? [];
+        if (left.every((name) => image.names.includes(name))) throw thrown;
+      }
+    },
 
     pull: (reference, signal, credential) => runtime.pull(fullImageName(reference), signal, credential),
 
