@@ -192,8 +192,9 @@ describe("a board's agent", () => {
       await stop(id, graceSeconds);
     };
     await board.shutDownPods();
-    expect(ended).toEqual(["main", "relay"]);
-    expect(bench.running().map(({ labels }) => labels[label.role])).toEqual(["sandbox"]);
+    // The last one is the sandbox.
+    expect(ended).toEqual(["main", "relay", ""]);
+    expect(bench.running()).toEqual([]);
     await board.stopAgent();
     engine.losePower();
     engine.comeBack();

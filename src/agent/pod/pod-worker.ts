@@ -250,6 +250,10 @@ export class PodWorker {
   async shutDown(): Promise<void> {
     await this.end();
     await this.#stopRunning("boardStops");
+    // A sandbox ignores SIGTERM. Podman leaves it to systemd, which would wait 90 s for it.
+    const { runtime } = this.#context;
+    const { sandboxes } = observePod(this.uid, await runtime.list(`${label.uid}=${this.uid}`));
+    for (const { id } of sandboxes) await runtime.stop(id, 0);
   }
 
   /**
