@@ -249,11 +249,10 @@ export class PodWorker {
    */
   async shutDown(): Promise<void> {
     await this.end();
-    await this.#stopRunning("boardStops");
+    const { containers, sandboxes } = await this.#listAgain();
+    await this.#stopRunning(containers, "boardStops");
     // A sandbox ignores SIGTERM. Podman leaves it to systemd, which would wait 90 s for it.
-    const { runtime } = this.#context;
-    const { sandboxes } = observePod(this.uid, await runtime.list(`${label.uid}=${this.uid}`));
-    for (const { id } of sandboxes) await runtime.stop(id, 0);
+    for (const { id } of sandboxes) await this.#context.runtime.stop(id, 0);
   }
 
   /**
@@ -264,13 +263,15 @@ export class PodWorker {
     this.#pull.abort(new Error("the container engine is about to stop"));
     await this.#running;
     this.#pull = new AbortController();
-    await this.#stopRunning("engineStops");
+    await this.#stopRunning((await this.#listAgain()).containers, "engineStops");
     this.wake();
   }
 
-  async #stopRunning(why: "boardStops" | "engineStops"): Promise<void> {
-    const { runtime } = this.#context;
-    const { containers } = observePod(this.uid, await runtime.list(`${label.uid}=${this.uid}`));
+  async #listAgain(): Promise<ObservedPod> {
+    return observePod(this.uid, await this.#context.runtime.list(`${label.uid}=${this.uid}`));
+  }
+
+  async #stopRunning(containers: ObservedPod["containers"], why: "boardStops" | "engineStops"): Promise<void> {
     const running = containers.filter(({ state }) => state === "running");
     if (running.length === 0) return;
     const pod = this.knownPod;
