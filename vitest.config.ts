@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { LongestFirst } from "./test/support/longest-first.ts";
 import { withOtherSystems } from "./test/support/other-systems.ts";
@@ -30,9 +31,15 @@ const sideBySide = (groupOrder: number) => ({ maxWorkers: 4, sequence: { groupOr
  */
 const secondTry = { retry: 1 };
 
+/** Tests start thousands of short programs. Node then reads each source once, and Go collects no garbage just before it ends. */
+const quickStarts = {
+  NODE_COMPILE_CACHE: join(import.meta.dirname, "node_modules/.cache/node"),
+  GOGC: "400",
+};
+
 const project = (name: string, include: string[], rest: Record<string, unknown> = {}) => ({
   // A second, as vitest has it, is short on a machine that does much else.
-  test: { name, include, environment: "node", expect: { poll: { timeout: 20_000 } }, ...rest },
+  test: { name, include, environment: "node", env: quickStarts, expect: { poll: { timeout: 20_000 } }, ...rest },
 });
 
 export default defineConfig({

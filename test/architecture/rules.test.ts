@@ -12,7 +12,9 @@ const bin = (name: string) => join(root, "node_modules/.bin", name);
 
 async function outputOf(command: string, args: string[], cwd = root): Promise<{ code: number; text: string }> {
   try {
-    const { stdout, stderr } = await run(command, args, { cwd, maxBuffer: 64 << 20 });
+    // With the other tests' setting for Go's collector, the compiler would take gigabytes.
+    const env = { ...process.env, GOGC: "100" };
+    const { stdout, stderr } = await run(command, args, { cwd, env, maxBuffer: 64 << 20 });
     return { code: 0, text: stdout + stderr };
   } catch (error) {
     const { code, stdout, stderr } = error as { code: number; stdout: string; stderr: string };
@@ -20,14 +22,16 @@ async function outputOf(command: string, args: string[], cwd = root): Promise<{ 
   }
 }
 
+/** Each thread of the compiler checks the shared types anew, and the other cores have tests to run. */
+const typesOf = (config: string) => ["-p", config, "--singleThreaded"];
+
 /** The tools read all files, which takes a busy machine a while. */
 describe("the tree", { timeout: 120_000 }, () => {
   it.each([
-    ["type-checks", "tsc", ["-p", "tsconfig.json"]],
-    ["type-checks in a browser", "tsc", ["-p", "tsconfig.dashboard.json"]],
-    ["keeps its pure rooms pure", "tsc", ["-p", "tsconfig.pure.json"]],
+    ["type-checks", "tsc", typesOf("tsconfig.json")],
+    ["type-checks in a browser", "tsc", typesOf("tsconfig.dashboard.json")],
+    ["keeps its pure rooms pure", "tsc", typesOf("tsconfig.pure.json")],
     ["is linted and formatted", "biome", ["check", "--error-on-warnings", "."]],
-    ["keeps to the room map", "depcruise", ["--config", "dependency-cruiser.config.mjs", "src"]],
     ["has no dead code", "knip", ["--no-progress"]],
   ])("%s", async (_name, tool, args) => {
     const { code, text } = await outputOf(bin(tool), args);
@@ -62,8 +66,9 @@ describe("the room map", { timeout: 120_000 }, () => {
     expect(text).toContain("no-type-cycles");
   });
 
-  it("sees the files it judges", async () => {
-    const { text } = await outputOf(bin("depcruise"), ["--config", "dependency-cruiser.config.mjs", "src"]);
+  it("is kept by the tree, whose files it sees", async () => {
+    const { code, text } = await outputOf(bin("depcruise"), ["--config", "dependency-cruiser.config.mjs", "src"]);
+    expect(code, text).toBe(0);
     const cruised = Number(/(\d+) modules/.exec(text)?.[1] ?? 0);
     expect(cruised).toBeGreaterThan(100);
   });

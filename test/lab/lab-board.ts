@@ -74,7 +74,11 @@ export function enterBoard(lab: LabRecord, board: LabBoard, path = searchPath())
   const init = initOf(boardNamespace(lab.name, board.name));
   if (init === undefined) throw new UsageError(`Board '${board.name}' has no power: scripts/lab start ${board.name}`);
   const { engineSocket, bramble } = boardPaths(lab.name, board.name);
-  const environment = [`DOCKER_HOST=unix://${engineSocket}`, `BRAMBLE_DATA_DIR=${bramble}`];
+  const environment = [
+    "--unset=NODE_COMPILE_CACHE",
+    `DOCKER_HOST=unix://${engineSocket}`,
+    `BRAMBLE_DATA_DIR=${bramble}`,
+  ];
   // As in the path of the packaged service; board-init.sh puts the programs of the board's system there.
   environment.push(`PATH=/usr/local/sbin:${path}`);
   return ["nsenter", "-t", String(init), "--mount", "--net", "--pid", "--uts", "--ipc", "env", ...environment];

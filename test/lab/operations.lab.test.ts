@@ -3,6 +3,7 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
+  mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -100,13 +101,14 @@ describe("the voters of a fleet", () => {
   });
 
   it("store the keys that they are to trust, and each refuses an upgrade that it cannot take", async () => {
-    const release = join(dataOf("b1"), "../release");
-    mkdirSync(release);
+    const release = mkdtempSync(join(dataOf("b1"), "../release-"));
     writeFileSync(join(release, `bramble-linux-${process.arch}`), "a program");
     await writeNewKey(`${release}.key`, `${release}.pub`);
     await listRelease(release, { version: "99.0.0", key: await readSecretKey(`${release}.key`) });
     expect(await bramble(`upgrade trust ${release}.pub`)).toContain("3 of 3 boards have stored that");
-    await expect(bramble(`upgrade --to ${release}`)).rejects.toThrow(/b2, b3, b1: the program runs from a checkout/);
+    // The leader is named last, and any of them may lead by now.
+    const refusal = /(b2, b3, b1|b1, b3, b2|b1, b2, b3): the program runs from a checkout/;
+    await expect(bramble(`upgrade --to ${release}`)).rejects.toThrow(refusal);
   });
 
   it("take one back that found a damaged log, under a new id, with nothing lost", async () => {

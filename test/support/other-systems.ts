@@ -37,7 +37,7 @@ const usual = [stable, podman(ownSystem, "src/platform/docker/docker-runtime.doc
 const long = [stable, testing, ...[ownSystem, otherSystem].map((system) => podman(system, "src/**/*.docker.test.ts"))];
 
 interface Project {
-  readonly test: { readonly name: string; readonly include: string[] };
+  readonly test: { readonly name: string; readonly include: string[]; readonly env?: object };
 }
 
 /** Vitest's projects, and copies of `docker` and `root` for other systems, named as `root:debian-13` or `docker:debian-13-podman`. */
@@ -53,7 +53,7 @@ export function withOtherSystems<P extends Project>(projects: readonly P[], env 
       const own = {
         name: `${name}:${system}${engine === undefined ? "" : `-${engine}`}`,
         include: [...files[name]],
-        env: { BRAMBLE_TEST_SYSTEM: system, BRAMBLE_TEST_ENGINE: engine ?? "" },
+        env: { ...project.test.env, BRAMBLE_TEST_SYSTEM: system, BRAMBLE_TEST_ENGINE: engine ?? "" },
       };
       return [{ ...project, test: { ...project.test, ...own } }];
     }),
