@@ -17,6 +17,10 @@ function examined(ailment: Ailment): readonly Finding[] {
 }
 
 const engine = (part: Partial<EngineFacts>): Ailment => ({ engine: part });
+const podman = (part: Partial<EngineFacts>, dockerd = false): Ailment => ({
+  requirements: { engineName: "podman", programs: { ...healthyBoard.requirements.programs, podman: true, dockerd } },
+  engine: { version: "4.3.1", storageDriver: "overlay", liveRestore: false, ...part },
+});
 const disk = (part: Partial<StorageFacts>): Ailment => ({
   storage: healthyBoard.storage.map((each) => ({ ...each, ...part })),
 });
@@ -32,6 +36,7 @@ const withoutNftables = {
 describe("examine", () => {
   it("finds nothing on a healthy board", () => {
     expect(examine(healthyBoard)).toEqual([]);
+    expect(examined(podman({}))).toEqual([]);
   });
 
   it.each<[string, Ailment, string, Severity, RegExp]>([
@@ -77,6 +82,10 @@ describe("examine", () => {
     ],
     ["no live restore", engine({ liveRestore: false }), "live-restore", "note", /live-restore/],
     ["a Swarm", engine({ inSwarm: true }), "swarm", "note", /swarm leave/],
+    ["an old Podman", podman({ version: "3.0.1" }), "engine-version", "error", /install podman/],
+    ["a rootless Podman", podman({ securityOptions: ["name=rootless"] }), "engine-kind", "error", /engine podman/],
+    ["Podman with vfs", podman({ storageDriver: "vfs" }), "storage-driver", "warning", /storage\.conf/],
+    ["Docker beside Podman", podman({}, true), "second-engine", "note", /remove docker\.io/],
     ["1970, unset", { clock: { nowMs: 5_000, timeDaemon: undefined } }, "clock", "error", /timedatectl set-ntp/],
     ["1970, no server", { clock: { nowMs: 5_000 } }, "clock", "error", /port 123/],
     [

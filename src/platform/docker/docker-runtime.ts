@@ -56,6 +56,16 @@ export function boardAbilities(): EngineAbilities {
   return { isProtective: mayProtectFromOom(), hasIpv6: existsSync("/proc/sys/net/ipv6") };
 }
 
+/** The containers in any state that match `filters`, without those that go while they are being inspected. */
+export async function listInspected<Container>(
+  docker: Dockerode,
+  filters: Readonly<Record<string, string[]>>,
+  inspect: (id: string) => Promise<Container | undefined>,
+): Promise<Container[]> {
+  const found = await asking(() => docker.listContainers({ all: true, filters }));
+  return (await Promise.all(found.map(({ Id }) => inspect(Id)))).filter((container) => container !== undefined);
+}
+
 /** The engine at `socketPath`, which need not run yet. Boards use `openRuntime`, which also knows Podman. */
 export function dockerRuntime(socketPath: string): Runtime {
   const docker = loadDockerode(socketPath);
@@ -106,12 +116,7 @@ export function dockerRuntime(socketPath: string): Runtime {
 
     limitsMemory: () => asking(async () => (await traits.info()).MemoryLimit),
 
-    list: (label) =>
-      asking(async () => {
-        const found = await docker.listContainers({ all: true, filters: { label: [label] } });
-        const inspectedAll = await Promise.all(found.map(({ Id }) => inspect(Id)));
-        return inspectedAll.filter((container) => container !== undefined);
-      }),
+    list: (label) => listInspected(docker, { label: [label] }, inspect),
 
     inspect,
 

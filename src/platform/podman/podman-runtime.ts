@@ -11,7 +11,7 @@ import { messageOf } from "../../lib/errors.ts";
 import { dial } from "../docker/dial.ts";
 import { asking, statusOf, unlessStatus } from "../docker/docker-errors.ts";
 import { followEvents } from "../docker/docker-events.ts";
-import { boardAbilities, dockerRuntime, requireWithinLimit } from "../docker/docker-runtime.ts";
+import { boardAbilities, dockerRuntime, listInspected, requireWithinLimit } from "../docker/docker-runtime.ts";
 import { loadDockerode } from "../docker/load-dockerode.ts";
 import { directoryUse } from "../host/volumes/directory-use.ts";
 import {
@@ -42,9 +42,16 @@ export function podmanRuntime(socketPath: string): Runtime {
       parsePodmanContainer(await docker.getContainer(id).inspect(), readStartError, bootMs),
     );
 
-  const list = async (filters: Readonly<Record<string, string[]>>) => {
-    const found = await asking(() => docker.listContainers({ all: true, filters }));
-    return (await Promise.all(found.map(({ Id }) => inspect(Id)))).filter((container) => container !== undefined);
+  /** Names the cause in Docker's words, which people know from Kubernetes. Podman's status is that of any failure. */
+  const whileRunning = async <Result>(id: string, attempt: Promise<Result>): Promise<Result> => {
+    try {
+      return await attempt;
+    } catch (thrown) {
+      const isRefusal = thrown instanceof Error && statusOf(thrown.cause) !== undefined;
+      const container = isRefusal ? await inspect(id) : undefined;
+      if (container === undefined || container.state === "running") throw thrown;
+      throw new Error("the container is not running", { cause: thrown });
+    }
   };
 
   const joinable = async (id: string, pid?: number): Promise<PodmanContainer> => {
@@ -74,7 +81,7 @@ export function podmanRuntime(socketPath: string): Runtime {
     // Each container belongs to its conmon.
     keepsContainers: async () => true,
 
-    list: (label) => list({ label: [label] }),
+    list: (label) => listInspected(docker, { label: [label] }, inspect),
 
     inspect,
 
@@ -112,9 +119,9 @@ export function podmanRuntime(socketPath: string): Runtime {
       );
     },
 
-    exec: (id, command, timeoutMs, signal) => runtime.exec(id, command, timeoutMs, signal).catch(notRunning),
+    exec: (id, command, timeoutMs, signal) => whileRunning(id, runtime.exec(id, command, timeoutMs, signal)),
 
-    openExec: (id, command, options) => runtime.openExec(id, command, options).catch(notRunning),
+    openExec: (id, command, options) => whileRunning(id, runtime.openExec(id, command, options)),
 
     async *logs(id, options, signal) {
       const container = await inspect(id);
@@ -158,7 +165,7 @@ export function podmanRuntime(socketPath: string): Runtime {
     mountsImages: async () => false,
 
     async diskUse(ids) {
-      const containers = await list(ids === undefined ? {} : { id: [...ids] });
+      const containers = await listInspected(docker, ids === undefined ? {} : { id: [...ids] }, inspect);
       return new Map(await Promise.all(containers.map(async (each) => [each.id, await diskUseOf(each)] as const)));
     },
 
@@ -174,12 +181,6 @@ export function podmanRuntime(socketPath: string): Runtime {
         ),
       ),
   };
-}
-
-/** In Docker's words, which people know from Kubernetes. */
-function notRunning(thrown: unknown): never {
-  if (!messageOf(thrown).includes("exec sessions on running containers")) throw thrown;
-  throw new Error("the container is not running", { cause: thrown });
 }
 
 /** A request to Podman's own API, in the oldest version that is supported. `options` are its query if `path` ends with `?`. */
