@@ -1,6 +1,6 @@
 import { appendFileSync, existsSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { CopyLink, HoldStill } from "../../copies/ports.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { runCommand } from "../host/run-command.ts";
@@ -193,6 +193,20 @@ describe("bad input", () => {
     expect(existsSync(join(place, "journal"))).toBe(false);
     await copy();
     await expectEqual();
+  });
+
+  it("an abort at the last message leaves no rejection that would end the process", async () => {
+    const { run, copy } = copyFixture({ clock: laterClock });
+    await run("echo 1 >file");
+    await copy();
+    const onUnhandled = vi.fn();
+    process.on("unhandledRejection", onUnhandled);
+    onTestFinished(() => void process.off("unhandledRejection", onUnhandled));
+    const stop = new AbortController();
+    // Of an unchanged volume, the source sends only its greeting and that message.
+    const through = onceAfter("bramble-copy\x01".length + 1, () => stop.abort("stop"));
+    await expect(copy({ signal: stop.signal, through })).rejects.toBe("stop");
+    expect(onUnhandled).not.toHaveBeenCalled();
   });
 
   it("an abort ends both sides", async () => {
