@@ -1,7 +1,7 @@
-import { spawn } from "node:child_process";
+import { type SpawnOptions, spawn } from "node:child_process";
 
 /** Runs a tool of the release to its end and returns what it printed. Throws with what it said, where it fails. */
-export function runTool(command: readonly string[], options: { readonly cwd?: string } = {}): Promise<string> {
+export function runTool(command: readonly string[], options: Pick<SpawnOptions, "cwd" | "env"> = {}): Promise<string> {
   const [file = "", ...args] = command;
   return new Promise((resolve, reject) => {
     const child = spawn(file, args, { ...options, stdio: ["ignore", "pipe", "pipe"] });
