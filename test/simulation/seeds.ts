@@ -5,7 +5,7 @@ import { simulate } from "./simulate.ts";
 import { Sightings } from "./sometimes.ts";
 
 const seedsATest = 40;
-/** Each of the two files that run side by side plays this many seeds. */
+/** With `--long`, a second file plays as many seeds beside the first. */
 export const seedsAFile = repetitions({ usual: 120, long: 2_000 });
 
 /** The first seed of each test, where the seeds are those from `from` up to and including `to`, or a few more. */

@@ -7,7 +7,6 @@ import { Sightings } from "./sometimes.ts";
 const sightings = new Sightings();
 
 describe("a fleet under faults", () => {
-  // The other seeds are in files of their own, which run beside this one.
   it.each(firstSeeds(1, seedsAFile))("keeps every promise: 40 seeds from %i", async (from) => {
     sightings.add(await simulateSome(from));
   });
