@@ -195,17 +195,23 @@ describe("bad input", () => {
     await expectEqual();
   });
 
-  it("an abort at the last message leaves no rejection that would end the process", async () => {
-    const { run, copy } = copyFixture({ clock: laterClock });
-    await run("echo 1 >file");
-    await copy();
+  it("an abort after any message leaves no rejection that would end the process", async () => {
     const onUnhandled = vi.fn();
     process.on("unhandledRejection", onUnhandled);
     onTestFinished(() => void process.off("unhandledRejection", onUnhandled));
-    const stop = new AbortController();
-    // Of an unchanged volume, the source sends only its greeting and that message.
-    const through = onceAfter("bramble-copy\x01".length + 1, () => stop.abort("stop"));
-    await expect(copy({ signal: stop.signal, through })).rejects.toBe("stop");
+    for (let writes = 1, isAborted = true; isAborted; writes += 1) {
+      const { run, copier, volume, place } = copyFixture();
+      await run("echo 1 >file");
+      const stop = new AbortController();
+      let left = writes;
+      const count = () => {
+        left -= 1;
+        if (left === 0) process.nextTick(() => stop.abort("stop"));
+      };
+      const through = (link: CopyLink): CopyLink => ({ ...link, write: (bytes) => link.write(bytes).then(count) });
+      await tryCopy(copier, volume, place, { signal: stop.signal, through });
+      isAborted = stop.signal.aborted;
+    }
     expect(onUnhandled).not.toHaveBeenCalled();
   });
 
