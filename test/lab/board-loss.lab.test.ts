@@ -1,7 +1,8 @@
 /** What clients of a Service notice when a board with some of its replicas loses its power. */
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { podsOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";
+import { hasPower } from "./lab-board.ts";
 import { waitUntilReady } from "./lab-fleet.ts";
 import { leaderOf } from "./leader.ts";
 import { removeLab } from "./remove-lab.ts";
@@ -14,6 +15,8 @@ const boards = ["b1", "b2", "b3"];
 const errorMsMax = 5_000;
 const requestsASecondMin = 10;
 const askSeconds = 15;
+/** Boards that took an address together agree within a second or two. */
+const agreeMs = 4_000;
 let lab: Lab;
 
 const daemonSet = (app: string) => ({
@@ -42,10 +45,16 @@ beforeAll(async () => {
   lab = await upLab({ name, boards: 3, voters: 3, bramble: true, initOptions, say: () => {} });
   const items = [daemonSet("web"), daemonSet("client"), service];
   await lab.kubectl(["apply", "-f", "-"], JSON.stringify({ apiVersion: "v1", kind: "List", items }));
-  await podsOn(lab, "web", boards);
   await podsOn(lab, "client", boards);
 });
 afterAll(() => removeLab(name));
+
+/** Every test, and every second try, finds a whole fleet. */
+beforeEach(async () => {
+  for (const board of lab.record.boards) if (!hasPower(lab.record, board)) await lab.start(board.name);
+  await waitUntilReady(lab.record, lab.record.boards);
+  await podsOn(lab, "web", boards);
+});
 
 describe("clients of a Service, in pods on other boards", () => {
   it.each(["a board that follows", "the leader"])(
@@ -66,9 +75,6 @@ describe("clients of a Service, in pods on other boards", () => {
       const asking = await Promise.all(others.map((board) => requestsFromPod(lab, board, url, askSeconds)));
       await lab.kill(lost);
       const seen = await Promise.all(asking.map(({ all }) => all));
-      await lab.start(lost);
-      await waitUntilReady(lab.record, lab.record.boards);
-      await podsOn(lab, "web", boards);
 
       for (const requests of seen) {
         expect(requests.length).toBeGreaterThanOrEqual((askSeconds * requestsASecondMin) / 2);
@@ -96,19 +102,27 @@ async function holdersOf(address: string): Promise<readonly string[]> {
   return boards.filter((_, index) => shown[index]?.includes(`${address}/32`));
 }
 
+/** The first board that answers may yet give way to one that learns of the Service late, and takes the address, too. */
+async function agreedHolderOf(address: string): Promise<string> {
+  let holder: string | undefined;
+  let sinceMs = 0;
+  await waitUntil("one board answers for the address, and keeps it", 30_000, async () => {
+    const holders = await holdersOf(address);
+    const only = holders.length === 1 ? holders[0] : undefined;
+    if (only !== holder) [holder, sinceMs] = [only, performance.now()];
+    return holder !== undefined && performance.now() - sinceMs >= agreeMs;
+  });
+  return holder ?? "";
+}
+
 describe("a client on the LAN, of a Service with an address of its own there", () => {
   it("soon gets answers again when the board that answers loses its power", async () => {
     const address = lab.record.boards[0]?.address.replace(/\d+$/, "200") ?? "";
-    const range = `--from-literal=addresses=${address}-${address.replace(/\d+$/, "209")}`;
-    await lab.kubectl(["create", "configmap", "load-balancer", "--namespace=kube-system", range]);
+    const metadata = { name: "load-balancer", namespace: "kube-system" };
+    const data = { addresses: `${address}-${address.replace(/\d+$/, "209")}` };
+    await lab.kubectl(["apply", "-f", "-"], JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data }));
     await lab.kubectl(["patch", "service", "web", "--patch", '{"spec": {"type": "LoadBalancer"}}']);
-    // Boards that learn of the Service late may take the address, too; they agree within a second or two.
-    let holder = "";
-    await waitUntil("one board answers for the address", 30_000, async () => {
-      const holders = await holdersOf(address);
-      holder = holders[0] ?? "";
-      return holders.length === 1;
-    });
+    const holder = await agreedHolderOf(address);
     expect(await lab.kubectl(["get", "service", "web"])).toContain(` ${address} `);
 
     const { all } = await requestsFromLan(`http://${address}/nothing`, askSeconds);
