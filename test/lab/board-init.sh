@@ -9,6 +9,9 @@ set -e
 mount -t proc proc /proc
 mount -t tmpfs -o mode=755 board /run
 mount -t tmpfs -o mode=755 board /var/log
+# For users other than root, to whom the home directory with the checkout may be closed.
+mkdir /run/checkout
+mount --rbind -o ro "$(dirname "$0")/../.." /run/checkout
 # A sysfs of this network namespace over the machine's, with the machine's cgroups in their usual place.
 mkdir /run/cgroup
 mount --rbind /sys/fs/cgroup /run/cgroup

@@ -23,6 +23,8 @@ const engineReadyMs = 60_000;
 const inTimeZone = ["env", `TZ=${testTimeZone}`];
 export const brambleProgram = programOf(ownBuild);
 
+/** Where board-init.sh shows this checkout's build. */
+const programForAnyUser = "/run/checkout/scripts/bramble";
 const nobody = 65_534;
 const asNobody = [`--reuid=${nobody}`, `--regid=${nobody}`, "--clear-groups", "--no-new-privs"];
 
@@ -93,7 +95,7 @@ export function runOn(lab: LabRecord, board: LabBoard): RunCommand {
 export function installBuild(lab: LabRecord, board: LabBoard, build: string): void {
   const { directory, program } = boardPaths(lab.name, board.name);
   mkdirSync(directory, { recursive: true });
-  symlinkSync(programOf(build), `${program}.new`);
+  symlinkSync(board.voterOnly && build === ownBuild ? programForAnyUser : programOf(build), `${program}.new`);
   renameSync(`${program}.new`, program);
 }
 
