@@ -79,9 +79,9 @@ describe("clients of a Service, in pods on other boards", () => {
       for (const requests of seen) {
         expect(requests.length).toBeGreaterThanOrEqual((askSeconds * requestsASecondMin) / 2);
         // A third of the requests went to that board.
+        expect(requests.some(({ answered }) => !answered)).toBe(true);
         const errorMs = outageMs(requests);
         console.log(`errors for ${(errorMs / 1_000).toFixed(2)} s after the loss of ${which}`);
-        expect(errorMs).toBeGreaterThan(0);
         expect(errorMs).toBeLessThanOrEqual(errorMsMax);
       }
     },

@@ -27,6 +27,7 @@ export function outageMs(requests: readonly SentRequest[]): number {
 }
 
 interface Requests {
+  /** In the order in which they were sent. */
   readonly all: Promise<readonly SentRequest[]>;
 }
 
@@ -65,7 +66,8 @@ async function requestsBehind(prefix: readonly string[], url: string, seconds: n
   return {
     all: ended.then(() => {
       const lines = printed.trim().split("\n");
-      return lines.map((line) => sentRequestSchema.parse(JSON.parse(line)));
+      // A request is printed when it ends, which for a failed one may be seconds later.
+      return lines.map((line) => sentRequestSchema.parse(JSON.parse(line))).sort((a, b) => a.sentMs - b.sentMs);
     }),
   };
 }
