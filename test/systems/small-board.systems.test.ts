@@ -45,6 +45,8 @@ describe(`512 MB on ${system.name}`, () => {
 
   const shown = async () => (await page.locator("body").textContent()) ?? "";
   const visit = () => fleet.curl("--header", `Host: ${system.name}.example.org`, `http://${board.address}/`);
+  /** A busy emulator can miss a command's time limit for a connection. */
+  const ask = (line: string) => eventually(() => board.run(line), "");
   const containers = () => board.run(`${engine} ps --quiet | sort`);
 
   async function expectAllWell(after: string): Promise<void> {
@@ -59,7 +61,7 @@ describe(`512 MB on ${system.name}`, () => {
     console.log(`${after}: never less than ${leastMb} MB available\n${await board.run("free -m")}`);
     expect(await board.run("grep oom_kill /proc/vmstat")).toBe("oom_kill 0\n");
     expect(await board.run("journalctl --grep 'code=(killed|dumped)' --output cat || true")).not.toMatch(/\.service/);
-    expect(await board.run("bramble events")).not.toMatch(/Evict|MemoryPressure/);
+    expect(await ask("bramble events")).not.toMatch(/Evict|MemoryPressure/);
   }
 
   beforeAll(async () => {
@@ -75,7 +77,7 @@ describe(`512 MB on ${system.name}`, () => {
     const files = { ...prepared, releaseDisk: join(scratch, "disk"), consoleLog: join(logs, "small.console") };
     await writeReleaseDisk(files.releaseDisk, release, system, prepared);
     await layLan(lan, [system]);
-    switchOff = await startMachine(lan, system, files, ["-m", "512"]);
+    switchOff = await startMachine(lan, system, files, ["-m", "512", "-smp", "2"]);
     board = boardOn(lan, system, prepared);
     fleet = fleetOn(lan, [board], join(scratch, "kubeconfig"));
     await eventually(() => board.run("systemctl is-system-running --wait"), "running");
@@ -98,15 +100,18 @@ describe(`512 MB on ${system.name}`, () => {
 
   it("kills no process through a rollout with a new image and an upgrade", async () => {
     expect(await board.run("free -m")).toMatch(/^Mem: +4\d\d .*\nSwap: +0 /m);
-    const manifests = `${web(system, pods)}---\n${site(system)}`;
-    await eventually(() => fleet.kubectl("apply --validate=false --openapi-patch=false -f -", manifests), "");
-    const link = /https:\S+#\S+/.exec(await board.run("bramble dashboard"))?.[0] ?? "";
+    const link = /https:\S+#\S+/.exec(await ask("bramble dashboard"))?.[0] ?? "";
     browser = await Browser.open({ networkNamespace: `/run/netns/${lan}` });
     ({ page } = await browser.page());
-    await page.goto(link, { timeout: timeoutSeconds * 1_000 });
+    page.setDefaultTimeout(timeoutSeconds * 1_000);
+    await page.goto(link);
+    await page.getByRole("button", { name: "Sign in" }).click();
+    await eventually(shown, system.name);
+    const manifests = `${web(system, pods)}---\n${site(system)}`;
+    await eventually(() => fleet.kubectl("apply --validate=false --openapi-patch=false -f -", manifests), "");
     await expectAllWell(`${pods} pods`);
 
-    await board.run("bramble image load /release/next.tar");
+    await ask("bramble image load /release/next.tar");
     const next = { name: "web", image: nextImage, imagePullPolicy: "IfNotPresent" };
     const patch = JSON.stringify({ spec: { template: { spec: { containers: [next] } } } });
     await eventually(() => fleet.kubectl(`patch deployment ${deployment} -p ${patch}`), "patched");
@@ -117,8 +122,9 @@ describe(`512 MB on ${system.name}`, () => {
     await expectAllWell("the rollout");
 
     const before = await containers();
-    await board.run(`cp -r /release/next /root && cd /root && bramble release keygen farm &&
-      bramble upgrade trust farm.pub && bramble release sign next --key farm.key && bramble upgrade --to next`);
+    await board.run("cp -r /release/next . && bramble release keygen farm && bramble release sign next --key farm.key");
+    await ask("bramble upgrade trust farm.pub");
+    await ask("bramble upgrade --to next");
     await eventually(() => board.run("bramble get nodes"), `bramble.${nextVersion}`);
     await expectAllWell("the upgrade");
     expect(await containers()).toBe(before);
