@@ -77,4 +77,30 @@ describe("a board's agent", () => {
       expect(board.voter.eventReasons.includes("MemoryLimitNotEnforced")).toBe(isReported);
     },
   );
+
+  it.each([
+    [200, 2],
+    [464, 2],
+    [906, 4],
+    [7_800, 8],
+  ])("with %i MiB of memory starts %i containers at a time", async (mebibytes, count) => {
+    board.facts = { ...board.facts, memoryBytes: mebibytes * 1024 ** 2 };
+    const start = engine.start.bind(engine);
+    const slow = Promise.withResolvers<void>();
+    const starts = { now: 0, most: 0 };
+    engine.start = async (id) => {
+      starts.now += 1;
+      starts.most = Math.max(starts.most, starts.now);
+      await slow.promise;
+      await start(id);
+      starts.now -= 1;
+    };
+    const names = Array.from({ length: 12 }, (_, at) => `web-${at}`);
+    board.voter.put(nodeObject, ...names.map((name) => podObject(name)));
+    await board.startAgent();
+    board.voter.connect();
+    await eventually("containers are starting", () => starts.now >= count).finally(slow.resolve);
+    for (const name of names) await bench.settled(name, "Running");
+    expect(starts.most).toBe(count);
+  });
 });

@@ -46,8 +46,11 @@ import { TokenRequester } from "./tokens/token-requester.ts";
 import type { HeldClaim } from "./volumes/claim-holds.ts";
 import { PausedContainers } from "./volumes/paused-containers.ts";
 
-/** Measured: starting more containers at the same time does not make one engine faster. */
-const startsAtOnce = 8;
+/**
+ * Each start needs memory for a moment: runc runs several times, from a copy of its 10 MB that the kernel cannot drop. Eight at
+ * once stall a board of 512 MB, and more than eight make no engine faster.
+ */
+const startsAtOnce = (memoryBytes: number) => Math.min(8, Math.max(2, Math.round(memoryBytes / 256 / 1024 ** 2)));
 /** Longer than a voter waits for a registry. */
 const pinMsMax = 10_000;
 
@@ -182,7 +185,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
       ...{ devices, paused },
       volumesDirectory: join(options.dataDir, "volumes"),
       seccompDirectory: join(options.dataDir, "seccomp"),
-      starts: new Semaphore(startsAtOnce),
+      starts: new Semaphore(startsAtOnce(facts.memoryBytes)),
       makeSpace: async (bytes) => void (await makeSpace(withLessRoom(disk, bytes), signal, { isUrgent: true })),
       imageQuestions: new VoterQuestions({
         ...context,
