@@ -75,7 +75,7 @@ export function createVoterApi(
   const boardStreams = new VoterStreams({ boards: links.boards, voters, clock, random, metrics });
   const extensionTransport = new HttpsExtensionTransport(identity.voterOnly && { agent: new BoardAgent(boardStreams) });
   opened.defer(() => extensionTransport.close());
-  const silentSince = hearVoters(id, transport, clock);
+  const silentSince = hearVoters(store, transport, clock);
   const server = createApiServer({
     hearsVoter: (voterId) => silentSince(voterId) === undefined,
     extensionTransport,
