@@ -27,6 +27,8 @@ const deployment = `web-${system.name}`;
 const nextVersion = `${packageMin}.1`;
 const nextImage = "bramble/hello:2";
 const nextImageBytes = 50e6;
+/** An emulated board starts slowly. The story waits for 7/8 of this time. */
+const trialSeconds = 180;
 
 /** Keeps the least memory that was available, in kB. It starts no program, which would be slow under emulation. */
 const noteLeastMemory = `least=999999; while :; do
@@ -82,8 +84,7 @@ describe(`512 MB on ${system.name}`, () => {
     fleet = fleetOn(lan, [board], join(scratch, "kubeconfig"));
     await eventually(() => board.run("systemctl is-system-running --wait"), "running");
     await board.run(`mkfifo /run/never && echo '${noteLeastMemory}' >/run/note && systemd-run bash /run/note`);
-    // An emulated board starts slowly.
-    await board.run(`systemctl set-environment BRAMBLE_TRIAL_SECONDS=${timeoutSeconds}`);
+    await board.run(`systemctl set-environment BRAMBLE_TRIAL_SECONDS=${trialSeconds}`);
     await board.run(
       `/release/install.sh --engine ${engine} --wait ${timeoutSeconds} && ${engine} load --input /release/hello.tar`,
     );

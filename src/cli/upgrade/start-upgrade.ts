@@ -149,6 +149,7 @@ function planOf({ state }: UpgradeBoard): string {
   const plans: Partial<Record<typeof state, string>> = {
     Waiting: "upgrade",
     Away: "upgrade when it returns",
+    Switching: "still restarting or on trial",
     Done: "has it already",
     Skipped: "skip",
     Refused: "refused",

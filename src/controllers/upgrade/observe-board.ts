@@ -17,6 +17,8 @@ type Verdict = Pick<UpgradeBoard, "state" | "message">;
 
 /** Well beyond a failed trial and the restart after it. */
 const switchMsMax: Readonly<Record<UpgradeTarget, number>> = { program: 300_000, system: 2_400_000 };
+/** For a board that is back, and says that its trial goes on: the owner of a slow board may have made trials longer. */
+const trialMsMax = 2_400_000;
 
 /** The board may be restarting, for all that the leader knows. */
 export function isSwitching({ state }: Pick<UpgradeBoard, "state">): boolean {
@@ -47,9 +49,12 @@ export function observeBoard(upgrade: Upgrade, before: UpgradeBoard, node: Node,
     ...(answer?.file !== undefined && { file: answer.file }),
     ...verdictOn(upgrade, before, node, answer),
   };
-  const limitMs = switchMsMax[upgrade.spec.target];
+  const isOnTrial = answer?.state === "trying" && presenceOf(node) !== "away";
+  const limitMs = isOnTrial ? trialMsMax : switchMsMax[upgrade.spec.target];
   const isOverdue = before.state === "Missing" || (before.state === "Switching" && stateMs >= limitMs);
-  const message = `it has not come back within ${limitMs / 60_000} minutes: see to its power and its link`;
+  const message = isOnTrial
+    ? "its trial has not ended in time: see journalctl -u bramble on it"
+    : `it has not come back within ${limitMs / 60_000} minutes: see to its power and its link`;
   const isMissing = board.state === "Switching" && isOverdue && !isNewRound(upgrade);
   return { ...board, ...(isMissing && { state: "Missing", message }), node, answer: answer?.state };
 }

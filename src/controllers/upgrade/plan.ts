@@ -92,6 +92,8 @@ function obstacleOf(boards: readonly ObservedBoard[], fleet: FleetState, isLate:
   }
   const refusing = boards.filter(({ state }) => state === "Refused");
   if (refusing.length > 0) return refused(causeText(refusing));
+  const onTrial = namesText(boards.filter(({ answer }) => answer === "trying").map(({ name }) => name));
+  if (onTrial !== "") return refused(`an earlier upgrade is still on trial on ${onTrial}: try again in a few minutes`);
   if (silent !== "") return refused(`no answer from ${silent}: see bramble status on each, or skip them`);
   const unwell = unwellVoters(fleet);
   if (unwell.length === 0) return undefined;

@@ -34,6 +34,8 @@ export class SimulatedBoard {
   keys: KeyList | undefined;
   freeBytes = 2 ** 30;
   hasLink = true;
+  /** As its owner may set it. */
+  trialMs: number | undefined;
   isRebootRequired = false;
   rebootObstacle: string | undefined;
   boots = 1;
@@ -81,13 +83,17 @@ export class SimulatedBoard {
     return this.#fleet.nowMs >= this.#upAtMs;
   }
 
+  get #limitMs(): number {
+    return this.trialMs ?? limitMs[this.target];
+  }
+
   get #flaw(): Flaw | undefined {
     return this.#fleet.flawOf(this.installed.running);
   }
 
   #crash(uptimeMs: number): string | undefined {
     if (this.#flaw === "exits" || (this.#flaw === "crashesLate" && uptimeMs >= 60_000)) return "the program ended";
-    return uptimeMs >= limitMs[this.target] ? "the program hung" : undefined;
+    return uptimeMs >= this.#limitMs ? "the program hung" : undefined;
   }
 
   #return(cause: string): void {
@@ -140,7 +146,7 @@ export class SimulatedBoard {
   }
 
   #slots(): Slots {
-    const time = () => ({ elapsedMs: this.#fleet.nowMs - this.#upAtMs, limitMs: limitMs[this.target] });
+    const time = () => ({ elapsedMs: this.#fleet.nowMs - this.#upAtMs, limitMs: this.#limitMs });
     return {
       read: async () => {
         const { trial } = this.installed;

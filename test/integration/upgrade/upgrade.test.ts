@@ -113,6 +113,24 @@ describe("a good release", () => {
     await fleet.untilPhase("Complete");
   });
 
+  it("waits for a slow board whose trial is longer than a restart may take", async () => {
+    const fleet = new SimulatedFleet(1, 1);
+    fleet.board("p1").trialMs = 900_000;
+    fleet.upgrade({});
+    await fleet.until(() => ["Stopped", "Complete"].includes(fleet.status.phase ?? ""));
+    expect(fleet.status.message).toBe("2 of 2 boards run 1.1.0");
+  });
+
+  it("is refused with the cause while the trial of a cancelled upgrade goes on", async () => {
+    const fleet = new SimulatedFleet(1, 1);
+    fleet.upgrade({});
+    await fleet.until(() => order(fleet) === "p1");
+    await fleet.run(10);
+    fleet.upgrade({}, "check");
+    await fleet.untilPhase("Refused");
+    expect(fleet.status.message).toBe("an earlier upgrade is still on trial on p1: try again in a few minutes");
+  });
+
   it("replaces the system of those boards that have slots for one", async () => {
     const fleet = new SimulatedFleet(1, 2);
     fleet.board("p2").target = "system";
