@@ -59,6 +59,23 @@ it("a board that was away for a moment, or drops all probes, keeps its MTU", asy
     return asked > 3;
   });
   const mute = await pathTo(() => false);
-  for (const { round } of [away, mute, mute]) await round(100_000);
-  expect([away.peer.mtu, mute.peer.mtu, mute.probes.length]).toEqual([1_420, 1_420, 6]);
+  for (const { round } of [away, mute]) await round(100_000);
+  expect([away.peer.mtu, mute.peer.mtu]).toEqual([1_420, 1_420]);
+});
+
+it("a path that has dropped all probes for an hour is tried every ten minutes", async () => {
+  const { probes, round } = await pathTo(() => false);
+  for (let rounds = 0; rounds < 360; rounds += 1) await round(100_000);
+  probes.length = 0;
+  for (let rounds = 0; rounds < 360; rounds += 1) await round(100_000);
+  expect(probes.filter((bytes) => bytes === 1_420)).toHaveLength(6 * 3);
+});
+
+it("a small MTU is found within 30 s after a firewall has dropped all probes for two minutes", async () => {
+  let bytesMax = 0;
+  const { peer, round } = await pathTo((bytes) => bytes <= bytesMax);
+  for (let rounds = 0; rounds < 12; rounds += 1) await round(100_000);
+  bytesMax = 1_340;
+  for (let rounds = 0; rounds < 3; rounds += 1) await round(100_000);
+  expect(peer.mtu).toBe(1_328);
 });

@@ -11,8 +11,8 @@ const smallBytes = 64;
 /** A link may lose packets of any size. */
 const tries = 3;
 const peersPerRound = 8;
-/** A firewall may drop all probes. */
-const silentAgainMs = 600_000;
+/** A firewall may drop all probes, for a moment or for good. So the pause grows with the silence, up to this. */
+const silentAgainMsMax = 600_000;
 /** The path may have been repaired. While that is tried, it loses large packets for some seconds. */
 const limitLastsMs = 3_600_000;
 
@@ -33,6 +33,8 @@ interface KnownPath {
   /** Of probes since `sentBytes` was read. */
   probeBytes: number;
   nextMs: number;
+  /** While no probe of any size is answered. */
+  silentSinceMs?: number | undefined;
   limit?: { readonly mtu: number; readonly untilMs: number } | undefined;
 }
 
@@ -86,9 +88,11 @@ async function checkPath(
   if (isExpired) path.limit = undefined;
   const mtu = isExpired ? await limit(node, undefined) : routeMtu;
   const found = await findMtu(mtu, carries, former?.mtu);
-  path.nextMs = clock.monotonicMs() + (found === undefined ? silentAgainMs : 0);
+  const nowMs = clock.monotonicMs();
+  path.silentSinceMs = found === undefined ? (path.silentSinceMs ?? nowMs) : undefined;
+  path.nextMs = nowMs + Math.min((nowMs - (path.silentSinceMs ?? nowMs)) / 4, silentAgainMsMax);
   if (found === undefined || found === mtu) return;
-  path.limit = { mtu: found, untilMs: clock.monotonicMs() + limitLastsMs };
+  path.limit = { mtu: found, untilMs: nowMs + limitLastsMs };
   await limit(node, found);
   if (found !== former?.mtu) onLimited(node, found);
 }
