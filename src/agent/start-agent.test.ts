@@ -62,6 +62,19 @@ describe("a board's agent", () => {
     expect(new Set(generations().slice(2))).toEqual(new Set([2]));
   });
 
+  it("reports a new image only when the old container has ended", async () => {
+    board.voter.put(nodeObject, podObject("web", {}, { generation: 1 }));
+    await board.startAgent();
+    board.voter.connect();
+    await bench.settled("web", "Running");
+    const reportedBefore = board.voter.items.length;
+    board.voter.put(podObject("web", { containers: [{ name: "main", image: "busybox:next" }] }, { generation: 2 }));
+    await eventually("it has seen the change", () => Object(board.voter.status("web")).observedGeneration === 2);
+    expect(board.voter.items.slice(reportedBefore).find(({ type }) => type === "podStatus")).toMatchObject({
+      status: { observedGeneration: 2, containerStatuses: [{ ready: false }] },
+    });
+  });
+
   it("leads ports of the board to a pod and its sidecars, and says which it keeps for itself", async () => {
     const ports = [
       { containerPort: 80, hostPort: 8080, protocol: "TCP" },

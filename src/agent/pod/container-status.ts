@@ -56,7 +56,7 @@ export function containerStatus(
         ? state.terminated?.exitCode === 0
         : role !== "ephemeral" && started && !facts.unready.has(newest.id),
     restartCount: newest?.attempt ?? 0,
-    image: container.image ?? "",
+    image: newest?.state === "running" ? newest.image : (container.image ?? ""),
     imageID: newest === undefined ? "" : imageIdOf(newest),
     ...(newest !== undefined && { containerID: `docker://${newest.id}` }),
     started,

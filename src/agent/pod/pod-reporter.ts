@@ -11,6 +11,12 @@ import type { Eviction } from "./eviction.ts";
 import type { ObservedPod } from "./observed-pod.ts";
 import { podStatus } from "./status.ts";
 
+interface Found extends Omit<ContainerFacts, "nowMs"> {
+  readonly eviction?: Eviction | undefined;
+  /** A container is about to be stopped, so the status will change soon. */
+  readonly isStopping: boolean;
+}
+
 export class PodReporter {
   readonly #context: AgentContext;
   readonly #firstSeenMs: number;
@@ -38,7 +44,7 @@ export class PodReporter {
   }
 
   /** Returns the status; the same object while it does not change. */
-  report(pod: Pod, found: Omit<ContainerFacts, "nowMs"> & { readonly eviction?: Eviction | undefined }): PodStatus {
+  report(pod: Pod, { isStopping, ...found }: Found): PodStatus {
     const before = this.#last ?? pod.status;
     if (isSettled(before, found.observed)) return before;
     const { board, clock, report } = this.#context;
@@ -56,8 +62,8 @@ export class PodReporter {
     };
     const previous = withForeignConditions(before, pod.status);
     const statusOf = (generation: number | undefined) => podStatus(pod, { ...facts, generation }, previous);
-    // Its deletion also counts as a generation. To save a write for each pod, that is reported with the next change.
-    if (isTerminating(pod) && sameJson(statusOf(before.observedGeneration), before)) return before;
+    // A deletion or a new image counts as a generation. To save a write, that is reported with the change that follows.
+    if ((isTerminating(pod) || isStopping) && sameJson(statusOf(before.observedGeneration), before)) return before;
     const status = statusOf(pod.metadata.generation);
     if (sameJson(status, before)) return before;
     this.#last = status;

@@ -312,7 +312,7 @@ export class PodWorker {
     const plan = planPod(this.#view(pod, observed, resizes));
     if (pod !== undefined) {
       await this.#terminationMessages.update(pod, observed);
-      this.#reportStatus(pod, isWorthReporting(plan, observed), observed, resizes);
+      this.#reportStatus(pod, plan, observed, resizes);
     }
     if (plan.type === "gone") {
       this.#finish(pod);
@@ -334,10 +334,11 @@ export class PodWorker {
     return { ...observed, containers };
   }
 
-  #reportStatus(pod: Pod, isWorthIt: boolean, observed: ObservedPod, resizes: readonly Resize[]): void {
+  /** `plan` is undefined in the middle of a step. */
+  #reportStatus(pod: Pod, plan: PodPlan | undefined, observed: ObservedPod, resizes: readonly Resize[]): void {
     const { starting, unready, undecided } = this.#probes;
     if (undecided.size > 0) return;
-    if (isWorthIt) {
+    if (plan === undefined || isWorthReporting(plan, observed)) {
       const { byContainer: terminationMessages } = this.#terminationMessages;
       const ahead = this.#context.problemAhead(this.uid);
       const names = ahead === undefined ? [] : containersOf(pod).map(({ name }) => [name, ahead] as const);
@@ -349,7 +350,7 @@ export class PodWorker {
       };
       const eviction = this.#eviction;
       const facts = { observed, starting, unready, terminationMessages, problems, resize, eviction };
-      this.#context.onPodSeen(this.uid, this.#reporter.report(pod, facts));
+      this.#context.onPodSeen(this.uid, this.#reporter.report(pod, { ...facts, isStopping: plan?.type === "stop" }));
     } else if (observed.containers.every(({ state }) => state !== "running")) {
       this.#context.onPodSeen(this.uid, undefined);
     }
@@ -459,7 +460,7 @@ export class PodWorker {
       case "startContainer": {
         // A download that goes on is no failure any more, and a rollout's deadline does not count it.
         const onBytes = () => {
-          if (this.#retries.resumed(step.container.name)) this.#reportStatus(inSlice(pod), true, observed, []);
+          if (this.#retries.resumed(step.container.name)) this.#reportStatus(inSlice(pod), undefined, observed, []);
         };
         return this.#containers.changed(await startContainer(inSlice(pod), step, context, this.#pull.signal, onBytes));
       }
