@@ -7,10 +7,10 @@
 import { mkdir, rmdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { Browser } from "../dashboard/browser.ts";
 import { podsOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
+import { openBrowser } from "./lab-browser.ts";
 import { removeLab } from "./remove-lab.ts";
 
 const name = "test-devices";
@@ -114,7 +114,7 @@ it("gives it back under another number on a board without a link", async () => {
 });
 
 it("shows a board's devices in the dashboard", async () => {
-  await using browser = await Browser.open();
+  await using browser = await openBrowser(lab);
   const { page, complaints } = await browser.page();
   const [link = ""] = /https:\S+#code=\w+/.exec(await shell("b1", "bramble dashboard")) ?? [];
   await page.goto(link);

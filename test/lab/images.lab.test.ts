@@ -7,11 +7,12 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { blobOf, hexOf } from "../../src/images/bytes.ts";
 import { dockerArchive, file, makeImage, noise, ociArchive, shellLayer } from "../../src/images/testing/made-image.ts";
 import { runCommand } from "../../src/platform/host/run-command.ts";
-import { Browser, signIn } from "../dashboard/browser.ts";
+import { signIn } from "../dashboard/browser.ts";
 import { type DockerRegistry, registryPassword, startDockerRegistry } from "../support/docker-registry.ts";
 import { repetitions } from "../support/repetitions.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
+import { openBrowser } from "./lab-browser.ts";
 import { joinAnew } from "./lab-fleet.ts";
 import { boardPaths } from "./lab-names.ts";
 import { boardNamed } from "./lab-record.ts";
@@ -247,7 +248,7 @@ describe("from a registry", () => {
   it("the dashboard shows how far a download is, and from where", async () => {
     await registry.upload(await makeImage([shellLayer(), [file("slow", noise("slow", 3_000_000))]]), "farm/slow:1");
     const { token, url } = await dashboardAccess();
-    await using browser = await Browser.open();
+    await using browser = await openBrowser(lab);
     const { page } = await browser.page();
     await signIn(page, url, token);
     await uplink.limitTo("500kbit");

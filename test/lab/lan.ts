@@ -1,6 +1,7 @@
 /** The LAN of a lab: a bridge in a namespace of its own, a port a board, and an uplink to the machine. */
 import { CommandError, runCommand, runCommandBehind } from "../../src/platform/host/run-command.ts";
 import {
+  boardAddress,
   boardNamespace,
   hardwareAddress,
   lanNamespace,
@@ -12,6 +13,7 @@ import type { LabBoard, LabRecord } from "./lab-record.ts";
 import { bridge, lanEnd } from "./link-shape.ts";
 
 const partitionTable = "bramble_partition";
+const visitorNumber = 253;
 
 /** Lays the LAN with an unused subnet, and returns the subnet's number. */
 export async function layLan(lab: string): Promise<number> {
@@ -43,6 +45,16 @@ async function takeSubnet(lan: string): Promise<number> {
     }
   }
   throw new Error("every subnet of 10.99.0.0/16 is in use on this machine");
+}
+
+/** Gives the LAN's own namespace an address, for a program that visits the boards. Returns the namespace's path. */
+export async function addVisitor({ name, subnet }: LabRecord): Promise<string> {
+  await batchIn(lanNamespace(name), [
+    // A bridge would take the lowest of its ports, which come and go.
+    `link set ${bridge} address ${hardwareAddress(subnet, visitorNumber)}`,
+    `address replace ${boardAddress(subnet, visitorNumber)}/24 dev ${bridge}`,
+  ]);
+  return namespacePath(lanNamespace(name));
 }
 
 /** A board's namespace with `eth0`, whose cable ends in a port of the board's own name; unplugged for now. */

@@ -1,12 +1,13 @@
 import { dirname } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { Browser } from "../dashboard/browser.ts";
+import type { Browser } from "../dashboard/browser.ts";
 import { repetitions } from "../support/repetitions.ts";
 import { podsOn } from "./fleet-view.ts";
 import { brokerPassword, type HomeServers, openHomeServers } from "./home-servers.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
+import { openBrowser } from "./lab-browser.ts";
 import { leaderOf } from "./leader.ts";
 import { removeLab } from "./remove-lab.ts";
 import { waitUntil } from "./wait-until.ts";
@@ -82,7 +83,7 @@ beforeAll(async () => {
     deployment("web", "httpd -f -p 8080 -h /www", {}, { nodeSelector: onBoard("b3") }),
     service("web", "web", "NodePort"),
   );
-  browser = await Browser.open();
+  browser = await openBrowser(lab);
   ({ page } = await browser.page());
 });
 afterAll(async () => {
