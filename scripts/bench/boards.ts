@@ -2,6 +2,8 @@
  * A whole fleet of simulated boards at one real voter: how fast a DaemonSet reaches them all, what that costs the
  * voter, and how fast its dashboard answers meanwhile.
  */
+import { mkdtemp } from "node:fs/promises";
+import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { parseJoinToken } from "../../src/lib/join-token.ts";
 import { Browser, signIn } from "../../test/dashboard/browser.ts";
@@ -51,7 +53,8 @@ export async function boards(bench: BenchRun): Promise<void> {
     const joined = await seconds(async () => {
       const [line = ""] = (await lab.on(founder)([brambleProgram, "token", "create"])).split("\n");
       const server = `${lab.record.boards[0]?.address}:6443`;
-      const { directory } = bench;
+      // `all` runs this bench twice.
+      const directory = await mkdtemp(join(bench.directory, "boards-"));
       const token = parseJoinToken(line);
       await runSimulatedBoards({ names, image, measureEveryMs, server, token, directory }, ending.signal);
       await waitUntil("all boards are Ready", deadlineMs, async () => (await readyNodes(lab)) === count + 1);
