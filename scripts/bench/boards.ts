@@ -53,7 +53,7 @@ export async function boards(bench: BenchRun): Promise<void> {
     const joined = await seconds(async () => {
       const [line = ""] = (await lab.on(founder)([brambleProgram, "token", "create"])).split("\n");
       const server = `${lab.record.boards[0]?.address}:6443`;
-      // `all` runs this bench twice.
+      // A new directory each time, because `all` runs this bench twice with the same names of boards.
       const directory = await mkdtemp(join(bench.directory, "boards-"));
       const token = parseJoinToken(line);
       await runSimulatedBoards({ names, image, measureEveryMs, server, token, directory }, ending.signal);

@@ -50,7 +50,7 @@ async function takeSubnet(lan: string): Promise<number> {
 /** Gives the LAN's own namespace an address, for a program that visits the boards. Returns the namespace's path. */
 export async function addVisitor({ name, subnet }: LabRecord): Promise<string> {
   await batchIn(lanNamespace(name), [
-    // A bridge would take the lowest of its ports, which come and go.
+    // Otherwise the bridge takes the lowest hardware address of its ports, which come and go.
     `link set ${bridge} address ${hardwareAddress(subnet, visitorNumber)}`,
     `address replace ${boardAddress(subnet, visitorNumber)}/24 dev ${bridge}`,
   ]);

@@ -34,7 +34,7 @@ export class SimulatedBoard {
   keys: KeyList | undefined;
   freeBytes = 2 ** 30;
   hasLink = true;
-  /** As its owner may set it. */
+  /** The limit of a trial, if its owner has set `BRAMBLE_TRIAL_SECONDS`. */
   trialMs: number | undefined;
   isRebootRequired = false;
   rebootObstacle: string | undefined;
