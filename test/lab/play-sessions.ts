@@ -12,6 +12,7 @@ import { loadImage } from "./lab-images.ts";
 import { kubeconfigOfNobody } from "./lab-kubeconfig.ts";
 import { startLabRegistry } from "./lab-registry.ts";
 import { mixedSystems } from "./lab-systems.ts";
+import { addVisitor } from "./lan.ts";
 import { leaderOf } from "./leader.ts";
 import { writeRedisImage } from "./redis-image.ts";
 import { removeLab } from "./remove-lab.ts";
@@ -103,7 +104,8 @@ async function openShell(name: string, home: string, mix: Mix): Promise<Record<s
   writeFileSync(nobody, kubeconfigOfNobody(record, follower));
   writeProgram(join(home, "bramble"), `exec ${brambleProgram} "$@"`);
   writeProgram(join(home, "lab"), `command=$1; shift; exec ${root}/scripts/lab "$command" --name ${name} "$@"`);
-  writeProgram(join(home, "visit"), `exec ${process.execPath} ${join(root, "test/lab/visit-site.ts")} "$@"`);
+  const visit = join(root, "test/lab/visit-site.ts");
+  writeProgram(join(home, "visit"), `exec ${process.execPath} ${visit} ${await addVisitor(record)} "$@"`);
   writeProgram(join(home, "await"), `exec timeout 60 sh -c 'until grep -qs -- "$0" "$1"; do sleep 0.1; done' "$@"`);
   // Sessions name the project's files, and leave files of their own.
   for (const folder of ["config", "test"]) symlinkSync(join(root, folder), join(home, folder));

@@ -1,6 +1,6 @@
 /**
  * Opens a site in Chromium, runs a command, and shows that the open page goes on working:
- * `visit-site.ts URL ADDRESS COMMAND…`. The URL's name resolves to the address.
+ * `visit-site.ts NETWORK_NAMESPACE URL ADDRESS COMMAND…`. The URL's name resolves to the address.
  */
 import { execFileSync } from "node:child_process";
 import { Browser } from "../dashboard/browser.ts";
@@ -18,8 +18,8 @@ const askUntilAnswered = `(async () => {
   return "no answer";
 })()`;
 
-const [url = "", address = "", command = "", ...args] = process.argv.slice(2);
-await using browser = await Browser.open({ hosts: { [new URL(url).hostname]: address } });
+const [networkNamespace = "", url = "", address = "", command = "", ...args] = process.argv.slice(2);
+await using browser = await Browser.open({ hosts: { [new URL(url).hostname]: address }, networkNamespace });
 const { page } = await browser.page();
 const response = await page.goto(url);
 const details = await response?.securityDetails();
