@@ -44,7 +44,7 @@ const project = (name: string, include: string[], rest: Record<string, unknown> 
 
 export default defineConfig({
   test: {
-    reporters: ["default", "./test/support/closing-line-reporter.ts"],
+    reporters: ["default", "./test/support/overdue-reporter.ts", "./test/support/closing-line-reporter.ts"],
     passWithNoTests: false,
     sequence: { sequencer: LongestFirst, setupFiles: "list" },
     // For files where a second try could hide a fault, such as a lost write or a packet that a policy forbids.

@@ -32,6 +32,9 @@ const noPodsEnd: Step = {
   eventually: true,
 };
 
+/** After so many failed steps the lab is taken for broken: each further one would only wait out its deadline, for hours in all. */
+const failuresMax = 3;
+
 /** A fleet of two releases. */
 export interface Mix extends Pick<LabRequest, "builds" | "systems"> {
   /** The commit whose sessions are played, where the voter that answers has that release's wording. */
@@ -50,6 +53,15 @@ export function playSessions(lab: string, sessions: readonly string[], { transcr
   let registry: DockerRegistry | undefined;
   const inLab = (text: string) =>
     text.replace(/\b192\.168\.1\.1([1-3])\b/g, (_, number: string) => env[`BOARD_${number}`] ?? "");
+  let failures = 0;
+  const play = async (file: string, step: Step) => {
+    try {
+      await playStep(file, step, env);
+    } catch (error) {
+      failures += 1;
+      throw error;
+    }
+  };
 
   beforeAll(async () => {
     await removeLab(lab);
@@ -70,11 +82,14 @@ export function playSessions(lab: string, sessions: readonly string[], { transcr
     // The Nodes of two releases show two versions.
     const text = mix.builds === undefined ? written : written.replaceAll(/\bv1\.\d+\.…/g, "v1.…");
     // Objects that the session before has deleted go before their pods do.
-    beforeAll(() => playStep(basename(path), noPodsEnd, env));
+    beforeAll(async () => {
+      if (failures < failuresMax) await play(basename(path), noPodsEnd);
+    });
     for (const step of isGuide ? parseGuide(text) : parseTranscript(text)) {
-      it(`${step.line}: ${step.command.split("\n")[0]}`, () => {
+      it(`${step.line}: ${step.command.split("\n")[0]}`, ({ skip }) => {
+        skip(failures >= failuresMax, `${failures} steps before it have failed`);
         const here = { ...step, command: inLab(step.command), expected: step.expected.map(inLab) };
-        return playStep(basename(path), here, env);
+        return play(basename(path), here);
       });
     }
   });
