@@ -79,18 +79,19 @@ it("rules of features come and go with the objects that use them, in the same ta
     return optional.filter((rule) => rule.test(text));
   };
   const handle = async () => /bramble-services \{ # handle (\d+)/.exec(await rules())?.[1];
+  // A change that arrives during a pass is in the table at once, and in Docker's filter after the next pass.
   await serve();
-  expect(await present()).toEqual([]);
+  await expect.poll(present).toEqual([]);
   const first = await handle();
   await serve(...everything, "external=Local");
-  expect(await present()).toEqual(optional);
+  await expect.poll(present).toEqual(optional);
   // Earlier releases left all of these, whatever was in use.
   await boards.network(1).stop();
   await boards.reopen(1);
   await serve();
   await eventually(
     "the rules are gone",
-    async () => !/admitted|clients|outer|input|ports|keep/.test(await rules()),
+    async () => !/admitted|clients|outer|input|ports|keep|connmark/.test(await rules()),
     timeoutMs,
   );
   expect([await present(), await handle(), events.size]).toEqual([[], first, 0]);
