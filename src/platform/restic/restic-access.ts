@@ -9,6 +9,8 @@ export interface ResticAccess {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** By path; they must exist while restic runs. */
   readonly files: Readonly<Record<string, string>>;
+  /** The file to which ssh adds its messages. restic would pass them on, but loses them if ssh ends quickly. */
+  readonly sshLog?: string;
 }
 
 /** `directory`: for the files. */
@@ -22,10 +24,13 @@ export function resticAccess({ address, credentials }: Repository, directory: st
       credentials.known_hosts ?? "",
       directory,
     );
+    const sshLog = join(directory, "ssh.log");
+    const target = `-p ${parsed.port} -l ${parsed.user} -s ${parsed.host} sftp`;
     return {
-      options: ["-o", `sftp.command=${command} -p ${parsed.port} -l ${parsed.user} -s ${parsed.host} sftp`],
+      options: ["-o", `sftp.command=${command} -E '${sshLog}' ${target}`],
       environment: { ...environment, RESTIC_REPOSITORY: `sftp:server:${parsed.path}` },
       files,
+      sshLog,
     };
   }
   const [ca, caFile] = [credentials["ca.crt"], join(directory, "ca.crt")];

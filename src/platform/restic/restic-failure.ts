@@ -10,6 +10,8 @@ export interface ResticEnd {
   /** Undefined if a signal ended it. */
   readonly status: number | undefined;
   readonly stderr: string;
+  /** The messages of the ssh that restic has started. */
+  readonly sshLog?: string;
 }
 
 /** `backup` has written a snapshot that lacks some files. */
@@ -27,9 +29,10 @@ export function isHopeless(stderr: string, isShort: boolean): boolean {
 }
 
 /** `scratch` is the directory of restic's temporary files. */
-export function resticFailure({ status, stderr }: ResticEnd, repository: Repository, scratch: string): BackupError {
-  const lines = stderr
-    .split("\n")
+export function resticFailure(end: ResticEnd, repository: Repository, scratch: string): BackupError {
+  const { status, stderr, sshLog = "" } = end;
+  const ofSsh = (sshLog.match(/[^\r\n]+/g) ?? []).map((line) => `subprocess ssh: ${line}`);
+  const lines = [...ofSsh, ...stderr.split("\n")]
     .flatMap(textOf)
     .filter((line) => !/context canceled|signal interrupt/.test(line));
   const find = (pattern: RegExp) => lines.find((line) => pattern.test(line));

@@ -1,6 +1,6 @@
 /** Runs restic on one repository, within limits that suit a small board. */
 import { spawn } from "node:child_process";
-import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { totalmem } from "node:os";
 import { join } from "node:path";
 import { BackupError, type Repository } from "../../protocol/backup-jobs.ts";
@@ -62,16 +62,27 @@ export class Restic implements AsyncDisposable {
     const signal = AbortSignal.any([this.#signal, run.signal ?? this.#signal]);
     signal.throwIfAborted();
     const { output, isLate, ...end } = await this.#spawn(args, run, signal);
+    const sshLog = await this.#takeSshLog();
     signal.throwIfAborted();
     if (end.status !== undefined && [0, run.tolerates].includes(end.status)) return { output, status: end.status };
     // What it has said until then may name the cause.
-    if (!isLate || end.stderr.includes("retrying")) throw resticFailure(end, this.repository, this.scratch);
+    if (!isLate || end.stderr.includes("retrying"))
+      throw resticFailure({ ...end, sshLog }, this.repository, this.scratch);
     const message = `the repository ${this.repository.place} does not answer in time: check its server or disk`;
     throw new BackupError("RepositoryFailed", message);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await rm(this.scratch, { recursive: true, force: true });
+  }
+
+  /** What ssh has said since the last call. */
+  async #takeSshLog(): Promise<string> {
+    const path = this.#access.sshLog;
+    if (path === undefined) return "";
+    const text = await readFile(path, "utf8").catch(() => "");
+    await rm(path, { force: true });
+    return text.slice(-errorLengthMax);
   }
 
   #spawn(args: readonly string[], { cwd = this.scratch, behind = [], timeoutMs }: ResticRun, signal: AbortSignal) {
