@@ -65,11 +65,15 @@ it("28: gets none of them to see the board", async () => {
   await eventually("it swaps", async () => (await swaps()) > 0, 30_000);
   const names = Array.from({ length: victims }, (_, index) => `victim-${index}`);
   const mount = { mountPath: "/seen", subPath: "data" };
-  board.voter.put(...names.map((name) => pod(name, look, mount, { restartPolicy: "Never" })));
-  const phases = () => names.map((name) => board.voter.status(name)?.["phase"]);
-  const isOver = (phase: unknown) => phase === "Succeeded" || phase === "Failed";
-  await eventually("all victims have looked", () => phases().every(isOver), 100_000);
-  expect(phases()).toEqual(Array(victims).fill("Succeeded"));
+  const phaseOf = (name: string) => board.voter.status(name)?.["phase"];
+  const waiting = () => names.filter((name) => phaseOf(name) !== "Succeeded" && phaseOf(name) !== "Failed");
+  // A pod that has met the link waits twice as long each time, unless it changes.
+  const changeThoseWaiting = () => {
+    board.voter.put(...waiting().map((name) => pod(name, look, mount, { restartPolicy: "Never" })));
+    return waiting().map((name) => board.voter.status(name));
+  };
+  await expect.poll(changeThoseWaiting, { interval: 2_000, timeout: 100_000 }).toEqual([]);
+  expect(names.map(phaseOf)).toEqual(Array(victims).fill("Succeeded"));
   expect((await readdir("/")).filter((name) => names.includes(name))).toEqual([]);
   const before = await swaps();
   await eventually("it still swaps", async () => (await swaps()) > before, 10_000);

@@ -32,8 +32,8 @@ afterEach(async () => {
 
 /** Writes new keys one group after the other, until the signal; `acknowledged` grows. */
 async function writeOn(voter: VoterProcess, acknowledged: string[], signal: AbortSignal): Promise<void> {
-  for (let group = 0; !signal.aborted; group += 1) {
-    const keys = Array.from({ length: 8 }, (_, n) => `/registry/image/${group}-${n}`);
+  while (!signal.aborted) {
+    const keys = Array.from({ length: 8 }, (_, n) => `/registry/image/${acknowledged.length + n}`);
     await Promise.all(
       keys.map(async (key) => {
         await voter.transact({ compares: [], mutations: [{ type: "put", key, value: key.repeat(40) }] });
@@ -41,6 +41,24 @@ async function writeOn(voter: VoterProcess, acknowledged: string[], signal: Abor
       }),
     );
   }
+}
+
+/**
+ * Returns how many writes were acknowledged before the copy. The writes end with it: if they went on while an image is
+ * checked, each check would make the next one longer.
+ */
+async function copyWhileWriting(voter: VoterProcess, acknowledged: string[], to: string): Promise<number> {
+  const before = acknowledged.length;
+  const stopping = new AbortController();
+  const writing = writeOn(voter, acknowledged, stopping.signal);
+  writing.catch(() => {});
+  await waitUntil("writes are acknowledged", 20_000, () => acknowledged.length > before);
+  await pause(200 + secureRandom.below(300));
+  const known = acknowledged.length;
+  await copyAtOnce(voter, to);
+  stopping.abort();
+  await writing;
+  return known;
 }
 
 async function copyAtOnce(voter: VoterProcess, to: string): Promise<void> {
@@ -91,20 +109,12 @@ describe("faults 25 and 33: the power is cut while a voter writes its log and ch
       atEnd.push(() => voter.kill());
       await voter.start();
       const acknowledged: string[] = [];
-      const stopping = new AbortController();
-      const writing = writeOn(voter, acknowledged, stopping.signal);
-      writing.catch(() => {});
-      await waitUntil("writes are acknowledged", 20_000, () => acknowledged.length > 0);
       for (let image = 1; image <= images; image += 1) {
-        await pause(20 + secureRandom.below(100));
         const place = join(directory, `image-${image}`);
-        const known = acknowledged.length;
-        await copyAtOnce(voter, place);
+        const known = await copyWhileWriting(voter, acknowledged, place);
         expect(await missing(voter.id, place, acknowledged.slice(0, known)), `image ${image}`).toBe(0);
         await rm(place, { recursive: true });
       }
-      stopping.abort();
-      await writing;
     },
     60_000 + images * 3_000,
   );

@@ -281,7 +281,10 @@ describe("from a registry", () => {
         const before = await uplink.sentBytes();
         await expect.poll(uplink.sentBytes, { ...patiently, interval: 100 }).toBeGreaterThan(before + stepBytes);
         await lab.kill("b2");
+        // The download goes on before the board counts as started, and has to last for all cuts.
+        await uplink.limitTo("1mbit");
         await lab.start("b2");
+        await uplink.limitTo("30mbit");
       }
       await uplink.limitTo("200mbit");
       await expect.poll(() => kubectl("get pod large"), patiently).toContain("1/1");

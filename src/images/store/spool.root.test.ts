@@ -15,6 +15,7 @@ import { noise } from "../testing/made-image.ts";
 import { Spool } from "./spool.ts";
 
 const cuts = repetitions({ usual: 5, long: 50 });
+const timeout = 60_000 + cuts * 10_000;
 const directory = mkdtempSync(join(tmpdir(), "spool-"));
 const disk = join(directory, "disk");
 let device: PowerCutDisk;
@@ -27,7 +28,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-it("each power cut costs at most 4 MiB, and the blob is right in the end", async () => {
+it("each power cut costs at most 4 MiB, and the blob is right in the end", { timeout }, async () => {
   const random = seededRandom(1);
   const content = noise("layer", cuts * 8_000_000 + 1);
   const blob = blobOf(content);
