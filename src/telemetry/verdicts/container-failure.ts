@@ -55,9 +55,11 @@ function wasKilled(container: ContainerStatus): boolean {
 
 function endedEarly(container: ContainerStatus): boolean {
   const end = lastEnd(container);
+  const { terminated } = container.state;
+  // After its back-off a container shows as terminated, until its next run counts.
+  const ends = container.restartCount + (terminated === undefined ? 0 : 1);
   // An init container that has done its work at last has not failed.
-  if (end === undefined || container.restartCount < restartsMin || container.state.terminated?.exitCode === 0)
-    return false;
+  if (end === undefined || ends < restartsMin || terminated?.exitCode === 0) return false;
   return momentOf(end.finishedAt) - momentOf(end.startedAt) < steadyMs;
 }
 

@@ -113,6 +113,13 @@ describe("the verdict", () => {
     expect(judged([pod({ ...facts, state: running(45) })]).verdict).toEqual({ state: "Running" });
   });
 
+  it("stays at 'it keeps crashing' between the first back-off and the next run, but not after one crash", () => {
+    const verdictAt = (restartCount: number) =>
+      verdictText(judged([pod({ ready: -20, restartCount, state: ended("Error") })]).verdict);
+    expect(verdictAt(1)).toBe("Down: it keeps crashing");
+    expect(verdictAt(0)).not.toContain("crashing");
+  });
+
   it("takes a restart after a long run, such as a power cut, for no crash", () => {
     expect(judged([pod({ restartCount: 7, lastState: ended("Error", 9_000), state: running(5) })]).verdict.state).toBe(
       "Running",
