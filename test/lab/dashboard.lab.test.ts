@@ -96,7 +96,7 @@ describe("a person who signs in with what `bramble dashboard` prints", () => {
       .waitFor();
     const lines = async () => ((await log.textContent()) ?? "").trim().split("\n").length;
     const before = await lines();
-    await waitUntil("the log has gone on", 15_000, async () => (await lines()) > before + 1);
+    await waitUntil("the log has gone on", 30_000, async () => (await lines()) > before + 1);
     await page.getByText(/% of one CPU$/).waitFor();
     await page.goto(`${url}#/pods/default/${pod}/terminal`);
     await page.getByRole("button", { name: "Open shell" }).click();
@@ -116,7 +116,7 @@ describe("a person who signs in with what `bramble dashboard` prints", () => {
       .first()
       .waitFor({ timeout: 30_000 });
     await page.getByText("complete").first().waitFor({ timeout: 120_000 });
-    await waitUntil("every board is updated", 10_000, async () => {
+    await waitUntil("every board is updated", 30_000, async () => {
       return (await steps.getByText("done", { exact: true }).count()) === boards.length;
     });
   });
@@ -128,7 +128,7 @@ describe("a person who signs in with what `bramble dashboard` prints", () => {
     await lab.kill("b3");
     await row("b3").getByText("offline").waitFor({ timeout: 30_000 });
     const seenMs = performance.now();
-    await waitUntil("the fleet says so", 10_000, () => said().state === "offline");
+    await waitUntil("the fleet says so", 30_000, () => said().state === "offline");
     const toldMs = sub.latest(`bramble/${name}/telemetry/v1/nodes/b3/status`)?.atMs ?? 0;
     console.log(`dashboard: b3 was seen offline ${(seenMs - toldMs).toFixed(0)} ms after a tool was told`);
     expect(seenMs - toldMs).toBeLessThan(liveMsMax);

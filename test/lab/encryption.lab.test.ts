@@ -45,7 +45,7 @@ beforeAll(async () => {
 afterAll(() => removeLab(name));
 
 const dataOf = (board: string) => boardPaths(name, board).bramble;
-const api = (board: string) => new FleetApi(name, boardNamed(lab.record, board));
+const api = (board: string) => new FleetApi(name, boardNamed(lab.record, board), { isPatient: true });
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 
 /** As the administrator, on the board that has the kubeconfig. */

@@ -3,7 +3,7 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { repetitions } from "../support/repetitions.ts";
 import { brambleProcess, bytesToStorage } from "./bramble-process.ts";
 import { FleetApi } from "./fleet-api.ts";
@@ -174,6 +174,14 @@ describe("a fleet of three voters", () => {
     emptyNames(names);
     const set = holdingStatefulSet("solo", names, ["b2", "b3"]);
     await lab.kubectl(["apply", "-f", "-"], JSON.stringify(set));
+    onTestFinished(async () => {
+      await lab.kubectl(["delete", "statefulset", "solo"]);
+      // Also from its board, which the next test cuts off.
+      const left = () => lab.kubectl(["get", "pods", "-l", "app=solo", "-o", "name"]);
+      await waitUntil("it is gone", 60_000, async () => (await left()).trim() === "");
+    });
+    const untilReady = () =>
+      waitUntil("the pod is ready", 60_000, async () => (await podsOf(lab, "solo")).some(({ ready }) => ready));
     const boardOfPod = () => lab.kubectl(["get", "pod", "solo-0", "-o", "jsonpath={.spec.nodeName}"]).catch(() => "");
     const deletePod = () =>
       waitUntil("the pod is to go", 30_000, () =>
@@ -182,6 +190,8 @@ describe("a fleet of three voters", () => {
           () => false,
         ),
       );
+    // Later ones may be deleted before they have run.
+    await untilReady();
     for (let cut = 0; cut < cuts; cut += 1) {
       let board = "";
       await waitUntil("the pod has a board", 60_000, async () => {
@@ -197,15 +207,11 @@ describe("a fleet of three voters", () => {
       await lab.plug(board);
     }
     await waitUntilReady(lab.record, lab.record.boards);
-    await waitUntil("the pod is ready", 60_000, async () => (await podsOf(lab, "solo")).some(({ ready }) => ready));
+    await untilReady();
     const holders = holdersOf(names, "solo-0");
     expect(holders.length).toBeGreaterThan(1);
     for (const [index, { firstSeconds }] of holders.entries())
       expect(firstSeconds, JSON.stringify(holders)).toBeGreaterThan(holders[index - 1]?.lastSeconds ?? 0);
-    await lab.kubectl(["delete", "statefulset", "solo"]);
-    // Also from its board, which the next test cuts off.
-    const left = () => lab.kubectl(["get", "pods", "-l", "app=solo", "-o", "name"]);
-    await waitUntil("it is gone", 60_000, async () => (await left()).trim() === "");
   });
 
   it("runs its pods on a board that boots without a network, and keeps them when the network is back", {
@@ -247,7 +253,7 @@ describe("a fleet of three voters", () => {
       / NotReady /.test(await lab.kubectl(["get", "node", board])),
     );
     const sinceSeconds = String(Math.floor(Date.now() / 1_000));
-    await lab.kubectl(["set", "env", "daemonset/hello", "GREETING=meanwhile"]);
+    await lab.kubectl(["set", "env", "daemonset/hello", `GREETING=since-${sinceSeconds}`]);
     await lab.plug(board);
     // A rollout does not wait for boards that are away, so its end does not show that this one has the new pod.
     await waitUntil(`${board} runs the new pod alone`, 120_000, async () => {

@@ -3,7 +3,10 @@ import { z } from "zod";
 import { administratorOf, serverOf } from "./lab-kubeconfig.ts";
 import type { LabBoard } from "./lab-record.ts";
 
-const timeoutMs = 3_000;
+/** For a caller that goes on to the next voter, or asks again. */
+const briefMs = 3_000;
+/** For one that needs this answer: an election on a busy machine may come first. */
+const patientMs = 15_000;
 
 const nodeListSchema = z.object({
   items: z.array(
@@ -21,11 +24,13 @@ export class FleetApi {
   readonly #lab: string;
   readonly #voter: LabBoard;
   readonly #agent: Agent | false;
+  readonly #timeoutMs: number;
 
-  constructor(lab: string, voter: LabBoard, { keepsConnection = false } = {}) {
+  constructor(lab: string, voter: LabBoard, { keepsConnection = false, isPatient = false } = {}) {
     this.#lab = lab;
     this.#voter = voter;
     this.#agent = keepsConnection && new Agent({ keepAlive: true });
+    this.#timeoutMs = isPatient ? patientMs : briefMs;
   }
 
   /** Which boards are Ready, by name. */
@@ -39,10 +44,10 @@ export class FleetApi {
     );
   }
 
-  /** Resolves with the body of a 2xx answer; rejects with any other, and where none comes within 3 s. */
+  /** Resolves with the body of a 2xx answer; rejects with any other, and where none comes in time. */
   send(method: "GET" | "POST" | "PUT" | "DELETE", path: string, body?: unknown): Promise<string> {
     const headers = { "content-type": "application/json" };
-    const options = { ...administratorOf(this.#lab), method, headers, agent: this.#agent, timeout: timeoutMs };
+    const options = { ...administratorOf(this.#lab), method, headers, agent: this.#agent, timeout: this.#timeoutMs };
     return new Promise((resolve, reject) => {
       const call = request(`${serverOf(this.#voter)}${path}`, options, (response) => {
         let text = "";

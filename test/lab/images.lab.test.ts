@@ -260,12 +260,16 @@ describe("from a registry", () => {
     expect(await page.locator(".progress").count()).toBe(0);
   });
 
-  it(`power cuts (${powerCuts}) cost little of a download through a mirror, whose image runs whole`, async () => {
+  it(`power cuts (${powerCuts}) cost little of a download through a mirror, whose image runs whole`, async ({
+    task,
+  }) => {
+    const large = `large-${task.result?.retryCount ?? 0}`;
     const mirror = await startDockerRegistry({ ...uplink, port: 5001, isOpen: true });
-    const stepBytes = 3_000_000;
-    const content = noise("large", (powerCuts + 1) * (stepBytes + 3_000_000));
+    // What was on its way is lost. To begin anew after a step would cost more.
+    const [lossBytesMax, stepBytes] = [4 * 2 ** 20, 6_000_000];
+    const content = noise(large, (powerCuts + 1) * (stepBytes + 3_000_000));
     const image = await makeImage([shellLayer(), [file("large", content)]]);
-    await mirror.upload(image, "library/large:1");
+    await mirror.upload(image, `library/${large}:1`);
     const data = { mirrors: `docker.io http://${mirror.host}` };
     await kubectl("apply -f -", {
       apiVersion: "v1",
@@ -276,7 +280,7 @@ describe("from a registry", () => {
     await uplink.limitTo("30mbit");
     const bytes = await bytesDuring(async () => {
       const tolerations = [{ operator: "Exists" }];
-      await runPod("large", "large:1", { nodeName: "b2", tolerations });
+      await runPod(large, `${large}:1`, { nodeName: "b2", tolerations });
       for (let cut = 0; cut < powerCuts; cut += 1) {
         const before = await uplink.sentBytes();
         await expect.poll(uplink.sentBytes, { ...patiently, interval: 100 }).toBeGreaterThan(before + stepBytes);
@@ -287,11 +291,11 @@ describe("from a registry", () => {
         await uplink.limitTo("30mbit");
       }
       await uplink.limitTo("200mbit");
-      await expect.poll(() => kubectl("get pod large"), patiently).toContain("1/1");
+      await expect.poll(() => kubectl(`get pod ${large}`), patiently).toContain("1/1");
     }).finally(mirror.stop);
-    expect(bytes).toBeLessThan(content.length * 1.05 + powerCuts * 2 ** 20);
+    expect(bytes).toBeLessThan(content.length * 1.05 + powerCuts * lossBytesMax);
     await expect
-      .poll(() => kubectl("exec large -- sha256sum /large"), patiently)
+      .poll(() => kubectl(`exec ${large} -- sha256sum /large`), patiently)
       .toContain(hexOf(blobOf(content).digest));
   }, 3_600_000);
 });

@@ -59,7 +59,9 @@ describe.each(earlierReleases)("a fleet of release $release", ({ commit }) => {
     for (const { board, address } of await podsOn(lab, "hello", boards))
       expect(await askFromPod(lab, "b2", address)).toContain(`on ${board}`);
     // Voters compare their states after so many entries.
-    const apis = lab.record.boards.map((board) => new FleetApi(name, board, { keepsConnection: true }));
+    const apis = lab.record.boards.map(
+      (board) => new FleetApi(name, board, { keepsConnection: true, isPatient: true }),
+    );
     for (let count = 0; count < 256; count += 1)
       await apis[count % apis.length]?.send("POST", configMaps, { metadata: { generateName: "entry-" } });
     await expect.poll(containers, { timeout: 60_000 }).toEqual(running);

@@ -70,7 +70,8 @@ async function untilTold(expected: readonly (readonly [problem: string, words: s
       `monitoring: ${problem} reached the receiver after ${((performance.now() - startMs) / 1000).toFixed(0)} s`,
     );
     expect(JSON.stringify(alertsOf(problem, "firing"))).toContain(words);
-    expect(problems().filter((each) => each.startsWith(id))).toHaveLength(1);
+    // An application is down, and alerted, before its pod has been restarted often enough to be named.
+    await expect.poll(() => problems().filter((each) => each.startsWith(id)), { timeout: timeoutMs }).toHaveLength(1);
   });
   await Promise.all(told);
 }

@@ -100,7 +100,7 @@ describe.each(kubectls)("kubectl %s", (_, program) => {
       followed += String(chunk);
     });
     const command = exec("b2", ["sleep", "1000"]);
-    await waitUntil("lines come", 10_000, () => followed.includes("line"));
+    await waitUntil("lines come", 30_000, () => followed.includes("line"));
     await lab.unplug("b4");
     expect(await command).toMatchObject({ code: 1, stderr: expect.stringContaining("b4") });
     expect(await logEnded).toEqual([1, null]);

@@ -35,7 +35,7 @@ beforeAll(async () => {
 });
 afterAll(() => removeLab(name));
 
-const api = (machine: string) => new FleetApi(name, boardNamed(lab.record, machine));
+const api = (machine: string) => new FleetApi(name, boardNamed(lab.record, machine), { isPatient: true });
 const throughNas = (...args: string[]) => lab.kubectl(["--context", "b3", ...args]);
 const logOf = (machine: string) => readFileSync(join(boardPaths(name, machine).logs, "bramble.log"), "utf8");
 
