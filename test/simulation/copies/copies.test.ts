@@ -28,7 +28,8 @@ function isKept({ boards }: CopyFleet, write: number): boolean {
 async function checkedSecond(fleet: CopyFleet): Promise<void> {
   const before = keptWrites(fleet);
   await fleet.second();
-  for (const write of before) if (!isKept(fleet, write)) throw new Error(`write ${write} was deleted`);
+  for (const write of before.difference(fleet.lostAfterMove))
+    if (!isKept(fleet, write)) throw new Error(`write ${write} was deleted`);
   const { plan, pod, boards } = fleet;
   const writers = boards.filter(({ runningPod }) => runningPod !== undefined);
   if (writers.length > 1) fleet.sightings.sometimes("a board writes that the fleet has given up");
@@ -49,7 +50,7 @@ async function strike(fleet: CopyFleet, random: Random): Promise<void> {
     () => fleet.newLeader(),
     () => Object.assign(fleet.asked, { promoteTo: any.name }),
     () => Object.assign(fleet.asked, { moveTo: any.name }),
-    () => random.below(4) === 0 && board.replaceCard(),
+    () => random.below(4) === 0 && fleet.replaceCard(board),
   ];
   if (random.below(25) === 0) faults[random.below(faults.length)]?.();
   // The command of a move, which may be interrupted at any time.

@@ -34,6 +34,8 @@ export class CopyFleet {
   readonly sightings = new Sightings();
   readonly boards: readonly SimulatedBoard[];
   readonly asides: FormerBoard[] = [];
+  /** Writes that a move had brought to a card which then died. The board that they left cannot know, and removes its own. */
+  readonly lostAfterMove = new Set<number>();
   plan: CopyPlan | undefined;
   /** The fleet's pod of the claim; one that was deleted by force may still run. */
   pod: KnownPod | undefined;
@@ -68,6 +70,12 @@ export class CopyFleet {
   start(board: SimulatedBoard): Promise<void> {
     const report = this.#reports.get(board.name);
     return board.start(new Map(report && [[volumeName, report]]));
+  }
+
+  replaceCard(board: SimulatedBoard): void {
+    const isClearingUp = board.name === this.source && this.plan?.former.some(({ fate }) => fate === "remove");
+    if (isClearingUp) for (const write of board.directories.get(directory)?.writes ?? []) this.lostAfterMove.add(write);
+    board.replaceCard();
   }
 
   newLeader(): void {
