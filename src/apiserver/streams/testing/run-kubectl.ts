@@ -10,15 +10,20 @@ interface ClientVersion {
   readonly clientVersion: { readonly gitVersion: string };
 }
 
-/** Program and version of each. `scripts/setup test` unpacks the first. */
-export const kubectls: readonly (readonly [version: string, program: string])[] = [debiansOwn, "/usr/bin/kubectl"]
-  .filter((program) => program === debiansOwn || existsSync(program))
-  .map((program) => {
-    const { clientVersion }: ClientVersion = JSON.parse(
-      execFileSync(program, ["version", "--client", "--output=json"]).toString(),
-    );
-    return [clientVersion.gitVersion, program];
-  });
+function versionOf(program: string): string {
+  const { clientVersion }: ClientVersion = JSON.parse(
+    execFileSync(program, ["version", "--client", "--output=json"]).toString(),
+  );
+  return clientVersion.gitVersion;
+}
+
+/** `scripts/setup test` unpacks the first. */
+const programs = [debiansOwn, ...["/usr/bin/kubectl"].filter((program) => existsSync(program))];
+
+/** One program for each version: on Debian 12, both are the same. */
+export const kubectls: readonly (readonly [version: string, program: string])[] = [
+  ...new Map(programs.map((program) => [versionOf(program), program])),
+];
 
 export interface Finished {
   readonly code: number | null;
