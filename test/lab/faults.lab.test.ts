@@ -190,7 +190,7 @@ describe("a fleet of three voters", () => {
           () => false,
         ),
       );
-    // Later ones may be deleted before they have run.
+    // The first pod must run: later pods may be deleted before they start, and the check needs two that ran.
     await untilReady();
     for (let cut = 0; cut < cuts; cut += 1) {
       let board = "";

@@ -265,7 +265,7 @@ describe("from a registry", () => {
   }) => {
     const large = `large-${task.result?.retryCount ?? 0}`;
     const mirror = await startDockerRegistry({ ...uplink, port: 5001, isOpen: true });
-    // What was on its way is lost. To begin anew after a step would cost more.
+    // A cut loses the bytes that are on their way. The step is larger, so a download that starts over fails the test.
     const [lossBytesMax, stepBytes] = [4 * 2 ** 20, 6_000_000];
     const content = noise(large, (powerCuts + 1) * (stepBytes + 3_000_000));
     const image = await makeImage([shellLayer(), [file("large", content)]]);

@@ -23,7 +23,7 @@ import { type AuthorityPems, openFleetAuthority } from "../../../platform/pki/fl
 import { renewPath } from "../../../protocol/operations-exchange.ts";
 import { connectAsAdministrator } from "../../commands/administrator.ts";
 import { initFleet } from "../../commands/init.ts";
-// The voter imports this late, within the time of the set-up, which compiling it on a busy machine can exceed.
+// Compiled now, because the voter would import it during `beforeAll`, whose time limit a busy machine can exceed.
 import "../../voter/start-voter.ts";
 import { VoterMembership } from "../../voter/voter-membership.ts";
 import type { Board } from "../board.ts";
