@@ -15,7 +15,7 @@ export async function watchFanOut(client: HttpsClient, watchers: number, changes
   let arrived: (() => void) | undefined;
   const hear = (line: string) => {
     const atMs = performance.now();
-    const name = /"name":"(watched-\d+-\d+)"/.exec(line)?.[1];
+    const name = /"name":"(watched-[^"]+)"/.exec(line)?.[1];
     if (name === undefined || !line.startsWith('{"type":"ADDED"')) return;
     const seen = arrivals.get(name) ?? [];
     arrivals.set(name, seen);
