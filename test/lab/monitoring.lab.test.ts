@@ -26,7 +26,8 @@ let url: string;
 
 const shell = (board: string, script: string) =>
   lab.on(board)(["bash", "-ec", `PATH=$PATH:${dirname(brambleProgram)}; ${script}`]);
-const bramble = (words: string) => shell("b1", `bramble ${words} 2>&1`);
+/** Both outputs in their order; also on standard error, which a failure shows. */
+const bramble = (words: string) => shell("b1", `set -o pipefail; bramble ${words} 2>&1 | tee >(cat >&2)`);
 const refusal = (words: string) => shell("b1", `! bramble ${words} 2>&1`);
 const apply = (...items: readonly object[]) =>
   lab.kubectl(["apply", "-f", "-"], JSON.stringify({ apiVersion: "v1", kind: "List", items }));
@@ -260,7 +261,7 @@ describe("trouble", { tags: "first-try" }, () => {
 
 describe("logs", () => {
   it("of deleted pods and finished Jobs are read by workload, by those who could read the pod's", async () => {
-    await lab.kubectl(["delete", "job", "backup-manual-1", "--cascade=foreground"]);
+    await lab.kubectl(["delete", "job", "backup-manual-1", "--cascade=foreground", "--ignore-not-found"]);
     expect(await bramble("logs job/backup-manual-1")).toMatch(/is that of pod backup-manual-1-\w+ on b1.*\nno disk\n$/);
     expect(await bramble("logs --history cronjob/backup")).toMatch(/^\[pod\/backup-manual-1-\w+\/main\] no disk\n$/);
     expect(await bramble("logs --history deployment/crasher")).toMatch(

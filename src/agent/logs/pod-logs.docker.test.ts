@@ -10,10 +10,13 @@ import { keptLogsDirectory } from "../../platform/docker/docker-runtime.ts";
 import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
 import { loadDockerode } from "../../platform/docker/load-dockerode.ts";
 import { openRuntime } from "../../platform/docker/open-runtime.ts";
+import { podDialler } from "../../platform/host/network/pod-dialler.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
 import { unknownOwner } from "../../protocol/log-runs.ts";
 import { label } from "../pod/observed-pod.ts";
 import { plainContainer } from "../testing/plain-container.ts";
+import { openStream } from "../testing/stream-bench.ts";
+import { podObject } from "../testing/test-board.ts";
 import { keptFiles } from "./kept-files.ts";
 import { readLogFiles } from "./log-file.ts";
 import { PodLogs, type PodLogsOptions } from "./pod-logs.ts";
@@ -84,6 +87,30 @@ it("links a log under a kubelet's names, and keeps the very same file when its c
   expect(file).toMatchObject({ namespace: "home", owner: { resource: "deployments", name: "web" }, exitCode: 3 });
   expect((await stat(file?.path ?? "")).ino).toBe(ino);
   expect([await links("pods"), await links("containers"), await keptText()]).toEqual([[], [], "hello\n"]);
+});
+
+it.each([
+  ["echo hello", "hello\n"],
+  ["true", ""],
+])("serves the log of `%s` at every moment of its container's removal", async (script, lines) => {
+  const logs = startLogs();
+  const id = await run(logs, "web-1", script);
+  const board = { runtime: engine, dialler: podDialler(systemClock), clock: systemClock, pod: podObject("other") };
+  const request = { type: "logRun", namespace: "home", pod: "web-1", run: id.slice(0, 12), timestamps: false } as const;
+  let isRemoved = false;
+  const readUntilRemoved = async () => {
+    do {
+      const { text, ended } = openStream({ ...board, keptLogs: async () => kept }, request);
+      // An empty log is not kept.
+      const gone = lines === "" ? [expect.objectContaining({ reason: "NotFound" })] : [];
+      expect(await ended).toBeOneOf([{ type: "closed" }, ...gone]);
+      expect(await text).toBe(lines);
+    } while (!isRemoved);
+  };
+  const removal = logs.runtime.remove(id).finally(() => {
+    isRemoved = true;
+  });
+  await Promise.all([removal, ...Array.from({ length: 8 }, readUntilRemoved)]);
 });
 
 it.each([

@@ -1,7 +1,9 @@
 /** Serves the logs of all runs that a board has: of containers in its engine, and of removed ones. */
+import { messageOf } from "../../lib/errors.ts";
 import type { StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
 import { type BoardRun, isOfWorkload, runsMax } from "../../protocol/log-runs.ts";
+import { isEngineAway } from "../engine/engine-away.ts";
 import { keptFiles } from "../logs/kept-files.ts";
 import { readLogFiles } from "../logs/log-file.ts";
 import { loggedContainer } from "../logs/logged-container.ts";
@@ -13,7 +15,8 @@ type Request<Type> = Extract<StreamRequest, { readonly type: Type }>;
 
 export async function listRuns(context: StreamContext, { namespace, filter }: Request<"logRuns">): Promise<BoardRun[]> {
   const { pod, sinceMs = Number.NEGATIVE_INFINITY, untilMs = Number.POSITIVE_INFINITY } = filter;
-  const { present, kept } = await runsIn(context, `${label.namespace}=${namespace}`, namespace);
+  const present = await presentRuns(context, `${label.namespace}=${namespace}`, namespace);
+  const kept = await keptRuns(context, namespace);
   const wanted = [...kept, ...present].filter(
     (run) =>
       (pod === undefined || run.pod === pod) &&
@@ -30,28 +33,55 @@ export async function listRuns(context: StreamContext, { namespace, filter }: Re
 export async function serveRun(
   context: StreamContext,
   stream: StreamEndpoint,
-  { namespace, pod, run, timestamps, tailLines, sinceMs }: Request<"logRun">,
+  request: Request<"logRun">,
   signal: AbortSignal,
 ): Promise<void> {
-  const { present, kept } = await runsIn(context, `${label.pod}=${pod}`, namespace);
-  const isMeant = (each: BoardRun) => each.run === run && each.pod === pod;
-  const [container, paths] = [present.find(isMeant), kept.filter(isMeant).map(({ path }) => path)];
-  if (container === undefined && paths.length === 0)
-    throw new StreamRefusal("NotFound", `board ${context.node} no longer has this log of pod ${namespace}/${pod}`);
-  const options = { follow: false, timestamps, tailLines, sinceMs };
-  stream.accept();
-  const lines =
-    container === undefined ? readLogFiles(paths, options) : context.runtime.logs(container.id, options, signal);
-  for await (const bytes of lines) await stream.write(1, bytes);
+  // Only the first bytes prove that there is a log, and an accepted stream can no longer be refused.
+  let isAccepted = false;
+  for await (const bytes of readRun(context, request, signal)) {
+    if (!isAccepted) stream.accept();
+    isAccepted = true;
+    await stream.write(1, bytes);
+  }
+  if (!isAccepted) stream.accept();
   stream.end({ type: "closed" });
 }
 
-/** The engine is asked first: a log is kept before its container is removed, so no run is in neither list. */
-async function runsIn({ runtime, keptLogs }: StreamContext, selector: string, namespace: string) {
-  const present = (await runtime.list(selector)).flatMap((container) => loggedContainer(container) ?? []);
-  const kept = keptLogs === undefined ? [] : await keptFiles(await keptLogs(), namespace);
-  return {
-    present: present.filter((run) => run.namespace === namespace),
-    kept: kept.filter((run) => run.namespace === namespace),
-  };
+/** The engine lists a container until its removal has ended, but has no log of it from the moment that the removal begins. */
+async function* readRun(
+  context: StreamContext,
+  { namespace, pod, run, timestamps, tailLines, sinceMs }: Request<"logRun">,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const isMeant = (each: BoardRun) => each.run === run && each.pod === pod;
+  const options = { follow: false, timestamps, tailLines, sinceMs };
+  const container = (await presentRuns(context, `${label.pod}=${pod}`, namespace)).find(isMeant);
+  let [hasLines, refusal] = [false, ""];
+  try {
+    for await (const bytes of container === undefined ? [] : context.runtime.logs(container.id, options, signal)) {
+      hasLines = true;
+      yield bytes;
+    }
+  } catch (thrown) {
+    if (hasLines || isEngineAway(thrown)) throw thrown;
+    refusal = `: ${messageOf(thrown)}`;
+  }
+  if (hasLines) return;
+  const paths = (await keptRuns(context, namespace)).filter(isMeant).map(({ path }) => path);
+  if (paths.length === 0 && (container === undefined || refusal !== "")) {
+    const message = `board ${context.node} no longer has this log of pod ${namespace}/${pod}${refusal}`;
+    throw new StreamRefusal("NotFound", message);
+  }
+  yield* readLogFiles(paths, options);
+}
+
+async function presentRuns({ runtime }: StreamContext, selector: string, namespace: string) {
+  const runs = (await runtime.list(selector)).flatMap((container) => loggedContainer(container) ?? []);
+  return runs.filter((run) => run.namespace === namespace);
+}
+
+/** To be asked after the engine: a log is kept before its container is removed, so no run is in neither list. */
+async function keptRuns({ keptLogs }: StreamContext, namespace: string) {
+  const runs = keptLogs === undefined ? [] : await keptFiles(await keptLogs(), namespace);
+  return runs.filter((run) => run.namespace === namespace);
 }

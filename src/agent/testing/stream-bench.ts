@@ -36,6 +36,7 @@ export interface StreamBench {
   /** The pod in the slice. */
   readonly pod: object;
   readonly copies?: VolumeCopies;
+  readonly keptLogs?: () => Promise<string>;
 }
 
 /** Opens `request` on the board. `text` is its whole standard output, or all data of a connection. */
@@ -63,7 +64,7 @@ export function openStream(bench: StreamBench, request: StreamRequest) {
   const slice = viewSlice(objects, "b1", (key, error) => {
     throw new Error(key, { cause: error });
   });
-  const { runtime, dialler, copies } = bench;
+  const { runtime, dialler, copies, keptLogs } = bench;
   const usage = new UsageMeter({
     runtime,
     meter: { read: async () => ({ cpuNs: 0, memoryBytes: 0 }) },
@@ -77,6 +78,7 @@ export function openStream(bench: StreamBench, request: StreamRequest) {
     slice: () => slice,
     hostAddress: "10.99.0.1",
     ...(copies !== undefined && { copies }),
+    ...(keptLogs !== undefined && { keptLogs }),
     log: silentLogger,
   };
   void serveStreams(context)(board, request, gone.signal);
