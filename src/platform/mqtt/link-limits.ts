@@ -17,6 +17,9 @@ export const connectTimeoutMs = 2_000;
  */
 export const connectTimeoutMsMax = 8_000;
 
+/** How long a closed connection may take to send its last messages and DISCONNECT. */
+export const goodbyeMsMax = 4_000;
+
 /** How long a client may leave the broker's answers unread, and the time from its connection to its CONNECT packet. */
 export const drainTimeoutMs = 4_000;
 export const helloTimeoutMs = 10_000;

@@ -13,6 +13,7 @@ import { identityOf, type PeerIdentity } from "../pki/peer-identity.ts";
 import {
   boardPacketBytesMax,
   connectTimeoutMs,
+  goodbyeMsMax,
   keepAliveSeconds,
   unsentBytesMax,
   voterPacketBytesMax,
@@ -137,6 +138,8 @@ export class MqttConnection {
   close(): void {
     this.#end("the link was closed");
     this.#client.end(!this.#client.connected);
+    // The client waits without a limit for the broker to close its side.
+    setTimeout(() => this.#socket?.destroy(), goodbyeMsMax).unref();
   }
 
   #dial(): TLSSocket {

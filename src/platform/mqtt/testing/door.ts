@@ -52,6 +52,12 @@ export class Door {
     }
   }
 
+  /** As `freeze`, and nothing comes back, not even the end of a connection: the far machine has lost its power. */
+  fallSilent(): void {
+    this.freeze();
+    for (const [near, far] of this.#pairs) far.unpipe(near).removeAllListeners("close");
+  }
+
   thaw(): void {
     for (const [near, far] of this.#pairs) near.pipe(far);
   }
