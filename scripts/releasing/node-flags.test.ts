@@ -4,10 +4,23 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { compileParts, nodeFlags } from "./node-flags.ts";
 import { writeParts } from "./parts-file.ts";
+import { runTool } from "./run-tool.ts";
 
 it("V8's code is made under the flags of scripts/bramble: else V8 refuses it in silence, and starts are slow", () => {
   const launcher = readFileSync(join(import.meta.dirname, "../bramble"), "utf8");
   expect(launcher).toContain(`exec "$node" ${nodeFlags.join(" ")} "$here/dist/bramble.cjs"`);
+});
+
+it("V8 optimizes nothing until the program asks for it, and then never on the main thread", async () => {
+  const compilers = new URL("../../src/platform/host/optimizing-compilers.ts", import.meta.url);
+  const script = `import { useQuickCompilers } from "${compilers}";
+    const heat = (hot) => { for (let turn = 0; turn < 200000; turn += 1) hot(turn); };
+    heat(function early(turn) { return turn + 1; });
+    useQuickCompilers();
+    heat(function late(turn) { return turn + 2; });`;
+  const trace = await runTool([process.execPath, ...nodeFlags, "--trace-opt", "--input-type=module", "-e", script]);
+  expect(trace).toMatch(/compiling method .*JSFunction late .*MAGLEV.*kConcurrent/);
+  expect(trace).not.toMatch(/JSFunction early|TURBOFAN|kSynchronous/);
 });
 
 it("V8's code has the functions that are called while parts are loaded, and is the same each time", async () => {

@@ -6,7 +6,7 @@ import { runTool } from "./run-tool.ts";
 export const nodeFlags: readonly string[] = [
   "--max-semi-space-size=4",
   "--no-opt",
-  "--no-maglev",
+  "--maglev-filter=~",
   "--no-sparkplug",
   "--no-icu-timezone-data",
 ];

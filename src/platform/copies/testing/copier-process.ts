@@ -12,7 +12,7 @@ export type CopierRequest = { place: string } | { source: string; port: number; 
 /** `heldMs` includes freezing and thawing. `stallMs` is the longest turn of the event loop. */
 export type ProcessResult = CopyResult & { readonly stallMs: number };
 
-const flags = ["--max-semi-space-size=4", "--no-opt", "--no-maglev", "--no-sparkplug", "--max-old-space-size=64"];
+const flags = ["--max-semi-space-size=4", "--no-opt", "--maglev-filter=~", "--no-sparkplug", "--max-old-space-size=64"];
 
 export class CopierProcess {
   readonly child: ChildProcessWithoutNullStreams;
