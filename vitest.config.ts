@@ -13,7 +13,7 @@ const needs = ["broker", "browser", "docker", "root", "lab", "install", "image",
 const alone = [
   "src/apiserver/http/hostile-requests.test.ts",
   "src/apiserver/streams/{kubectl-streams,upgrades}.test.ts",
-  "src/platform/host/heap-tuning.test.ts",
+  "src/platform/host/{heap-tuning,large-files}.test.ts",
 ];
 
 /** These tests wait for nobody outside their own process, so that every core may work; vitest leaves one core idle by itself. */

@@ -1,9 +1,9 @@
 /** Carries out a voter's job for a backup on this board (`protocol/backup-jobs.ts`). Loaded with the first one. */
-import { createReadStream } from "node:fs";
 import { join } from "node:path";
 import { unreachable } from "../../lib/assert.ts";
 import { withDiskRemedy } from "../../lib/disk-faults.ts";
 import { gatewayOf } from "../../network/render/links.ts";
+import { readLargeFile } from "../../platform/host/large-files.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
 import { fetchState, saveState } from "../../platform/restic/fleet-state.ts";
 import { requireRepositoryDisk } from "../../platform/restic/repository-disk.ts";
@@ -107,7 +107,7 @@ async function carryOut(
       return { snapshot: await saveState(restic, job.labels, { state: stream.read(2), keys: job.keys }) };
     case "readState": {
       const { path, keys } = await fetchState(restic, job.snapshot);
-      for await (const chunk of createReadStream(path)) await stream.write(2, chunk);
+      for await (const chunk of readLargeFile(path)) await stream.write(2, chunk);
       return { keys };
     }
     case "forget":

@@ -1,17 +1,16 @@
 /** Copies volumes between boards, and between boards and files of this machine. */
-import { createReadStream } from "node:fs";
 import { open, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { ArchiveSummer } from "../../agent/volumes/archive-sum.ts";
 import type { AdministratorFiles, VolumeCopyRequest } from "../../cli/cli-actions.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { type ClientEnds, requestVolumeCopy } from "../../platform/host/clients/volume-client.ts";
+import { readLargeFile } from "../../platform/host/large-files.ts";
 import { requireNewFile } from "../../platform/host/new-file.ts";
 import { syncDirectory } from "../../platform/host/write-durably.ts";
 import type { NoteOf, VolumeNote } from "../../protocol/volume-copy.ts";
 import { administratorTransport } from "./administrator.ts";
 
-const chunkBytes = 1024 * 1024;
 /** Two blocks of zeros. */
 const endMarkBytes = 1024;
 
@@ -55,7 +54,7 @@ export async function checkVolumeFile(path: string, purpose: "save" | "restore")
   const expected = await expectedSum(path);
   if (expected === undefined) return;
   const sum = new ArchiveSummer();
-  for await (const chunk of createReadStream(path, { highWaterMark: chunkBytes })) sum.add(chunk);
+  for await (const chunk of readLargeFile(path)) sum.add(chunk);
   requireSum(path, expected, sum.result().sha256);
 }
 
@@ -111,7 +110,7 @@ async function restore(path: string, ask: Ask, progress: Progress): Promise<void
   const expected = await expectedSum(path);
   const sum = new ArchiveSummer();
   async function* archive(): AsyncGenerator<Uint8Array, void, undefined> {
-    for await (const chunk of createReadStream(path, { highWaterMark: chunkBytes })) {
+    for await (const chunk of readLargeFile(path)) {
       sum.add(chunk);
       yield chunk;
       progress(sum.bytes, size);

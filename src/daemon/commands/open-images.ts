@@ -1,5 +1,4 @@
 /** Reads images from archives or from this machine's engine, and sends them to a board. */
-import { createReadStream } from "node:fs";
 import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fullImageName, isImageName } from "../../api/rules/images/image-name.ts";
@@ -12,6 +11,7 @@ import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import { openUploadLink } from "../../platform/host/clients/upload-socket.ts";
+import { freeingBuffers, readLargeFile } from "../../platform/host/large-files.ts";
 import { isInstalled } from "../../platform/host/run-command.ts";
 import { makeScratch, whileScratchFits } from "../../platform/host/scratch-directory.ts";
 import { outputOf, unpackWith } from "../../platform/images/unpack-with.ts";
@@ -47,7 +47,7 @@ export async function openImages(
 }
 
 async function sourceOf(text: string): Promise<ArchiveSource & { readonly isOfEngine?: true }> {
-  if (text === "-") return { name: "standard input", chunks: process.stdin };
+  if (text === "-") return { name: "standard input", chunks: freeingBuffers(process.stdin) };
   const found = await stat(text).catch((cause: unknown) => {
     if (!hasErrorCode(cause, "ENOENT")) throw new UsageError(`${text} cannot be read (${messageOf(cause)})`, { cause });
   });
@@ -67,7 +67,7 @@ export function localEngine(): string | undefined {
 
 async function* fileChunks(path: string): AsyncIterable<Uint8Array> {
   try {
-    yield* createReadStream(path, { highWaterMark: 2 ** 20 });
+    yield* readLargeFile(path);
   } catch (cause) {
     throw new UsageError(`${path} cannot be read (${messageOf(cause)})`, { cause });
   }
@@ -77,7 +77,7 @@ async function* savedBy(engine: string, image: string): AsyncIterable<Uint8Array
   // Without a tag, the engine saves all of them.
   const tagged = /[:@][^/]*$/.test(image) ? image : `${image}:latest`;
   try {
-    yield* outputOf([engine, "save", tagged]);
+    yield* freeingBuffers(outputOf([engine, "save", tagged]));
   } catch (cause) {
     throw new UsageError(`there is no file ${image}, and ${engine} cannot save such an image: ${messageOf(cause)}`, {
       cause,

@@ -13,6 +13,7 @@ import { UploadClient } from "../../images/upload/upload-client.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { textOfBytes } from "../../lib/text-of-bytes.ts";
 import { openUploadLink } from "../../platform/host/clients/upload-socket.ts";
+import { freeingBuffers } from "../../platform/host/large-files.ts";
 import { makeScratch, whileScratchFits } from "../../platform/host/scratch-directory.ts";
 import { findReleaseSource, type ReleaseSource } from "../../platform/upgrade/release-source.ts";
 import { parsePublicKey } from "../../upgrade/minisign.ts";
@@ -93,7 +94,7 @@ async function checkFile(
 }
 
 async function pack(plain: Blob & { readonly path: string }, path: string, name: string, onProgress: OnProgress) {
-  const chunks = counted(readRange({ ...plain, start: 0 }), (bytes) =>
+  const chunks = counted(freeingBuffers(readRange({ ...plain, start: 0 })), (bytes) =>
     onProgress(`${name}: compressing`, bytes, plain.size),
   );
   return { path, ...(await whileScratchFits(writeHashed(path, gzipped(chunks)))) };

@@ -1,5 +1,4 @@
 /** Loads the archives in the boot partition's folder `images` into this board's engine. */
-import { createReadStream } from "node:fs";
 import { mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { fullImageName, isImageName, shortImageName } from "../../api/rules/images/image-name.ts";
@@ -9,6 +8,7 @@ import { loadArchiveImage } from "../../images/engine/load-archive-image.ts";
 import { chooseFor, noBuildFor } from "../../images/manifests.ts";
 import type { ImageStore } from "../../images/ports.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { readLargeFile } from "../../platform/host/large-files.ts";
 import { unpackWith } from "../../platform/images/unpack-with.ts";
 
 export interface BootImagesOptions {
@@ -48,7 +48,7 @@ async function loadArchive(path: string, name: string, options: BootImagesOption
   await mkdir(options.scratch, { recursive: true });
   const scratch = await mkdtemp(join(options.scratch, "bramble-image-"));
   try {
-    const source = { name, path, chunks: createReadStream(path, { highWaterMark: 2 ** 20 }) };
+    const source = { name, path, chunks: readLargeFile(path) };
     const images: readonly ArchiveImage[] = await readImages(
       await openArchive(source, join(scratch, "archive"), unpackWith),
     );

@@ -187,12 +187,14 @@ const unfreedBytesMax = 2 * 2 ** 20;
 
 /** Returns a function to call with the bytes that pass through the process. It frees their buffers early, within 1 ms. */
 export function bufferCollector(): (bytes: number) => void {
-  const collect = collector();
+  // Made late: it changes a flag, after which V8 refuses the compiled code of parts that are not loaded yet.
+  let collect: ReturnType<typeof collector> | undefined;
   let unfreed = 0;
   return (bytes) => {
     unfreed += bytes;
     if (unfreed < unfreedBytesMax) return;
     unfreed = 0;
+    collect ??= collector();
     collect({ type: "minor" });
   };
 }

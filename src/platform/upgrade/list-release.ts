@@ -1,7 +1,6 @@
 /** Writes the lists of a release's directory: `SHA256SUMS` for `install.sh`, and `release.json` with its signature for fleets. */
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
 import { readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import {
@@ -16,6 +15,7 @@ import { isVersion } from "../../api/rules/upgrade/versions.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { type SecretKey, signContent } from "../../upgrade/minisign.ts";
 import { parseReleaseList } from "../../upgrade/verify-release.ts";
+import { readLargeFile } from "../host/large-files.ts";
 
 const checksumsName = "SHA256SUMS";
 const yearMs = 365 * 86_400_000;
@@ -101,7 +101,7 @@ function purposeOf(name: string, packageMin: string | undefined): { readonly kin
 
 async function measure(path: string): Promise<Pick<ReleaseFile, "size" | "sha256">> {
   const hash = createHash("sha256");
-  for await (const chunk of createReadStream(path, { highWaterMark: 1 << 20 })) hash.update(chunk);
+  for await (const chunk of readLargeFile(path)) hash.update(chunk);
   return { size: (await stat(path)).size, sha256: hash.digest("hex") };
 }
 

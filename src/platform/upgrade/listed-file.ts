@@ -1,9 +1,9 @@
 /** Compares a file with its entry in a release's signed list. */
 import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import type { ReleaseFile } from "../../api/rules/upgrade/release-list.ts";
 import { TerminalError } from "../../lib/errors.ts";
+import { readLargeFile } from "../host/large-files.ts";
 
 /** Throws `TerminalError` if they differ. `onChunk` gets the bytes that are compared, before the result is known. */
 export async function requireListedFile(
@@ -16,7 +16,7 @@ export async function requireListedFile(
   if (size !== file.size)
     throw new TerminalError(`${file.name} has ${size} bytes instead of ${file.size}: copy the release again`);
   const hash = createHash("sha256");
-  for await (const chunk of createReadStream(path, { signal, highWaterMark: 1 << 20 })) {
+  for await (const chunk of readLargeFile(path, signal)) {
     hash.update(chunk);
     await onChunk?.(chunk);
   }

@@ -1,10 +1,10 @@
 /** Reads the files of a release from a directory, or from a web server. */
-import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { unescape as decoded } from "node:querystring";
 import { releaseListName, signatureName } from "../../api/rules/upgrade/release-list.ts";
 import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
+import { freeingBuffers, readLargeFile } from "../host/large-files.ts";
 
 export interface ReleaseSource {
   /** For messages; without a URL's password or query. */
@@ -33,9 +33,7 @@ export async function findReleaseSource(text: string): Promise<ReleaseSource> {
     placeOf,
     async read(name, signal) {
       const isFile = (await stat(placeOf(name)).catch(() => undefined))?.isFile();
-      return isFile
-        ? explained(createReadStream(placeOf(name), { signal, highWaterMark: 2 ** 20 }), placeOf(name))
-        : undefined;
+      return isFile ? explained(readLargeFile(placeOf(name), signal), placeOf(name)) : undefined;
     },
   };
 }
@@ -63,7 +61,7 @@ function webSource(text: string): ReleaseSource {
       if (status === 404) return undefined;
       if (!ok || body === null)
         throw unreadable(placeOf(name), new Error(`the server answers with the status ${status}`));
-      return explained(body, placeOf(name), () => timer.refresh());
+      return explained(freeingBuffers(body), placeOf(name), () => timer.refresh());
     },
   };
 }

@@ -2,6 +2,7 @@
 import { on } from "node:events";
 import type { UploadLink } from "../../../images/upload/upload-link.ts";
 import { uploadsPath } from "../../../protocol/image-upload.ts";
+import { bufferCollector } from "../heap-tuning.ts";
 import type { KubeconfigUser } from "./read-kubeconfig.ts";
 import { openVoterSocket } from "./voter-socket.ts";
 
@@ -24,13 +25,16 @@ export async function openUploadLink(
   const messages = on(socket, "message", { close: ["close"] });
   socket.once("open", opened.resolve);
   await opened.promise;
+  const freeBuffers = bufferCollector();
   const pings = setInterval(() => socket.ping(), pingEveryMs);
   return {
     input: (async function* () {
       for await (const [bytes] of messages) yield bytes as Buffer;
     })(),
-    write: (bytes) =>
-      new Promise((resolve, reject) => socket.send(bytes, (error) => (error ? reject(error) : resolve()))),
+    write(bytes) {
+      freeBuffers(bytes.length);
+      return new Promise((resolve, reject) => socket.send(bytes, (error) => (error ? reject(error) : resolve())));
+    },
     [Symbol.dispose]() {
       clearInterval(pings);
       socket.terminate();

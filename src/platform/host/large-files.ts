@@ -1,0 +1,19 @@
+/** Reads files of any size in a few MB of memory. A plain stream leaves its used buffers to V8, which lets them pile up. */
+import { createReadStream } from "node:fs";
+import { bufferCollector } from "./heap-tuning.ts";
+
+/** Much less than passes between two collections: a buffer that is in use during two of them stays for long. */
+const chunkBytes = 256 * 1024;
+
+export async function* readLargeFile(path: string, signal?: AbortSignal): AsyncGenerator<Buffer> {
+  yield* freeingBuffers<Buffer>(createReadStream(path, { signal, highWaterMark: chunkBytes }));
+}
+
+/** Passes the chunks on, and frees those that the reader no longer holds. */
+export async function* freeingBuffers<Chunk extends Uint8Array>(chunks: AsyncIterable<Chunk>): AsyncGenerator<Chunk> {
+  const free = bufferCollector();
+  for await (const chunk of chunks) {
+    yield chunk;
+    free(chunk.length);
+  }
+}
