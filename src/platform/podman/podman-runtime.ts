@@ -28,6 +28,7 @@ import { readPodmanLog } from "./podman-logs.ts";
 
 const createdSchema = z.object({ Id: z.string() });
 const joinsSchema = z.record(z.string(), z.int());
+const readsMax = 4;
 
 /** Podman at `socketPath`, which need not run yet. */
 export function podmanRuntime(socketPath: string): Runtime {
@@ -37,10 +38,11 @@ export function podmanRuntime(socketPath: string): Runtime {
   const processLimits = abilities.isProtective ? [] : ownProcessLimits();
   const bootMs = Math.round(Date.now() / 1_000 - uptime()) * 1_000;
 
-  const inspect = (id: string) =>
+  const inspectOnce = (id: string) =>
     unlessStatus([404], async () =>
       parsePodmanContainer(await docker.getContainer(id).inspect(), readStartError, bootMs),
     );
+  const inspect = (id: string) => despiteRemovals(() => inspectOnce(id));
 
   /** Names the cause in Docker's words, which people know from Kubernetes. Podman's status is that of any failure. */
   const whileRunning = async <Result>(id: string, attempt: Promise<Result>): Promise<Result> => {
@@ -81,7 +83,9 @@ export function podmanRuntime(socketPath: string): Runtime {
     // Each container belongs to its conmon.
     keepsContainers: async () => true,
 
-    list: (label) => listInspected(docker, { label: [label] }, inspect),
+    list: (label) => despiteRemovals(() => listInspected(docker, { label: [label] }, inspect)),
+
+    usage: (id) => despiteRemovals(() => runtime.usage(id)),
 
     inspect,
 
@@ -226,4 +230,15 @@ function ownProcessLimits(): CreateContext["processLimits"] {
   const own = (row: string) => Number(new RegExp(`^Max ${row} +\\S+ +(\\d+)`, "m").exec(table)?.[1] ?? "Infinity");
   const nproc = Math.min(own("processes"), Number(readFileSync("/proc/sys/kernel/pid_max", "utf8")));
   return Object.entries({ nofile: own("open files"), nproc }).map(([type, hard]) => ({ type, soft: hard, hard }));
+}
+
+/** Podman fails with the status 500 if a container is removed while it reads that one. The next answer is without it. */
+async function despiteRemovals<Answer>(read: () => Promise<Answer>): Promise<Answer> {
+  for (let reads = 1; ; reads += 1) {
+    try {
+      return await read();
+    } catch (thrown) {
+      if (reads === readsMax || !(thrown instanceof Error) || statusOf(thrown.cause) !== 500) throw thrown;
+    }
+  }
 }
