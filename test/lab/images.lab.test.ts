@@ -281,9 +281,11 @@ describe("from a registry", () => {
     const bytes = await bytesDuring(async () => {
       const tolerations = [{ operator: "Exists" }];
       await runPod(large, `${large}:1`, { nodeName: "b2", tolerations });
-      for (let cut = 0; cut < powerCuts; cut += 1) {
-        const before = await uplink.sentBytes();
-        await expect.poll(uplink.sentBytes, { ...patiently, interval: 100 }).toBeGreaterThan(before + stepBytes);
+      const start = await uplink.sentBytes();
+      for (let cut = 1; cut <= powerCuts; cut += 1) {
+        // From the start, or late cuts would add up and outlast the download. It must have gone on before each cut.
+        const mark = Math.max(start + cut * stepBytes, (await uplink.sentBytes()) + 500_000);
+        await expect.poll(uplink.sentBytes, { ...patiently, interval: 100 }).toBeGreaterThan(mark);
         await lab.kill("b2");
         // The download goes on before the board counts as started, and has to last for all cuts.
         await uplink.limitTo("1mbit");
