@@ -1,6 +1,6 @@
 /** The engine's processes that watch over a pod's containers: see `docs/decisions/pod-sandbox.md`. */
 import { readFileSync } from "node:fs";
-import { afterAll, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it } from "vitest";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
 import { eventually } from "../lib/testing/eventually.ts";
 import { engineSocketPath } from "../platform/docker/engine-socket.ts";
@@ -11,9 +11,12 @@ import { nodeObject, podObject, TestBoard } from "./testing/test-board.ts";
 
 const waitMs = 60_000;
 const runtime = await openRuntime(engineSocketPath(process.env));
-const board = await TestBoard.make(runtime, systemClock);
+let board: TestBoard;
 
-afterAll(async () => {
+beforeEach(async () => {
+  board = await TestBoard.make(runtime, systemClock);
+});
+afterEach(async () => {
   await board.stopAgent();
   for (const { id } of await runtime.list(label.uid)) await runtime.remove(id);
   await board.remove();
