@@ -64,6 +64,8 @@ describe(`512 MB on ${system.name}`, () => {
     expect(await board.run("grep oom_kill /proc/vmstat")).toBe("oom_kill 0\n");
     expect(await board.run("journalctl --grep 'code=(killed|dumped)' --output cat || true")).not.toMatch(/\.service/);
     expect(await ask("bramble events")).not.toMatch(/Evict|MemoryPressure/);
+    // Events are lost when the upgrade restarts the only voter.
+    expect(await board.run("journalctl --unit bramble --output cat")).not.toContain("InsufficientMemory");
   }
 
   beforeAll(async () => {
