@@ -14,6 +14,8 @@ import { plainNetwork, pull, type TestBoard, TestSite } from "../testing/test-si
 const base = [file("base", noise("base", 600_000))];
 const image = await makeImage([base, [file("version", "1")]]);
 const wholeBytes = image.blobs.values().reduce((sum, { bytes }) => sum + bytes.length, 0);
+/** Layers travel side by side, so a cut of one leaves it to chance how far another has come. */
+const oneLayer = await makeImage([base]);
 const largest = image.layers[0]?.digest ?? "";
 let site: TestSite;
 let board: TestBoard;
@@ -68,17 +70,19 @@ describe("a pull", () => {
     Object.assign(registry, { cutAfter: 100_000, tokens: {} });
     await pull(board, reference);
     expect(registry.sentBytes).toBe(wholeBytes);
-    expect(registry.asked.at(-1)?.range).toBe(`bytes=600000-${(image.layers[0]?.size ?? 0) - 1}`);
+    const last = registry.asked.findLast(({ url }) => url.endsWith(largest));
+    expect(last?.range).toBe(`bytes=600000-${(image.layers[0]?.size ?? 0) - 1}`);
   });
 
   it("goes on after a restart, also at a registry that ignores ranges", async () => {
     const stop = new AbortController();
+    registry.put("1", oneLayer);
     registry.cutAfter = 300_000;
     const onProgress = ({ problem }: { problem?: string | undefined }) => problem && stop.abort(new Error("power"));
     await expect(pull(board, reference, { onProgress }, stop.signal)).rejects.toThrow("power");
     Object.assign(registry, { cutAfter: Number.POSITIVE_INFINITY, ignoresRanges: true });
     const { bytesFrom } = await pull(await site.add(board.directory), reference);
-    expect(bytesFrom.get(registry.host)).toBe((image.layers[0]?.size ?? 0) - 300_000);
+    expect(bytesFrom.get(registry.host)).toBe((oneLayer.layers[0]?.size ?? 0) - 300_000);
   });
 
   it("says so if such a registry never gets as far as the board is, and keeps what has come", async () => {
