@@ -68,6 +68,13 @@ async function run({ runtime }: Pick<PodLogs, "runtime">, pod: string, script: s
   return id;
 }
 
+/** Asks the board for the log of this container of `web-1`. */
+function openRun(id: string): ReturnType<typeof openStream> {
+  const board = { runtime: engine, dialler: podDialler(systemClock), clock: systemClock, pod: podObject("other") };
+  const request = { type: "logRun", namespace: "home", pod: "web-1", run: id.slice(0, 12), timestamps: false } as const;
+  return openStream({ ...board, keptLogs: async () => kept }, request);
+}
+
 const links = async (folder: string) => (await readdir(join(linkDirectory, folder))).sort();
 const keptPods = async () => (await keptFiles(kept)).map(({ pod }) => pod);
 const keptText = async () => {
@@ -95,12 +102,10 @@ it.each([
 ])("serves the log of `%s` at every moment of its container's removal", async (script, lines) => {
   const logs = startLogs();
   const id = await run(logs, "web-1", script);
-  const board = { runtime: engine, dialler: podDialler(systemClock), clock: systemClock, pod: podObject("other") };
-  const request = { type: "logRun", namespace: "home", pod: "web-1", run: id.slice(0, 12), timestamps: false } as const;
   let isRemoved = false;
   const readUntilRemoved = async () => {
     do {
-      const { text, ended } = openStream({ ...board, keptLogs: async () => kept }, request);
+      const { text, ended } = openRun(id);
       // An empty log is not kept.
       const gone = lines === "" ? [expect.objectContaining({ reason: "NotFound" })] : [];
       expect(await ended).toBeOneOf([{ type: "closed" }, ...gone]);
@@ -111,6 +116,22 @@ it.each([
     isRemoved = true;
   });
   await Promise.all([removal, ...Array.from({ length: 8 }, readUntilRemoved)]);
+});
+
+it.runIf(engine.engine === "docker")("tells a log that the engine refuses from one that is gone", async () => {
+  const { id } = await loadDockerode(socketPath).createContainer({
+    ...{ Image: image, Cmd: ["echo", "hello"], Labels: labelsOf("web-1") },
+    HostConfig: { NetworkMode: "none", LogConfig: { Type: "none", Config: {} } },
+  });
+  await engine.start(id);
+  await exited(id);
+  expect(await openRun(id).ended).toMatchObject({
+    message: expect.stringMatching(/cannot read this log of pod home\/web-1: .*does not support reading/),
+  });
+  await engine.remove(id);
+  expect(await openRun(id).ended).toMatchObject({
+    message: expect.stringMatching(/no longer has this log of pod home\/web-1$/),
+  });
 });
 
 it.each([

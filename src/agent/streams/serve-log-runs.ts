@@ -69,7 +69,8 @@ async function* readRun(
   if (hasLines) return;
   const paths = (await keptRuns(context, namespace)).filter(isMeant).map(({ path }) => path);
   if (paths.length === 0 && (container === undefined || refusal !== "")) {
-    const message = `board ${context.node} no longer has this log of pod ${namespace}/${pod}${refusal}`;
+    const lack = container === undefined ? "no longer has" : "cannot read";
+    const message = `board ${context.node} ${lack} this log of pod ${namespace}/${pod}${refusal}`;
     throw new StreamRefusal("NotFound", message);
   }
   yield* readLogFiles(paths, options);
