@@ -1,8 +1,19 @@
 import { basename } from "node:path";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
+/** With the repetitions of `scripts/test --long`, these take a quarter of an hour or more. */
+const longestRepeated = [
+  "faults.lab.test.ts",
+  "copied-databases.root.test.ts",
+  "images.lab.test.ts",
+  "mixed-sessions.lab.test.ts",
+  "kill-voters.broker.test.ts",
+  "consensus.lab.test.ts",
+];
+
 /** The files that take a minute or more, longest first. A long file that starts late keeps the run waiting for it alone. */
 const longestFiles = [
+  ...(process.env["BRAMBLE_TEST_LONG"] === "1" ? longestRepeated : []),
   "tutorials.lab.test.ts",
   "kubectl-applications.lab.test.ts",
   "faults.lab.test.ts",
