@@ -1,13 +1,14 @@
 /** A Docker engine of the tests' own: its data, socket and containers disturb no other engine on the machine. */
 import { execFile, spawn } from "node:child_process";
-import { mkdtemp, open, readFile, rm } from "node:fs/promises";
+import { closeSync, existsSync, openSync } from "node:fs";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { boardMounts } from "../../src/platform/host/volumes/board-mounts.ts";
-import { signal } from "../lab/namespace-processes.ts";
+import { waitUntil } from "../lab/wait-until.ts";
 import { testTimeZone } from "./service-settings.ts";
 
 const run = promisify(execFile);
@@ -44,55 +45,71 @@ export async function startPrivateDocker(path = process.env["PATH"] ?? ""): Prom
   };
 }
 
-interface Engine {
+interface Daemon {
   end(signal: NodeJS.Signals): Promise<void>;
 }
 
-async function launch(directory: string, socketPath: string, path: string): Promise<Engine> {
-  const logPath = join(directory, "dockerd.log");
-  const log = await open(logPath, "a");
-  const child = spawn(
-    "dockerd",
-    [
-      `--data-root=${join(directory, "data")}`,
-      `--exec-root=${join(directory, "exec")}`,
-      `--pidfile=${join(directory, "docker.pid")}`,
-      `--host=unix://${socketPath}`,
-      "--iptables=false",
-      "--bridge=none",
-      "--live-restore",
-    ],
-    // To a file, not a pipe: the containers' shims inherit it and would keep it open after the engine's end.
-    { stdio: ["ignore", log.fd, log.fd], env: { ...process.env, PATH: path, TZ: testTimeZone } },
+async function launch(directory: string, socketPath: string, path: string): Promise<Daemon> {
+  const at = (name: string) => join(directory, name);
+  const place = { logPath: at("dockerd.log"), path };
+  const address = at("containerd.sock");
+  // Killed daemons leave them behind.
+  for (const file of [address, at("docker.pid")]) await rm(file, { force: true });
+  await writeFile(at("containerd.toml"), 'version = 2\ndisabled_plugins = ["io.containerd.grpc.v1.cri"]\n');
+  // Left to itself, dockerd would use the machine's containerd, which systemd starts on Debian.
+  const containerd = await startDaemon(
+    "containerd",
+    [`--config=${at("containerd.toml")}`, `--root=${at("root")}`, `--state=${at("state")}`, `--address=${address}`],
+    place,
+    () => waitUntil("containerd listens", startMsMax, async () => existsSync(address)),
   );
-  await log.close();
-  const ended = new Promise<void>((resolve) => child.once("exit", () => resolve()));
-  const failed = new Promise<never>((_, reject) => {
-    child.once("error", (cause) => reject(new Error("dockerd cannot be started: install docker.io", { cause })));
-    child.once("exit", () => reject(new Error(`dockerd ended early (does it run as root?): see ${logPath}`)));
+  const options = [
+    `--containerd=${address}`,
+    `--data-root=${at("data")}`,
+    `--exec-root=${at("exec")}`,
+    `--pidfile=${at("docker.pid")}`,
+    `--host=unix://${socketPath}`,
+    "--iptables=false",
+    "--bridge=none",
+    "--live-restore",
+  ];
+  const dockerd = await startDaemon("dockerd", options, place, () => answers(socketPath)).catch(async (error) => {
+    await containerd.end("SIGKILL");
+    throw error;
   });
-  failed.catch(() => {});
-  await Promise.race([answers(socketPath), failed]);
   return {
     end: async (signal) => {
-      const containerd = signal === "SIGKILL" ? await containerdPid(directory) : undefined;
-      child.kill(signal);
-      await ended;
-      if (containerd !== undefined) await endAndForget(containerd, directory);
+      await dockerd.end(signal);
+      await containerd.end(signal);
     },
   };
 }
 
-async function containerdPid(directory: string): Promise<number> {
-  return Number(await readFile(join(directory, "exec/containerd/containerd.pid"), "utf8"));
-}
-
-/** A killed engine leaves its containerd and both pid files, which the next engine would believe. */
-async function endAndForget(containerd: number, directory: string): Promise<void> {
-  // It may have ended with the engine.
-  signal(containerd, "SIGKILL");
-  await rm(join(directory, "exec/containerd/containerd.pid"), { force: true });
-  await rm(join(directory, "docker.pid"), { force: true });
+async function startDaemon(
+  program: string,
+  options: readonly string[],
+  { logPath, path }: Readonly<Record<"logPath" | "path", string>>,
+  whenReady: () => Promise<unknown>,
+): Promise<Daemon> {
+  // To a file, not a pipe: the containers' shims inherit it and would keep it open after the engine's end.
+  const log = openSync(logPath, "a");
+  const env = { ...process.env, PATH: path, TZ: testTimeZone };
+  // With the tests' umask, containers could not read their own cgroups.
+  const command = ["-c", 'umask 022; exec "$@"', "sh", program, ...options];
+  const child = spawn("sh", command, { stdio: ["ignore", log, log], env });
+  closeSync(log);
+  const ended = new Promise<void>((resolve) => child.once("exit", () => resolve()));
+  const failed = new Promise<never>((_, reject) => {
+    child.once("error", reject);
+    child.once("exit", () => reject(new Error(`${program} ended early (it needs docker.io and root): see ${logPath}`)));
+  });
+  await Promise.race([whenReady(), failed]);
+  return {
+    end: async (signal) => {
+      child.kill(signal);
+      await ended;
+    },
+  };
 }
 
 export async function answers(socketPath: string): Promise<void> {
