@@ -1,6 +1,5 @@
 /** A volume and the place of its copy in a directory of their own, for one test. */
 import { mkdirSync, mkdtempSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import type { CopyFailure } from "../../../copies/copy-error.ts";
@@ -38,7 +37,8 @@ interface FixtureOptions {
 }
 
 export function copyFixture({ clock = systemClock, from, to }: FixtureOptions = {}) {
-  const directory = mkdtempSync(join(tmpdir(), "copy-"));
+  // Debian 13's /tmp is a tmpfs, whose times the copier does not trust.
+  const directory = mkdtempSync("/var/tmp/bramble-copy-");
   onTestFinished(async () => void (await runCommand(["rm", "-rf", directory])));
   const [volume, place] = [join(from ?? directory, "volume"), join(to ?? directory, "place")];
   mkdirSync(volume);
