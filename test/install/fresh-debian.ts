@@ -6,6 +6,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runTool } from "../../scripts/releasing/run-tool.ts";
 import { toolsDirectory } from "../lab/kubectl.ts";
+import { cacheDirectory, fetchPrograms, systemNames } from "../lab/lab-systems.ts";
 import { type DebianRoot, makeDebianArchive } from "./debian-root.ts";
 
 const repository = join(import.meta.dirname, "../..");
@@ -53,6 +54,18 @@ export async function bringCheckout({ directory }: DebianRoot, npmCache: string)
   await runTool(["cp", "-a", `${npmCache}/.`, join(home, ".npm")]);
   const registry = (await runTool(["npm", "config", "get", "registry"])).trim();
   writeFileSync(join(home, ".npmrc"), `registry=${registry}\noffline=true\n`);
+}
+
+/** What the tests find on a real machine: loop devices, FUSE, and the other suites' programs, which come from a mirror. */
+export async function equipForAllTests({ directory, run }: DebianRoot): Promise<void> {
+  const systems = [...systemNames, "debian-12-podman", "debian-13-podman"];
+  await Promise.all(systems.map((system) => fetchPrograms(system, console.log)));
+  await runTool(["cp", "-a", cacheDirectory, join(directory, "var/cache")]);
+  const devices = `cd /dev; mknod loop-control c 10 237; [ -e fuse ] || mknod fuse c 10 229
+    for number in $(seq 0 127); do mknod loop$number b 7 $number; done`;
+  await run("sh", "-ec", devices);
+  // Debian 13's size; nspawn's is a fifth of that.
+  await run("mount", "-o", "remount,size=50%", "/tmp");
 }
 
 /** Installs the repository's packages into a clone, for what npm keeps of them in `npmCache`. */

@@ -4,7 +4,13 @@ import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bootDebian, type DebianRoot, layLan, removeLan } from "./debian-root.ts";
-import { bringCheckout, fillNpmCache, makeFreshArchive, typeAt } from "./fresh-debian.ts";
+import { bringCheckout, equipForAllTests, fillNpmCache, makeFreshArchive, typeAt } from "./fresh-debian.ts";
+
+/** All tests take half an hour on each system, so only `--long` runs them. */
+const isLong = process.env["BRAMBLE_TEST_LONG"] === "1";
+const tests = isLong
+  ? { line: "scripts/test", timeout: 5_400_000 }
+  : { line: "scripts/test --project root src/agent/volumes", timeout: 600_000 };
 
 let scratch = "";
 let npmCache = "";
@@ -52,9 +58,11 @@ describe.each([
     expect(await typeAt(fresh, open)).toContain("hello from web-");
   });
 
-  it("scripts/test installs what the tests need, and passes them", async () => {
-    // Not all of them: that takes most of an hour.
-    const said = await typeAt(await freshBoard(suite), "scripts/test --project root src/agent/volumes");
-    expect(said).toMatch(/^[1-9]\d* passed, 0 failed$/m);
+  it("scripts/test installs what the tests need, and passes them", { timeout: tests.timeout }, async () => {
+    const fresh = await freshBoard(suite);
+    if (isLong) await equipForAllTests(fresh);
+    const said = await typeAt(fresh, tests.line);
+    console.log(said.slice(said.lastIndexOf("Test Files")));
+    expect(said).toMatch(/^[1-9]\d* passed, 0 failed\b/m);
   });
 });

@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { messageOf, UsageError } from "../../src/lib/errors.ts";
 import { choosePerBoard } from "./choose-per-board.ts";
 
-const cacheDirectory = "/var/cache/bramble-systems";
+export const cacheDirectory = "/var/cache/bramble-systems";
 export const systemNames: readonly string[] = ["debian-12", "debian-13", "debian-testing"];
 
 /** This machine's system, as `debian-12`. */
@@ -56,7 +56,7 @@ export async function fetchPodman(system: string, say: (line: string) => void = 
   return programsOf(`${system}-podman`);
 }
 
-async function fetchPrograms(system: string, say: (line: string) => void): Promise<void> {
+export async function fetchPrograms(system: string, say: (line: string) => void): Promise<void> {
   const root = join(cacheDirectory, system);
   if (existsSync(`${root}.ready`)) return;
   say(`fetching the programs of ${system} into ${root}`);
