@@ -79,5 +79,5 @@ export async function fillNpmCache(scratch: string, npmCache: string): Promise<v
 
 /** Types a line at a shell in the checkout, and returns what it printed. */
 export function typeAt({ run }: DebianRoot, line: string): Promise<string> {
-  return run("env", "-i", ...environment, "sh", "-c", `cd /root/bramble && ${line}`);
+  return run("env", "-i", ...environment, "bash", "-o", "pipefail", "-c", `cd /root/bramble && ${line}`);
 }

@@ -11,6 +11,7 @@ const isLong = process.env["BRAMBLE_TEST_LONG"] === "1";
 const tests = isLong
   ? { line: "scripts/test", timeout: 5_400_000 }
   : { line: "scripts/test --project root src/agent/volumes", timeout: 600_000 };
+const testsLog = "/root/tests.log";
 
 let scratch = "";
 let npmCache = "";
@@ -61,7 +62,8 @@ describe.each([
   it("scripts/test installs what the tests need, and passes them", { timeout: tests.timeout }, async () => {
     const fresh = await freshBoard(suite);
     if (isLong) await equipForAllTests(fresh);
-    const said = await typeAt(fresh, tests.line);
+    console.log(`the tests print to ${join(fresh.directory, testsLog)}`);
+    const said = await typeAt(fresh, `${tests.line} 2>&1 | tee ${testsLog}`);
     console.log(said.slice(said.lastIndexOf("Test Files")));
     expect(said).toMatch(/^[1-9]\d* passed, 0 failed\b/m);
   });
