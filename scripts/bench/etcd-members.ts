@@ -7,9 +7,9 @@ import { setTimeout as pause } from "node:timers/promises";
 import { z } from "zod";
 import { UsageError } from "../../src/lib/errors.ts";
 import { runCommand } from "../../src/platform/host/run-command.ts";
+import { freePorts } from "../../test/support/free-ports.ts";
 import type { Cluster } from "./cluster.ts";
 import { EtcdClient } from "./etcd-client.ts";
-import { freePorts } from "./free-ports.ts";
 import { leaves } from "./leftovers.ts";
 
 const statusSchema = z.object({ header: z.object({ member_id: z.string() }), leader: z.string().optional() });

@@ -7,9 +7,9 @@ import { HttpsTransport } from "../../src/platform/host/clients/https-transport.
 import { createKeyAndCsr } from "../../src/platform/pki/board-key.ts";
 import { createFleetAuthority, openFleetAuthority } from "../../src/platform/pki/fleet-authority.ts";
 import type { VoterId } from "../../src/replication/ports.ts";
+import { freePorts } from "../../test/support/free-ports.ts";
 import { bundle } from "../bundle.ts";
 import type { Cluster } from "./cluster.ts";
-import { freePorts } from "./free-ports.ts";
 import type { HttpsTarget } from "./https-client.ts";
 import { keysPerClient } from "./load-shape.ts";
 import { OurVoter } from "./our-voter.ts";

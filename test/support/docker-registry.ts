@@ -4,12 +4,12 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { MadeImage } from "../../src/images/testing/made-image.ts";
 import { type RunCommand, runCommand, runCommandBehind } from "../../src/platform/host/run-command.ts";
+import { freePort } from "./free-ports.ts";
 
 const startMsMax = 30_000;
 const username = "farm";
@@ -123,16 +123,6 @@ async function makeCertificate(place: (name: string) => string, address: string)
   const signer = ["-CA", place("ca.crt"), "-CAkey", place("ca.key"), "-CAcreateserial", "-days", "30"] as const;
   const signed = ["-in", place("server.csr"), "-out", place("server.crt"), "-extfile", place("names")] as const;
   await runCommand(["openssl", "x509", "-req", ...signer, ...signed]);
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const address = server.address();
-  server.close();
-  await once(server, "close");
-  if (address === null || typeof address === "string") throw new Error("the kernel gave no port");
-  return address.port;
 }
 
 async function answers(origin: string, run: RunCommand, hasEnded: () => boolean): Promise<void> {

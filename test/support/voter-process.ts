@@ -2,12 +2,12 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import type { z } from "zod";
 import { address, TestFleet } from "../../src/platform/mqtt/testing/test-fleet.ts";
 import type { Member } from "../../src/replication/ports.ts";
 import type { Txn } from "../../src/store/types.ts";
+import { freePorts } from "./free-ports.ts";
 import {
   type Listing,
   listingSchema,
@@ -167,7 +167,7 @@ export async function prepareVoters(
   pace: VoterPace = {},
 ): Promise<readonly VoterProcess[]> {
   const fleet = await TestFleet.create();
-  const ports = await freePorts(count);
+  const ports = await freePorts(count, address);
   const voters = await Promise.all(ports.map((_, index) => fleet.voter(`v${index + 1}`)));
   const members = voters.map(
     ({ id, node }, index): Member => ({ id, node, address: `${address}:${ports[index]}`, role: "voter" }),
@@ -185,18 +185,4 @@ export async function prepareVoters(
       ...pace,
     });
   });
-}
-
-/** Ports that nobody listened on a moment ago. */
-async function freePorts(count: number): Promise<readonly number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, address));
-  return Promise.all(
-    servers.map(async (server) => {
-      await once(server, "listening");
-      const at = server.address();
-      server.close();
-      await once(server, "close");
-      return typeof at === "object" && at !== null ? at.port : 0;
-    }),
-  );
 }

@@ -5,6 +5,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { generate, type Packet, parser } from "mqtt-packet";
 import { afterEach, describe, expect, it, vi } from "vitest";
+import { freePort } from "../../../test/support/free-ports.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { type LogFields, type Logger, silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
@@ -74,7 +75,7 @@ describe("voters", () => {
       await startVoter(await fleet.voter("b2")),
       await startVoter(await fleet.voter("b3")),
     ];
-    const gone = `${address}:${await freePort()}`;
+    const gone = `${address}:${await freePort(address)}`;
     const ended: string[] = [];
     one.transport.onEnded((id) => ended.push(id));
     one.transport.setMembers([
@@ -325,16 +326,6 @@ describe("the broker", () => {
     await openLink("b3", [broker]);
   });
 });
-
-/** A port on which nobody listens. */
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, address);
-  await once(server, "listening");
-  const place = server.address();
-  server.close();
-  await once(server, "close");
-  return typeof place === "object" && place !== null ? place.port : 0;
-}
 
 /** A log that keeps the reasons of what it is told, however deep it is handed down. */
 function collecting(reasons: unknown[]): Logger {

@@ -2,7 +2,6 @@
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
@@ -25,6 +24,7 @@ import { connectAsAdministrator } from "../../commands/administrator.ts";
 import { initFleet } from "../../commands/init.ts";
 // Compiled now, because the voter would import it during `beforeAll`, whose time limit a busy machine can exceed.
 import "../../voter/start-voter.ts";
+import { freePorts } from "../../../../test/support/free-ports.ts";
 import { VoterMembership } from "../../voter/voter-membership.ts";
 import type { Board } from "../board.ts";
 import { BoardCredentials } from "../board-credentials.ts";
@@ -47,16 +47,8 @@ const environment = { clock: systemClock, random: systemRandom, log: silentLogge
 const endOf = (pem: string) => Date.parse(new X509Certificate(pem).validTo);
 const isGood = (pem: string) => endOf(pem) > Date.now();
 
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, address));
-  await Promise.all(servers.map((server) => once(server, "listening")));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
-}
-
 beforeAll(async () => {
-  const [api = 0, mqtt = 0, telemetry = 0] = await freePorts(3);
+  const [api = 0, mqtt = 0, telemetry = 0] = await freePorts(3, address);
   const dataDir = join(root, "b1");
   const ports = { api, mqtt, wireguard: 51820, telemetry };
   const options = { dataDir, ports, fleet: "home", podCidr: "10.42.0.0/16" };

@@ -2,9 +2,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { connect, createServer } from "node:net";
+import { connect } from "node:net";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
+import { freePort } from "../../../../test/support/free-ports.ts";
 import type { Endpoint } from "../../../lib/endpoint.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
 import type { TlsCredentials } from "../tls-credentials.ts";
@@ -20,7 +21,7 @@ export class Mosquitto {
   /** `credentials` are what the broker itself presents. */
   static async start(fleet: string, credentials: TlsCredentials): Promise<Mosquitto> {
     const directory = await mkdtemp(join(tmpdir(), "bramble-mosquitto-"));
-    const port = await freePort();
+    const port = await freePort(address);
     const sample = await readFile(new URL("bramble.conf", samples), "utf8");
     const placed = sample
       .replace("listener 8883", `listener ${port} ${address}`)
@@ -78,14 +79,6 @@ export class Mosquitto {
     await this.kill();
     await rm(this.#directory, { recursive: true, force: true });
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await once(server.listen(0, address), "listening");
-  const bound = server.address();
-  server.close();
-  return typeof bound === "object" && bound !== null ? bound.port : 0;
 }
 
 function canConnect({ host, port }: Endpoint): Promise<boolean> {
