@@ -12,7 +12,7 @@ export async function followEvents(
   docker: Dockerode,
   filters: Readonly<Record<string, readonly string[]>>,
   onOpen: () => void,
-  onChange: (change: ContainerChange) => void,
+  onChange: (change: ContainerChange, action: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
   const options = { filters: JSON.stringify({ type: ["container"], ...filters }), abortSignal: signal };
@@ -28,7 +28,7 @@ export async function followEvents(
         // An event of an unknown form must not end the stream for all containers.
         if (!event.success) continue;
         const { Action: action, Actor: actor } = event.data;
-        onChange({ id: actor.ID, labels: actor.Attributes, hasStarted: action === "start" });
+        onChange({ id: actor.ID, labels: actor.Attributes, hasStarted: action === "start" }, action);
       }
     }
   } catch (thrown) {

@@ -95,7 +95,12 @@ describe("the engine", () => {
     expect((await runtime.exec(id, limit, 20_000)).output).toContain("67108864");
   });
 
-  it("tells that a container has run out of memory", async () => {
+  it("tells that a container has run out of memory", async ({ onTestFinished }) => {
+    const following = new AbortController();
+    onTestFinished(() => following.abort());
+    await new Promise<void>(
+      (onOpen, fail) => void runtime.events(label, onOpen, () => {}, following.signal).catch(fail),
+    );
     // The engine begins to watch for that only after the start.
     const id = await runtime.create({
       ...base,

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { RuntimeUnavailableError } from "../../agent/ports.ts";
 import type { RegistryCredential } from "../../images/ports.ts";
 import { dockerRuntime } from "./docker-runtime.ts";
@@ -99,5 +99,31 @@ describe("a command that times out", () => {
       .catch((thrown: unknown) => thrown);
     expect(failure instanceof RuntimeUnavailableError).toBe(isUnavailable);
     expect(failure).toMatchObject({ message: expect.stringContaining(`command timed out after ${timeoutMs} ms`) });
+  });
+});
+
+describe("a killed container without the engine's mark", () => {
+  it.each([
+    [["die", "oom"], true],
+    [["die"], false],
+    [["die", "oom", "destroy"], false],
+  ])("has run out of memory after the events %j: %s", async (actions, outOfMemory) => {
+    const directory = mkdtempSync(join(tmpdir(), "bramble-engine-"));
+    const events = actions.map((Action) => ({ Action, Actor: { ID: "greedy", Attributes: {} } }));
+    const State = { Status: "exited", Running: false, OOMKilled: false, ExitCode: 137 };
+    const engine = createServer(({ url = "" }, response) => {
+      const answers = url.startsWith("/events") ? events : [{ Id: url.split("/")[2], Image: "", State, Config: {} }];
+      response.end(answers.map((answer) => `${JSON.stringify(answer)}\n`).join(""));
+    });
+    onTestFinished(() => {
+      engine.close();
+      rmSync(directory, { recursive: true });
+    });
+    await new Promise<void>((resolve) => engine.listen(join(directory, "docker.sock"), resolve));
+    const runtime = dockerRuntime(join(directory, "docker.sock"));
+    const ignore = () => {};
+    await expect(runtime.events("pod", ignore, ignore, new AbortController().signal)).rejects.toThrow("event stream");
+    expect(await runtime.inspect("greedy")).toMatchObject({ outOfMemory });
+    expect(await runtime.inspect("other")).toMatchObject({ outOfMemory: false });
   });
 });

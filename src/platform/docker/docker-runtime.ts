@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
 import type {
+  ContainerChange,
   Runtime,
   RuntimeContainer,
   RuntimeContainerSpec,
@@ -73,9 +74,14 @@ export function dockerRuntime(socketPath: string): Runtime {
   const engine = engineAt(socketPath);
   const pulse = new EnginePulse(socketPath, engine);
   const abilities = boardAbilities();
+  /** The event `oom` may come after `die`. Docker 20.10 then leaves the container without its mark. */
+  const outOfMemoryIds = new Set<string>();
 
   const inspect = (id: string): Promise<RuntimeContainer | undefined> =>
-    unlessStatus([404], async () => parseInspected(await docker.getContainer(id).inspect()));
+    unlessStatus([404], async () => {
+      const container = parseInspected(await docker.getContainer(id).inspect());
+      return outOfMemoryIds.has(container.id) ? { ...container, outOfMemory: true } : container;
+    });
 
   const usage = async (id: string) => {
     const container = await inspect(id);
@@ -193,10 +199,15 @@ export function dockerRuntime(socketPath: string): Runtime {
 
     load: (archive) => asking(async () => finishProgress(await docker.loadImage(Readable.from([archive])))),
 
-    events: (label, onOpen, onChange, signal) =>
-      asking(() =>
-        followEvents(docker, { label: [label], event: ["start", "die", "oom", "destroy"] }, onOpen, onChange, signal),
-      ),
+    events(label, onOpen, onChange, signal) {
+      const onEvent = (change: ContainerChange, action: string) => {
+        if (action === "oom") outOfMemoryIds.add(change.id);
+        if (action === "destroy") outOfMemoryIds.delete(change.id);
+        onChange(change);
+      };
+      const filters = { label: [label], event: ["start", "die", "oom", "destroy"] };
+      return asking(() => followEvents(docker, filters, onOpen, onEvent, signal));
+    },
   };
 }
 
