@@ -2,7 +2,15 @@
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, type Server, type Socket as Stream } from "node:net";
-import { AUTHORITATIVE_ANSWER, type DecodedPacket, decode, encode, type Packet, streamEncode } from "dns-packet";
+import {
+  AUTHORITATIVE_ANSWER,
+  type DecodedPacket,
+  decode,
+  encode,
+  type Packet,
+  RECURSION_DESIRED,
+  streamEncode,
+} from "dns-packet";
 import type { Clock } from "../../lib/clock.ts";
 import { answerQuery, type DnsAnswer } from "../../names/answer-query.ts";
 import type { ZoneRecord } from "../../names/service-records.ts";
@@ -65,15 +73,16 @@ export class ZonePrimary {
     this.#datagrams = datagrams;
     this.#streams = streams;
     datagrams.on("message", (bytes, { address, port }) => {
-      const asked = readPacket(bytes);
-      if (asked?.type === "query") datagrams.send(encode(reply(asked, this.#answer(asked))), port, address);
+      const packet = readPacket(bytes);
+      if (packet?.type === "query") datagrams.send(encode(reply(packet, this.#answer(packet))), port, address);
+      else if (packet !== undefined && port === this.#server?.port) this.#noteSerial(packet);
     });
     // What cannot be sent is asked for, or told, again.
     datagrams.on("error", () => {});
     streams.on("connection", (stream) => this.#serve(stream));
   }
 
-  /** Tells `server` of every zone that it does not have as it is now, until it has asked for it. */
+  /** Tells `server` of every zone that it does not have as it is now, until it has asked for it or shown it. */
   tell(server: NameServerAddress): void {
     if (server.port !== this.#server?.port || server.address !== this.#server.address) this.#told.clear();
     this.#server = server;
@@ -93,20 +102,23 @@ export class ZonePrimary {
     this.#cancelRetry();
     const behind = this.#options.zones().filter((zone) => this.#told.get(zone) !== zone.serial);
     if (this.#server === undefined || behind.length === 0) return;
+    const { address, port } = this.#server;
     for (const zone of behind) {
-      const questions = [{ name: zone.name.slice(0, -1), type: "SOA" }] as const;
-      const answers = [packetRecord(zone.startOfAuthority(), 0)];
-      const notice = encode({
-        type: "query",
-        id: zone.serial % 65_536,
-        flags: notifyFlags,
-        questions: [...questions],
-        answers,
-      });
-      this.#datagrams.send(notice, this.#server.port, this.#server.address);
+      const questions: Packet["questions"] = [{ name: zone.name.slice(0, -1), type: "SOA" }];
+      const send = (rest: Packet) =>
+        this.#datagrams.send(encode({ type: "query", id: zone.serial % 65_536, questions, ...rest }), port, address);
+      send({ flags: notifyFlags, answers: [packetRecord(zone.startOfAuthority(), 0)] });
+      // A server that has this serial number already, as a new one does, never asks for it.
+      if (waitMs > firstRetryMs) send({ flags: RECURSION_DESIRED });
     }
     const nextMs = Math.min(2 * waitMs, longestRetryMs);
     this.#cancelRetry = this.#options.clock.after(waitMs, () => this.#tellUntilHeard(nextMs));
+  }
+
+  #noteSerial({ answers: [record] = [] }: DecodedPacket): void {
+    if (record?.type !== "SOA") return;
+    const zone = this.#options.zones().find(({ name }) => name === `${record.name}.`);
+    if (zone !== undefined && zone.serial === record.data.serial) this.#told.set(zone, zone.serial);
   }
 
   #answer(packet: DecodedPacket): DnsAnswer {
