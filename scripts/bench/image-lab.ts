@@ -68,15 +68,7 @@ export async function upImageLab(boards: number, systems: readonly string[], bra
         ["create", "-f", "-"],
         JSON.stringify({ apiVersion: "apps/v1", kind: "DaemonSet", metadata: { name: app }, spec }),
       );
-      await runLongCommand([
-        kubectlProgram,
-        "--kubeconfig",
-        lab.kubeconfig,
-        "rollout",
-        "status",
-        `daemonset/${app}`,
-        "--timeout=900s",
-      ]);
+      await lab.kubectl(["rollout", "status", `daemonset/${app}`, "--timeout=900s"]);
     },
     async [Symbol.asyncDispose]() {
       await registry.stop();
@@ -87,7 +79,6 @@ export async function upImageLab(boards: number, systems: readonly string[], bra
   };
 }
 
-const kubectlProgram = new URL("../../.tools/kubectl", import.meta.url).pathname;
 /** Of an image's size, as in most images: the system, a runtime, libraries, and the application. */
 const layerShares = [0.35, 0.3, 0.2, 0.1, 0.05];
 const fileBytes = 100_000;

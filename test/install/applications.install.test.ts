@@ -79,7 +79,7 @@ async function expectSoon(what: string, question: () => Promise<string>, answer:
   });
 }
 
-/** `workload` is `deployment/web` or the like. A command of the lab ends within half a minute, so it is repeated. */
+/** `workload` is `deployment/web` or the like. */
 function expectRolledOut(workload: string): Promise<void> {
   const status = () => lab.kubectl(["rollout", "status", workload, "--timeout=20s"]);
   const done = workload.startsWith("statefulset") ? "roll out complete" : "successfully rolled out";

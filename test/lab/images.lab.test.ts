@@ -184,7 +184,8 @@ describe("from a registry", () => {
   });
   afterAll(() => registry.stop());
 
-  it("an image crosses the uplink once for all boards, which count it", async () => {
+  // At a second try, the boards would have the image already.
+  it("an image crosses the uplink once for all boards, which count it", { retry: 0 }, async () => {
     await registry.upload(await tool("first"), "farm/tool:latest");
     const bytes = await bytesDuring(() =>
       runEverywhere("tool", { image: `${registry.host}/farm/tool` }, { imagePullSecrets }),

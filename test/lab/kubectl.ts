@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type RunCommand, runCommand } from "../../src/platform/host/run-command.ts";
+import { type RunCommand, runCommand, runLongCommand } from "../../src/platform/host/run-command.ts";
 import { kubeconfigPath } from "./lab-names.ts";
 
 /** Where `scripts/setup test` unpacks Debian's kubectl. */
@@ -12,7 +12,10 @@ export function kubectlProgram(): string {
   return existsSync(debiansOwn) ? debiansOwn : "kubectl";
 }
 
-/** Runs `kubectl` as the lab's administrator. */
+/** Runs `kubectl` as the lab's administrator: for 30 s at most, unless `args` have a `--timeout` of their own. */
 export function kubectlOf(lab: string): (args: readonly string[], input?: string) => ReturnType<RunCommand> {
-  return (args, input) => runCommand([kubectlProgram(), "--kubeconfig", kubeconfigPath(lab), ...args], input);
+  return (args, input) => {
+    const run = args.some((arg) => arg.startsWith("--timeout")) ? runLongCommand : runCommand;
+    return run([kubectlProgram(), "--kubeconfig", kubeconfigPath(lab), ...args], input);
+  };
 }
