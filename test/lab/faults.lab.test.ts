@@ -24,6 +24,13 @@ const boards = ["b1", "b2", "b3"];
 const sample = join(import.meta.dirname, "../../config/samples/hello-daemonset.yaml");
 /** A minute finds what writes by the clock. */
 const idleSeconds = repetitions({ usual: 60, long: 300, variable: "BRAMBLE_LAB_IDLE_SECONDS" });
+/**
+ * The work that earlier tests have caused ends within this time. A board may miss the resolver that the lab lacks for a minute,
+ * and a busy voter makes a checkpoint a minute after its last change (docs/design/store.md).
+ */
+const afterTestsMs = 240_000;
+/** An election is a change too, so the checkpoint may follow it. */
+const afterElectionMs = 75_000;
 /** How often the board of a StatefulSet's pod is cut off. */
 const cuts = repetitions({ usual: 2, long: 50, variable: "BRAMBLE_LAB_CUTS" });
 /** How often a board without a network loses its power. */
@@ -304,18 +311,29 @@ describe("a fleet of three voters", () => {
     await podsOn(lab, "hello", boards);
   });
 
-  it("writes nothing while nothing happens", { retry: 0, timeout: 3 * (idleSeconds + 200) * 1_000 }, async () => {
+  it("writes nothing while nothing happens", { retry: 0, timeout: 6 * (idleSeconds + 100) * 1_000 }, async () => {
     // Also while the leader asks a repository, and looks for changes by hand.
     await using source = await addLabSource(lab, { "map.json": JSON.stringify(configMap("from-git")) });
-    const { requests } = source.traffic;
-    let idle = await observeIdleFleet();
-    // On a busy machine the voters may elect a new leader. An election writes, and is the only excuse for a write.
-    for (let again = 0; again < 2 && idle.after.term !== idle.before.term; again += 1) idle = await observeIdleFleet();
-    // Soon after its start, a process may be charged one page although no file changes. That must not happen again.
-    const files = ({ written }: typeof idle.before) => written.replace(/^b\d+ \d+$/gm, "");
-    if (idle.after.written !== idle.before.written && files(idle.after) === files(idle.before))
-      idle = await observeIdleFleet();
-    expect(idle.after).toEqual(idle.before);
+    let { requests } = source.traffic;
+    let { term } = await leadershipOf(lab);
+    let written = writtenSoFar();
+    let wroteMs = performance.now();
+    let excusedUntilMs = wroteMs + afterTestsMs;
+    while (performance.now() - wroteMs <= idleSeconds * 1_000) {
+      await pause(2_000);
+      if (writtenSoFar() === written) continue;
+      // On a busy machine the voters may elect a new leader. Its votes are written before it says that it leads.
+      if (performance.now() > excusedUntilMs) await pause(10_000);
+      const leadership = await leadershipOf(lab);
+      if (leadership.term > term) excusedUntilMs = Math.max(excusedUntilMs, performance.now() + afterElectionMs);
+      if (performance.now() > excusedUntilMs) expect(writtenSoFar()).toBe(written);
+      [requests, term, written, wroteMs] = [
+        source.traffic.requests,
+        leadership.term,
+        writtenSoFar(),
+        performance.now(),
+      ];
+    }
     expect(source.traffic.requests - requests).toBeGreaterThan(idleSeconds / sourceIntervalSeconds);
   });
 
@@ -349,36 +367,6 @@ describe("a fleet of three voters", () => {
 async function startsOn(board: string): Promise<string> {
   const format = "{{.Id}} {{.State.StartedAt}} {{.State.Running}}";
   return lab.docker(board, "inspect", "--format", format, ...(await containersOn(lab, board)));
-}
-
-/** A board reports it for a minute after a pod has started, and the end of that is a write. */
-async function hasNoSilentResolver(): Promise<boolean> {
-  return !(await lab.kubectl(["get", "nodes", "-o", "json"])).includes("ResolverSilent");
-}
-
-/** The term and all writes, before and after the fleet was left alone for `idleSeconds`. */
-async function observeIdleFleet() {
-  const observe = async () => ({ term: (await leadershipOf(lab)).term, written: writtenSoFar() });
-  // Work that earlier tests have caused ends first.
-  await waitUntil("the fleet rests", 120_000, async () => {
-    const written = writtenSoFar();
-    await pause(10_000);
-    return writtenSoFar() === written;
-  });
-  // Its last part is the checkpoint that a busy voter makes after a minute without changes (docs/design/store.md).
-  // A late change begins that minute anew.
-  const logs = () =>
-    writtenSoFar()
-      .match(/^raft\/.*/gm)
-      ?.join();
-  for (let minutes = 0, last: string | undefined; minutes < 3 && (minutes === 0 || last !== logs()); minutes += 1) {
-    await waitUntil("no board misses the resolver that the lab lacks", 120_000, hasNoSilentResolver, 2_000);
-    last = logs();
-    await pause(65_000);
-  }
-  const before = await observe();
-  await pause(idleSeconds * 1_000);
-  return { before, after: await observe() };
 }
 
 /** Bytes that bramble sent to storage, and size and time of each of its files, on all boards. */
