@@ -1,16 +1,28 @@
-import type { AddressInfo } from "node:net";
+import { randomInt } from "node:crypto";
+import { once } from "node:events";
 import { createServer } from "node:net";
+import { hasErrorCode } from "../../src/lib/errors.ts";
+
+/** Below NodePorts, and below the ports that the kernel hands out: any connection could take one of those before it is used. */
+const [portMin, portEnd] = [20_000, 30_000];
 
 /** Ports of the loopback that nobody listens on now. */
-export async function freePorts(count: number, address = "127.0.0.1"): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer());
-  await Promise.all(servers.map((server) => new Promise<void>((done) => server.listen(0, address, done))));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => new Promise((done) => server.close(done))));
-  return ports;
+export async function freePorts(count: number, address?: string): Promise<number[]> {
+  const ports = new Set<number>();
+  while (ports.size < count) ports.add(await freePort(address));
+  return [...ports];
 }
 
-export async function freePort(address?: string): Promise<number> {
-  const [port = 0] = await freePorts(1, address);
-  return port;
+export async function freePort(address = "127.0.0.1"): Promise<number> {
+  for (;;) {
+    const port = randomInt(portMin, portEnd);
+    const server = createServer().listen(port, address);
+    try {
+      await once(server, "listening");
+      await once(server.close(), "close");
+      return port;
+    } catch (thrown) {
+      if (!hasErrorCode(thrown, "EADDRINUSE")) throw thrown;
+    }
+  }
 }

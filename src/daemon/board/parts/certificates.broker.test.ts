@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { freePorts } from "../../../../test/support/free-ports.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { FleetClock } from "../../../lib/fleet-clock.ts";
 import { type LogFields, silentLogger } from "../../../lib/logger.ts";
@@ -24,7 +25,6 @@ import { connectAsAdministrator } from "../../commands/administrator.ts";
 import { initFleet } from "../../commands/init.ts";
 // Compiled now, because the voter would import it during `beforeAll`, whose time limit a busy machine can exceed.
 import "../../voter/start-voter.ts";
-import { freePorts } from "../../../../test/support/free-ports.ts";
 import { VoterMembership } from "../../voter/voter-membership.ts";
 import type { Board } from "../board.ts";
 import { BoardCredentials } from "../board-credentials.ts";
