@@ -4,7 +4,7 @@ import { chownSync, closeSync, existsSync, mkdirSync, openSync, renameSync, rmSy
 import { join } from "node:path";
 import { engines } from "../../src/lib/engines.ts";
 import { UsageError } from "../../src/lib/errors.ts";
-import { type RunCommand, runCommand, runCommandBehind } from "../../src/platform/host/run-command.ts";
+import { type RunCommand, runCommand, runCommandBehind, runLongCommand } from "../../src/platform/host/run-command.ts";
 import { ping } from "../support/private-docker.ts";
 import { serviceUnit, testTimeZone } from "../support/service-settings.ts";
 import { removeCgroups } from "./cgroups.ts";
@@ -107,11 +107,11 @@ export async function startBramble(lab: LabRecord, board: LabBoard): Promise<voi
   await startService(lab, board, "bramble", board.voterOnly ? run : [...asService, ...run]);
 }
 
-/** The client of a board's engine, run on the machine. */
+/** The client of a board's engine, run on the machine. Only `load` may take more than 30 s. */
 export function dockerOf(lab: LabRecord, board: LabBoard): (...args: string[]) => Promise<string> {
   const host = `unix://${boardPaths(lab.name, board.name).engineSocket}`;
   const client = join(programsOf(board.system) ?? "", "docker");
-  return (...args) => runCommand([client, "--host", host, ...args]);
+  return (...args) => (args[0] === "load" ? runLongCommand : runCommand)([client, "--host", host, ...args]);
 }
 
 async function startInit(lab: LabRecord, board: LabBoard): Promise<void> {
