@@ -1,35 +1,41 @@
 import { mkdtempSync, rmSync } from "node:fs";
-import { createServer, type IncomingMessage, type Server } from "node:http";
+import { createServer, type IncomingMessage, type RequestListener } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { RuntimeUnavailableError } from "../../agent/ports.ts";
+import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { type Runtime, RuntimeUnavailableError } from "../../agent/ports.ts";
 import type { RegistryCredential } from "../../images/ports.ts";
 import { dockerRuntime } from "./docker-runtime.ts";
 
+/** The runtime on an engine that answers with `listener` until the test ends. */
+async function runtimeOn(listener: RequestListener): Promise<Runtime> {
+  const directory = mkdtempSync(join(tmpdir(), "bramble-engine-"));
+  const socketPath = join(directory, "docker.sock");
+  const engine = createServer(listener);
+  onTestFinished(() => {
+    engine.close().closeAllConnections();
+    rmSync(directory, { recursive: true });
+  });
+  await new Promise<void>((resolve) => engine.listen(socketPath, resolve));
+  return dockerRuntime(socketPath);
+}
+
 /** An engine that has answered 200 by the time it finds out what is wrong, as every engine does. */
 describe("a pull", () => {
-  let directory: string;
-  let engine: Server;
+  let runtime: Runtime;
   let progress: object[];
   let asked: IncomingMessage | undefined;
   beforeEach(async () => {
-    directory = mkdtempSync(join(tmpdir(), "bramble-engine-"));
-    engine = createServer((request, response) => {
+    runtime = await runtimeOn((request, response) => {
       asked = request;
       response.writeHead(200, { "Content-Type": "application/json" });
       for (const line of progress) response.write(`${JSON.stringify(line)}\r\n`);
       response.end();
     });
-    await new Promise<void>((resolve) => engine.listen(join(directory, "docker.sock"), resolve));
-  });
-  afterEach(() => {
-    engine.close();
-    rmSync(directory, { recursive: true });
   });
 
   const pull = (credential?: RegistryCredential) =>
-    dockerRuntime(join(directory, "docker.sock")).pull("nodered/node-red", new AbortController().signal, credential);
+    runtime.pull("nodered/node-red", new AbortController().signal, credential);
   const begun = { status: "Pulling from nodered/node-red", id: "latest" };
   const reason = "no matching manifest for linux/arm64/v8 in the manifest list entries";
 
@@ -44,7 +50,7 @@ describe("a pull", () => {
 
   it("has its like in an image that is loaded from a file", async () => {
     progress = [{ status: "Loading layer" }, { errorDetail: { message: "no space left on device" } }];
-    const loaded = dockerRuntime(join(directory, "docker.sock")).load(new Uint8Array(1));
+    const loaded = runtime.load(new Uint8Array(1));
     await expect(loaded).rejects.toThrow("no space left on device");
   });
 
@@ -65,23 +71,15 @@ describe("a pull", () => {
 });
 
 describe("a command that times out", () => {
-  let directory: string;
-  let engine: Server;
+  let runtime: Runtime;
   let answers: Readonly<Record<string, object>>;
   beforeEach(async () => {
-    directory = mkdtempSync(join(tmpdir(), "bramble-engine-"));
-    engine = createServer((request, response) => {
+    runtime = await runtimeOn((request, response) => {
       const answer = answers[`${request.method} ${request.url}`];
       if (answer === undefined) return;
       response.writeHead(200, { "Content-Type": "application/json" });
       response.end(JSON.stringify(answer));
     });
-    await new Promise<void>((resolve) => engine.listen(join(directory, "docker.sock"), resolve));
-  });
-  afterEach(() => {
-    engine.closeAllConnections();
-    engine.close();
-    rmSync(directory, { recursive: true });
   });
 
   const accepted = { "POST /containers/web/exec": { Id: "c1" } };
@@ -94,33 +92,24 @@ describe("a command that times out", () => {
     ["of an engine that answers", { ...accepted, "GET /exec/c1/json": ended }, false, 2_000],
   ])("is given up, %s", async (_, given, isUnavailable, timeoutMs) => {
     answers = given;
-    const failure = await dockerRuntime(join(directory, "docker.sock"))
-      .exec("web", ["true"], timeoutMs)
-      .catch((thrown: unknown) => thrown);
+    const failure = await runtime.exec("web", ["true"], timeoutMs).catch((thrown: unknown) => thrown);
     expect(failure instanceof RuntimeUnavailableError).toBe(isUnavailable);
     expect(failure).toMatchObject({ message: expect.stringContaining(`command timed out after ${timeoutMs} ms`) });
   });
 });
 
-describe("a killed container without the engine's mark", () => {
+describe("a killed container whose OOMKilled is false", () => {
   it.each([
     [["die", "oom"], true],
     [["die"], false],
     [["die", "oom", "destroy"], false],
   ])("has run out of memory after the events %j: %s", async (actions, outOfMemory) => {
-    const directory = mkdtempSync(join(tmpdir(), "bramble-engine-"));
     const events = actions.map((Action) => ({ Action, Actor: { ID: "greedy", Attributes: {} } }));
     const State = { Status: "exited", Running: false, OOMKilled: false, ExitCode: 137 };
-    const engine = createServer(({ url = "" }, response) => {
+    const runtime = await runtimeOn(({ url = "" }, response) => {
       const answers = url.startsWith("/events") ? events : [{ Id: url.split("/")[2], Image: "", State, Config: {} }];
       response.end(answers.map((answer) => `${JSON.stringify(answer)}\n`).join(""));
     });
-    onTestFinished(() => {
-      engine.close();
-      rmSync(directory, { recursive: true });
-    });
-    await new Promise<void>((resolve) => engine.listen(join(directory, "docker.sock"), resolve));
-    const runtime = dockerRuntime(join(directory, "docker.sock"));
     const ignore = () => {};
     await expect(runtime.events("pod", ignore, ignore, new AbortController().signal)).rejects.toThrow("event stream");
     expect(await runtime.inspect("greedy")).toMatchObject({ outOfMemory });
