@@ -29,7 +29,7 @@ const idleSeconds = repetitions({ usual: 60, long: 300, variable: "BRAMBLE_LAB_I
  * and a busy voter makes a checkpoint a minute after its last change (docs/design/store.md).
  */
 const afterTestsMs = 240_000;
-/** An election is a change too, so the checkpoint may follow it. */
+/** Writes are allowed for this long after an election, because a voter's checkpoint may follow a minute later. */
 const afterElectionMs = 75_000;
 /** How often the board of a StatefulSet's pod is cut off. */
 const cuts = repetitions({ usual: 2, long: 50, variable: "BRAMBLE_LAB_CUTS" });
@@ -322,17 +322,15 @@ describe("a fleet of three voters", () => {
     while (performance.now() - wroteMs <= idleSeconds * 1_000) {
       await pause(2_000);
       if (writtenSoFar() === written) continue;
-      // On a busy machine the voters may elect a new leader. Its votes are written before it says that it leads.
+      // On a busy machine the voters may elect a new leader. They write their votes before the leader logs its term.
       if (performance.now() > excusedUntilMs) await pause(10_000);
       const leadership = await leadershipOf(lab);
       if (leadership.term > term) excusedUntilMs = Math.max(excusedUntilMs, performance.now() + afterElectionMs);
       if (performance.now() > excusedUntilMs) expect(writtenSoFar()).toBe(written);
-      [requests, term, written, wroteMs] = [
-        source.traffic.requests,
-        leadership.term,
-        writtenSoFar(),
-        performance.now(),
-      ];
+      requests = source.traffic.requests;
+      term = leadership.term;
+      written = writtenSoFar();
+      wroteMs = performance.now();
     }
     expect(source.traffic.requests - requests).toBeGreaterThan(idleSeconds / sourceIntervalSeconds);
   });

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import { hasErrorCode } from "../../src/lib/errors.ts";
 
-/** Below NodePorts, and below the ports that the kernel hands out: any connection could take one of those before it is used. */
+/** Below NodePorts and the kernel's ephemeral ports, which any connection could take before a test listens. */
 const [portMin, portEnd] = [20_000, 30_000];
 
 /** Ports of the loopback that nobody listens on now. */

@@ -101,7 +101,7 @@ describe("the engine", () => {
     await new Promise<void>(
       (onOpen, fail) => void runtime.events(label, onOpen, () => {}, following.signal).catch(fail),
     );
-    // The engine begins to watch for that only after the start.
+    // The engine begins to watch for OOM kills only after the start.
     const id = await runtime.create({
       ...base,
       name: "greedy",

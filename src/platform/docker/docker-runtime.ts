@@ -74,7 +74,7 @@ export function dockerRuntime(socketPath: string): Runtime {
   const engine = engineAt(socketPath);
   const pulse = new EnginePulse(socketPath, engine);
   const abilities = boardAbilities();
-  /** The event `oom` may come after `die`. Docker 20.10 then leaves the container without its mark. */
+  /** Containers with an `oom` event. If that event comes after `die`, Docker 20.10 leaves `OOMKilled` false. */
   const outOfMemoryIds = new Set<string>();
 
   const inspect = (id: string): Promise<RuntimeContainer | undefined> =>

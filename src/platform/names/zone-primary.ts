@@ -82,7 +82,7 @@ export class ZonePrimary {
     streams.on("connection", (stream) => this.#serve(stream));
   }
 
-  /** Tells `server` of every zone that it does not have as it is now, until it has asked for it or shown it. */
+  /** Notifies `server` of each changed zone, until the server asks for the zone or answers with its current serial number. */
   tell(server: NameServerAddress): void {
     if (server.port !== this.#server?.port || server.address !== this.#server.address) this.#told.clear();
     this.#server = server;
@@ -108,7 +108,7 @@ export class ZonePrimary {
       const send = (rest: Packet) =>
         this.#datagrams.send(encode({ type: "query", id: zone.serial % 65_536, questions, ...rest }), port, address);
       send({ flags: notifyFlags, answers: [packetRecord(zone.startOfAuthority(), 0)] });
-      // A server that has this serial number already, as a new one does, never asks for it.
+      // A server with the current zone never asks for it, so each retry also asks for the server's serial number.
       if (waitMs > firstRetryMs) send({ flags: RECURSION_DESIRED });
     }
     const nextMs = Math.min(2 * waitMs, longestRetryMs);
