@@ -1,6 +1,6 @@
 /** What a pod's security context and limits ask for, as its processes find it on a real engine. */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
@@ -112,8 +112,8 @@ function limitAbove(pid: number): string {
 }
 
 function groupsOfPods(): string[] {
-  const found = execFileSync("find", [memoryGroups, "-type", "d", "-name", "*bramble*uid*web*"], { encoding: "utf8" });
-  return found.split("\n").filter((path) => path !== "");
+  // `find` would fail over a group that another test removes meanwhile.
+  return globSync(join(memoryGroups, "**/*bramble*uid*web*"));
 }
 
 it("reports what ended containers said last: as any user, at any path, and from the log where one failed without it", async () => {

@@ -1,6 +1,6 @@
 /** The fleet's secrets on real boards: one key, a new one, and disks that tell whoever takes them nothing. */
 import { randomBytes } from "node:crypto";
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -11,6 +11,7 @@ import {
   encryptionStatusSchema,
   rotationSchema,
 } from "../../src/protocol/operations-exchange.ts";
+import { readAtRest } from "../support/changing-files.ts";
 import { brambleProcess } from "./bramble-process.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { type Lab, upLab } from "./lab.ts";
@@ -119,15 +120,17 @@ function keysOf(board: string) {
 }
 
 /** Everything that lies below a directory of a board's data, byte by byte. */
-function bytesOf(board: string, directory: string): Buffer {
-  const entries = readdirSync(join(dataOf(board), directory), { recursive: true, withFileTypes: true });
-  const files = entries.filter((entry) => entry.isFile());
-  return Buffer.concat(files.map((entry) => readFileSync(join(entry.parentPath, entry.name))));
+function bytesOf(board: string, directory: string): Promise<Buffer> {
+  const root = join(dataOf(board), directory);
+  return readAtRest(root, () => {
+    const files = readdirSync(root, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+    return Buffer.concat(files.map((entry) => readFileSync(join(entry.parentPath, entry.name))));
+  });
 }
 
 /** The log without the stamps that each of its sectors begins with, which part what is longer than a sector. */
-function logOf(board: string): Buffer {
-  const bytes = bytesOf(board, "raft");
+async function logOf(board: string): Promise<Buffer> {
+  const bytes = await bytesOf(board, "raft");
   const contents: Buffer[] = [];
   for (let at = 0; at < bytes.length; at += sectorBytes)
     contents.push(bytes.subarray(at + stampBytes, at + sectorBytes));
@@ -137,7 +140,11 @@ function logOf(board: string): Buffer {
 /** The state as LevelDB shows it, whose files are compressed: from a copy, as the voter has its own open. */
 async function stateOf(board: string): Promise<string> {
   const copy = mkdtempSync(join(tmpdir(), "bramble-state-"));
-  cpSync(join(dataOf(board), "state"), copy, { recursive: true });
+  const state = join(dataOf(board), "state");
+  await readAtRest(state, () => {
+    for (const file of readdirSync(copy)) rmSync(join(copy, file));
+    for (const file of readdirSync(state)) copyFileSync(join(state, file), join(copy, file));
+  });
   const backend = await LevelStateBackend.open(copy);
   const entries: string[] = [];
   for await (const { key, value } of backend.scan({ from: "", to: "\uffff" })) entries.push(key, value);
@@ -217,7 +224,7 @@ describe("the fleet's secrets", () => {
     for (const board of boards) await restart(board);
     const { keyId = "" } = await status();
     for (const board of boards) {
-      const places = { log: logOf(board), state: await stateOf(board), files: bytesOf(board, ".") };
+      const places = { log: await logOf(board), state: await stateOf(board), files: await bytesOf(board, ".") };
       // That the text of a ConfigMap is found shows that a Secret's would be.
       for (const place of [places.log, places.state]) {
         expect(place.includes(openly), `${board} shows the ConfigMap`).toBe(true);
@@ -228,7 +235,7 @@ describe("the fleet's secrets", () => {
           for (const [place, content] of Object.entries(places))
             expect(content.includes(form), `${of} in the ${place} of ${board}`).toBe(false);
     }
-    expect(bytesOf("b3", "slice").includes("before-b3"), "b3 keeps the Secrets of its pods").toBe(true);
+    expect((await bytesOf("b3", "slice")).includes("before-b3"), "b3 keeps the Secrets of its pods").toBe(true);
   });
 });
 

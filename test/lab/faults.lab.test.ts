@@ -1,9 +1,9 @@
 /** What three boards keep doing while power and cables fail. */
 
-import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { fileStamps } from "../support/changing-files.ts";
 import { repetitions } from "../support/repetitions.ts";
 import { brambleProcess, bytesToStorage } from "./bramble-process.ts";
 import { FleetApi } from "./fleet-api.ts";
@@ -370,13 +370,9 @@ async function startsOn(board: string): Promise<string> {
 /** Bytes that bramble sent to storage, and size and time of each of its files, on all boards. */
 function writtenSoFar(): string {
   return boards
-    .flatMap((board) => {
-      const { bramble } = boardPaths(name, board);
-      const files = readdirSync(bramble, { recursive: true, encoding: "utf8" }).map((file) => {
-        const { mtimeMs, size } = statSync(join(bramble, file));
-        return `${file} ${size} ${mtimeMs}`;
-      });
-      return [`${board} ${bytesToStorage(brambleProcess(name, board))}`, ...files.sort()];
-    })
+    .flatMap((board) => [
+      `${board} ${bytesToStorage(brambleProcess(name, board))}`,
+      ...fileStamps(boardPaths(name, board).bramble),
+    ])
     .join("\n");
 }
