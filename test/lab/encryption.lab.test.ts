@@ -11,7 +11,7 @@ import {
   encryptionStatusSchema,
   rotationSchema,
 } from "../../src/protocol/operations-exchange.ts";
-import { readAtRest } from "../support/changing-files.ts";
+import { readConsistently } from "../support/changing-files.ts";
 import { brambleProcess } from "./bramble-process.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { type Lab, upLab } from "./lab.ts";
@@ -122,7 +122,7 @@ function keysOf(board: string) {
 /** Everything that lies below a directory of a board's data, byte by byte. */
 function bytesOf(board: string, directory: string): Promise<Buffer> {
   const root = join(dataOf(board), directory);
-  return readAtRest(root, () => {
+  return readConsistently(root, () => {
     const files = readdirSync(root, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
     return Buffer.concat(files.map((entry) => readFileSync(join(entry.parentPath, entry.name))));
   });
@@ -141,7 +141,7 @@ async function logOf(board: string): Promise<Buffer> {
 async function stateOf(board: string): Promise<string> {
   const copy = mkdtempSync(join(tmpdir(), "bramble-state-"));
   const state = join(dataOf(board), "state");
-  await readAtRest(state, () => {
+  await readConsistently(state, () => {
     for (const file of readdirSync(copy)) rmSync(join(copy, file));
     for (const file of readdirSync(state)) copyFileSync(join(state, file), join(copy, file));
   });

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { fileStamps, readAtRest } from "./changing-files.ts";
+import { fileStamps, readConsistently } from "./changing-files.ts";
 
 let directory = "";
 const at = (path: string) => join(directory, path);
@@ -16,7 +16,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-it("has other stamps after a write only, and fails for a directory that does not exist", () => {
+it("lists the same sizes and times until a file is written, and fails for a missing directory", () => {
   const before = fileStamps(directory);
   expect(fileStamps(directory)).toEqual(before);
   appendFileSync(at("state/1.log"), "!");
@@ -24,7 +24,7 @@ it("has other stamps after a write only, and fails for a directory that does not
   expect(() => fileStamps(at("misspelt"))).toThrow("ENOENT");
 });
 
-it("stamps the files that stay while others come and go", async () => {
+it("lists the files that stay while others come and go", async () => {
   const [staying] = fileStamps(at("state"));
   const churn = `
     const fs = require("node:fs");
@@ -48,7 +48,7 @@ it.each([
   ["was added", false, ["old", "new"]],
   ["took the place of another", true, ["new"]],
 ])("reads again if a file %s after the listing", async (_, isReplaced, expected) => {
-  const contents = await readAtRest(directory, () => {
+  const contents = await readConsistently(directory, () => {
     const names = readdirSync(at("state")).sort();
     if (!names.includes("2.log")) writeFileSync(at("state/2.log"), "new");
     if (isReplaced) rmSync(at("state/1.log"), { force: true });

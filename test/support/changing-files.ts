@@ -2,9 +2,9 @@
 import { lstatSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { hasErrorCode } from "../../src/lib/errors.ts";
-import { pauseAfterCheck } from "../lab/wait-until.ts";
+import { waitUntil } from "../lab/wait-until.ts";
 
-const restWaitMs = 60_000;
+const readMsMax = 60_000;
 
 /** A line with path, size and time for everything below `directory`. An entry that vanishes meanwhile is left out. */
 export function fileStamps(directory: string): string[] {
@@ -14,16 +14,16 @@ export function fileStamps(directory: string): string[] {
 }
 
 /** Repeats `read` until nothing below `directory` changed while it ran, and returns that result. */
-export async function readAtRest<T>(directory: string, read: () => T): Promise<T> {
-  const deadline = performance.now() + restWaitMs;
-  while (performance.now() < deadline) {
-    const startMs = performance.now();
+export async function readConsistently<T>(directory: string, read: () => T): Promise<T> {
+  let result!: T;
+  await waitUntil(`${directory} is read while none of its files changes or vanishes`, readMsMax, () => {
     const before = String(fileStamps(directory));
-    const result = unlessVanished(() => ({ value: read() }));
-    if (result !== undefined && String(fileStamps(directory)) === before) return result.value;
-    await pauseAfterCheck(startMs, 50);
-  }
-  throw new Error(`files in ${directory} kept changing or missing for ${restWaitMs / 1_000} s`);
+    const attempt = unlessVanished(() => ({ value: read() }));
+    if (attempt === undefined) return false;
+    result = attempt.value;
+    return String(fileStamps(directory)) === before;
+  });
+  return result;
 }
 
 function stampsOf(path: string): string[] {
