@@ -78,7 +78,7 @@ spec:
   ports: [{port: 80, targetPort: 8080}]
 `;
 
-/** Fills 64 MiB, with a limit of 32 MiB, and ends. */
+/** Waits for the file `/go`, then fills 64 MiB, with a limit of 32 MiB, and ends. */
 export const limited = (system: System) => `apiVersion: v1
 kind: Pod
 metadata: {name: limited-${system.name}}
@@ -88,7 +88,7 @@ spec:
   restartPolicy: Never
   containers:
     - {name: limited, ${image}, resources: {limits: {memory: 32Mi, cpu: 500m}},
-       command: [sh, -c, "cat /sys/fs/cgroup/cpu.max; sleep 2; exec busybox dd if=/dev/zero of=/dev/null bs=64M count=1"]}
+       command: [sh, -c, "cat /sys/fs/cgroup/cpu.max; until [ -e /go ]; do sleep 1; done; exec busybox dd if=/dev/zero of=/dev/null bs=64M count=1"]}
 `;
 
 /** Fills its memory and keeps it: dd waits for ever to write its one block into the pipe. */

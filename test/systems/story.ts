@@ -73,11 +73,13 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
     onEach(fleet, async (board) => {
       const pod = `limited-${board.name}`;
       await apply(fleet, limited(board));
+      await eventually(() => fleet.kubectl(`logs ${pod}`), "50000 100000");
+      const named = `get pod ${pod} -o jsonpath={.status.containerStatuses[0].containerID}`;
+      await runOutUnwatched(board, (await eventually(() => fleet.kubectl(named), /./)).replace("docker://", ""));
       const reason = `get pod ${pod} -o jsonpath={.status.containerStatuses[0].state.terminated.reason}`;
       expect(await eventually(() => fleet.kubectl(reason), /./)).toBe(
         board.hasMemoryCgroup ? "OOMKilled" : "Completed",
       );
-      expect(await ask(fleet, `logs ${pod}`)).toContain("50000 100000");
       if (!board.hasMemoryCgroup) expect(await board.run("bramble doctor || true")).toContain("cgroup_enable=memory");
     }),
 
@@ -198,4 +200,16 @@ async function followFirewallAdvice({ hasUfw, run }: Board): Promise<void> {
   // The ports that a board can do without are left to its owner.
   await run((await advice()).join(" && ") || "true");
   expect(await advice()).toEqual([]);
+}
+
+/** Lets the container of `limited` go on, and holds its shim or conmon until its cgroup is gone, as a busy board may. */
+async function runOutUnwatched({ run, engine }: Board, id: string): Promise<void> {
+  await run(`set -e
+    process=/proc/$(${engine} inspect --format '{{.State.Pid}}' ${id})
+    watcher=$(sed -n 's/^PPid://p' $process/status)
+    group=/sys/fs/cgroup$(sed -n 's/^0:://p' $process/cgroup)
+    trap 'kill -CONT $watcher' EXIT
+    kill -STOP $watcher
+    touch $process/root/go
+    timeout ${timeoutSeconds} sh -c "while [ -d $group ]; do sleep 1; done"`);
 }

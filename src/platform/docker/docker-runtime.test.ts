@@ -102,7 +102,6 @@ describe("a killed container whose OOMKilled is false", () => {
   it.each([
     [["die", "oom"], true],
     [["die"], false],
-    [["die", "oom", "destroy"], false],
   ])("has run out of memory after the events %j: %s", async (actions, outOfMemory) => {
     const events = actions.map((Action) => ({ Action, Actor: { ID: "greedy", Attributes: {} } }));
     const State = { Status: "exited", Running: false, OOMKilled: false, ExitCode: 137 };

@@ -35,6 +35,7 @@ import {
   weightScale,
 } from "./engine-traits.ts";
 import { loadDockerode } from "./load-dockerode.ts";
+import { OomKills } from "./oom-kills.ts";
 import { mayProtectFromOom } from "./oom-protection.ts";
 import { limitPodGroup, removePodGroup } from "./pod-group.ts";
 
@@ -68,20 +69,15 @@ export async function listInspected<Container>(
 }
 
 /** The engine at `socketPath`, which need not run yet. Boards use `openRuntime`, which also knows Podman. */
-export function dockerRuntime(socketPath: string): Runtime {
+export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKills()): Runtime {
   const docker = loadDockerode(socketPath);
   const traits = new EngineTraits(docker);
   const engine = engineAt(socketPath);
   const pulse = new EnginePulse(socketPath, engine);
   const abilities = boardAbilities();
-  /** Containers with an `oom` event. If that event comes after `die`, Docker 20.10 leaves `OOMKilled` false. */
-  const outOfMemoryIds = new Set<string>();
 
   const inspect = (id: string): Promise<RuntimeContainer | undefined> =>
-    unlessStatus([404], async () => {
-      const container = parseInspected(await docker.getContainer(id).inspect());
-      return outOfMemoryIds.has(container.id) ? { ...container, outOfMemory: true } : container;
-    });
+    unlessStatus([404], async () => oomKills.marked(parseInspected(await docker.getContainer(id).inspect())));
 
   const usage = async (id: string) => {
     const container = await inspect(id);
@@ -201,8 +197,7 @@ export function dockerRuntime(socketPath: string): Runtime {
 
     events(label, onOpen, onChange, signal) {
       const onEvent = (change: ContainerChange, action: string) => {
-        if (action === "oom") outOfMemoryIds.add(change.id);
-        if (action === "destroy") outOfMemoryIds.delete(change.id);
+        if (action === "oom") oomKills.note(change.id);
         onChange(change);
       };
       const filters = { label: [label], event: ["start", "die", "oom", "destroy"] };

@@ -13,6 +13,7 @@ import { asking, statusOf, unlessStatus } from "../docker/docker-errors.ts";
 import { followEvents } from "../docker/docker-events.ts";
 import { boardAbilities, dockerRuntime, listInspected, requireWithinLimit } from "../docker/docker-runtime.ts";
 import { loadDockerode } from "../docker/load-dockerode.ts";
+import { OomKills } from "../docker/oom-kills.ts";
 import { directoryUse } from "../host/volumes/directory-use.ts";
 import {
   type CreateContext,
@@ -32,7 +33,8 @@ const readsMax = 4;
 
 /** Podman at `socketPath`, which need not run yet. */
 export function podmanRuntime(socketPath: string): Runtime {
-  const runtime = dockerRuntime(socketPath);
+  const oomKills = new OomKills();
+  const runtime = dockerRuntime(socketPath, oomKills);
   const docker = loadDockerode(socketPath);
   const abilities = boardAbilities();
   const processLimits = abilities.isProtective ? [] : ownProcessLimits();
@@ -40,7 +42,7 @@ export function podmanRuntime(socketPath: string): Runtime {
 
   const inspectOnce = (id: string) =>
     unlessStatus([404], async () =>
-      parsePodmanContainer(await docker.getContainer(id).inspect(), readStartError, bootMs),
+      oomKills.marked(parsePodmanContainer(await docker.getContainer(id).inspect(), readStartError, bootMs)),
     );
   const inspect = (id: string) => despiteRemovals(() => inspectOnce(id));
 

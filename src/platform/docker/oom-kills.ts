@@ -1,0 +1,67 @@
+/**
+ * Finds the OOM kills that an engine leaves out of a container's `OOMKilled`. Engines read them from the container's
+ * cgroup, which systemd may have removed by then. Docker 20.10 also ignores an `oom` event that comes after `die`.
+ */
+import { constants, openSync, readSync } from "node:fs";
+import type { RuntimeContainer } from "../../agent/ports.ts";
+import { hasErrorCode } from "../../lib/errors.ts";
+
+/** 128 + SIGKILL */
+const killedExitCode = 137;
+/** More than the ended containers that a board keeps. */
+export const killsKeptMax = 1_024;
+/** The kernel hands out one whole record for each read, and refuses a buffer that is too short for it. */
+const recordBytesMax = 8_192;
+
+export class OomKills {
+  readonly #kernelLogPath: string;
+  /** Containers, in the order in which they were last noted or asked for. */
+  readonly #ids = new Set<string>();
+  /** Stays open from the first killed container on, so that no record is read twice. */
+  #kernelLog: number | undefined;
+
+  constructor(kernelLogPath = "/dev/kmsg") {
+    this.#kernelLogPath = kernelLogPath;
+  }
+
+  note(id: string): void {
+    this.#ids.delete(id);
+    this.#ids.add(id);
+    const [oldest = id] = this.#ids;
+    if (this.#ids.size > killsKeptMax) this.#ids.delete(oldest);
+  }
+
+  /** `container`, with `outOfMemory` set if it ended by SIGKILL, and was noted or is named in the kernel's log. */
+  marked<Container extends Pick<RuntimeContainer, "id" | "state" | "exitCode" | "outOfMemory">>(
+    container: Container,
+  ): Container {
+    if (container.outOfMemory || container.state !== "exited" || container.exitCode !== killedExitCode)
+      return container;
+    for (const record of this.#newRecords()) for (const id of killedIn(record)) this.note(id);
+    if (!this.#ids.has(container.id)) return container;
+    this.note(container.id);
+    return { ...container, outOfMemory: true };
+  }
+
+  *#newRecords(): Generator<string> {
+    const buffer = Buffer.allocUnsafe(recordBytesMax);
+    for (;;) {
+      try {
+        this.#kernelLog ??= openSync(this.#kernelLogPath, constants.O_RDONLY | constants.O_NONBLOCK);
+        const length = readSync(this.#kernelLog, buffer);
+        if (length === 0) return;
+        yield buffer.toString("latin1", 0, length);
+      } catch (thrown) {
+        // EPIPE: unread records were overwritten, and the next read gives the oldest that is left. EAGAIN is the log's
+        // end. Where the log may not be read, as in a container, the engine's answer stands.
+        if (!hasErrorCode(thrown, "EPIPE")) return;
+      }
+    }
+  }
+}
+
+/** Each engine names a container's cgroup after its id. `cpuset` and `oom_memcg` may be those of another container. */
+function killedIn(record: string): readonly string[] {
+  const [, group = ""] = /;oom-kill:.*?,task_memcg=([^,]*)/.exec(record) ?? [];
+  return group.match(/[0-9a-f]{64}/g) ?? [];
+}
