@@ -4,6 +4,7 @@ import type { ApiObject } from "../api/meta/object-meta.ts";
 import { formatTime } from "../api/meta/time.ts";
 import type { Resource } from "../api/resource.ts";
 import { messageOf } from "../lib/errors.ts";
+import { forgetOldest } from "../lib/forget-oldest.ts";
 import type { ApiClient } from "./api-client.ts";
 import type { Environment } from "./controller.ts";
 import { isNotFound } from "./refusal.ts";
@@ -83,7 +84,7 @@ export class EventRecorder {
       }
     }
     const name = `${subject.metadata.name}.${this.#suffix(atMs)}`;
-    forgetOldest(this.#known, knownMax);
+    forgetOldest(this.#known, knownMax - 1);
     this.#known.delete(key);
     this.#known.set(key, { name, firstTimestamp: now, count: 1 });
     await this.#client.create(this.#events, this.#event(subject, details, namespace, name, now));
@@ -131,7 +132,7 @@ export class EventRecorder {
 
   #isAllowed(id: string): boolean {
     const nowMs = this.#environment.clock.monotonicMs();
-    forgetOldest(this.#allowances, knownMax);
+    forgetOldest(this.#allowances, knownMax - 1);
     const allowance = this.#allowances.get(id) ?? { left: burst, sinceMs: nowMs };
     const earned = Math.floor((nowMs - allowance.sinceMs) / refillMs);
     const left = Math.min(burst, allowance.left + earned);
@@ -142,10 +143,4 @@ export class EventRecorder {
 
 function subjectId({ kind, metadata }: Subject): string {
   return `${kind} ${metadata.namespace ?? ""}/${metadata.name} ${metadata.uid ?? ""}`;
-}
-
-function forgetOldest(map: Map<string, unknown>, sizeMax: number): void {
-  if (map.size < sizeMax) return;
-  const [oldest] = map.keys();
-  if (oldest !== undefined) map.delete(oldest);
 }

@@ -1,6 +1,7 @@
 /** Events about states that last: each is recorded when the state begins, not at every look at it. */
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import type { EventDetails, EventRecorder } from "../client/event-recorder.ts";
+import { forgetOldest } from "../lib/forget-oldest.ts";
 
 const statesMax = 1000;
 
@@ -20,8 +21,7 @@ export class LastingEvents {
     this.#messages.delete(key);
     if (message === undefined) return;
     this.#messages.set(key, message);
-    const [oldest] = this.#messages.keys();
-    if (oldest !== undefined && this.#messages.size > statesMax) this.#messages.delete(oldest);
+    forgetOldest(this.#messages, statesMax);
     this.#recorder.record(object, { type, reason, message });
   }
 }

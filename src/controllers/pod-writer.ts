@@ -8,6 +8,7 @@ import { isAlreadyExists, isNamespaceTerminating, isNotFound } from "../client/r
 import { versionNumber } from "../client/resource-version.ts";
 import { waitForDeletion } from "../client/wait-for-deletion.ts";
 import { messageOf } from "../lib/errors.ts";
+import { forgetOldest } from "../lib/forget-oldest.ts";
 import { inParallel } from "../lib/in-parallel.ts";
 import type { Random } from "../lib/random.ts";
 import type { Owner } from "./pod-from-template.ts";
@@ -134,8 +135,7 @@ export class PodWriter {
 
   #keepFailedSuffixes({ metadata: { uid = "" } }: Owner, suffixes: readonly string[]): void {
     if (suffixes.length > 0) this.#failedSuffixes.set(uid, suffixes);
-    const [oldest] = this.#failedSuffixes.keys();
-    if (oldest !== undefined && this.#failedSuffixes.size > failedOwnersMax) this.#failedSuffixes.delete(oldest);
+    forgetOldest(this.#failedSuffixes, failedOwnersMax);
   }
 
   #record(owner: Owner, reason: string, message: string): void {

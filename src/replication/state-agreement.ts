@@ -4,6 +4,8 @@
  *
  * Reports may be lost. A voter that reaches an entry late gets answers from the voters whose digests differ.
  */
+
+import { forgetOldest } from "../lib/forget-oldest.ts";
 import type { Logger } from "../lib/logger.ts";
 import { DamagedVoterError, type VoterId } from "./ports.ts";
 
@@ -88,6 +90,5 @@ export function isContradicted(own: string, digests: ReadonlyMap<string, string>
 function remember<T>(map: Map<number, T>, index: number, value: T): void {
   map.delete(index);
   map.set(index, value);
-  const [oldest] = map.keys();
-  if (map.size > rememberedMax && oldest !== undefined) map.delete(oldest);
+  forgetOldest(map, rememberedMax);
 }

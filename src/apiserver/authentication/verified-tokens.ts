@@ -3,6 +3,7 @@
  * token again and again.
  */
 import { createHash } from "node:crypto";
+import { forgetOldest } from "../../lib/forget-oldest.ts";
 import type { ServiceAccountKey } from "./service-account-key.ts";
 import { isExpired, readSignedToken } from "./sign-token.ts";
 import type { TokenClaims } from "./token-claims.ts";
@@ -40,8 +41,7 @@ export class VerifiedTokens {
   #keep(hash: string, known: TokenClaims | typeof ended): void {
     this.#known.delete(hash);
     this.#known.set(hash, known);
-    const [oldest] = this.#known.keys();
-    if (this.#known.size > knownMax && oldest !== undefined) this.#known.delete(oldest);
+    forgetOldest(this.#known, knownMax);
   }
 }
 

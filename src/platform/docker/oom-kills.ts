@@ -5,6 +5,7 @@
 import { constants, openSync, readSync } from "node:fs";
 import type { RuntimeContainer } from "../../agent/ports.ts";
 import { hasErrorCode } from "../../lib/errors.ts";
+import { forgetOldest } from "../../lib/forget-oldest.ts";
 
 /** 128 + SIGKILL */
 const killedExitCode = 137;
@@ -27,8 +28,7 @@ export class OomKills {
   note(id: string): void {
     this.#ids.delete(id);
     this.#ids.add(id);
-    const [oldest = id] = this.#ids;
-    if (this.#ids.size > killsKeptMax) this.#ids.delete(oldest);
+    forgetOldest(this.#ids, killsKeptMax);
   }
 
   /** `container`, with `outOfMemory` set if it ended by SIGKILL, and was noted or is named in the kernel's log. */
