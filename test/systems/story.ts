@@ -74,12 +74,16 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
       const pod = `limited-${board.name}`;
       await apply(fleet, limited(board));
       await eventually(() => fleet.kubectl(`logs ${pod}`), "50000 100000");
-      const named = `get pod ${pod} -o jsonpath={.status.containerStatuses[0].containerID}`;
-      await runOutUnwatched(board, (await eventually(() => fleet.kubectl(named), /./)).replace("docker://", ""));
+      const containerId = `get pod ${pod} -o jsonpath={.status.containerStatuses[0].containerID}`;
+      await exceedLimitUnwatched(
+        board,
+        (await eventually(() => fleet.kubectl(containerId), /./)).replace("docker://", ""),
+      );
       const reason = `get pod ${pod} -o jsonpath={.status.containerStatuses[0].state.terminated.reason}`;
       expect(await eventually(() => fleet.kubectl(reason), /./)).toBe(
         board.hasMemoryCgroup ? "OOMKilled" : "Completed",
       );
+      expect(await ask(fleet, `logs ${pod}`)).toContain("50000 100000");
       if (!board.hasMemoryCgroup) expect(await board.run("bramble doctor || true")).toContain("cgroup_enable=memory");
     }),
 
@@ -202,8 +206,8 @@ async function followFirewallAdvice({ hasUfw, run }: Board): Promise<void> {
   expect(await advice()).toEqual([]);
 }
 
-/** Lets the container of `limited` go on, and holds its shim or conmon until its cgroup is gone, as a busy board may. */
-async function runOutUnwatched({ run, engine }: Board, id: string): Promise<void> {
+/** Makes the pod `limited` fill its memory. Its shim or conmon is frozen until its cgroup is gone, and so misses the kill. */
+async function exceedLimitUnwatched({ run, engine }: Board, id: string): Promise<void> {
   await run(`set -e
     process=/proc/$(${engine} inspect --format '{{.State.Pid}}' ${id})
     watcher=$(sed -n 's/^PPid://p' $process/status)
