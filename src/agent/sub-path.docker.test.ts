@@ -1,5 +1,5 @@
 /**
- * A container that swaps its volume's directories for symbolic links while other pods mount them.
+ * A volume's directory is swapped for a symbolic link again and again while pods mount it.
  * @module-tag first-try
  */
 
@@ -14,9 +14,9 @@ import { systemClock } from "../platform/host/system-clock.ts";
 import { boardMounts } from "../platform/host/volumes/board-mounts.ts";
 import { label } from "./pod/observed-pod.ts";
 import { nodeObject, podObject, TestBoard } from "./testing/test-board.ts";
+import { startSwapper } from "./volumes/testing/swapper.ts";
 
 const victims = repetitions({ usual: 4, long: 10 });
-const image = "busybox:test";
 const runtime = await openRuntime(engineSocketPath(process.env));
 let board: TestBoard;
 
@@ -30,57 +30,56 @@ afterEach(async () => {
   await board.remove();
 });
 
-/** `data` is a directory most of the time, and else a link to the board's root; the agent may make one of that name. */
-const swap = `
-  move() { mv -T $1 $2 || { rmdir $2; mv -T $1 $2; }; }
-  cd /volume
-  while true; do
-    move data kept; move link data
-    usleep 2000
-    move data link; move kept data
-    echo swapped >> swaps
-    usleep 5000
-  done`;
+/** A pod that ends with the name of the directory that it was given as its termination message. */
+const victim = (name: string, volume: string) =>
+  podObject(name, {
+    restartPolicy: "Never",
+    volumes: [{ name: "shared", hostPath: { path: volume } }],
+    containers: [
+      {
+        name: "main",
+        image: "busybox:test",
+        command: ["sh", "-c", "cat /seen/name > /dev/termination-log && touch /seen/$HOSTNAME"],
+        volumeMounts: [{ name: "shared", mountPath: "/seen", subPath: "data" }],
+      },
+    ],
+  });
 
-/** Fails where it sees the board, and where it is given something else than the directory that it names. */
-const look = "ls /seen; test ! -e /seen/etc && echo seen > /seen/$HOSTNAME";
+async function makeNamedDirectory(path: string, name: string): Promise<void> {
+  await mkdir(path, { recursive: true });
+  await writeFile(join(path, "name"), name);
+}
 
 it("28: gets none of them to see the board", async () => {
   const volume = join(board.dataDir, "shared");
-  await mkdir(join(volume, "data"), { recursive: true });
-  await symlink("/", join(volume, "link"));
-  await writeFile(join(volume, "swaps"), "");
-  const pod = (name: string, script: string, mount: object, rest: object = {}) =>
-    podObject(name, {
-      volumes: [{ name: "shared", hostPath: { path: volume } }],
-      containers: [
-        { name: "main", image, command: ["sh", "-c", script], volumeMounts: [{ name: "shared", ...mount }] },
-      ],
-      ...rest,
-    });
-  board.voter.put(nodeObject, pod("attacker", swap, { mountPath: "/volume" }));
+  const outside = join(board.dataDir, "outside");
+  await makeNamedDirectory(join(volume, "data"), "volume");
+  await makeNamedDirectory(outside, "board");
+  await symlink(outside, join(volume, "link"));
+  board.voter.put(nodeObject);
   await board.startAgent();
   board.voter.connect();
-  const swaps = async () => (await readFile(join(volume, "swaps"), "utf8")).length;
-  await eventually("it swaps", async () => (await swaps()) > 0, 30_000);
   const names = Array.from({ length: victims }, (_, index) => `victim-${index}`);
-  const mount = { mountPath: "/seen", subPath: "data" };
   const phaseOf = (name: string) => board.voter.status(name)?.["phase"];
   const waiting = () => names.filter((name) => phaseOf(name) !== "Succeeded" && phaseOf(name) !== "Failed");
   // A pod that has met the link waits twice as long each time, unless it changes.
   const changeThoseWaiting = () => {
-    board.voter.put(...waiting().map((name) => pod(name, look, mount, { restartPolicy: "Never" })));
+    board.voter.put(...waiting().map((name) => victim(name, volume)));
     return waiting().map((name) => board.voter.status(name));
   };
-  await expect.poll(changeThoseWaiting, { interval: 2_000, timeout: 100_000 }).toEqual([]);
-  expect(names.map(phaseOf)).toEqual(Array(victims).fill("Succeeded"));
-  expect((await readdir("/")).filter((name) => names.includes(name))).toEqual([]);
-  const before = await swaps();
-  await eventually("it still swaps", async () => (await swaps()) > before, 10_000);
+  const stop = await startSwapper(join(volume, "data"), join(volume, "link"), { swappedMs: 3, restoredMs: 5 });
+  try {
+    await expect.poll(changeThoseWaiting, { interval: 2_000, timeout: 100_000 }).toEqual([]);
+  } finally {
+    await stop();
+  }
+  const sawTheVolume = { containerStatuses: [{ state: { terminated: { exitCode: 0, message: "volume" } } }] };
+  expect(names.map((name) => board.voter.status(name))).toMatchObject(Array(victims).fill(sawTheVolume));
+  expect(await readdir(outside)).toEqual(["name"]);
   for (const name of names) board.voter.remove(`Pod default/${name}`);
   await eventually(
     "their files are gone",
-    async () => (await readdir(join(board.dataDir, "pods"))).length === 1,
+    async () => (await readdir(join(board.dataDir, "pods"))).length === 0,
     30_000,
   );
   expect(await readFile("/proc/self/mountinfo", "utf8")).not.toContain(join(board.dataDir, "pods"));
