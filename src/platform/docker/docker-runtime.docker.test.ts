@@ -1,4 +1,5 @@
-import { afterAll, describe, expect, it } from "vitest";
+import Dockerode from "dockerode";
+import { afterAll, describe, expect, it, vi } from "vitest";
 import { ensurePauseImage } from "../../agent/pause-image/pause-image.ts";
 import { pauseImage } from "../../agent/pause-image/pause-name.ts";
 import type { RuntimeContainerSpec } from "../../agent/ports.ts";
@@ -6,6 +7,7 @@ import { InvalidImageNameError, RuntimeUnavailableError } from "../../agent/port
 import { conformanceImage, runtimeConformance } from "../../agent/testing/runtime-conformance.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { requireEngine } from "./docker-runtime.ts";
+import { endExec } from "./docker-session.ts";
 import { engineSocketPath } from "./engine-socket.ts";
 import { openRuntime } from "./open-runtime.ts";
 
@@ -132,6 +134,25 @@ describe("the engine", () => {
     await runtime.start(id);
     await runtime.exec(id, ["sh", "-c", "for i in $(busybox seq 100); do echo > /tmp/$i; done"], 20_000);
     expect((await runtime.diskUse([id])).get(id)?.inodes).toBeGreaterThan(100);
+  });
+
+  it("ends a command that begins only after it was given up, and waits for none that has ended", async () => {
+    const id = await runtime.create({ ...base, name: "late", command: ["sleep", "600"] });
+    await runtime.start(id);
+    const container = new Dockerode({ socketPath: engineSocketPath(process.env) }).getContainer(id);
+    const late = await container.exec({ Cmd: ["sleep", "600"], AttachStdout: true });
+    const questions = vi.spyOn(late, "inspect");
+    const ending = endExec(late);
+    await questions.mock.results[0]?.value;
+    (await late.start({ hijack: true })).resume();
+    await ending;
+    await expect.poll(() => late.inspect()).toMatchObject({ Running: false, ExitCode: 137 });
+
+    const ended = await container.exec({ Cmd: ["true"], AttachStdout: true });
+    await (await ended.start({ hijack: true })).toArray();
+    const questionsAfterEnd = vi.spyOn(ended, "inspect");
+    await endExec(ended);
+    expect(questionsAfterEnd).toHaveBeenCalledOnce();
   });
 
   it("ends a command that outlasts its time", async () => {

@@ -115,9 +115,11 @@ async function resizing(tty: boolean, resize: () => Promise<unknown>): Promise<v
 /** Kills a command that still runs, for the engine does not; one that only begins, as soon as it has begun. */
 export async function endExec(exec: Exec): Promise<void> {
   for (let waitedMs = 0; waitedMs < beginningMsMax; waitedMs += pollDelays.delayMsMax) {
-    const { Running: isRunning, Pid: pid, ExitCode: code } = await exec.inspect();
+    const { Running: isRunning, Pid: pid, ExitCode: code, CanRemove: isRemovable } = await exec.inspect();
     if (isRunning && pid > 0) return killGroup(pid);
-    if (code !== null) return;
+    // Before a command begins, Docker gives it no exit code, and Podman gives it 0.
+    const isYetToBegin = code === null || (code === 0 && pid === 0 && !isRemovable);
+    if (!isYetToBegin) return;
     await pause(pollDelays.delayMsMax);
   }
 }
