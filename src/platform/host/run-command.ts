@@ -16,7 +16,8 @@ export class CommandError extends Error {
   readonly isKilled: boolean;
   constructor(command: readonly string[], outcome: number | string, stderr: string, stdout = "") {
     const ending = typeof outcome === "number" ? `ended with ${outcome}` : `was ended by ${outcome}`;
-    super(`${command.join(" ")} ${ending}: ${stderr.trim()}`);
+    const said = stderr.trim();
+    super(`${command.join(" ")} ${ending}${said === "" ? "" : `: ${said}`}`);
     this.stderr = stderr;
     this.stdout = stdout;
     this.status = typeof outcome === "number" ? outcome : undefined;
@@ -65,7 +66,8 @@ function runIn(
     child.on("error", (cause) => reject(isMissing(cause) ? missingProgram(file) : cause));
     child.on("close", (status, signal) => {
       if (status === 0) return resolve(stdout);
-      reject(new CommandError(command, signal ?? status ?? 0, stderr, stdout));
+      const endedBy = signal !== null && child.killed ? `its time limit of ${timeout / 1_000} s` : signal;
+      reject(new CommandError(command, endedBy ?? status ?? 0, stderr, stdout));
     });
     // The child may end without reading: its status says why.
     child.stdin.on("error", () => {});
