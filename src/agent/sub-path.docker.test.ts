@@ -30,7 +30,7 @@ afterEach(async () => {
   await board.remove();
 });
 
-/** A pod that ends with the name of the directory that it was given as its termination message. */
+/** A pod that copies the file `name` of its `subPath` into its termination message, and writes a file beside it. */
 const victim = (name: string, volume: string) =>
   podObject(name, {
     restartPolicy: "Never",
@@ -75,6 +75,7 @@ it("28: gets none of them to see the board", async () => {
   }
   const sawTheVolume = { containerStatuses: [{ state: { terminated: { exitCode: 0, message: "volume" } } }] };
   expect(names.map((name) => board.voter.status(name))).toMatchObject(Array(victims).fill(sawTheVolume));
+  expect(names.map(phaseOf)).toEqual(Array(victims).fill("Succeeded"));
   expect(await readdir(outside)).toEqual(["name"]);
   for (const name of names) board.voter.remove(`Pod default/${name}`);
   await eventually(

@@ -37,7 +37,7 @@ export async function startSwapper(
   await Promise.race([once(child.stdout, "data"), ended]);
   if (child.exitCode !== null) throw new Error(`the swapper ended with ${child.exitCode}`);
   return async () => {
-    if (child.exitCode !== null) throw new Error("the swapper ended too early");
+    if (child.exitCode !== null || child.signalCode !== null) throw new Error("the swapper ended too early");
     child.kill("SIGKILL");
     await ended;
   };
