@@ -9,7 +9,7 @@ import { brambleProcess, bytesToStorage } from "./bramble-process.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { containersOn, podsOf, podsOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";
-import { brambleProgram } from "./lab-board.ts";
+import { brambleProgram, hasPower } from "./lab-board.ts";
 import { waitUntilReady } from "./lab-fleet.ts";
 import { boardPaths, labDirectory } from "./lab-names.ts";
 import { boardNamed, type LabBoard } from "./lab-record.ts";
@@ -46,6 +46,22 @@ beforeAll(async () => {
   await podsOn(lab, "hello", boards);
 });
 afterAll(() => removeLab(name));
+
+/**
+ * Gives all boards power, and waits until each has reported the container that it runs now. Before that, the readiness of a
+ * board and its pod may date from before a power cut, and the fleet may yet miss the board.
+ */
+async function restoreFleet(): Promise<void> {
+  const off = lab.record.boards.filter((board) => !hasPower(lab.record, board));
+  await Promise.all(off.map((board) => lab.start(board.name)));
+  const ids = "jsonpath={.items[*].status.containerStatuses[*].containerID}";
+  await waitUntil("each board has reported its container of 'hello'", 120_000, async () => {
+    const reported = await lab.kubectl(["get", "pods", "-l", "app=hello", "-o", ids]).catch(() => "");
+    return (await containersOf(boards)).every((running) => running.some((id) => reported.includes(id)));
+  });
+  await waitUntilReady(lab.record, lab.record.boards);
+  await podsOn(lab, "hello", boards);
+}
 
 /** What a person can do at a board that is cut off, whose only pod is that of `hello`. */
 async function usePodsAt(board: string): Promise<void> {
@@ -124,6 +140,7 @@ const containersOf = async (these: readonly string[]) => Promise.all(these.map((
 
 describe("a fleet of three voters", () => {
   it("soon accepts a write after its leader lost power, and restarts nothing", async () => {
+    await restoreFleet();
     const leader = await leaderOf(lab);
     const others = boards.filter((board) => board !== leader);
     const before = await containersOf(others);
@@ -139,20 +156,23 @@ describe("a fleet of three voters", () => {
     expect(performance.now() - killedMs).toBeLessThan(writeMsMax);
     expect(await containersOf(others)).toEqual(before);
 
-    await lab.start(leader);
-    await waitUntilReady(lab.record, lab.record.boards);
+    await restoreFleet();
     await waitUntil(`${leader} has caught up`, 30_000, () =>
       new FleetApi(name, boardNamed(lab.record, leader)).send("GET", `${configMaps}/after-the-leader`).then(
         () => true,
         () => false,
       ),
     );
-    await podsOn(lab, "hello", boards);
     expect(await containersOf(others)).toEqual(before);
   });
 
   it("replaces the pods of a board that lost power, and removes them when it is back", async () => {
+    await restoreFleet();
     await lab.kubectl(["apply", "-f", "-"], JSON.stringify(replicas));
+    onTestFinished(async () => {
+      await lab.kubectl(["delete", "rc,svc", "web"]);
+      await podsOn(lab, "web", []);
+    });
     await podsOn(lab, "web", boards);
     const board = boards.find((each) => each !== "b1") ?? "";
     const others = boards.filter((each) => each !== board);
@@ -169,8 +189,6 @@ describe("a fleet of three voters", () => {
     await waitUntil("the old pod is gone", 60_000, async () => !(await table()).includes(" Terminating "));
     await waitUntilReady(lab.record, lab.record.boards);
     expect((await podsOf(lab, "web")).map((pod) => others.includes(pod.board))).toEqual([true, true, true]);
-    await lab.kubectl(["delete", "rc,svc", "web"]);
-    await waitUntil("all are gone", 60_000, async () => (await podsOf(lab, "web")).length === 0);
   });
 
   it(`never runs two containers of one name while a StatefulSet's pod is deleted and its board cut off, ${cuts} times`, {
@@ -304,11 +322,9 @@ describe("a fleet of three voters", () => {
     writing = false;
     await Promise.all(writers);
 
-    await Promise.all(boards.map((board) => lab.start(board)));
-    await waitUntilReady(lab.record, lab.record.boards);
+    await restoreFleet();
     const kept = new Set((await lab.kubectl(["get", "configmaps", "-o", "name"])).split("\n"));
     expect(acknowledged.filter((of) => !kept.has(`configmap/${of}`))).toEqual([]);
-    await podsOn(lab, "hello", boards);
   });
 
   it("writes nothing while nothing happens", { retry: 0, timeout: 6 * (idleSeconds + 100) * 1_000 }, async () => {

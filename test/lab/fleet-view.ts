@@ -1,5 +1,6 @@
 /** What tests ask a lab's fleet, in their own words. */
 import { z } from "zod";
+import { messageOf } from "../../src/lib/errors.ts";
 import type { Lab } from "./lab.ts";
 import { waitUntil } from "./wait-until.ts";
 
@@ -48,6 +49,8 @@ export async function podsOn(lab: Lab, app: string, boards: readonly string[]): 
   await waitUntil(`a ready pod '${app}' on each of ${boards.join(", ") || "no board"}`, 60_000, async () => {
     pods = await podsOf(lab, app);
     return pods.every(({ ready }) => ready) && pods.map(({ board }) => board).join() === boards.join();
+  }).catch((cause: unknown) => {
+    throw new Error(`${messageOf(cause)}; last seen: ${JSON.stringify(pods)}`, { cause });
   });
   return pods;
 }

@@ -39,7 +39,7 @@ export async function joinAnew(lab: LabRecord, board: LabBoard): Promise<void> {
   await joinFleet(lab, founder, board, await createToken(lab, founder), () => {});
 }
 
-/** Waits until every one of these boards is Ready, as the API sees them. */
+/** Waits until the API calls all these boards Ready. It also does so of one that has just lost power, and is not missed yet. */
 export async function waitUntilReady(lab: LabRecord, boards: readonly LabBoard[], timeoutMs = readyMs): Promise<void> {
   const logs = boards.map(({ name }) => `${boardPaths(lab.name, name).logs}/bramble.log`);
   await waitUntil(
