@@ -13,7 +13,8 @@ import { clearContainerPlaces, containerPlaces, mountSubPath, removePlaces } fro
 import { startSwapper } from "./testing/swapper.ts";
 
 const mountedMin = 100;
-const deadlineMs = 45_000;
+/** Only ends a test that makes no progress: the mounts take seconds, and most of a minute on a busy machine. */
+const deadlineMs = 110_000;
 
 let directory: string;
 let volume: string;
