@@ -13,6 +13,11 @@ const serverSchema = z.object({
 });
 export type RecordedServer = z.infer<typeof serverSchema>;
 
+/** With a digest that no configuration has, so that another server takes its place. */
+export function asOutdated(server: RecordedServer): RecordedServer {
+  return { ...server, config: "outdated" };
+}
+
 const recordSchema = z.object({
   /** At which this process hands out its zones. */
   primaryPort: z.int(),

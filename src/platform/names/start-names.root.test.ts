@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -180,6 +181,29 @@ describe("the board's name server", () => {
     // Nobody to ask: other names fail, and at once.
     expect(await ask("www.example.org")).toBe("SERVFAIL");
     expect((await readServerRecord(recordPath))?.servers).toHaveLength(2);
+  });
+});
+
+describe("on a busy board, a new Service gets its name", { retry: 0 }, () => {
+  it("when the name server was slow to answer the next process of bramble", async () => {
+    const [slow] = (await readServerRecord(recordPath))?.servers ?? [];
+    if (slow === undefined) throw new Error("a server runs");
+    await names.stop();
+    process.kill(slow.pid, "SIGSTOP");
+    names = await start().finally(() => process.kill(slow.pid, "SIGCONT"));
+    names.setSettings(settings([]));
+    expect(await inFleet("db-0.db")).toBe("NOERROR 10.42.1.2");
+    names.update({ upserts: [...services, aService({ name: "late", clusterIP: "10.43.0.8" })], removes: [] });
+    await expect.poll(() => inFleet("late"), limit).toBe("NOERROR 10.43.0.8");
+    await expect.poll(() => isRunning(slow), limit).toBe(false);
+  });
+
+  it("when bramble was slow to answer the name server", async () => {
+    names.update({ upserts: [aService({ name: "later", clusterIP: "10.43.0.9" })], removes: [] });
+    // The notice leaves in the next tick. unbound gives up the transfer after 10 s.
+    await new Promise((resolve) => process.nextTick(resolve));
+    execFileSync("sleep", ["12"]);
+    await expect.poll(() => inFleet("later"), limit).toBe("NOERROR 10.43.0.9");
   });
 });
 

@@ -5,10 +5,11 @@ import { defaultServiceRange } from "../../api/services/service-range.ts";
 import type { PartContext } from "../../lib/parts/part-loop.ts";
 import { podZone } from "../../names/answer-query.ts";
 import { FleetZones } from "../../names/fleet-zones.ts";
+import type { Zone } from "../../names/zone.ts";
 import { endProcess, isRunning } from "../host/lasting-process.ts";
 import { NameServer, serialOf, type WantedServer } from "./name-server.ts";
 import { hasServerProgram } from "./server-process.ts";
-import { readServerRecord, removeServerRecord } from "./server-record.ts";
+import { asOutdated, readServerRecord, removeServerRecord } from "./server-record.ts";
 import { type NameServerAddress, ZonePrimary, type ZonePrimaryOptions } from "./zone-primary.ts";
 
 const defaultRecordPath = "/run/bramble/name-server.json";
@@ -64,13 +65,19 @@ export async function startNames(options: NamesOptions): Promise<Names> {
     onServer(server);
     primary.tell(server);
   };
-  const [adopted] = record?.servers ?? [];
+  let servers = record?.servers ?? [];
+  const [adopted] = servers;
   if (adopted !== undefined && isRunning(adopted)) {
-    for (const zone of book.zones) zone.raiseSerialAbove((await serialOf(adopted, zone.name)) ?? 0);
-    routeTo(adopted);
+    if (await continueSerials(adopted, book.zones)) routeTo(adopted);
+    else {
+      // It would take the zones for older than its own, and ignore them. Pods use it until the next one answers.
+      options.log.info("the name server does not say which names it has, so it is replaced");
+      servers = servers.map(asOutdated);
+      onServer(adopted);
+    }
   }
   onTrust(hasServerProgram());
-  const server = new NameServer(record?.servers ?? [], { ...options, recordPath, onAnswering: routeTo });
+  const server = new NameServer(servers, { ...options, recordPath, onAnswering: routeTo });
   let settings: NamesSettings | undefined;
   const wantServer = () => {
     if (!isComplete || settings === undefined) return;
@@ -111,6 +118,16 @@ export async function startNames(options: NamesOptions): Promise<Names> {
 export async function removeNames(recordPath = defaultRecordPath): Promise<void> {
   for (const server of (await readServerRecord(recordPath))?.servers ?? []) endProcess(server, "SIGKILL");
   await removeServerRecord(recordPath);
+}
+
+/** Makes each zone newer than the server's copy of it. False if the server does not answer for one of them. */
+async function continueSerials(server: NameServerAddress, zones: readonly Zone[]): Promise<boolean> {
+  for (const zone of zones) {
+    const serial = await serialOf(server, zone.name);
+    if (serial === undefined) return false;
+    zone.raiseSerialAbove(serial);
+  }
+  return true;
 }
 
 /** At the port that a running server knows, if possible: another port means another server. */

@@ -47,7 +47,7 @@ export class ZonePrimary {
   readonly #datagrams: Socket;
   readonly #streams: Server;
   readonly #open = new Set<Stream>();
-  readonly #told = new Map<Zone, number>();
+  readonly #confirmed = new Map<Zone, number>();
   #server: NameServerAddress | undefined;
   #cancelRetry = () => {};
 
@@ -82,9 +82,9 @@ export class ZonePrimary {
     streams.on("connection", (stream) => this.#serve(stream));
   }
 
-  /** Notifies `server` of each changed zone, until the server asks for the zone or answers with its current serial number. */
+  /** Notifies `server` of each changed zone, until the server answers with its current serial number. */
   tell(server: NameServerAddress): void {
-    if (server.port !== this.#server?.port || server.address !== this.#server.address) this.#told.clear();
+    if (server.port !== this.#server?.port || server.address !== this.#server.address) this.#confirmed.clear();
     this.#server = server;
     this.#tellUntilHeard(firstRetryMs);
   }
@@ -100,7 +100,7 @@ export class ZonePrimary {
 
   #tellUntilHeard(waitMs: number): void {
     this.#cancelRetry();
-    const behind = this.#options.zones().filter((zone) => this.#told.get(zone) !== zone.serial);
+    const behind = this.#options.zones().filter((zone) => this.#confirmed.get(zone) !== zone.serial);
     if (this.#server === undefined || behind.length === 0) return;
     const { address, port } = this.#server;
     for (const zone of behind) {
@@ -108,7 +108,7 @@ export class ZonePrimary {
       const send = (rest: Packet) =>
         this.#datagrams.send(encode({ type: "query", id: zone.serial % 65_536, questions, ...rest }), port, address);
       send({ flags: notifyFlags, answers: [packetRecord(zone.startOfAuthority(), 0)] });
-      // A server with the current zone never asks for it, so each retry also asks for the server's serial number.
+      // Only its serial number shows that it has the zone: it may have given up a transfer that it asked for.
       if (waitMs > firstRetryMs) send({ flags: RECURSION_DESIRED });
     }
     const nextMs = Math.min(2 * waitMs, longestRetryMs);
@@ -118,7 +118,7 @@ export class ZonePrimary {
   #noteSerial({ answers: [record] = [] }: DecodedPacket): void {
     if (record?.type !== "SOA") return;
     const zone = this.#options.zones().find(({ name }) => name === `${record.name}.`);
-    if (zone !== undefined && zone.serial === record.data.serial) this.#told.set(zone, zone.serial);
+    if (zone !== undefined && zone.serial === record.data.serial) this.#confirmed.set(zone, zone.serial);
   }
 
   #answer(packet: DecodedPacket): DnsAnswer {
@@ -127,9 +127,6 @@ export class ZonePrimary {
     const [known] = packet.authorities ?? [];
     const serial = known?.type === "SOA" ? known.data.serial : undefined;
     const name = question?.name ?? "";
-    const zone = zones.find((each) => each.name === `${name.toLowerCase()}.`);
-    // Who has seen the serial number fetches what it lacks, however often that takes.
-    if (zone !== undefined) this.#told.set(zone, zone.serial);
     return answerQuery({ name, type: question?.type ?? "", serial }, zones, this.#options.domain);
   }
 
