@@ -13,7 +13,7 @@ import { clearContainerPlaces, containerPlaces, mountSubPath, removePlaces } fro
 import { startSwapper } from "./testing/swapper.ts";
 
 const mountedMin = 100;
-/** Only ends a test that makes no progress: the mounts take seconds, and most of a minute on a busy machine. */
+/** The time limit for a test's mounts. They take seconds, or about a minute on a busy machine. */
 const deadlineMs = 110_000;
 
 let directory: string;

@@ -13,7 +13,7 @@ const serverSchema = z.object({
 });
 export type RecordedServer = z.infer<typeof serverSchema>;
 
-/** With a digest that no configuration has, so that another server takes its place. */
+/** Marks a server for replacement, by giving it a digest that no configuration has. */
 export function asOutdated(server: RecordedServer): RecordedServer {
   return { ...server, config: "outdated" };
 }

@@ -70,7 +70,7 @@ export async function startNames(options: NamesOptions): Promise<Names> {
   if (adopted !== undefined && isRunning(adopted)) {
     if (await continueSerials(adopted, book.zones)) routeTo(adopted);
     else {
-      // It would take the zones for older than its own, and ignore them. Pods use it until the next one answers.
+      // unbound ignores zones with a serial number below its own. Pods use this server until its replacement answers.
       options.log.info("the name server does not say which names it has, so it is replaced");
       servers = servers.map(asOutdated);
       onServer(adopted);

@@ -108,7 +108,7 @@ export class ZonePrimary {
       const send = (rest: Packet) =>
         this.#datagrams.send(encode({ type: "query", id: zone.serial % 65_536, questions, ...rest }), port, address);
       send({ flags: notifyFlags, answers: [packetRecord(zone.startOfAuthority(), 0)] });
-      // Only its serial number shows that it has the zone: it may have given up a transfer that it asked for.
+      // Each retry also asks for the server's serial number, the only proof that a transfer has succeeded.
       if (waitMs > firstRetryMs) send({ flags: RECURSION_DESIRED });
     }
     const nextMs = Math.min(2 * waitMs, longestRetryMs);
