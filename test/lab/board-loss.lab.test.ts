@@ -2,11 +2,10 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { podsOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";
-import { hasPower } from "./lab-board.ts";
-import { waitUntilReady } from "./lab-fleet.ts";
 import { leaderOf } from "./leader.ts";
 import { removeLab } from "./remove-lab.ts";
 import { outageMs, requestsFromLan, requestsFromPod } from "./requests-from-pod.ts";
+import { restoreFleet } from "./restore-fleet.ts";
 import { waitUntil } from "./wait-until.ts";
 
 const name = "test-board-loss";
@@ -50,11 +49,7 @@ beforeAll(async () => {
 afterAll(() => removeLab(name));
 
 /** Every test, and every second try, finds a whole fleet. */
-beforeEach(async () => {
-  for (const board of lab.record.boards) if (!hasPower(lab.record, board)) await lab.start(board.name);
-  await waitUntilReady(lab.record, lab.record.boards);
-  await podsOn(lab, "web", boards);
-});
+beforeEach(() => restoreFleet(lab, "web"));
 
 describe("clients of a Service, in pods on other boards", () => {
   it.each(["a board that follows", "the leader"])(

@@ -9,7 +9,7 @@ import { brambleProcess, bytesToStorage } from "./bramble-process.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { containersOn, podsOf, podsOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";
-import { brambleProgram, hasPower } from "./lab-board.ts";
+import { brambleProgram } from "./lab-board.ts";
 import { waitUntilReady } from "./lab-fleet.ts";
 import { boardPaths, labDirectory } from "./lab-names.ts";
 import { boardNamed, type LabBoard } from "./lab-record.ts";
@@ -17,6 +17,7 @@ import { addLabSource, sourceIntervalSeconds } from "./lab-source.ts";
 import { leaderOf, leadershipOf } from "./leader.ts";
 import { emptyNames, holdersOf, holdingStatefulSet } from "./name-holders.ts";
 import { removeLab } from "./remove-lab.ts";
+import { restoreFleet } from "./restore-fleet.ts";
 import { waitUntil } from "./wait-until.ts";
 
 const name = "test-faults";
@@ -46,22 +47,6 @@ beforeAll(async () => {
   await podsOn(lab, "hello", boards);
 });
 afterAll(() => removeLab(name));
-
-/**
- * Gives all boards power, and waits until each has reported the container that it runs now. Before that, the readiness of a
- * board and its pod may date from before a power cut, and the fleet may yet miss the board.
- */
-async function restoreFleet(): Promise<void> {
-  const off = lab.record.boards.filter((board) => !hasPower(lab.record, board));
-  await Promise.all(off.map((board) => lab.start(board.name)));
-  const ids = "jsonpath={.items[*].status.containerStatuses[*].containerID}";
-  await waitUntil("each board has reported its container of 'hello'", 120_000, async () => {
-    const reported = await lab.kubectl(["get", "pods", "-l", "app=hello", "-o", ids]).catch(() => "");
-    return (await containersOf(boards)).every((running) => running.some((id) => reported.includes(id)));
-  });
-  await waitUntilReady(lab.record, lab.record.boards);
-  await podsOn(lab, "hello", boards);
-}
 
 /** What a person can do at a board that is cut off, whose only pod is that of `hello`. */
 async function usePodsAt(board: string): Promise<void> {
@@ -140,7 +125,7 @@ const containersOf = async (these: readonly string[]) => Promise.all(these.map((
 
 describe("a fleet of three voters", () => {
   it("soon accepts a write after its leader lost power, and restarts nothing", async () => {
-    await restoreFleet();
+    await restoreFleet(lab, "hello");
     const leader = await leaderOf(lab);
     const others = boards.filter((board) => board !== leader);
     const before = await containersOf(others);
@@ -156,7 +141,7 @@ describe("a fleet of three voters", () => {
     expect(performance.now() - killedMs).toBeLessThan(writeMsMax);
     expect(await containersOf(others)).toEqual(before);
 
-    await restoreFleet();
+    await restoreFleet(lab, "hello");
     await waitUntil(`${leader} has caught up`, 30_000, () =>
       new FleetApi(name, boardNamed(lab.record, leader)).send("GET", `${configMaps}/after-the-leader`).then(
         () => true,
@@ -167,7 +152,7 @@ describe("a fleet of three voters", () => {
   });
 
   it("replaces the pods of a board that lost power, and removes them when it is back", async () => {
-    await restoreFleet();
+    await restoreFleet(lab, "hello");
     await lab.kubectl(["apply", "-f", "-"], JSON.stringify(replicas));
     onTestFinished(async () => {
       await lab.kubectl(["delete", "rc,svc", "web"]);
@@ -322,7 +307,7 @@ describe("a fleet of three voters", () => {
     writing = false;
     await Promise.all(writers);
 
-    await restoreFleet();
+    await restoreFleet(lab, "hello");
     const kept = new Set((await lab.kubectl(["get", "configmaps", "-o", "name"])).split("\n"));
     expect(acknowledged.filter((of) => !kept.has(`configmap/${of}`))).toEqual([]);
   });

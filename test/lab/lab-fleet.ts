@@ -39,7 +39,7 @@ export async function joinAnew(lab: LabRecord, board: LabBoard): Promise<void> {
   await joinFleet(lab, founder, board, await createToken(lab, founder), () => {});
 }
 
-/** Waits until the API calls all these boards Ready. It also does so of one that has just lost power, and is not missed yet. */
+/** Waits until the API calls all these boards Ready. A board stays Ready for seconds after a power cut: see `restoreFleet`. */
 export async function waitUntilReady(lab: LabRecord, boards: readonly LabBoard[], timeoutMs = readyMs): Promise<void> {
   const logs = boards.map(({ name }) => `${boardPaths(lab.name, name).logs}/bramble.log`);
   await waitUntil(
