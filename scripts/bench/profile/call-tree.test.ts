@@ -1,6 +1,6 @@
 import type { Profiler, Runtime } from "node:inspector";
 import { describe, expect, it } from "vitest";
-import { functionCosts, memoryTree, timeTree, totalOf } from "./call-tree.ts";
+import { type CallTree, functionCosts, memoryTree, ownerCosts, timeTree, totalOf } from "./call-tree.ts";
 
 const frame = (functionName: string): Runtime.CallFrame => ({
   functionName,
@@ -16,19 +16,20 @@ const profile: Profiler.Profile = {
   startTime: 0,
   endTime: 100,
   nodes: [
-    { id: 1, callFrame: frame("(root)"), children: [2, 3, 6] },
+    { id: 1, callFrame: frame("(root)"), children: [2, 3, 6, 7] },
     { id: 2, callFrame: frame("serve"), children: [4] },
     { id: 3, callFrame: frame("serve") },
     { id: 4, callFrame: frame("parse"), children: [5] },
     { id: 5, callFrame: frame("parse") },
     { id: 6, callFrame: frame("(idle)") },
+    { id: 7, callFrame: { ...frame("post"), url: "node:inspector" } },
   ],
-  samples: [2, 3, 4, 5, 6],
-  timeDeltas: [10, 20, 5, 5, 60],
+  samples: [2, 3, 4, 5, 6, 7],
+  timeDeltas: [10, 20, 5, 5, 45, 15],
 };
 
 describe("a profile of time", () => {
-  it("joins a function's calls below one caller, and leaves out idle time", () => {
+  it("joins a function's calls below one caller, and leaves out idle time and the profiler's own", () => {
     const tree = timeTree(profile, placeOf);
     expect(totalOf(tree)).toBe(40);
     expect(tree.children).toMatchObject([{ name: "serve", self: 30, children: [{ name: "parse", self: 5 }] }]);
@@ -41,6 +42,24 @@ describe("a profile of time", () => {
       { name: "(root)", place: "a.ts:1", self: 0, total: 40 },
     ]);
   });
+});
+
+it("charges a built-in function to its caller, and a callback to the program", () => {
+  const call = (name: string, place: string, self: number, ...children: CallTree[]) => ({
+    name,
+    place,
+    self,
+    children,
+  });
+  const send = call("send", "node:net:9", 4, call("writev", "", 8));
+  const serve = call("serve", "src/serve.ts:1", 16, call("padStart", "", 32), send);
+  const ofV8 = [call("(garbage collector)", "", 64), call("(program)", "", 1)];
+  expect(ownerCosts(call("(root)", "", 0, call("emit", "node:events:1", 2, serve), ...ofV8))).toEqual([
+    ["garbage collection", 64],
+    ["the program", 16 + 32],
+    ["Node's modules", 2 + 4 + 8],
+    ["native code", 1],
+  ]);
 });
 
 it("a profile of memory counts bytes", () => {

@@ -13,14 +13,14 @@ export interface CallTree {
 /** The file and line of a function in the sources. */
 export type PlaceOf = (frame: Runtime.CallFrame) => string;
 
-/** In microseconds, without the time in which nothing ran. */
+/** In microseconds, without the time in which nothing ran, or only the profiler. */
 export function timeTree({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile, placeOf: PlaceOf): CallTree {
   const costs = new Map<number, number>();
   for (const [at, id] of samples.entries()) costs.set(id, (costs.get(id) ?? 0) + (timeDeltas[at] ?? 0));
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const build = (node: Profiler.ProfileNode): CallTree => {
     const children = (node.children ?? []).flatMap((id) => byId.get(id) ?? []);
-    const running = children.filter(({ callFrame }) => callFrame.functionName !== "(idle)");
+    const running = children.filter(({ callFrame }) => isWork(callFrame));
     return merged(node.callFrame, costs.get(node.id) ?? 0, running.map(build), placeOf);
   };
   const [root] = nodes;
@@ -62,6 +62,28 @@ export function functionCosts(root: CallTree): FunctionCost[] {
   };
   visit(root, new Set());
   return [...costs.values()].sort((a, b) => b.self - a.self);
+}
+
+/** The cost of the program with its packages, of Node's modules, of garbage and of other native code; the highest first. */
+export function ownerCosts(root: CallTree): [owner: string, cost: number][] {
+  const costs = new Map<string, number>();
+  const visit = (tree: CallTree, caller: string): void => {
+    const owner = ownerOf(tree) ?? caller;
+    if (tree.self > 0) costs.set(owner, (costs.get(owner) ?? 0) + tree.self);
+    for (const child of tree.children) visit(child, owner);
+  };
+  visit(root, "native code");
+  return [...costs].sort(([, one], [, other]) => other - one);
+}
+
+/** `undefined` for a built-in function, which works for its caller. */
+function ownerOf({ name, place }: CallTree): string | undefined {
+  if (place === "") return name === "(garbage collector)" ? "garbage collection" : undefined;
+  return place.startsWith("node:") ? "Node's modules" : "the program";
+}
+
+function isWork({ functionName, url }: Runtime.CallFrame): boolean {
+  return functionName !== "(idle)" && url !== "node:inspector";
 }
 
 function keyOf({ name, place }: CallTree): string {

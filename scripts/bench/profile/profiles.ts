@@ -5,7 +5,7 @@ import { pathToFileURL } from "node:url";
 import { brambleProcess } from "../../../test/lab/bramble-process.ts";
 import type { Lab } from "../../../test/lab/lab.ts";
 import { waitUntil } from "../../../test/lab/wait-until.ts";
-import { type CallTree, functionCosts, memoryTree, timeTree, totalOf } from "./call-tree.ts";
+import { type CallTree, functionCosts, memoryTree, ownerCosts, timeTree, totalOf } from "./call-tree.ts";
 import { flameGraph } from "./flame-graph.ts";
 import { processKey } from "./process-key.ts";
 import { sourcePlaces } from "./source-places.ts";
@@ -70,9 +70,12 @@ function draw(of: string, file: string, unit: string, tree: CallTree): void {
   const page = join(of, `${file}.html`);
   writeFileSync(page, flameGraph(file, unit, tree));
   const all = totalOf(tree);
-  console.log(`\n${page}: ${Math.round(all).toLocaleString("en")} ${unit}\n   self  total`);
+  console.log(`\n${page}: ${Math.round(all).toLocaleString("en")} ${unit}`);
+  const share = (cost: number) => `${((100 * cost) / all).toFixed(1)} %`;
+  const owners = ownerCosts(tree).map(([owner, cost]) => `${owner} ${share(cost)}`);
+  console.log(`${owners.join(", ")}\n   self  total`);
   for (const { name, place, self, total } of functionCosts(tree).slice(0, functionsShown)) {
-    const shares = [self, total].map((cost) => `${((100 * cost) / all).toFixed(1)} %`.padStart(7));
+    const shares = [self, total].map((cost) => share(cost).padStart(7));
     console.log(`${shares.join("")}  ${name} ${place}`);
   }
 }
