@@ -15,7 +15,7 @@ import { removeLab } from "../../test/lab/remove-lab.ts";
 import { waitUntil } from "../../test/lab/wait-until.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { leaves } from "./leftovers.ts";
-import { cpuSeconds, residentMb, residentPeakMb } from "./process-figures.ts";
+import { cpuSeconds, residentMb, residentParts, residentPeakMb } from "./process-figures.ts";
 import { keepBoardProfiles } from "./profile/profiles.ts";
 import { runSimulatedBoards } from "./simulated-boards.ts";
 
@@ -25,6 +25,8 @@ const image = "bramble/hello:1";
 const deadlineMs = 300_000;
 /** As boards do unless told otherwise. */
 const measureEveryMs = 30_000;
+/** A voter shrinks its heap 10 to 20 s after its work has ended. */
+const restMs = 30_000;
 /** `joinedMb` is for 200 boards; `rolloutSeconds` and `peakMb` are for 1,000. */
 const goals = { joinedMb: 180, rolloutSeconds: 15, peakMb: 300, interactionMs: 100 };
 
@@ -46,7 +48,7 @@ export async function boards(bench: BenchRun): Promise<void> {
     const resident: Record<string, number> = {};
     const note = (when: string) => {
       resident[when] = residentMb(voter);
-      console.log(`${when.padEnd(44)}${residentMb(voter).toFixed(1).padStart(8)} MB RSS`);
+      console.log(`${when.padEnd(44)}${residentMb(voter).toFixed(1).padStart(8)} MB RSS: ${partsText(voter)}`);
     };
     note("alone");
     const names = Array.from({ length: count }, (_, at) => `pi-${at + 1}`);
@@ -61,6 +63,8 @@ export async function boards(bench: BenchRun): Promise<void> {
     });
     note(`${count} boards have joined`);
     if (count === 200) bench.reached({ row: "boards", value: residentMb(voter), goal: { atMost: goals.joinedMb } });
+    await pause(restMs);
+    note(`and have rested for ${restMs / 1_000} s`);
     const created = await rollOut(lab, voter, "1", count + 1);
     const updated = await rollOut(lab, voter, "2", count + 1);
     note("a DaemonSet has been rolled out twice");
@@ -92,6 +96,11 @@ ${latencies.count} interactions: p50 ${latencies.p50Ms} ms, p95 ${latencies.p95M
     await removeLab(name);
     removed();
   }
+}
+
+function partsText(pid: number): string {
+  const { filesMb, cHeapMb, otherMb } = residentParts(pid);
+  return `files ${filesMb.toFixed(0)}, C heap ${cHeapMb.toFixed(0)}, V8's heap and the rest ${otherMb.toFixed(0)}`;
 }
 
 interface Rollout {

@@ -3,12 +3,33 @@ import { readFileSync } from "node:fs";
 
 /** In MB of 10⁶ bytes. */
 export function residentMb(pid: number): number {
-  return (statusKibibytes(pid, "VmRSS") * 1_024) / 1e6;
+  return inMb(statusKibibytes(pid, "VmRSS"));
 }
 
 /** The most that the process has had since it started. */
 export function residentPeakMb(pid: number): number {
-  return (statusKibibytes(pid, "VmHWM") * 1_024) / 1e6;
+  return inMb(statusKibibytes(pid, "VmHWM"));
+}
+
+/** In MB; together, they are `residentMb`. */
+export interface ResidentParts {
+  /** Node's executable and libraries. */
+  readonly filesMb: number;
+  /** What `malloc` hands out in small pieces, such as to TLS connections and LevelDB. */
+  readonly cHeapMb: number;
+  /** Mostly V8's heap; also stacks and large buffers. */
+  readonly otherMb: number;
+}
+
+export function residentParts(pid: number): ResidentParts {
+  const heaps = readFileSync(`/proc/${pid}/smaps`, "utf8").matchAll(/ \[heap\]$.*?^Rss: +(\d+)/gms);
+  const cHeapMb = inMb([...heaps].reduce((sum, [, kibibytes]) => sum + Number(kibibytes), 0));
+  const filesMb = inMb(statusKibibytes(pid, "RssFile"));
+  return { filesMb, cHeapMb, otherMb: residentMb(pid) - filesMb - cHeapMb };
+}
+
+function inMb(kibibytes: number): number {
+  return (kibibytes * 1_024) / 1e6;
 }
 
 export function statusKibibytes(pid: number, field: string): number {
