@@ -7,15 +7,18 @@ import { Browser } from "../dashboard/browser.ts";
 
 /** Runs in the page, as the script of a site does that asks again after a lost connection. */
 const askUntilAnswered = `(async () => {
-  for (let attempt = 0; attempt < 20; attempt += 1) {
+  const failures = [];
+  while (failures.length < 20) {
     try {
       const answer = await fetch("/again", { cache: "no-store", signal: AbortSignal.timeout(2000) });
-      if (answer.ok) return answer.text();
-    } catch {
-      await new Promise((resolve) => setTimeout(resolve, 200));
+      if (answer.ok) return await answer.text();
+      failures.push(answer.status);
+    } catch (error) {
+      failures.push(error.message);
     }
+    await new Promise((resolve) => setTimeout(resolve, 200));
   }
-  return "no answer";
+  return "no answer: " + failures.join(", ");
 })()`;
 
 const [networkNamespace = "", url = "", address = "", command = "", ...args] = process.argv.slice(2);
