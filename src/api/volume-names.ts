@@ -41,3 +41,6 @@ export function movingTo(board: string): string {
 
 /** On Nodes, by the board: its copies of volumes (`rules/volumes/copy-report.ts`). */
 export const copyReportsAnnotation = "bramble.io/volume-copies";
+
+/** On PersistentVolumes that Bramble created, as `"true"`: the directory has existed, so it never begins empty by itself. */
+export const createdAnnotation = "bramble.io/created";
