@@ -167,9 +167,9 @@ export class BoardAgent {
   }
 
   /** See `Agent.holdStill`. */
-  async holdStill<T>(claim: HeldClaim, lastPass: () => Promise<T>): Promise<T> {
+  async holdStill<T>(claims: readonly HeldClaim[], lastPass: () => Promise<T>): Promise<T> {
     if (!this.#adopted || this.#ended) throw new Error("the board's containers are not known at the moment");
-    return (await this.#openHolds()).hold(claim, lastPass);
+    return (await this.#openHolds()).hold(claims, lastPass);
   }
 
   #openHolds(): Promise<ClaimHolds> {

@@ -102,11 +102,11 @@ export interface Agent extends AsyncDisposable {
   /** See `EngineStop`. */
   endPodsBeforeEngine(): Promise<void>;
   /**
-   * Runs `lastPass` while no container writes to the claim: after the pods' hooks, with the writers paused. They go on
-   * afterwards, whatever happens. Rejects if a hook fails, if a writer has started meanwhile, or after a pause of 60 s,
-   * without waiting for `lastPass`: what that has read counts only if this resolves.
+   * Runs `lastPass` while no container writes to any of the claims: after each pod's hooks, with all writers in one pause.
+   * They go on afterwards, whatever happens. Rejects if a hook fails, if a writer has started meanwhile, or after a pause
+   * of 60 s, without waiting for `lastPass`: what that has read counts only if this resolves.
    */
-  holdStill<T>(claim: HeldClaim, lastPass: () => Promise<T>): Promise<T>;
+  holdStill<T>(claims: readonly HeldClaim[], lastPass: () => Promise<T>): Promise<T>;
   /** Whether a pod of the board uses the PersistentVolume, also one that is still ending. */
   isVolumeUsed(volume: string): boolean;
 }
@@ -132,7 +132,7 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
     },
     endPodsBeforeEngine: () => agent.endBeforeEngine(),
     isVolumeUsed: (volume) => agent.isVolumeUsed(volume),
-    holdStill: (claim, lastPass) => agent.holdStill(claim, lastPass),
+    holdStill: (claims, lastPass) => agent.holdStill(claims, lastPass),
     async [Symbol.asyncDispose]() {
       stopping.abort(new Error("the agent is stopping"));
       engine.stop();

@@ -5,6 +5,7 @@ import { type AgentBench, agentBench } from "../testing/agent-bench.ts";
 import { nodeObject, podObject } from "../testing/test-board.ts";
 
 const claim = { namespace: "default", name: "data" };
+const logs = { namespace: "default", name: "logs" };
 let bench: AgentBench;
 let commands: string[];
 
@@ -14,11 +15,14 @@ async function start(annotations: Record<string, string> = {}): Promise<void> {
   const image = "busybox:test";
   const livenessProbe = { exec: { command: ["probe"] }, periodSeconds: 1, failureThreshold: 1 };
   const pod = podObject("db", {
-    volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }],
+    volumes: [
+      { name: "data", persistentVolumeClaim: { claimName: "data" } },
+      { name: "logs", persistentVolumeClaim: { claimName: "logs" } },
+    ],
     containers: [
       { name: "writer", image, livenessProbe, volumeMounts: [{ name: "data", mountPath: "/data" }] },
       { name: "reader", image, volumeMounts: [{ name: "data", mountPath: "/data", readOnly: true }] },
-      { name: "other", image },
+      { name: "other", image, volumeMounts: [{ name: "logs", mountPath: "/logs" }] },
     ],
   });
   const volume = { claimRef: claim, local: { path: "pv" } };
@@ -26,6 +30,13 @@ async function start(annotations: Record<string, string> = {}): Promise<void> {
     { ...pod, metadata: { ...pod.metadata, annotations } },
     { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: claim, spec: { volumeName: "pv" } },
     { apiVersion: "v1", kind: "PersistentVolume", metadata: { name: "pv" }, spec: volume },
+    { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: logs, spec: { volumeName: "pv-logs" } },
+    {
+      apiVersion: "v1",
+      kind: "PersistentVolume",
+      metadata: { name: "pv-logs" },
+      spec: { claimRef: logs, local: { path: "pv-logs" } },
+    },
   ];
   bench.board.voter.put(nodeObject, ...objects);
   await bench.board.startAgent();
@@ -34,9 +45,9 @@ async function start(annotations: Record<string, string> = {}): Promise<void> {
 }
 
 /** A hold whose last pass lasts until `finish`. */
-async function hold() {
+async function hold(claims = [claim]) {
   const pass = Promise.withResolvers<string>();
-  const result = bench.board.agent.holdStill(claim, () => pass.promise);
+  const result = bench.board.agent.holdStill(claims, () => pass.promise);
   result.catch(() => {});
   await eventually("the writer is paused", () => paused().length > 0);
   return { result, finish: pass.resolve, fail: pass.reject };
@@ -69,6 +80,16 @@ it("pauses only the writers, between the hooks, and their probes do not fail mea
   expect(bench.containers()).toEqual(before);
 });
 
+it("holds several claims in one pause, and runs the pod's hooks once", async () => {
+  await start(hooks);
+  const { result, finish } = await hold([claim, logs]);
+  await eventually("both writers are paused", () => paused().length === 2);
+  expect(paused().sort()).toEqual(["other", "writer"]);
+  finish("done");
+  await result;
+  expect([paused(), commands]).toEqual([[], ["/bin/sh -c flush", "go on"]]);
+});
+
 it("resumes the writers when the last pass fails, takes too long, or the agent stops", async () => {
   await start();
   const failing = await hold();
@@ -86,7 +107,7 @@ it("resumes the writers when the last pass fails, takes too long, or the agent s
 
 it("makes no pass after a hook that fails, and still runs the other hook", async () => {
   await start({ ...hooks, "bramble.io/before-copy": "fail" });
-  await expect(bench.board.agent.holdStill(claim, () => expect.unreachable())).rejects.toThrow(
+  await expect(bench.board.agent.holdStill([claim], () => expect.unreachable())).rejects.toThrow(
     "the hook bramble.io/before-copy of pod db failed: database is locked",
   );
   expect(commands.at(-1)).toBe("go on");

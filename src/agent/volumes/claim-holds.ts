@@ -1,5 +1,5 @@
 /**
- * Holds the writers of a claim still: runs their hooks, and pauses the containers that mount it. The files are then what a
+ * Holds the writers of claims still: runs their hooks, and pauses the containers that mount them. The files are then what a
  * power cut would leave.
  */
 import type { Pod } from "../../api/kinds/pod.ts";
@@ -41,16 +41,16 @@ export class ClaimHolds {
   }
 
   /** See `Agent.holdStill`. */
-  hold<T>(claim: HeldClaim, lastPass: () => Promise<T>): Promise<T> {
+  hold<T>(claims: readonly HeldClaim[], lastPass: () => Promise<T>): Promise<T> {
     return this.#turns.run(async () => {
       this.#ending.signal.throwIfAborted();
       await using undo = new AsyncDisposableStack();
-      for (const pod of this.#podsOf(claim)) {
+      for (const pod of this.#podsOf(claims)) {
         // Also after a hook that fails: it may have done half of its work.
         undo.defer(() => this.#runAfterHook(pod));
         await this.#runHook(pod, "before");
       }
-      return await this.#whilePaused(claim, lastPass);
+      return await this.#whilePaused(claims, lastPass);
     });
   }
 
@@ -68,9 +68,9 @@ export class ClaimHolds {
     await this.#turns.run(async () => {});
   }
 
-  async #whilePaused<T>(claim: HeldClaim, lastPass: () => Promise<T>): Promise<T> {
+  async #whilePaused<T>(claims: readonly HeldClaim[], lastPass: () => Promise<T>): Promise<T> {
     const { runtime, clock, paused } = this.#context;
-    const before = await this.#writersOf(claim);
+    const before = await this.#writersOf(claims);
     const running = before.filter(({ state }) => state === "running");
     const ends = running.map(({ id }) => ({ id, end: paused.begin(id) }));
     const late = new AbortController();
@@ -81,7 +81,7 @@ export class ClaimHolds {
       const pauses = await Promise.allSettled(running.map(({ id }) => runtime.pause(id)));
       for (const pause of pauses) if (pause.status === "rejected") throw pause.reason;
       const result = await untilAborted(lastPass(), AbortSignal.any([late.signal, this.#ending.signal]));
-      const after = await this.#writersOf(claim);
+      const after = await this.#writersOf(claims);
       const isNew = ({ id }: PodContainer) => !before.some((known) => known.id === id && known.state !== "created");
       if (after.some((one) => (one.state === "running" ? !one.isPaused : one.state === "exited" && isNew(one))))
         throw new Error("a container that uses the claim has started during the last pass");
@@ -105,22 +105,20 @@ export class ClaimHolds {
     }
   }
 
-  #podsOf({ namespace, name }: HeldClaim): readonly Pod[] {
-    return this.#pods().filter(
-      (pod) => pod.metadata.namespace === namespace && claimsOfPod(pod).some((used) => used.name === name),
-    );
+  #podsOf(claims: readonly HeldClaim[]): readonly Pod[] {
+    return this.#pods().filter((pod) => claimsOfPod(pod).some(({ name }) => isAmong(claims, pod, name)));
   }
 
   async #containersOf({ metadata: { uid = "" } }: Pod): Promise<readonly PodContainer[]> {
     return observePod(uid, await this.#context.runtime.list(`${label.uid}=${uid}`)).containers;
   }
 
-  async #writersOf(claim: HeldClaim): Promise<readonly PodContainer[]> {
+  async #writersOf(claims: readonly HeldClaim[]): Promise<readonly PodContainer[]> {
     const ofPod = async (pod: Pod) => {
-      const names = writingContainers(pod, claim.name);
+      const names = writingContainers(pod, claims);
       return names.length === 0 ? [] : (await this.#containersOf(pod)).filter(({ name }) => names.includes(name));
     };
-    return (await Promise.all(this.#podsOf(claim).map(ofPod))).flat();
+    return (await Promise.all(this.#podsOf(claims).map(ofPod))).flat();
   }
 
   /** A container that does not run has nothing to prepare. */
@@ -151,11 +149,15 @@ export class ClaimHolds {
   }
 }
 
-/** The names of the containers that may write to the claim. */
-function writingContainers(pod: Pod, claim: string): readonly string[] {
+function isAmong(claims: readonly HeldClaim[], pod: Pod, claimName: string): boolean {
+  return claims.some(({ namespace, name }) => namespace === pod.metadata.namespace && name === claimName);
+}
+
+/** The names of the containers that may write to one of the claims. */
+function writingContainers(pod: Pod, claims: readonly HeldClaim[]): readonly string[] {
   const volumes = (pod.spec.volumes ?? []).filter((volume) => {
     const used = claimOfVolume(pod, volume);
-    return used?.name === claim && !used.readOnly;
+    return used !== undefined && !used.readOnly && isAmong(claims, pod, used.name);
   });
   return containersOf(pod)
     .filter(({ volumeMounts = [] }) =>

@@ -109,7 +109,7 @@ export class CopySender {
       const { message, rest } = await untilAborted(greet(), signal).catch(unreachable);
       if (message.refusal !== undefined) throw new CopyError("TargetFailed", message.refusal);
       const { mayBeEmpty } = plan;
-      await copier.send(directory, rest, { mayBeEmpty, signal, holdStill: (pass) => holdStill(claim, pass) });
+      await copier.send(directory, rest, { mayBeEmpty, signal, holdStill: (pass) => holdStill([claim], pass) });
     } finally {
       link.close();
     }

@@ -48,7 +48,7 @@ export interface CopyContext {
   readonly files: CopyFiles;
   /** Connects to a board, which has proven its name. */
   dial(board: string, signal: AbortSignal): Promise<CopyLink>;
-  holdStill<T>(claim: PlannedVolume["claim"], lastPass: () => Promise<T>): Promise<T>;
+  holdStill<T>(claims: readonly PlannedVolume["claim"][], lastPass: () => Promise<T>): Promise<T>;
   /** Whether a pod of this board uses the volume. */
   isUsed(volume: string): boolean;
 }

@@ -47,7 +47,7 @@ export async function saveClaim(
       "VolumeMissing",
       `its board has no directory ${directory}: start its pod if it is new, or else restore it`,
     );
-  return saveVolume(restic, directory, { ...job, holdStill: (lastPass) => volumes.holdStill(job.claim, lastPass) });
+  return saveVolume(restic, directory, { ...job, holdStill: (lastPass) => volumes.holdStill([job.claim], lastPass) });
 }
 
 /** The volume is unchanged until all of the data is on the disk. Its former data is put aside. Throws `BackupError`. */

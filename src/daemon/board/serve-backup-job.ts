@@ -53,7 +53,7 @@ export async function openBackupJobs({ node, board, desired, found }: BoardPartC
       return podCidr === undefined ? undefined : gatewayOf(podCidr).address;
     },
     isUsed: (volume) => pods().isVolumeUsed(volume),
-    holdStill: (claim, lastPass) => pods().holdStill(claim, lastPass),
+    holdStill: (claims, lastPass) => pods().holdStill(claims, lastPass),
   };
   await removeScratch(self.id);
   return (stream, signal) => serveBackupJob(self, stream, signal);

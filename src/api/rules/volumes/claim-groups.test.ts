@@ -1,0 +1,21 @@
+import { expect, it } from "vitest";
+import { makePod } from "../../../client/testing/objects.ts";
+import { claimGroupOf, claimGroups } from "./claim-groups.ts";
+
+function podWith(namespace: string, ...claims: string[]) {
+  const volumes = claims.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
+  return makePod(claims.join("-"), { metadata: { namespace }, spec: { volumes } });
+}
+
+const pods = [podWith("shop", "logs", "files"), podWith("shop", "db", "files"), podWith("farm", "db", "photos")];
+
+it("connects claims through a chain of pods, within one namespace", () => {
+  expect(claimGroupOf({ namespace: "shop", name: "db" }, pods)).toEqual(["db", "files", "logs"]);
+  expect(claimGroupOf({ namespace: "shop", name: "photos" }, pods)).toEqual(["photos"]);
+});
+
+it("splits claims into groups, also if the claim that connects them is left out", () => {
+  const nameOf = (key: string) => ({ namespace: key.slice(0, 4), name: key.slice(5) });
+  const groups = claimGroups(["shop/logs", "farm/db", "shop/db", "shop/unused"], nameOf, pods);
+  expect(groups).toEqual([["shop/logs", "shop/db"], ["farm/db"], ["shop/unused"]]);
+});
