@@ -10,6 +10,7 @@ import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.
 import { nextVersionAnnotation } from "../api/rules/rollout/next-version.ts";
 import { trialAnnotation } from "../api/rules/rollout/trial.ts";
 import { copyPlanOf } from "../api/rules/volumes/copy-plan.ts";
+import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { afterCopyAnnotation } from "../api/volume-names.ts";
 import type { Latest } from "../lib/feed.ts";
 import { planResize, type Refusal } from "./admission/plan.ts";
@@ -236,8 +237,8 @@ export class BoardAgent {
     if (this.#waitedMs >= promotionTimeoutMs) return false;
     if (this.#waitedMs < fleetTimeoutMs && pod.metadata.labels?.[exclusiveNameLabel] !== undefined) return true;
     return claimsOfPod(pod).some(({ name }) => {
-      const { volumeName = "" } = this.#view.claim(pod.metadata.namespace ?? "", name)?.spec ?? {};
-      const volume = this.#view.persistentVolume(volumeName);
+      const claim = this.#view.claim(pod.metadata.namespace ?? "", name);
+      const volume = volumeOfClaim(claim, (named) => this.#view.persistentVolume(named));
       return volume !== undefined && (copyPlanOf(volume)?.keepers.length ?? 0) > 0;
     });
   }

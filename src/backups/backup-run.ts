@@ -1,4 +1,5 @@
 /** One run of a schedule: the claims, then the fleet's state, then the care of the repository. */
+
 import {
   type BackedUpClaim,
   type BackupSchedule,
@@ -13,6 +14,7 @@ import { formatTime } from "../api/meta/time.ts";
 import { isChosen } from "../api/rules/backup/claim-backup.ts";
 import { restoreFailureAnnotation, restoreRequestOf } from "../api/rules/backup/restoring.ts";
 import type { TimeZone } from "../api/rules/cron-job/time-zone.ts";
+import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import type { ApiClient } from "../client/api-client.ts";
 import { type ObjectCache, objectKey } from "../client/object-cache.ts";
 import type { Clock } from "../lib/clock.ts";
@@ -136,7 +138,7 @@ export class BackupRun {
     await this.#step(`saving the claim ${key}`);
     return saveClaim(session, {
       claim,
-      volume: volumes.get(claim.spec.volumeName ?? ""),
+      volume: volumeOfClaim(claim, (name) => volumes.get(name)),
       last: claimAsOf(earlier, earlier[0]?.id ?? "", key),
       labels: this.#labels(claimTags(this.#owner, key)),
       pauseMsMax: this.#schedule.spec.maxPauseSeconds * 1_000,

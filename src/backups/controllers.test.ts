@@ -79,7 +79,13 @@ beforeEach(async () => {
     };
     await send("POST", "/api/v1/persistentvolumes", {
       metadata: { name, labels: { "bramble.io/board": board } },
-      spec: { accessModes, capacity: storage, local: { path: name }, nodeAffinity },
+      spec: {
+        accessModes,
+        capacity: storage,
+        local: { path: name },
+        nodeAffinity,
+        claimRef: { namespace: "default", name },
+      },
     });
     await send("POST", claimsPath, {
       metadata: { name, labels: { app: name } },
@@ -241,4 +247,18 @@ it("keeps a claim waiting that no backup has", async () => {
   await pass();
   expect((await annotationsOf("b"))["bramble.io/restore-failure"]).toContain("nor an earlier one has default/b");
   expect(jobsOf("restoreClaim")).toEqual([]);
+});
+
+it("neither saves nor replaces the volume of another claim for a claim that names it", async () => {
+  await createSchedule();
+  const { spec } = (await api.get(`${claimsPath}/b`)).body;
+  await api.send("DELETE", `${claimsPath}/a`);
+  await send("POST", claimsPath, { metadata: { name: "a" }, spec });
+  boards.files.set("b", 7);
+  await pass(dayMs);
+  expect(backups()[0]).toBe("b7");
+  expect((await status()).claims[0]).toMatchObject({ name: "a", reason: "VolumeMissing" });
+  await annotate("a", { "bramble.io/copying": `restoring from backup nightly/${(await status()).lastBackup}` });
+  await pass(minuteMs);
+  expect([jobsOf("restoreClaim"), boards.files.get("b")]).toEqual([[], 7]);
 });

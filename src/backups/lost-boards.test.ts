@@ -8,14 +8,25 @@ const objectOf = (kind: string, name: string, rest: object = {}, metadata: objec
   ...rest,
 });
 const ownedBy = (kind: string) => ({ ownerReferences: [{ kind, name: "x", uid: "x", controller: true }] });
-const volumeOn = (board: string) => objectOf("PersistentVolume", board, {}, { labels: { "bramble.io/board": board } });
+const claimRefOf = (volume: string) => ({ namespace: "shop", name: `on-${volume}` });
+const volumeOn = (board: string) =>
+  objectOf(
+    "PersistentVolume",
+    board,
+    { spec: { claimRef: claimRefOf(board) } },
+    { labels: { "bramble.io/board": board } },
+  );
 const claimOn = (volumeName: string) =>
   objectOf("PersistentVolumeClaim", `on-${volumeName}`, { spec: { volumeName, dataSource: {} } });
 const namesOf = (objects: readonly Loose[]) => objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
 
 const objects = {
   nodes: ["lost", "kept"].map((name) => objectOf("Node", name)),
-  volumes: [volumeOn("lost"), volumeOn("kept"), objectOf("PersistentVolume", "hand", { spec: { hostPath: {} } })],
+  volumes: [
+    volumeOn("lost"),
+    volumeOn("kept"),
+    objectOf("PersistentVolume", "hand", { spec: { hostPath: {}, claimRef: claimRefOf("hand") } }),
+  ],
   claims: ["lost", "kept", "hand"].map(claimOn),
   pods: [
     objectOf("Pod", "web", { spec: { nodeName: "lost" } }, ownedBy("ReplicaSet")),

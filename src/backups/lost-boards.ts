@@ -1,4 +1,5 @@
 /** Changes a restored state so that it fits new boards, whatever their names and their number. Pure. */
+
 import {
   type BackupSchedule,
   backedUpCondition,
@@ -17,6 +18,7 @@ import { formatTime } from "../api/meta/time.ts";
 import { isPassingClaim } from "../api/rules/backup/claim-backup.ts";
 import { waitingClaim } from "../api/rules/backup/waiting-claim.ts";
 import { copyPlanOf } from "../api/rules/volumes/copy-plan.ts";
+import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../api/volume-names.ts";
 import { objectKey, parseObjectKey } from "../client/object-cache.ts";
 import type { Backup } from "../protocol/backup-catalogue.ts";
@@ -66,7 +68,9 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
   // No controller would create these again.
   const isAlone = (pod: Pod) => controllerOf(pod) === undefined && !isMirrorPod(pod) && !isTerminating(pod);
   const claimsOn = (volumes: readonly PersistentVolume[]) =>
-    objects.claims.filter(({ spec }) => volumes.some(({ metadata }) => metadata.name === spec.volumeName));
+    objects.claims.filter(
+      (claim) => volumeOfClaim(claim, (name) => volumes.find(({ metadata }) => metadata.name === name)) !== undefined,
+    );
   const stranded = objects.volumes.filter(({ metadata }) => isLost(metadata.labels?.[boardLabel]));
   // Its copy on a kept board is newer than the backup.
   const isCopied = (volume: PersistentVolume) => copyPlanOf(volume)?.keepers.some((board) => !isLost(board)) === true;

@@ -1,8 +1,10 @@
 /** Restores the claims that wait for a backup (`api/rules/backup/restoring.ts`), and then lets their pods start. */
+
 import { eventResource } from "../api/kinds/event.ts";
 import { persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../api/kinds/persistent-volume-claim.ts";
 import { restoredAnnotation, restoreFailureAnnotation, restoreRequestOf } from "../api/rules/backup/restoring.ts";
+import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, copyingAnnotation } from "../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../client/controller.ts";
 import type { ControllerContext } from "../client/controller-context.ts";
@@ -24,7 +26,8 @@ export function claimRestoreController(context: ControllerContext, ports: Restor
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const claim = claims.cache.get(key);
     if (claim === undefined) return done;
-    const [request, volume] = [restoreRequestOf(claim), volumes.cache.get(claim.spec.volumeName ?? "")];
+    const request = restoreRequestOf(claim);
+    const volume = volumeOfClaim(claim, (name) => volumes.cache.get(name));
     if (request === undefined) {
       if (claim.metadata.annotations?.[restoreFailureAnnotation] !== undefined)
         await annotate(claim, { [restoreFailureAnnotation]: null }, signal);
@@ -85,7 +88,9 @@ export function claimRestoreController(context: ControllerContext, ports: Restor
           spec: { claimRef },
         } = change.object;
         const hasStayed =
-          change.type === "updated" && change.old.metadata.labels?.[boardLabel] === metadata.labels?.[boardLabel];
+          change.type === "updated" &&
+          change.old.metadata.labels?.[boardLabel] === metadata.labels?.[boardLabel] &&
+          change.old.spec.claimRef?.uid === claimRef?.uid;
         return hasStayed || claimRef === undefined ? [] : beginAgain(`${claimRef.namespace}/${claimRef.name}`);
       }),
     ],

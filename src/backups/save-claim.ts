@@ -50,7 +50,10 @@ function save(session: RepositorySession, { claim, volume, last, labels, pauseMs
   if (copying !== undefined)
     throw new BackupError("ClaimBusy", `it is being copied (${copying}): wait for the end of that`);
   if (volume === undefined)
-    throw new BackupError("VolumeMissing", "its PersistentVolume is gone: delete the claim, and restore it");
+    throw new BackupError(
+      "VolumeMissing",
+      "its PersistentVolume is gone, or serves another claim: delete the claim, and restore it",
+    );
   const [board, path] = [volume.metadata.labels?.[boardLabel], volume.spec.local?.path];
   if (board === undefined || path === undefined)
     throw new BackupError(byHandReason, "its volume was created by hand: save its data yourself");

@@ -1,4 +1,5 @@
 /** Finds the volumes of a pod's claims, or the reason why the pod must wait for them. */
+
 import type { PersistentVolume } from "../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../api/kinds/pod.ts";
@@ -7,6 +8,7 @@ import type { StorageClass } from "../api/kinds/storage/storage-class.ts";
 import { claimsOfPod, foreignClaim } from "../api/pod-claims.ts";
 import { restoreRequestOf } from "../api/rules/backup/restoring.ts";
 import { dataSourceOf } from "../api/rules/volumes/data-source.ts";
+import { notServedText, volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { copyingAnnotation } from "../api/volume-names.ts";
 import type { NewVolume } from "./candidate.ts";
 
@@ -51,6 +53,8 @@ export function claimsOf(pod: Pod, lookup: ClaimLookup): ClaimsDecision {
     if (volumeName !== undefined) {
       const volume = lookup.volume(volumeName);
       if (volume === undefined) return { kind: "wait", message: `persistentvolume "${volumeName}" not found.` };
+      if (volumeOfClaim(claim, () => volume) === undefined)
+        return { kind: "wait", message: `${notServedText(claim, volume)}.` };
       volumes.push(volume);
     } else if (storageClass?.volumeBindingMode === "WaitForFirstConsumer") {
       const origin = originOf(claim, lookup);
@@ -73,8 +77,7 @@ function originOf(
   const source = dataSourceOf(spec, metadata.namespace);
   if (source === undefined) return undefined;
   if ("refusal" in source) return `persistentvolumeclaim "${metadata.name}" ${source.refusal}`;
-  const volumeName = lookup.claim(metadata.namespace ?? "", source.claim)?.spec.volumeName;
-  const volume = volumeName === undefined ? undefined : lookup.volume(volumeName);
+  const volume = volumeOfClaim(lookup.claim(metadata.namespace ?? "", source.claim), (name) => lookup.volume(name));
   return volume ?? `persistentvolumeclaim "${metadata.name}" waits for its data source "${source.claim}" to be bound`;
 }
 

@@ -263,6 +263,21 @@ describe("claimsOf", () => {
     },
     { story: "a bound claim", claim: makeClaim("data", { spec: { volumeName: "v" } }), classes: [], expected: "v" },
     {
+      story: "a claim that names the volume of another namespace",
+      claim: makeClaim("data", { spec: { volumeName: "v" } }),
+      claimRef: { namespace: "shop", name: "data" },
+      classes: [],
+      expected: 'persistentvolume "v" belongs to another claim than "data".',
+    },
+    {
+      story: "a claim that names the volume of an earlier claim of its name",
+      claim: makeClaim("data", { spec: { volumeName: "v" } }),
+      claimRef: { namespace: "default", name: "data", uid: "earlier" },
+      classes: [],
+      expected:
+        'persistentvolume "v" belongs to an earlier claim "data": to bind it to this one, remove its spec.claimRef.uid.',
+    },
+    {
       story: "a claim for one pod, which another one uses",
       claim: makeClaim("data", { spec: { volumeName: "v", accessModes: ["ReadWriteOncePod"] } }),
       classes: [],
@@ -283,10 +298,16 @@ describe("claimsOf", () => {
       classes: [makeStorageClass("local")],
       expected: "",
     },
-  ])("$story", ({ claim, origin, classes, expected }) => {
+  ])("$story", ({ claim, origin, claimRef, classes, expected }) => {
     const decision = claimsOf(user, {
       claim: (_, name) => (name === "origin" ? makeClaim(name, { spec: { volumeName: origin } }) : claim),
-      volume: () => pinnedVolume,
+      volume: () => ({
+        ...pinnedVolume,
+        spec: {
+          ...pinnedVolume.spec,
+          claimRef: claimRef ?? { namespace: "default", name: origin ? "origin" : "data" },
+        },
+      }),
       storageClass: (name) => classes.find(({ metadata }) => metadata.name === name),
       users: () => [makePod("other", { spec: { nodeName: "b1" } })],
     });

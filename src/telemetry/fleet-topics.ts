@@ -1,4 +1,5 @@
 /** The current payload of each topic of the fleet, from informers and from boards' measurements. */
+
 import { alertReceiverResource } from "../api/kinds/bramble/alert-receiver.ts";
 import { backupScheduleResource } from "../api/kinds/bramble/backup-schedule.ts";
 import { deviceResource } from "../api/kinds/bramble/device.ts";
@@ -16,6 +17,7 @@ import { formatTime } from "../api/meta/time.ts";
 import { backupTimeOf } from "../api/rules/backup/claim-backup.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { upgradeName } from "../api/rules/upgrade/orders.ts";
+import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { voterOnlyOf, voterOnlyPlace } from "../api/rules/voter-only.ts";
 import { boardLabel } from "../api/volume-names.ts";
 import { objectKey } from "../client/object-cache.ts";
@@ -112,7 +114,7 @@ export class FleetTopics {
       services: Array.from(services.cache.values()),
       volumes: Array.from(volumes.cache.values()),
       claims: Array.from(claims.cache.values()).flatMap((claim) => {
-        const use = uses.get(claim.spec.volumeName ?? "");
+        const use = uses.get(this.#volumeOf(claim)?.metadata.name ?? "");
         return use === undefined ? [] : [{ ...this.#claim(claim), ...place(claim.metadata), ...use }];
       }),
       allClaims: Array.from(claims.cache.values()),
@@ -167,7 +169,12 @@ export class FleetTopics {
         case "claim": {
           const claim = informers.claims.cache.get(objectKey({ metadata: topic }));
           uses ??= this.#volumeUses();
-          return json(claim && { ...this.#claim(claim), usedBytes: uses.get(claim.spec.volumeName ?? "")?.usedBytes });
+          return json(
+            claim && {
+              ...this.#claim(claim),
+              usedBytes: uses.get(this.#volumeOf(claim)?.metadata.name ?? "")?.usedBytes,
+            },
+          );
         }
         case "workload": {
           const application = applications.find(topic, view);
@@ -188,10 +195,14 @@ export class FleetTopics {
     return { ...record, silentSinceMs: this.#options.silentSince?.(id) };
   }
 
+  #volumeOf(claim: PersistentVolumeClaim): PersistentVolume | undefined {
+    return volumeOfClaim(claim, (name) => this.informers.volumes.cache.get(name));
+  }
+
   #claim(claim: PersistentVolumeClaim): ClaimTelemetry {
     const { volumeName = "", storageClassName = "" } = claim.spec;
     const { volumes, storageClasses } = this.informers;
-    const volume = volumes.cache.get(volumeName);
+    const volume = this.#volumeOf(claim);
     const nowMs = this.#options.clock.nowMs();
     const backupTime = backupTimeOf(
       claim,
@@ -203,7 +214,7 @@ export class FleetTopics {
       ...(ageMs !== undefined && { time: formatTime(nowMs - ageMs) }),
     }));
     return {
-      ...claimTelemetry(claim, volume, storageClasses.cache.get(storageClassName)),
+      ...claimTelemetry(claim, volumes.cache.get(volumeName), storageClasses.cache.get(storageClassName)),
       ...(copies.length > 0 && { copies }),
       ...(backupTime !== undefined && { backupTime }),
     };

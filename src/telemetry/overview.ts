@@ -1,6 +1,8 @@
 /** The answer to `bramble status`: the same verdicts and problems as in the topics, computed on request. */
+
 import { parseTime } from "../api/meta/time.ts";
 import { backupTimeOf } from "../api/rules/backup/claim-backup.ts";
+import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../api/volume-names.ts";
 import { objectKey } from "../client/object-cache.ts";
 import type { ClaimOverview, Overview } from "../protocol/telemetry/overview.ts";
@@ -44,8 +46,8 @@ function claimsOf(topics: FleetTopics, { presence, nowMs }: FleetView): ClaimOve
   return Array.from(claims.cache.values())
     .sort((one, other) => objectKey(one).localeCompare(objectKey(other)))
     .flatMap((claim) => {
-      const { metadata, spec } = claim;
-      const volume = volumes.cache.get(spec.volumeName ?? "");
+      const { metadata } = claim;
+      const volume = volumeOfClaim(claim, (name) => volumes.cache.get(name));
       if ((volume?.spec.local ?? volume?.spec.hostPath) === undefined) return [];
       const node = volume?.metadata.labels?.[boardLabel];
       const copies = topics.copiesOf(volume).map((copy) => ({ ...copy, isOnline: isOnline(copy.node) }));

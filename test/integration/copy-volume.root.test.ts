@@ -123,6 +123,7 @@ beforeEach(async () => {
       capacity: storage,
       accessModes: ["ReadWriteOnce"],
       local: { path: volume },
+      claimRef: { namespace: "default", name: "data" },
       nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [inValues] }] } },
     },
   });

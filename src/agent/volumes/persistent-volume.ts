@@ -10,6 +10,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import type { Volume } from "../../api/kinds/volume.ts";
 import { foreignClaim, type PodClaim } from "../../api/pod-claims.ts";
 import { copyPlanOf, whyWithheld } from "../../api/rules/volumes/copy-plan.ts";
+import { notServedText, volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
 import {
   copyingAnnotation,
   copyOfAnnotation,
@@ -42,10 +43,7 @@ export function boundVolume(pod: Pod, podClaim: PodClaim, slice: SliceView): Per
     throw new StepError("FailedMount", `persistentvolumeclaim "${claimName}" is not bound yet`, { isPassing: true });
   const volume = slice.persistentVolume(volumeName);
   if (volume === undefined) throw failedMount(`persistentvolume "${volumeName}" of claim "${claimName}" not found`);
-  const { claimRef } = volume.spec;
-  if (claimRef?.namespace !== namespace || claimRef.name !== claimName) {
-    throw failedMount(`persistentvolume "${volumeName}" belongs to another claim than "${claimName}"`);
-  }
+  if (volumeOfClaim(claim, () => volume) === undefined) throw failedMount(notServedText(claim, volume));
   const withheld = whyWithheld(volume, pod.spec.nodeName);
   if (withheld !== undefined)
     throw new StepError("FailedMount", `the volume of persistentvolumeclaim "${claimName}" ${withheld}`, {

@@ -96,7 +96,7 @@ describe("planSlice", () => {
     "PersistentVolumeClaim default/data": makeClaim("data", { spec: { volumeName: "disk" } }),
   };
   const volumes = [
-    makeVolume("disk"),
+    makeVolume("disk", { spec: { claimRef: { namespace: "default", name: "data" } } }),
     makeVolume("left", { metadata: { labels: { "bramble.io/board": "b1" } } }),
     makeVolume("other", { metadata: { labels: { "bramble.io/board": "b2" } } }),
   ];

@@ -14,6 +14,7 @@ import { type ReferencedKind, referencesOf } from "../../api/pod-references.ts";
 import { fleetNamesMap } from "../../api/rules/fleet-names.ts";
 import { imageSettingsMap } from "../../api/rules/images/image-settings.ts";
 import { selectsPod } from "../../api/rules/network-policy/pod-isolation.ts";
+import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
 import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 import type { Peers, SliceChange } from "./peers.ts";
 import {
@@ -85,8 +86,7 @@ export function planSlice(board: string, source: SliceSource, held?: Peers): Sli
       const object = source.referenced(kind, namespace, name);
       if (object === undefined) continue;
       add(whole(object));
-      const volumeName = isClaim(object) ? object.spec.volumeName : undefined;
-      const volume = volumeName === undefined ? undefined : source.volume(volumeName);
+      const volume = isClaim(object) ? volumeOfClaim(object, (named) => source.volume(named)) : undefined;
       if (volume !== undefined) add(volumeForBoard(volume));
     }
   }

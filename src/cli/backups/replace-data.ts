@@ -1,6 +1,6 @@
 /** Has the leader replace the data of one claim by that of a backup, and waits for it. */
+
 import { nodeResource } from "../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
 import {
   type RestoreRequest,
@@ -13,7 +13,7 @@ import { boardLabel, copyingAnnotation, selectedNodeAnnotation } from "../../api
 import { ApiClient } from "../../client/api-client.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
-import { assign, requireReady } from "../volumes/copy-volume.ts";
+import { assign, readVolumeOf, requireReady } from "../volumes/copy-volume.ts";
 import { annotate, askEveryMs, insist, isReady, read } from "../volumes/volume-requests.ts";
 import { type VolumeFlags, withoutPods } from "../volumes/without-pods.ts";
 
@@ -39,7 +39,7 @@ export async function replaceData(
     await annotate(session, claim, { ...outcomes, [copyingAnnotation]: why });
     return awaitData(session, claim, flags);
   }
-  const volume = await read(session, persistentVolumeResource, claim.spec.volumeName);
+  const volume = await readVolumeOf(session, claim);
   const board = volume.metadata.labels?.[boardLabel];
   if (board === undefined)
     throw new UsageError(`the volume of ${name} was created by hand: delete the claim, then run this again`);

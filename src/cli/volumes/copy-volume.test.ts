@@ -24,6 +24,7 @@ beforeEach(async () => {
       ...storage,
       capacity: { storage: "1Gi" },
       local: { path: "/var/lib/bramble/volumes/pv" },
+      claimRef: { namespace: "default", name: "notes" },
       ...onBoard("b1"),
     },
   });
@@ -81,6 +82,14 @@ it("a volume moves, and its claim is free again, also if the voter restarts afte
   ]);
 });
 
+it("a claim does not move the volume of another claim that it names", async () => {
+  const spec = { claimRef: { namespace: "shop" } };
+  await fleet.send("PATCH", `${volumes}/pv`, { spec }, "application/merge-patch+json");
+  const { err, copies } = await move(0);
+  expect([copies, await boardOfVolume()]).toEqual([[], "b1"]);
+  expect(err).toContain('persistentvolume "pv" belongs to another claim than "notes"');
+});
+
 it("a claim is free again after a copy that failed with the voter", async () => {
   const { code, err } = await move(20, () => {
     throw new Error("the connection was lost");
@@ -135,8 +144,6 @@ async function withClaims(line: string) {
 }
 
 async function bindClaim(): Promise<void> {
-  const claimRef = { namespace: "default", name: "notes" };
-  await fleet.send("PATCH", `${volumes}/pv`, { spec: { claimRef } }, merge);
   await fleet.send("PATCH", `${volumes}/pv/status`, { status: { phase: "Bound" } }, merge);
 }
 

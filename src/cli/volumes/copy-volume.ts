@@ -4,6 +4,7 @@ import { nodeResource } from "../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
 import { affinityTo } from "../../api/rules/volumes/volume-board.ts";
+import { notServedText, volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, copyingAnnotation, movingTo, selectedNodeAnnotation } from "../../api/volume-names.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { CliActions, VolumeCopyRequest } from "../cli-actions.ts";
@@ -82,18 +83,26 @@ export function claimCalled(session: ObjectSession, name: string): Promise<Persi
   return read(session, persistentVolumeClaimResource, name, session.namespace ?? "default");
 }
 
-export async function volumeOf(
-  session: ObjectSession,
-  { metadata, spec }: PersistentVolumeClaim,
-): Promise<{ volume: PersistentVolume; board: string }> {
+/** Throws `UsageError` unless a volume serves the claim. */
+export async function readVolumeOf(session: ObjectSession, claim: PersistentVolumeClaim): Promise<PersistentVolume> {
+  const { metadata, spec } = claim;
   if (spec.volumeName === undefined) {
     throw new UsageError(`${metadata.name} has no volume yet: it gets one with its first pod`);
   }
   const volume = await read(session, persistentVolumeResource, spec.volumeName);
+  if (volumeOfClaim(claim, () => volume) === undefined) throw new UsageError(notServedText(claim, volume));
+  return volume;
+}
+
+export async function volumeOf(
+  session: ObjectSession,
+  claim: PersistentVolumeClaim,
+): Promise<{ volume: PersistentVolume; board: string }> {
+  const volume = await readVolumeOf(session, claim);
   const board = volume.metadata.labels?.[boardLabel];
   if (board !== undefined) return { volume, board };
   throw new UsageError(
-    `persistentvolume ${spec.volumeName} was created by hand: copy its data yourself, and bind the claim to a new one`,
+    `persistentvolume ${volume.metadata.name} was created by hand: copy its data yourself, and bind the claim to a new one`,
   );
 }
 

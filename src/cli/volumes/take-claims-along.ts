@@ -1,4 +1,5 @@
 /** Moves all claims off a board that is drained or removed. Claims of the same pods go to the same board. */
+
 import { ApiError } from "../../api/api-error.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
@@ -9,6 +10,7 @@ import { controllerOf } from "../../api/meta/owner.ts";
 import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
 import { storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
 import { canRun, isMetered, ranked, suitedBoards } from "../../api/rules/volumes/suited-boards.ts";
+import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../../api/volume-names.ts";
 import { Interruption, messageOf, UsageError } from "../../lib/errors.ts";
 import type { CliContext, FleetConnection } from "../cli-actions.ts";
@@ -94,6 +96,7 @@ async function groupsOn(session: ObjectSession, board: string): Promise<readonly
   for (const volume of volumes.filter(({ status }) => status.phase === "Bound")) {
     const { name = "", namespace } = volume.spec.claimRef ?? {};
     const claim = await read(session, persistentVolumeClaimResource, name, namespace);
+    if (volumeOfClaim(claim, (named) => (named === volume.metadata.name ? volume : undefined)) === undefined) continue;
     // The claim of an ephemeral volume ends with its pod.
     if (claim.metadata.deletionTimestamp !== undefined || controllerOf(claim)?.kind === "Pod") continue;
     const pods = await podsOf(session, claim);

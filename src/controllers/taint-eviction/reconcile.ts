@@ -1,4 +1,5 @@
 /** Evicts pods from nodes with `NoExecute` taints once they no longer tolerate them. */
+
 import { eventResource } from "../../api/kinds/event.ts";
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
@@ -6,6 +7,7 @@ import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { disruption } from "../../api/kinds/pod-disruption.ts";
 import { parseTime } from "../../api/meta/time.ts";
+import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, watch } from "../../client/define-controller.ts";
@@ -50,8 +52,8 @@ export function taintEvictionController(context: ControllerContext): Controller 
   /** Whether one of the pod's volumes is a directory of its board. */
   function isTied(pod: Pod): boolean {
     return byClaimKey(pod).some((key) => {
-      const volume = claims.cache.get(key)?.spec.volumeName;
-      return volume !== undefined && volumes.cache.get(volume)?.spec.local !== undefined;
+      const volume = volumeOfClaim(claims.cache.get(key), (name) => volumes.cache.get(name));
+      return volume?.spec.local !== undefined;
     });
   }
 

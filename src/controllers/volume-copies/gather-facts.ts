@@ -1,4 +1,5 @@
 /** Reads the facts about a volume's copies from the fleet's objects. Pure. */
+
 import type { Node } from "../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
@@ -12,6 +13,7 @@ import { copyReportsOf } from "../../api/rules/volumes/copy-report.ts";
 import { type CopySettings, copySettingsOf } from "../../api/rules/volumes/copy-settings.ts";
 import { storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
 import { canRun, isMetered, suitedBoards } from "../../api/rules/volumes/suited-boards.ts";
+import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, copyingAnnotation, moveToAnnotation, promoteToAnnotation } from "../../api/volume-names.ts";
 import type { CopyBoard, CopyFacts, Sibling } from "./facts.ts";
 
@@ -75,7 +77,7 @@ function unclaimedSettings(volume: PersistentVolume): CopySettings {
 }
 
 function siblingOf(claim: PersistentVolumeClaim | undefined, fleet: FleetObjects): Sibling | undefined {
-  const volume = fleet.volumes.find(({ metadata }) => metadata.name === claim?.spec.volumeName);
+  const volume = volumeOfClaim(claim, (name) => fleet.volumes.find(({ metadata }) => metadata.name === name));
   const board = volume?.metadata.labels?.[boardLabel];
   if (claim === undefined || volume === undefined || board === undefined) return undefined;
   const { keepers = [], behind = [] } = copyPlanOf(volume) ?? {};

@@ -55,7 +55,11 @@ function objectsOf(name: string, plan: Partial<CopyPlan> | undefined, annotation
     claim: makeClaim(name, { metadata: { annotations }, spec: { volumeName: `pv-${name}` } }),
     volume: makeVolume(`pv-${name}`, {
       metadata: { labels: { "bramble.io/board": board }, annotations: planned ?? {} },
-      spec: { storageClassName: "local-copied", local: { path: `pv-${name}` } },
+      spec: {
+        storageClassName: "local-copied",
+        local: { path: `pv-${name}` },
+        claimRef: { namespace: "default", name },
+      },
     }),
   };
 }

@@ -241,7 +241,15 @@ describe("a claim that begins with the data of another", () => {
     const step = planClaim({
       claim: claimOf({ dataSource, ...spec }),
       pods: [userOn(board)],
-      volumes: new Map([["pv-origin", makeVolume("pv-origin", { metadata, spec: { claimRef: { name: "origin" } } })]]),
+      volumes: new Map([
+        [
+          "pv-origin",
+          makeVolume("pv-origin", {
+            metadata,
+            spec: { claimRef: { namespace: "default", name: "origin", uid: "uid-origin" } },
+          }),
+        ],
+      ]),
       classes: [local],
       nodes,
       source,
@@ -253,6 +261,11 @@ describe("a claim that begins with the data of another", () => {
   it.each([
     ["gets a copy of its volume", next({}), /^pv-origin$/],
     ["waits for it", next({}, "b1", makeClaim("origin")), /is not bound yet/],
+    [
+      "gets no volume that its source only names",
+      next({}, "b1", makeClaim("other", { spec: origin.spec })),
+      /is not bound yet/,
+    ],
     ["is on its board", next({}, "b2"), /is on the board b1, and the pod is on b2/],
     ["is as large", next(small), /at least as much storage/],
     ["is not one that a person made", next({}, "b1", origin, {}), /copy its data yourself/],

@@ -19,6 +19,7 @@ import {
 } from "../../api/rules/volumes/matching-volume.ts";
 import { boardsWithData, reclaimOf } from "../../api/rules/volumes/reclaiming.ts";
 import { missingStorageClassMessage, storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
+import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, localProvisioner, selectedNodeAnnotation, usedOnAnnotation } from "../../api/volume-names.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { classMistake, localVolumeFor } from "./local-volume.ts";
@@ -162,7 +163,7 @@ function findOrigin(
   if ("refusal" in wanted) return failed(wanted.refusal);
   const name = `persistentvolumeclaim "${wanted.claim}"`;
   if (source === undefined) return failed(`${name}, whose data the claim begins with, not found`);
-  const volume = volumes.get(source.spec.volumeName ?? "");
+  const volume = volumeOfClaim(source, (named) => volumes.get(named));
   if (volume === undefined) return failed(`${name}, whose data the claim begins with, is not bound yet`);
   const { labels, finalizers } = volume.metadata;
   if (finalizers?.includes(localVolumeFinalizer) !== true)

@@ -3,6 +3,7 @@ import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-cl
 import type { StorageClass } from "../../api/kinds/storage/storage-class.ts";
 import { quantityValue } from "../../api/meta/quantity.ts";
 import { formatTime } from "../../api/meta/time.ts";
+import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../../api/volume-names.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { ClaimTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
@@ -16,7 +17,7 @@ export function claimTelemetry(
   const { metadata, spec, status } = claim;
   const capacity = status.capacity === undefined ? undefined : ownValue(status.capacity, "storage");
   const requested = ownValue(spec.resources.requests, "storage");
-  const node = volume?.metadata.labels?.[boardLabel];
+  const node = volumeOfClaim(claim, () => volume)?.metadata.labels?.[boardLabel];
   const phase = status.phase ?? "Pending";
   return {
     phase,
