@@ -35,6 +35,8 @@ export interface BoardNetwork {
    * retried.
    */
   update(nodes: readonly MeshNode[], voters?: readonly string[]): void;
+  /** Takes the addresses of all boards and voters, at which no Service gets a kept port. To be called before `update`. */
+  setBoardAddresses(addresses: ReadonlySet<string>): void;
   /** Sends a packet to every peer, which learns this board's current address from it. Never throws. */
   greetPeers(): Promise<void>;
   /** Takes the boards that do not answer packets. */
@@ -66,7 +68,7 @@ export interface BoardNetwork {
 
 /** Creates the tunnel. The rest follows with the first `update` that contains the board's pod prefix. */
 export async function openBoardNetwork(ports: BoardNetworkPorts, options: BoardNetworkOptions): Promise<BoardNetwork> {
-  const forwarding = forwardingRules(options.serviceCidr, options.keptPorts);
+  const forwarding = forwardingRules(options, options.keptPorts);
   const { onRefusal = () => {} } = options;
   const services = new ServiceRules({ ...ports, ...forwarding, table: ports.serviceTable, onRefusal });
   /** The pod that was given each address last. Policies know pods by their address alone. */
@@ -100,6 +102,7 @@ export async function openBoardNetwork(ports: BoardNetworkPorts, options: BoardN
   return {
     publicKey: mesh.publicKey,
     update: (nodes, voters = []) => mesh.update(nodes, voters),
+    setBoardAddresses: (addresses) => services.setBoardAddresses(addresses),
     greetPeers: () => mesh.greetPeers(),
     setUnreachable: (nodes) => mesh.setUnreachable(nodes),
     routeApiTo: (api) => mesh.route({ api }),

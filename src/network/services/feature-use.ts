@@ -20,6 +20,8 @@ export interface FeatureUser {
   /** Whether clients outside the fleet connect to it. */
   readonly isExposed: boolean;
   elementsWithout(refused: ServiceFeatures): Elements;
+  /** Names an address or port that it asks for and that the boards keep for themselves. */
+  whyPartlyServed?(): string | undefined;
 }
 
 export interface FeatureUseOptions {
@@ -82,7 +84,7 @@ export class FeatureUse {
       log.warn("a feature of Services is left out on this board", { cause: message });
       this.#refused.set(feature, message);
     }
-    this.#renew();
+    this.renew();
     return refused.size > 0;
   }
 
@@ -95,7 +97,7 @@ export class FeatureUse {
       const trial = serviceTrial(new Set([...this.active, feature]));
       if (!isUsed || (await this.#options.checkRules(trial)) === undefined) this.#refused.delete(feature);
     }
-    this.#renew();
+    this.renew();
   }
 
   /** Keeps the rule for exposed objects in Docker's filter while there are any. Never throws. */
@@ -115,11 +117,14 @@ export class FeatureUse {
     }
   }
 
-  #renew(): void {
+  /** Computes the elements of all but plain Services again. */
+  renew(): void {
     for (const [owner, user] of this.#users) this.set(owner, user);
   }
 
-  #reportTo({ subject, features }: Pick<FeatureUser, "subject" | "features">): void {
+  #reportTo({ subject, features, whyPartlyServed }: FeatureUser): void {
+    const why = whyPartlyServed?.();
+    if (why !== undefined) this.#options.onRefusal(subject, why);
     for (const [feature, message] of this.#refused)
       if (features.has(feature)) this.#options.onRefusal(subject, message);
   }

@@ -2,11 +2,12 @@
 import type { HostPort } from "../../api/kinds/host-ports.ts";
 import type { BoardService } from "../../api/services/board-service.ts";
 import type { FeatureUser } from "./feature-use.ts";
-import type { ForwardingRules } from "./forwarding-rules.ts";
+import { type ForwardingRules, whyExternalKept, whyNodePortKept } from "./forwarding-rules.ts";
 import { hostPortElements, isOnAllAddresses, serviceElements } from "./service-elements.ts";
 import { featuresOf, type ServiceFeature, withoutFeatures } from "./service-features.ts";
 
-export function serviceUser(service: BoardService, rules: ForwardingRules): FeatureUser {
+/** `rules` returns the present ones, which change with the boards' addresses. */
+export function serviceUser(service: BoardService, rules: () => ForwardingRules): FeatureUser {
   const { namespace, name, uid = "", clusterIP, externalIPs, loadBalancerIPs } = service;
   const hasRules = clusterIP !== undefined;
   const features = hasRules ? featuresOf(service) : new Set<ServiceFeature>();
@@ -14,7 +15,14 @@ export function serviceUser(service: BoardService, rules: ForwardingRules): Feat
     subject: { kind: "Service", namespace, name, uid },
     features,
     isExposed: hasRules && (features.has("boardPorts") || externalIPs.length + loadBalancerIPs.length > 0),
-    elementsWithout: (refused) => serviceElements(withoutFeatures(service, refused), rules),
+    elementsWithout: (refused) => serviceElements(withoutFeatures(service, refused), rules()),
+    whyPartlyServed: () =>
+      service.ports
+        .flatMap((port) => [
+          ...externalIPs.map((address) => whyExternalKept(address, port, rules())),
+          whyNodePortKept(port, rules()),
+        ])
+        .find((why) => why !== undefined),
   };
 }
 

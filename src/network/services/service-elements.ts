@@ -9,10 +9,11 @@ import { type Target, usableTargets } from "../../api/services/usable-endpoints.
 import { contains, formatAddress, parseAddress, parseNetwork } from "../../lib/ipv4.ts";
 import type { Elements } from "../element-table/ports.ts";
 import { connectionMark, hostPortMark, markedPortsMax } from "./connection-mark.ts";
-import type { ForwardingRules } from "./forwarding-rules.ts";
+import { type ForwardingRules, whyExternalKept, whyNodePortKept } from "./forwarding-rules.ts";
 
 /** Empty for Services without addresses: headless ones and those of the type ExternalName. */
-export function serviceElements(service: BoardService, { routedElsewhere, keptPorts }: ForwardingRules): Elements {
+export function serviceElements(service: BoardService, rules: ForwardingRules): Elements {
+  const { routedElsewhere, keptPorts } = rules;
   const { clusterIP, type } = service;
   const clusterAddress = clusterIP === undefined ? undefined : parseAddress(clusterIP);
   if (clusterIP === undefined || clusterAddress === undefined || type === "ExternalName") return new Map();
@@ -31,9 +32,13 @@ export function serviceElements(service: BoardService, { routedElsewhere, keptPo
 
     const mayForward = (address: string) => address === service.lan?.address || !keptPorts.has(port.port);
     const balancers = service.loadBalancerIPs.filter((address) => isAddress(address) && mayForward(address));
-    const outside = [...service.externalIPs.filter(isAddress), ...balancers];
+    const external = service.externalIPs.filter(
+      (address) => isAddress(address) && whyExternalKept(address, port, rules) === undefined,
+    );
+    const outside = [...external, ...balancers];
     for (const address of outside) elements.set(`addresses ${key(address)}`, markOf(false));
-    const nodePort = port.nodePort === undefined ? undefined : `${port.protocol.toLowerCase()} . ${port.nodePort}`;
+    const hasNodePort = port.nodePort !== undefined && whyNodePortKept(port, rules) === undefined;
+    const nodePort = hasNodePort ? `${port.protocol.toLowerCase()} . ${port.nodePort}` : undefined;
     if (nodePort !== undefined) elements.set(`ports ${nodePort}`, markOf(false));
     if (service.externalLocal) {
       for (const address of outside) elements.set(`outer-addresses ${key(address)}`, markOf(true));

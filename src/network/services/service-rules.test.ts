@@ -25,15 +25,16 @@ function boardWith(table: FakeServiceTable, mayCut: () => Promise<void> = async 
     },
     cutAllTo: async () => {},
   };
-  const leading = forwardingRules("10.43.0.0/16", [22]);
+  const leading = forwardingRules(ranges, [22, 6443, 30_443]);
+  const refusals: string[] = [];
   const kernel = {
     checkRules: async () => undefined,
     forwardFilter: { acceptExposed: async () => {} },
-    onRefusal() {},
+    onRefusal: (_: unknown, message: string) => void refusals.push(message),
     probes: { hasRules: async () => (await table.read()) !== undefined },
   };
   const rules = new ServiceRules({ ...leading, ...kernel, table, connections, ...partContext(clock) });
-  return { clock, cut, rules };
+  return { clock, cut, refusals, rules };
 }
 
 /** On port 80 over both protocols; each endpoint is `10.42.1.<n>`. */
@@ -126,6 +127,28 @@ describe("the rules of Services", () => {
     letCut();
     await rules.stop();
     expect(cut.filter(({ type }) => type === "attempts")).toHaveLength(2);
+  });
+
+  it.each([
+    ["external-ips=10.99.0.2", "22/TCP", "port 22 of the external IP 10.99.0.2 is not served"],
+    ["external-ips=10.99.0.2", "6443/TCP", "port 6443 of the external IP 10.99.0.2 is not served"],
+    ["external-ips=10.99.0.2", "8885/UDP", "port 8885 of the external IP 10.99.0.2 is not served"],
+    ["external-ips=10.42.2.1", "10061/TCP", "the external IP 10.42.2.1 is not served"],
+    ["external-ips=10.43.0.1", "443/TCP", "the external IP 10.43.0.1 is not served"],
+    ["internal=Cluster", "80/TCP:30443", "the NodePort 30443 is not served"],
+    ["external-ips=10.99.0.2", "8080/TCP", undefined],
+    ["external-ips=10.99.0.200", "22/TCP", undefined],
+  ])("leave the boards their own ports, and say so: %s, port %s", async (option, port, refusal) => {
+    const table = new FakeServiceTable();
+    const { rules, refusals } = boardWith(table);
+    rules.update(upsert(readService("grab", ["ip=10.43.0.20", `ports=:${port}`, option], [])));
+    // That board joins after the Service was created.
+    rules.setBoardAddresses(new Set(["10.99.0.1", "10.99.0.2"]));
+    rules.check(ranges);
+    const held = await eventually("the rules are written", () => table.read());
+    const outside = Array.from(held.keys()).filter((id) => /^(addresses|ports) (?!10.43.0.20 )/.test(id));
+    expect([outside.length, refusals.at(-1)?.split(",")[0]]).toEqual([refusal === undefined ? 1 : 0, refusal]);
+    await rules.stop();
   });
 
   it("lead ports of the board to its pods, each address's to its own, and keep them over a restart", async () => {

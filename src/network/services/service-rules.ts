@@ -37,6 +37,7 @@ const mapsInUse = ["addresses", "pools", "endpoint-0"];
 
 export class ServiceRules {
   readonly #options: ServiceRulesOptions;
+  #forwarding: ForwardingRules;
   readonly #ledger = new ElementLedger();
   readonly #features: FeatureUse;
   /** Connections are closed one by one, and changes do not wait for this: new connections depend only on the rules. */
@@ -57,6 +58,7 @@ export class ServiceRules {
 
   constructor(options: ServiceRulesOptions) {
     this.#options = options;
+    this.#forwarding = options;
     this.#features = new FeatureUse(options, (owner, elements) => this.#ledger.want(owner, elements));
     const removed = "another program removed the rules of Services";
     this.#loop = new PartLoop(
@@ -79,12 +81,23 @@ export class ServiceRules {
     for (const key of removes) this.#features.set(key, undefined);
     for (const service of upserts) {
       const key = `${service.namespace}/${service.name}`;
-      this.#features.set(key, serviceUser(service, this.#options));
+      this.#features.set(
+        key,
+        serviceUser(service, () => this.#forwarding),
+      );
       for (const [element, holder] of this.#ledger.conflicts(key)) {
         this.#options.log.warn("two Services ask for the same address and port", { service: key, holder, element });
       }
     }
     this.#isKnown = true;
+    this.#loop.wake();
+  }
+
+  /** Takes the addresses of all boards and voters. Never throws. */
+  setBoardAddresses(boardAddresses: ReadonlySet<string>): void {
+    if (boardAddresses.symmetricDifference(this.#forwarding.boardAddresses).size === 0) return;
+    this.#forwarding = { ...this.#forwarding, boardAddresses };
+    this.#features.renew();
     this.#loop.wake();
   }
 

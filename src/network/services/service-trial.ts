@@ -35,7 +35,7 @@ const sampleService: BoardService = {
 /** The table with these features and no others, as a ruleset to be tried. */
 export function serviceTrial(features: ServiceFeatures): string {
   const service = withoutFeatures(sampleService, new Set(serviceFeatures).difference(features));
-  const adds = serviceElements(service, forwardingRules(ranges.serviceCidr, []));
+  const adds = serviceElements(service, forwardingRules(ranges, []));
   const shape = wholeShape(ranges, features, chainsFor(adds.values()));
   return renderChange(`ip ${trialTableName}`, { isAnew: true, shape, removes: [], adds });
 }

@@ -1,12 +1,12 @@
 /** Datagrams by which the boards of a LAN tell each other for which Services' addresses they answer. */
+
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { z } from "zod";
+import { lanAdvertisementPort } from "../../api/services/kept-ports.ts";
 import { messageOf, OperationalError } from "../../lib/errors.ts";
 import type { Advertisement, Advertisements } from "../../network/lan-addresses/ports.ts";
 
-/** UDP. */
-const advertisementPort = 8885;
 const termMax = 2 ** 31;
 
 const messageSchema = z.object({ holds: z.record(z.ipv4(), z.int().positive().max(termMax)) });
@@ -16,12 +16,12 @@ export async function openAdvertisements(
   hear: (from: string, advertisement: Advertisement) => void,
 ): Promise<Advertisements> {
   const socket = createSocket("udp4");
-  socket.bind(advertisementPort);
+  socket.bind(lanAdvertisementPort);
   try {
     await once(socket, "listening");
   } catch (cause) {
     socket.close();
-    throw new OperationalError(`cannot use UDP port ${advertisementPort}: ${messageOf(cause)}`, { cause });
+    throw new OperationalError(`cannot use UDP port ${lanAdvertisementPort}: ${messageOf(cause)}`, { cause });
   }
   socket.on("error", () => {});
   socket.on("message", (packet, { address }) => {
@@ -30,7 +30,7 @@ export async function openAdvertisements(
   });
   return {
     // A datagram that cannot be sent is lost, as on its way.
-    send: (to, holds) => socket.send(JSON.stringify({ holds }), advertisementPort, to, () => {}),
+    send: (to, holds) => socket.send(JSON.stringify({ holds }), lanAdvertisementPort, to, () => {}),
     close: () => socket.close(),
   };
 }

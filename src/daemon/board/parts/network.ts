@@ -13,7 +13,7 @@ import { networkProbes } from "../../../platform/host/network/network-probes.ts"
 import { startNetwork } from "../../../platform/host/network/start-network.ts";
 import { homeOrder } from "../../../platform/mqtt/home-order.ts";
 import { type BoardPartContext, type RunningPart, together } from "../board-part.ts";
-import { nodesOfSlice, ownVoterOf, votersOfSlice } from "../read-slice.ts";
+import { boardsOfSlice, nodesOfSlice, ownVoterOf, votersOfSlice } from "../read-slice.ts";
 import { startNeighbours } from "./neighbours.ts";
 
 /** Longer than the timeout of many NATs: a metered board may have to send the first packet. */
@@ -40,8 +40,13 @@ export async function startBoardNetwork(context: BoardPartContext): Promise<Runn
     [endpointAnnotation]: `${address}:${ports.wireguard}`,
   });
   desired.followSlice(({ objects }) => {
-    const voters = votersOfSlice(objects).map((voter) => voter.node);
-    network.update(nodesOfSlice(objects), voters);
+    const voters = votersOfSlice(objects);
+    const ofVoters = voters.map((voter) => hostOf(voter.address));
+    network.setBoardAddresses(new Set([address, ...ofVoters, ...boardsOfSlice(objects).map((each) => each.address)]));
+    network.update(
+      nodesOfSlice(objects),
+      voters.map((voter) => voter.node),
+    );
   });
   desired.services.subscribe(network.updateServices);
   desired.policies.subscribe(network.updatePolicies);

@@ -20,7 +20,7 @@ import { serviceElements } from "../service-elements.ts";
 import { serviceFeatures } from "../service-features.ts";
 import { chainsFor, declareChains, serviceTableName } from "../table-shape.ts";
 
-const leading = forwardingRules("10.43.0.0/16", [22, 6443]);
+const leading = forwardingRules({ serviceCidr: "10.43.0.0/16", podCidrFleet: "10.42.0.0/16" }, [22, 6443]);
 
 export class ServiceStory {
   readonly #ledger = new ElementLedger();
