@@ -27,6 +27,7 @@ import {
   isOwnedBy,
   type SavedClaim,
   stateTags,
+  unreadableText,
 } from "../protocol/backup-catalogue.ts";
 import { BackupError, type SnapshotLabels } from "../protocol/backup-jobs.ts";
 import { claimsFailedReason, isCheckDue, isFailure, isRetried, notPrunedReason, type Scope } from "./plan.ts";
@@ -140,6 +141,7 @@ export class BackupRun {
       claim,
       volume: volumeOfClaim(claim, (name) => volumes.get(name)),
       last: claimAsOf(earlier, earlier[0]?.id ?? "", key),
+      before: this.#status.claims?.find((entry) => objectKey({ metadata: entry }) === key),
       labels: this.#labels(claimTags(this.#owner, key)),
       pauseMsMax: this.#schedule.spec.maxPauseSeconds * 1_000,
     });
@@ -165,7 +167,9 @@ export class BackupRun {
     });
     // The old backups may be the intact ones, and a restore that is under way takes no lock.
     if (this.#isDamaged() || waiting.some(({ isUnderWay }) => isUnderWay)) return;
-    const { snapshots: present } = (await session.tend({ type: "list", timeoutMs: listMsMax })).result;
+    const present = await session.list(listMsMax);
+    const unreadable = unreadableText(present);
+    if (unreadable !== undefined) throw new BackupError("SnapshotUnreadable", unreadable);
     const snapshots = snapshotsToForget(present, {
       ...{ owner: this.#owner, keep: this.#schedule.spec.keep, nowMs: clock.nowMs(), timeZone },
       ...{ claims: this.#chosenClaims().map(objectKey), awaited: waiting },

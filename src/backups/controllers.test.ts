@@ -202,6 +202,24 @@ it("removes nothing from a damaged repository, and reads all of it the next time
   expect((await trouble())?.title).toContain("has failed its check");
 });
 
+it("removes nothing while a snapshot cannot be read, and still refuses an empty volume", async () => {
+  await createSchedule({ keep: { last: 3 } });
+  boards.unreadable = [(await status()).lastBackup];
+  await pass(dayMs);
+  expect((await trouble())?.advice).toContain(`not removed: the snapshot ${boards.unreadable[0]} cannot be read`);
+  boards.unreadable.push((await status()).lastBackup);
+  boards.files.set("a", 0);
+  await pass(dayMs);
+  expect(backups()).toEqual(["b1", "a1 b1", "a1 b1"]);
+});
+
+it("names the parent of each snapshot, so that restic need not load all of them", async () => {
+  await createSchedule();
+  const first = backupsOf(boards.snapshots)[0]?.claims.map(({ snapshot }) => snapshot) ?? [];
+  await pass(dayMs);
+  expect(jobsOf("saveClaim").map(({ job }) => job.type === "saveClaim" && job.parent)).toEqual([null, null, ...first]);
+});
+
 it("waits for the clock, and says so", async () => {
   isClockSet = false;
   await createSchedule();

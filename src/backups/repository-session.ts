@@ -6,7 +6,7 @@ import { secretResource } from "../api/kinds/secret.ts";
 import { isConditionTrue } from "../api/meta/condition.ts";
 import type { ApiClient } from "../client/api-client.ts";
 import { ownValue } from "../lib/own-value.ts";
-import { type Backup, backupsOf } from "../protocol/backup-catalogue.ts";
+import type { SnapshotList } from "../protocol/backup-catalogue.ts";
 import { type CredentialKey, readCredentials } from "../protocol/backup-credentials.ts";
 import { BackupError, type BackupJob, type JobOf, type JobResult, type Repository } from "../protocol/backup-jobs.ts";
 import { boardAway, runJob } from "./board-job.ts";
@@ -60,8 +60,8 @@ export class RepositorySession implements Disposable {
     return (await this.#run(node, order, await this.#shared(), input)).result;
   }
 
-  async backups(timeoutMs: number): Promise<Backup[]> {
-    return backupsOf((await this.tend({ type: "list", timeoutMs })).result.snapshots);
+  async list(timeoutMs: number): Promise<SnapshotList> {
+    return (await this.tend({ type: "list", timeoutMs, mayBePartial: true })).result;
   }
 
   [Symbol.dispose](): void {

@@ -5,7 +5,7 @@ import { formatTime } from "../api/meta/time.ts";
 import type { RestoreRequest } from "../api/rules/backup/restoring.ts";
 import { boardLabel, copyingAnnotation } from "../api/volume-names.ts";
 import type { ApiClient } from "../client/api-client.ts";
-import { claimAsOf } from "../protocol/backup-catalogue.ts";
+import { backupsOf, claimAsOf, unreadableText } from "../protocol/backup-catalogue.ts";
 import { BackupError } from "../protocol/backup-jobs.ts";
 import type { RestorePorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
@@ -57,7 +57,11 @@ async function restore(
   const schedule = await client.find(backupScheduleResource, { name: order.schedule }, signal);
   if (schedule === undefined) throw missing(`there is no BackupSchedule ${order.schedule}: create it`);
   using session = await RepositorySession.open(client, ports, schedule, signal);
-  const found = claimAsOf(await session.backups(listMsMax), order.backup, claim);
+  const list = await session.list(listMsMax);
+  const found = claimAsOf(backupsOf(list.snapshots), order.backup, claim);
+  // An earlier backup does not stand in for one that may only be unreadable.
+  const unreadable = found?.backup.id === order.backup ? undefined : unreadableText(list);
+  if (unreadable !== undefined) throw new BackupError("SnapshotUnreadable", unreadable);
   if (found === undefined) throw missing(`neither the backup ${order.backup} nor an earlier one has ${claim}`);
   const { snapshot, bytes } = found.saved;
   // As a number that people can read: 20260102030405.

@@ -25,7 +25,7 @@ function keptOf(days: readonly string[], retention: Partial<Retention>): string[
     timeZone: () => 0,
   };
   const forgotten = snapshotsToForget(
-    days.flatMap((day) => backupAt(day)),
+    { snapshots: days.flatMap((day) => backupAt(day)), unreadable: [] },
     { ...usual, ...retention },
   );
   const kept = days.filter((day) => !forgotten.includes(idOf(day, "a")));
@@ -74,5 +74,8 @@ it("removes first passes, and nothing of other programs, schedules, or an earlie
     nowMs: Date.UTC(2026, 5, 1),
     timeZone: () => 0,
   };
-  expect(snapshotsToForget(snapshots, retention)).toEqual([shortId(firstPass?.id ?? "")]);
+  expect(snapshotsToForget({ snapshots, unreadable: [] }, retention)).toEqual([shortId(firstPass?.id ?? "")]);
+  // The state of that run may be the unreadable snapshot, or one that a board of 0.6.0 has left out.
+  expect(snapshotsToForget({ snapshots, unreadable: ["0000000a"] }, retention)).toEqual([]);
+  expect(snapshotsToForget({ snapshots }, retention)).toEqual([]);
 });

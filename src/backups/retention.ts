@@ -8,7 +8,7 @@ import {
   claimAsOf,
   isOwnedBy,
   ownerTag,
-  type ResticSnapshot,
+  type SnapshotList,
   shortId,
 } from "../protocol/backup-catalogue.ts";
 
@@ -27,9 +27,11 @@ const dayMs = 86_400_000;
 
 /**
  * The rules count for each claim by itself, so runs that could not save a claim never push its good backups out. Backups
- * from the future, made under a wrong clock, count for nothing and stay.
+ * from the future, made under a wrong clock, count for nothing and stay. Nothing goes while a snapshot is unreadable: it may be
+ * a backup that names others.
  */
-export function snapshotsToForget(snapshots: readonly ResticSnapshot[], retention: Retention): string[] {
+export function snapshotsToForget({ snapshots, unreadable }: SnapshotList, retention: Retention): string[] {
+  if (unreadable !== undefined && unreadable.length > 0) return [];
   const { owner, claims, awaited, nowMs } = retention;
   const all = backupsOf(snapshots);
   const own = all.filter(isOwnedBy(owner));
@@ -44,8 +46,12 @@ export function snapshotsToForget(snapshots: readonly ResticSnapshot[], retentio
     ...awaited.flatMap(({ backup, claim }) => claimAsOf(all, backup, claim)?.backup ?? []),
   ];
   const needed = new Set(kept.flatMap(({ id, claims }) => [id, ...claims.map(({ snapshot }) => snapshot)]));
+  // All snapshots of a run have its time. If the list may be partial, a run without a backup may have one all the same.
+  const isAccountedFor = (time: string) =>
+    unreadable !== undefined || own.some(({ timeMs }) => timeMs === Date.parse(time));
   return snapshots
     .filter(({ id, tags }) => tags?.includes(ownerTag(owner)) === true && !needed.has(shortId(id)))
+    .filter(({ time }) => isAccountedFor(time))
     .map(({ id }) => shortId(id));
 }
 

@@ -17,6 +17,8 @@ export interface ClaimSave {
   readonly volume: PersistentVolume | undefined;
   /** Its newest backup so far. */
   readonly last: ClaimInBackup | undefined;
+  /** Its entry in the schedule's status, which still tells of a backup that cannot be read at the moment. */
+  readonly before: BackedUpClaim | undefined;
   readonly labels: SnapshotLabels;
   readonly pauseMsMax: number;
 }
@@ -42,7 +44,7 @@ export async function saveClaim(
   }
 }
 
-function save(session: RepositorySession, { claim, volume, last, labels, pauseMsMax }: ClaimSave) {
+function save(session: RepositorySession, { claim, volume, last, before, labels, pauseMsMax }: ClaimSave) {
   const { namespace = "", name, annotations } = claim.metadata;
   const copying = annotations?.[copyingAnnotation];
   if (restoreRequestOf(claim) !== undefined)
@@ -57,7 +59,14 @@ function save(session: RepositorySession, { claim, volume, last, labels, pauseMs
   const [board, path] = [volume.metadata.labels?.[boardLabel], volume.spec.local?.path];
   if (board === undefined || path === undefined)
     throw new BackupError(byHandReason, "its volume was created by hand: save its data yourself");
-  const mayBeEmpty = (last?.saved.files ?? 0) === 0 || copySettingsOf(claim, undefined).mayBeEmpty;
+  const mayBeEmpty = (last?.saved.files ?? before?.bytes ?? 0) === 0 || copySettingsOf(claim, undefined).mayBeEmpty;
   const target = { claim: { namespace, name }, volume: volume.metadata.name, path };
-  return session.use(board, { type: "saveClaim", ...target, labels, mayBeEmpty, pauseMsMax });
+  return session.use(board, {
+    type: "saveClaim",
+    ...target,
+    labels,
+    parent: last?.saved.snapshot ?? null,
+    mayBeEmpty,
+    pauseMsMax,
+  });
 }

@@ -11,7 +11,7 @@ import type { EngineName } from "../lib/engines.ts";
 import type { JoinToken } from "../lib/join-token.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
 import type { Random } from "../lib/random.ts";
-import type { Backup } from "../protocol/backup-catalogue.ts";
+import type { Backup, BackupList } from "../protocol/backup-catalogue.ts";
 import type { BoardHardware } from "../protocol/board-hardware.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
@@ -390,7 +390,7 @@ export interface CliActions extends ReleaseActions, TrustActions {
   /** Creates the fleet again from a file, with this board as its only voter. */
   restoreSnapshot(options: RestoreOptions, progress: (line: string) => void): Promise<RestoredFleet>;
   /** Runs restic on this machine, and needs no fleet. */
-  listRepository(options: RepositoryOptions, signal: AbortSignal): Promise<Backup[]>;
+  listRepository(options: RepositoryOptions, signal: AbortSignal): Promise<BackupList>;
   /** Creates the fleet again from a repository, with this board as its only voter. */
   restoreBackup(
     options: BackupRestoreOptions,

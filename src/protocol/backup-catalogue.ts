@@ -14,6 +14,21 @@ export const resticSnapshotSchema = z.object({
 });
 export type ResticSnapshot = z.infer<typeof resticSnapshotSchema>;
 
+export const snapshotListSchema = z.object({
+  snapshots: z.array(resticSnapshotSchema),
+  /** The IDs of further snapshots, which could not be loaded. A board of 0.6.0 does not tell. */
+  unreadable: z.array(z.string()).optional(),
+});
+export type SnapshotList = z.infer<typeof snapshotListSchema>;
+
+/** The cause and the remedy; undefined if no snapshot is known to be missing from the list. */
+export function unreadableText({ unreadable = [] }: Pick<SnapshotList, "unreadable">): string | undefined {
+  const [first] = unreadable;
+  if (first === undefined) return undefined;
+  const more = unreadable.length > 1 ? ` and ${unreadable.length - 1} more` : "";
+  return `the snapshot ${first}${more} cannot be read: check the repository's server or disk; if \`restic snapshots\` shows damage, move the file snapshots/${first}* out of the repository`;
+}
+
 const savedClaimSchema = z.object({
   /** `<namespace>/<name>` */
   claim: z.string(),
@@ -110,7 +125,11 @@ export function claimAsOf(backups: readonly Backup[], id: string, claim: string)
 /** POST: the administrator asks for the backups in the repository of a schedule. */
 export const backupListPath = "/bramble/v1/backups/list";
 export const backupListRequestSchema = z.object({ schedule: z.string().min(1) });
-export const backupListSchema = z.object({ backups: z.array(backupSchema) });
+export const backupListSchema = z.object({
+  backups: z.array(backupSchema),
+  unreadable: z.array(z.string()).optional(),
+});
+export type BackupList = z.infer<typeof backupListSchema>;
 
 /** POST: the administrator asks for a namespace and its objects, as a backup has them. */
 export const backupObjectsPath = "/bramble/v1/backups/objects";

@@ -5,7 +5,7 @@
  * A job carries the repository's credentials, so a board has them only while it works for a backup, and only in memory.
  */
 import { z } from "zod";
-import { resticSnapshotSchema } from "./backup-catalogue.ts";
+import { snapshotListSchema } from "./backup-catalogue.ts";
 import { jsonLines } from "./json-lines.ts";
 
 const jobLineBytesMax = 16 * 1024 * 1024;
@@ -41,8 +41,8 @@ export type SnapshotLabels = z.infer<typeof labels>;
 export const backupJobSchema = z.discriminatedUnion("type", [
   /** Removes stale locks and lists the snapshots. */
   z.object({ type: z.literal("open"), repository, mayCreate: z.boolean() }),
-  /** Writes nothing. */
-  z.object({ type: z.literal("list"), repository, timeoutMs: z.number() }),
+  /** Writes nothing. Fails over an unreadable snapshot unless `mayBePartial`: a leader of 0.6.0 takes every list for complete. */
+  z.object({ type: z.literal("list"), repository, timeoutMs: z.number(), mayBePartial: z.boolean().optional() }),
   /** Lets other boards read the repository on this board's disk, and add to it, until the stream ends. */
   z.object({ type: z.literal("serve"), repository }),
   z.object({
@@ -51,6 +51,8 @@ export const backupJobSchema = z.discriminatedUnion("type", [
     labels,
     claim: z.object({ namespace: z.string(), name: z.string() }),
     ...volume,
+    /** The claim's last snapshot, or null if it has none. If this is absent, restic searches for it. */
+    parent: snapshot.nullish(),
     mayBeEmpty: z.boolean(),
     pauseMsMax: z.number(),
   }),
@@ -65,11 +67,9 @@ export const backupJobSchema = z.discriminatedUnion("type", [
 export type BackupJob = z.infer<typeof backupJobSchema>;
 export type JobOf<Type extends BackupJob["type"]> = Extract<BackupJob, { readonly type: Type }>;
 
-const snapshots = z.object({ snapshots: z.array(resticSnapshotSchema) });
-
 export const jobResultSchemas = {
-  open: snapshots,
-  list: snapshots,
+  open: snapshotListSchema,
+  list: snapshotListSchema,
   serve: z.object({ address: z.string() }),
   saveClaim: z.object({ snapshot, files: z.number(), bytes: z.number(), pausedMs: z.number() }),
   restoreClaim: z.object({ hadData: z.boolean() }),

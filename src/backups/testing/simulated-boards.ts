@@ -12,6 +12,8 @@ import { type BoardStream, BoardStreamError, type BoardStreams } from "../../pro
 
 export class SimulatedBoards implements BoardStreams {
   snapshots: ResticSnapshot[] = [];
+  /** The IDs of snapshots that cannot be loaded. */
+  unreadable: string[] = [];
   /** The number of files in each volume, by its name. */
   readonly files = new Map<string, number>();
   readonly away = new Set<string>();
@@ -48,7 +50,10 @@ export class SimulatedBoards implements BoardStreams {
     switch (job.type) {
       case "open":
       case "list":
-        return { snapshots: this.snapshots };
+        return {
+          snapshots: this.snapshots.filter(({ id }) => !this.unreadable.includes(shortId(id))),
+          unreadable: this.unreadable,
+        };
       case "serve":
         return { address: "rest:http://10.42.0.1:1/" };
       case "saveClaim": {

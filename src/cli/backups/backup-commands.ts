@@ -10,7 +10,7 @@ import { type OutputFormat, outputValue } from "../output.ts";
 import { administratorOptions, type BoardFlags, boardOf, boardOptions, startLine } from "../shared-options.ts";
 import { backupsText, restoredFleetText } from "./backup-texts.ts";
 import { type ClaimFlags, restoreClaim, restoreNamespace } from "./restore-objects.ts";
-import { backUpNow, listBackups, scheduleCalled } from "./schedule-requests.ts";
+import { backUpNow, listBackups, scheduleCalled, warnedOfGaps } from "./schedule-requests.ts";
 
 type ScheduleFlags = PlaceFlags & { readonly schedule?: string };
 type ListFlags = ScheduleFlags & Partial<RepositoryOptions> & { readonly output: OutputFormat };
@@ -34,7 +34,9 @@ export function addBackupCommands(program: Command, actions: CliActions, io: Cli
         listBackups(session, await scheduleCalled(session, flags.schedule));
       const backups = await (repository === undefined
         ? ofSchedule(await open(flags))
-        : io.interruptible((signal) => actions.listRepository({ ...flags, repository }, signal)));
+        : io
+            .interruptible((signal) => actions.listRepository({ ...flags, repository }, signal))
+            .then((list) => warnedOfGaps(io, list)));
       io.out(flags.output === "json" ? `${JSON.stringify(backups, undefined, 2)}\n` : backupsText(backups));
     });
 

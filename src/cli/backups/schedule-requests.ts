@@ -7,7 +7,14 @@ import {
 } from "../../api/kinds/bramble/backup-schedule.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { UsageError } from "../../lib/errors.ts";
-import { type Backup, backupListPath, backupListSchema } from "../../protocol/backup-catalogue.ts";
+import {
+  type Backup,
+  type BackupList,
+  backupListPath,
+  backupListSchema,
+  unreadableText,
+} from "../../protocol/backup-catalogue.ts";
+import type { CliContext } from "../cli-actions.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { askEveryMs, insist, patch, read } from "../volumes/volume-requests.ts";
 
@@ -29,7 +36,16 @@ export async function scheduleCalled(session: ObjectSession, name: string | unde
 /** All that its repository has, newest first. */
 export async function listBackups(session: ObjectSession, { metadata }: BackupSchedule): Promise<Backup[]> {
   const body = { schedule: metadata.name };
-  return backupListSchema.parse(await session.ask({ method: "POST", path: backupListPath, body })).backups;
+  return warnedOfGaps(
+    session.io,
+    backupListSchema.parse(await session.ask({ method: "POST", path: backupListPath, body })),
+  );
+}
+
+export function warnedOfGaps(io: Pick<CliContext, "err">, list: BackupList): Backup[] {
+  const unreadable = unreadableText(list);
+  if (unreadable !== undefined) io.err(`Warning: backups may be missing, because ${unreadable}\n`);
+  return list.backups;
 }
 
 /** Throws `UsageError` unless everything is saved. The backup goes on if the command is interrupted. */

@@ -15,6 +15,8 @@ import {
 } from "../../platform/restic/repository-work.ts";
 import { Restic, removeScratch } from "../../platform/restic/restic.ts";
 import { serveRepository } from "../../platform/restic/serve-repository.ts";
+import { SharedCache } from "../../platform/restic/shared-cache.ts";
+import { unreadableText } from "../../protocol/backup-catalogue.ts";
 import {
   BackupError,
   type BackupJob,
@@ -32,6 +34,7 @@ export interface BackupBoard extends BackupVolumes {
   readonly dataDirectory: string;
   /** Tells this board's temporary files from those of other boards on the same machine. */
   readonly id: string;
+  readonly cache: SharedCache;
   /** The board's address in the mesh; undefined before it has one. */
   readonly meshAddress: () => string | undefined;
 }
@@ -45,9 +48,11 @@ export async function openBackupJobs({ node, board, desired, found }: BoardPartC
     if (found.pods.value === undefined) throw new BackupError("BoardAway", `board ${node} is starting: wait for it`);
     return found.pods.value;
   };
+  const id = `${node}-${certificateSha256(board.credentials.current.caPem).slice(0, 8)}`;
   const self: BackupBoard = {
     ...{ node, dataDirectory: board.directory.path, volumesDirectory: join(board.directory.path, "volumes") },
-    id: `${node}-${certificateSha256(board.credentials.current.caPem).slice(0, 8)}`,
+    id,
+    cache: new SharedCache(id),
     meshAddress() {
       const podCidr = view().node(node)?.spec.podCIDR;
       return podCidr === undefined ? undefined : gatewayOf(podCidr).address;
@@ -93,12 +98,18 @@ async function carryOut(
       );
     return { address: served.use(await serveRepository(repository.address, host)).address };
   }
-  await using restic = await Restic.open(repository, board.id, signal);
+  // The jobs that tend the repository must see its files, and not those of a cache.
+  using cache = job.type === "saveClaim" || job.type === "saveState" ? await board.cache.use() : undefined;
+  await using restic = await Restic.open(repository, board.id, signal, cache?.path);
   switch (job.type) {
     case "open":
-      return { snapshots: await openRepository(restic, job.mayCreate) };
-    case "list":
-      return { snapshots: await listSnapshots(restic, job.timeoutMs) };
+      return await openRepository(restic, job.mayCreate);
+    case "list": {
+      const list = await listSnapshots(restic, job.timeoutMs);
+      const problem = job.mayBePartial === true ? undefined : unreadableText(list);
+      if (problem !== undefined) throw new BackupError("SnapshotUnreadable", problem);
+      return list;
+    }
     case "saveClaim":
       return await saveClaim(restic, job, board);
     case "restoreClaim":

@@ -4,7 +4,7 @@ import type { RepositoryOptions } from "../../cli/cli-actions.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { listSnapshots } from "../../platform/restic/repository-work.ts";
 import { Restic } from "../../platform/restic/restic.ts";
-import { type Backup, backupsOf } from "../../protocol/backup-catalogue.ts";
+import { type BackupList, backupsOf } from "../../protocol/backup-catalogue.ts";
 import { type CredentialKey, readCredentials } from "../../protocol/backup-credentials.ts";
 
 const variables: Partial<Record<CredentialKey, string>> = {
@@ -31,9 +31,10 @@ export async function openRepository(options: RepositoryOptions, signal: AbortSi
   return Restic.open({ address, place: address, allowSystemDisk: true, credentials }, "command", signal);
 }
 
-export async function listRepository(options: RepositoryOptions, signal: AbortSignal): Promise<Backup[]> {
+export async function listRepository(options: RepositoryOptions, signal: AbortSignal): Promise<BackupList> {
   await using restic = await openRepository(options, signal);
-  return backupsOf(await listSnapshots(restic));
+  const { snapshots, unreadable } = await listSnapshots(restic);
+  return { backups: backupsOf(snapshots), unreadable };
 }
 
 async function fileOf(flag: string, path: string | undefined) {

@@ -24,7 +24,7 @@ import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { fetchState } from "../../platform/restic/fleet-state.ts";
 import { isOnSystemDisk } from "../../platform/restic/repository-disk.ts";
 import { listSnapshots } from "../../platform/restic/repository-work.ts";
-import { backupsOf, chooseBackup, claimAsOf } from "../../protocol/backup-catalogue.ts";
+import { backupsOf, chooseBackup, claimAsOf, unreadableText } from "../../protocol/backup-catalogue.ts";
 import type { Repository } from "../../protocol/backup-jobs.ts";
 import type { Mutation, StoreReader } from "../../store/types.ts";
 import { openRepository } from "./open-repository.ts";
@@ -39,7 +39,11 @@ export async function restoreFleetFromBackup(
   const { repository, keptBoards, dataDir } = options;
   await new FleetDirectory(dataDir).requireEmpty();
   await using restic = await openRepository(options, signal);
-  const backups = backupsOf(await listSnapshots(restic));
+  const list = await listSnapshots(restic);
+  const unreadable = unreadableText(list);
+  if (unreadable !== undefined && options.backup === undefined)
+    throw new UsageError(`the newest backup is not known, because ${unreadable}; or choose a backup with --backup`);
+  const backups = backupsOf(list.snapshots);
   const backup = chooseBackup(backups, options.backup);
   const { path } = await fetchState(restic, backup.id);
   const allowSystemDisk = repository.startsWith("/") && (await isOnSystemDisk(repository, dataDir));

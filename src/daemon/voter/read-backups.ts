@@ -9,7 +9,7 @@ import { namespaceObjects } from "../../backups/namespace-objects.ts";
 import type { JobPorts } from "../../backups/ports.ts";
 import { RepositorySession } from "../../backups/repository-session.ts";
 import type { ApiClient } from "../../client/api-client.ts";
-import { backupListRequestSchema, backupObjectsRequestSchema } from "../../protocol/backup-catalogue.ts";
+import { backupListRequestSchema, backupObjectsRequestSchema, backupsOf } from "../../protocol/backup-catalogue.ts";
 import { BackupError } from "../../protocol/backup-jobs.ts";
 
 /** The command waits 30 s for an answer. */
@@ -18,7 +18,10 @@ const [listMsMax, answerMsMax] = [20_000, 28_000];
 /** Throws `ApiError`, like the next. */
 export function listBackups(client: ApiClient, ports: JobPorts, body: unknown) {
   const { schedule } = parsed(backupListRequestSchema, body);
-  return inSession(client, ports, schedule, async (session) => ({ backups: await session.backups(listMsMax) }));
+  return inSession(client, ports, schedule, async (session) => {
+    const { snapshots, unreadable } = await session.list(listMsMax);
+    return { backups: backupsOf(snapshots), unreadable };
+  });
 }
 
 export function readBackupObjects(client: ApiClient, ports: JobPorts, body: unknown) {

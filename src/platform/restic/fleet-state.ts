@@ -3,7 +3,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { SnapshotLabels } from "../../protocol/backup-jobs.ts";
 import type { Restic } from "./restic.ts";
-import { takeSnapshot } from "./take-snapshot.ts";
+import { parentOptions, takeSnapshot } from "./take-snapshot.ts";
 
 const [stateName, keysName] = ["fleet.snapshot", "fleet.snapshot.keys"];
 
@@ -15,7 +15,8 @@ export async function saveState(
 ): Promise<string> {
   await writeFile(join(restic.scratch, stateName), state, { mode: 0o600 });
   if (keys !== undefined) await writeFile(join(restic.scratch, keysName), keys, { mode: 0o600 });
-  return (await takeSnapshot(restic, labels, keys === undefined ? [stateName] : [stateName, keysName], {})).snapshot;
+  const names = keys === undefined ? [stateName] : [stateName, keysName];
+  return (await takeSnapshot(restic, labels, [...parentOptions(null), ...names], {})).snapshot;
 }
 
 /** Returns the path of the state, which has its keys beside it, and lasts as long as `restic`. Throws `BackupError`. */

@@ -1,5 +1,5 @@
 /** The real restic on a volume and a disk in memory. Each run of restic takes half a second for its key. */
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { chownSync, linkSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -44,7 +44,7 @@ function volume(name: string, files: Readonly<Record<string, string | Buffer>>):
 
 beforeAll(async () => {
   sh("mkdir disk; mount -t tmpfs -o size=48m disk disk");
-  expect(await openRepository(await open(repositoryAt(path)), true)).toEqual([]);
+  expect(await openRepository(await open(repositoryAt(path)), true)).toMatchObject({ snapshots: [] });
   servedAt = opened.use(await serveRepository(path, "127.0.0.1")).address;
 }, 60_000);
 
@@ -127,9 +127,9 @@ describe("with bad input", { tags: ["long"] }, () => {
     const failed = saveVolume(await served(), volume("pvc-large", { db: randomBytes(4_000_000) }), request);
     await expect(failed).rejects.toMatchObject({ reason: "DiskFull" });
     const restic = await open(repositoryAt(path));
-    const [first, ...others] = await openRepository(restic, false);
+    const [first, ...others] = (await openRepository(restic, false)).snapshots;
     await forgetSnapshots(restic, [shortId(first?.id ?? "")]);
-    expect(await listSnapshots(restic)).toHaveLength(others.length);
+    expect((await listSnapshots(restic)).snapshots).toHaveLength(others.length);
     rmSync(filler);
   });
 
@@ -143,10 +143,44 @@ describe("with bad input", { tags: ["long"] }, () => {
       reason: "Locked",
       message: expect.stringMatching(/by PID \d+/),
     });
+    await openRepository(restic, false);
+    expect(sh("ls locks", path)).toMatch(/^\w{64}\n$/);
     process.kill(Number(sh("cat pid")), "SIGKILL");
     await holder;
     await openRepository(restic, false);
     await checkRepository(restic, true);
+  });
+
+  it("removes a lock without a signal to the unrelated process that has its PID now", async () => {
+    const restic = await open(repositoryAt(path));
+    const bystander = spawn("sleep", ["600"]);
+    using _ending = { [Symbol.dispose]: () => bystander.kill() };
+    // Before the power cut, restic had that PID. The shell's next child gets the one after `ns_last_pid`.
+    const script = `echo ${(bystander.pid ?? 0) - 1} >/proc/sys/kernel/ns_last_pid; "$@" & wait`;
+    const behind = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", script, "sh"];
+    const powerCut = new AbortController();
+    const gate = join(volume("before-the-cut", {}), "gate");
+    sh(`mkfifo ${gate}`);
+    const holder = restic.run(["backup", `--exclude-file=${gate}`, gate], { behind, signal: powerCut.signal });
+    await expect.poll(() => sh("ls locks", path), { timeout: 30_000 }).toMatch(/^\w{64}\n$/);
+    sh("cp -a locks ../left", path);
+    powerCut.abort();
+    await holder.catch(() => {});
+    sh("mv ../left/* locks; rmdir ../left", path);
+    await openRepository(restic, false);
+    expect([bystander.signalCode, sh("ls locks", path)]).toEqual([null, ""]);
+  });
+
+  it("names a path that is too long, and holds nobody still for it", async () => {
+    const source = volume("pvc-deep", { db: "x" });
+    const nest = `perl -e 'for (1..25) { mkdir "n" x 200; chdir "n" x 200 }'`;
+    sh(nest, source);
+    using _removal = { [Symbol.dispose]: () => void sh(`rm -r ${source}`) };
+    const holdStill = () => Promise.reject(new Error("held"));
+    await expect(saveVolume(await served(), source, { ...request, holdStill })).rejects.toMatchObject({
+      reason: "PathTooLong",
+      message: expect.stringMatching(/more than 4096 bytes .*nnn.*: shorten/),
+    });
   });
 
   it("creates no repository where there was one, or among other files", async () => {

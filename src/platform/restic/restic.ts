@@ -12,6 +12,7 @@ import { isHopeless, type ResticEnd, resticFailure } from "./restic-failure.ts";
 
 /** In memory: neither restic's cache, nor the packs that it assembles, nor a key is written to the card. */
 const scratchParent = "/dev/shm";
+const scratchName = "bramble-restic";
 const errorLengthMax = 32_768;
 /** After SIGINT, restic removes its lock. */
 const graceMs = 5_000;
@@ -29,25 +30,37 @@ export interface ResticRun {
   readonly tolerates?: number;
 }
 
+export interface ResticOutcome {
+  readonly output: Buffer;
+  /** Its last part. */
+  readonly stderr: string;
+  readonly status: number;
+}
+
 export class Restic implements AsyncDisposable {
   readonly repository: Repository;
   /** A directory in memory that lasts as long as this object. */
   readonly scratch: string;
   readonly #access: ResticAccess;
   readonly #signal: AbortSignal;
+  readonly #cache: string;
 
-  private constructor(repository: Repository, scratch: string, signal: AbortSignal) {
+  private constructor(repository: Repository, scratch: string, signal: AbortSignal, cache: string | undefined) {
+    this.#cache = cache ?? join(scratch, "cache");
     this.repository = repository;
     this.scratch = scratch;
     this.#access = resticAccess(repository, scratch);
     this.#signal = signal;
   }
 
-  /** Installs restic if it is missing; throws `UsageError` if that fails. `user` names who may `removeScratch` afterwards. */
-  static async open(repository: Repository, user: string, signal: AbortSignal): Promise<Restic> {
+  /**
+   * Installs restic if it is missing; throws `UsageError` if that fails. `user` names who may `removeScratch` afterwards.
+   * Without `cache`, a directory, restic's cache lasts as long as this object.
+   */
+  static async open(repository: Repository, user: string, signal: AbortSignal, cache?: string): Promise<Restic> {
     if (!isInstalled("restic")) await installProgram("restic");
     if (repository.address.startsWith("sftp:") && !isInstalled("ssh")) await installProgram("ssh", "openssh-client");
-    const restic = new Restic(repository, await mkdtemp(join(scratchParent, scratchPrefix(user))), signal);
+    const restic = new Restic(repository, await makeScratch(user), signal, cache);
     try {
       for (const [path, text] of Object.entries(restic.#access.files)) await writeFile(path, text, { mode: 0o600 });
       return restic;
@@ -57,19 +70,30 @@ export class Restic implements AsyncDisposable {
     }
   }
 
-  /** Resolves with the output and the exit status. Throws `BackupError`, and the reason of an abort. */
-  async run(args: readonly string[], run: ResticRun = {}): Promise<{ output: Buffer; status: number }> {
+  /** Throws `BackupError`, and the reason of an abort. */
+  async run(args: readonly string[], run: ResticRun = {}): Promise<ResticOutcome> {
     const signal = AbortSignal.any([this.#signal, run.signal ?? this.#signal]);
     signal.throwIfAborted();
     const { output, isLate, ...end } = await this.#spawn(args, run, signal);
     const sshLog = await this.#takeSshLog();
     signal.throwIfAborted();
-    if (end.status !== undefined && [0, run.tolerates].includes(end.status)) return { output, status: end.status };
+    if (end.status !== undefined && [0, run.tolerates].includes(end.status))
+      return { output, stderr: end.stderr, status: end.status };
     // What it has said until then may name the cause.
     if (!isLate || end.stderr.includes("retrying"))
-      throw resticFailure({ ...end, sshLog }, this.repository, this.scratch);
+      throw resticFailure(
+        { ...end, sshLog, command: args[0] ?? "" },
+        this.repository,
+        join(scratchParent, scratchName),
+      );
     const message = `the repository ${this.repository.place} does not answer in time: check its server or disk`;
     throw new BackupError("RepositoryFailed", message);
+  }
+
+  /** The IDs of the files of that type. Fails if the listing does. */
+  async list(type: "snapshots" | "locks", timeoutMs: number): Promise<string[]> {
+    const { output } = await this.run(["list", type, "--quiet", "--no-lock"], { timeoutMs });
+    return output.toString().match(/^[0-9a-f]{64}$/gm) ?? [];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -116,7 +140,7 @@ export class Restic implements AsyncDisposable {
     child.on("error", (error) => {
       stderr = `Fatal: ${error.message}`;
     });
-    return new Promise<ResticEnd & { output: Buffer; isLate: boolean }>((resolve) => {
+    return new Promise<Omit<ResticEnd, "command"> & { output: Buffer; isLate: boolean }>((resolve) => {
       child.on("close", (code) => {
         clearTimeout(timer);
         clearTimeout(killing);
@@ -134,7 +158,7 @@ export class Restic implements AsyncDisposable {
     return {
       ...(isServer && Object.fromEntries(proxyVariables.map((name) => [name, process.env[name]]))),
       ...{ PATH: searchPath(), LC_ALL: "C", TZ: "UTC", HOME: scratch, TMPDIR: scratch },
-      ...{ RESTIC_CACHE_DIR: join(scratch, "cache"), RESTIC_PACK_SIZE: "8" },
+      ...{ RESTIC_CACHE_DIR: this.#cache, RESTIC_PACK_SIZE: "8" },
       // Go's collector would let the heap double, and each processor gets buffers for compression.
       ...{ GOGC: "20", GOMAXPROCS: "2" },
       ...this.#access.environment,
@@ -152,7 +176,12 @@ function limitedCommand(): string[] {
 }
 
 function scratchPrefix(user: string): string {
-  return `bramble-restic.${user}.`;
+  return `${scratchName}.${user}.`;
+}
+
+/** Returns a new directory in memory. */
+export function makeScratch(user: string): Promise<string> {
+  return mkdtemp(join(scratchParent, scratchPrefix(user)));
 }
 
 /** Removes what a killed process of that user has left. */

@@ -13,13 +13,15 @@ import { BackupError, type JobOf, type JobResult } from "../../protocol/backup-j
 import { runCommand, runLongCommand } from "../host/run-command.ts";
 import type { Restic, ResticRun } from "./restic.ts";
 import { incompleteStatus } from "./restic-failure.ts";
-import { type TakenSnapshot, takeSnapshot } from "./take-snapshot.ts";
+import { parentOptions, type TakenSnapshot, takeSnapshot } from "./take-snapshot.ts";
 
 /** Some file systems round times to seconds, and a write gets its time before it is carried out. */
 const marginMs = 2_000;
 const gateCheckMs = 20;
 
-type Request = Pick<JobOf<"saveClaim">, "labels" | "mayBeEmpty" | "pauseMsMax"> & { readonly holdStill: HoldStill };
+type Request = Pick<JobOf<"saveClaim">, "labels" | "parent" | "mayBeEmpty" | "pauseMsMax"> & {
+  readonly holdStill: HoldStill;
+};
 type Pass = (options: readonly string[], run: ResticRun) => Promise<TakenSnapshot>;
 
 /** Throws `BackupError`. */
@@ -33,8 +35,9 @@ export async function saveVolume(restic: Restic, directory: string, request: Req
   };
   const changes = await watchChanges(directory, restic.scratch);
   // Files that vanish while they are read are no failure of this pass.
-  const first = await pass([], { tolerates: incompleteStatus });
-  if (request.pauseMsMax === 0) return { ...(first.isComplete ? first : await pass([], {})), pausedMs: 0 };
+  const first = await pass(parentOptions(request.parent), { tolerates: incompleteStatus });
+  if (request.pauseMsMax === 0)
+    return { ...(first.isComplete ? first : await pass(parentOptions(first.snapshot), {})), pausedMs: 0 };
   if (first.isComplete && !(await changes.exist())) return { ...first, pausedMs: 0 };
 
   const gate = join(restic.scratch, "gate");
@@ -42,7 +45,7 @@ export async function saveVolume(restic: Restic, directory: string, request: Req
   const ending = new AbortController();
   // restic waits for the end of its list of exclusions. By then it has derived its key and locked the repository, which
   // takes seconds on a board and need not be part of the pause.
-  const second = pass([`--parent=${first.snapshot}`, `--exclude-file=${gate}`], { signal: ending.signal });
+  const second = pass([...parentOptions(first.snapshot), `--exclude-file=${gate}`], { signal: ending.signal });
   try {
     await using opened = await openGate(gate, second);
     return await heldPass(request, async () => {

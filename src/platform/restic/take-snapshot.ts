@@ -3,6 +3,7 @@ import { z } from "zod";
 import { shortId } from "../../protocol/backup-catalogue.ts";
 import type { SnapshotLabels } from "../../protocol/backup-jobs.ts";
 import type { Restic, ResticRun } from "./restic.ts";
+import { tooLongPath } from "./restic-failure.ts";
 
 const summarySchema = z.object({
   snapshot_id: z.string(),
@@ -18,6 +19,12 @@ export interface TakenSnapshot {
   readonly isComplete: boolean;
 }
 
+/** Without them, restic loads every snapshot to find the parent. `null`: there is none. */
+export function parentOptions(parent: string | null | undefined): string[] {
+  if (parent === undefined) return [];
+  return [parent === null ? "--force" : `--parent=${parent}`];
+}
+
 /** `args` ends with the names in `run.cwd` that are saved. Throws `BackupError`. */
 export async function takeSnapshot(
   restic: Restic,
@@ -30,7 +37,12 @@ export async function takeSnapshot(
   const labels = [`--host=${host}`, `--time=${time}`, ...tags.map((tag) => `--tag=${tag}`)];
   // Each connection holds a pack in memory.
   const connections = ["rest", "sftp", "s3"].flatMap((backend) => ["-o", `${backend}.connections=2`]);
-  const { output, status } = await restic.run(["backup", "--json", "--quiet", ...connections, ...labels, ...args], run);
+  const { output, stderr, status } = await restic.run(
+    ["backup", "--json", "--quiet", ...connections, ...labels, ...args],
+    run,
+  );
+  const tooLong = status === 0 ? undefined : tooLongPath(stderr);
+  if (tooLong !== undefined) throw tooLong;
   const line = output
     .toString()
     .split("\n")

@@ -1,0 +1,38 @@
+/** One cache of restic for the jobs that follow each other on a board, so that they fetch the repository's index once. */
+import { rm } from "node:fs/promises";
+import { makeScratch } from "./restic.ts";
+
+/** The leader sends a board's next job at once. The cache is in memory, so it goes soon after the last one. */
+const idleMsMax = 15_000;
+
+export class SharedCache {
+  readonly #user: string;
+  #path: string | undefined;
+  #jobs = 0;
+  #removal: NodeJS.Timeout | undefined;
+
+  /** `user`: as for `Restic.open`. */
+  constructor(user: string) {
+    this.#user = user;
+  }
+
+  /** The directory lasts until the result is disposed of. */
+  async use(): Promise<Disposable & { readonly path: string }> {
+    this.#path ??= await makeScratch(this.#user);
+    clearTimeout(this.#removal);
+    this.#jobs += 1;
+    return { path: this.#path, [Symbol.dispose]: () => this.#release() };
+  }
+
+  #release(): void {
+    this.#jobs -= 1;
+    if (this.#jobs === 0) this.#removal = setTimeout(() => this.#remove(), idleMsMax).unref();
+  }
+
+  #remove(): void {
+    const path = this.#path;
+    this.#path = undefined;
+    // What stays is removed at the board's next start.
+    if (path !== undefined) rm(path, { recursive: true, force: true }).catch(() => {});
+  }
+}

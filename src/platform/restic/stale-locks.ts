@@ -1,0 +1,42 @@
+/**
+ * Removes the locks of programs that have ended. `restic unlock` tests a young lock of this host by sending SIGHUP to its
+ * PID. After a power cut, that may be an unrelated process, which the signal would end.
+ */
+import { readFile } from "node:fs/promises";
+import { hostname } from "node:os";
+import { z } from "zod";
+import type { Restic } from "./restic.ts";
+
+/** restic removes an older lock without a test. */
+const staleAfterMs = 30 * 60_000;
+
+const lockSchema = z.object({ time: z.string(), hostname: z.string(), pid: z.int() });
+
+/** `mistaken`: its program has ended, and another one has the PID. */
+type LockState = "held" | "stale" | "mistaken";
+
+/** Throws `BackupError`. */
+export async function removeStaleLocks(restic: Restic, timeoutMs: number): Promise<void> {
+  const states = new Set<LockState>();
+  for (const id of await restic.list("locks", timeoutMs)) {
+    states.add(await stateOf(restic, id, timeoutMs));
+    if (states.has("held")) break;
+  }
+  // A held lock keeps the repository from being pruned anyway, so the others can wait for the next run.
+  if (states.size === 0 || states.has("held")) return;
+  await restic.run(["unlock", ...(states.has("mistaken") ? ["--remove-all"] : [])], { timeoutMs });
+}
+
+async function stateOf(restic: Restic, id: string, timeoutMs: number): Promise<LockState> {
+  const lock = await restic.run(["cat", "lock", id, "--quiet", "--no-lock"], { timeoutMs }).then(
+    ({ output }) => lockSchema.parse(JSON.parse(output.toString())),
+    () => undefined,
+  );
+  // Its program has just renewed or removed it.
+  if (lock === undefined) return "held";
+  if (Date.now() - Date.parse(lock.time) > staleAfterMs) return "stale";
+  if (lock.hostname !== hostname()) return "held";
+  const program = await readFile(`/proc/${lock.pid}/comm`, "utf8").catch(() => undefined);
+  if (program === undefined) return "stale";
+  return program.startsWith("restic") ? "held" : "mistaken";
+}
