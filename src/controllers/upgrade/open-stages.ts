@@ -11,6 +11,8 @@ export interface StageFacts {
   /** Those of the policy; none without one. */
   readonly rules: readonly RolloutStage[];
   readonly approved: readonly string[];
+  /** The boards that a person has left out. */
+  readonly skip: readonly string[];
   stateMs(board: string): number;
 }
 
@@ -23,14 +25,24 @@ export interface OpenStages {
   readonly approval?: string;
 }
 
-/** A board that goes away with the new release may be its victim. Its stage waits so long for it. */
-const suspectMs = 300_000;
-
 /** The board is there, and has the release ahead of it. Boards that are away or refuse follow later. */
 export function isPending({ state }: ObservedBoard): boolean {
   return ["Checking", "Waiting", "Fetching", "Staging", "Switching"].includes(state);
 }
 
+/**
+ * Boards that have the release and are not Ready: it may have killed them. They count until all stages have passed and the
+ * voters have the release. Later, only boards that were away follow, and one lost board need not hold them up.
+ */
+export function lostBoards({ stages, boards, skip }: StageFacts, fleet: FleetState): readonly string[] {
+  const isVoterPending = boards.some((board) => isPending(board) && voterOn(fleet, board.name) !== undefined);
+  if (!isVoterPending && stages.every(({ passed }) => passed)) return [];
+  return boards
+    .filter(({ name, state, node }) => state === "Done" && presenceOf(node) !== "ready" && !skip.includes(name))
+    .map(({ name }) => name);
+}
+
+/** A stage with a wait passes only when a member has been Ready with the release for all of it, or if all are skipped. */
 export function openStages(facts: StageFacts, fleet: FleetState): OpenStages {
   const stages = [...facts.stages];
   const closedFrom = (index: number) => new Set(stages.slice(index).map(({ name }) => name));
@@ -45,14 +57,28 @@ export function openStages(facts: StageFacts, fleet: FleetState): OpenStages {
     const members = facts.boards.filter((board) => board.stage === name && !voterOn(fleet, board.name));
     if (members.some((board) => isPending(board) || hasFailed(board))) return { stages, closed };
     const waitMs = rule === undefined ? 0 : waitSecondsOf(rule) * 1_000;
-    const watched = members.filter(({ name, state, node }) => {
-      if (state !== "Done") return false;
-      if (presenceOf(node) !== "ready") return fleet.presenceMs(name) < suspectMs;
-      return Math.min(fleet.presenceMs(name), facts.stateMs(name)) < waitMs;
-    });
-    const names = namesText(watched.map((board) => board.name));
-    if (watched.length > 0) return { stages, closed, wait: `the stage ${name} is being watched: ${names}` };
+    const wait = stageWait(members, waitMs, facts, fleet);
+    if (wait !== undefined) return { stages, closed, wait: `the stage ${name} ${wait}` };
     stages[index] = { name, passed: true };
   }
   return { stages, closed: new Set() };
+}
+
+function stageWait(
+  members: readonly ObservedBoard[],
+  waitMs: number,
+  facts: StageFacts,
+  fleet: FleetState,
+): string | undefined {
+  const names = (boards: readonly ObservedBoard[]) => namesText(boards.map(({ name }) => name));
+  const running = members.filter(({ state, node }) => state === "Done" && presenceOf(node) === "ready");
+  const watched = running.filter(({ name }) => Math.min(fleet.presenceMs(name), facts.stateMs(name)) < waitMs);
+  if (watched.length > 0) return `is being watched: ${names(watched)}`;
+  const awaited = members.filter(({ name, state }) => state !== "Skipped" && !facts.skip.includes(name));
+  if (waitMs === 0 || running.length > 0 || awaited.length === 0) return undefined;
+  return `has no board that tests the release: bring back ${names(awaited)}, or run ${skipCommand(awaited.map(({ name }) => name))}`;
+}
+
+export function skipCommand(boards: readonly string[]): string {
+  return `bramble upgrade resume --skip ${boards.join(",")}`;
 }

@@ -8,7 +8,7 @@ import { oneStage } from "../rollout/terms.ts";
 import { type FleetState, missingPolicyText, namesText, presenceOf, unwellVoters } from "./fleet-state.ts";
 import { lineUp } from "./line-up.ts";
 import { hasFailed, isNewRound, isSwitching, type ObservedBoard, observeBoard } from "./observe-board.ts";
-import { isPending, openStages } from "./open-stages.ts";
+import { isPending, lostBoards, openStages, skipCommand } from "./open-stages.ts";
 import { holdingStep, type Turns, takeTurns } from "./take-turns.ts";
 
 export interface UpgradeFacts {
@@ -29,6 +29,8 @@ export interface UpgradePlan {
 type Course = Pick<UpgradeStatus, "phase" | "message" | "approval" | "stages"> & Partial<Omit<Turns, "message">>;
 
 const checkMsMax = 30_000;
+/** A board that is lost after its switch holds the others back at once, and stops the upgrade after this time. */
+const lostMsMax = 300_000;
 
 export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeFacts): UpgradePlan {
   const { metadata, spec, status } = upgrade;
@@ -112,10 +114,17 @@ function courseOf(
   if (failed.length > 0) return { phase: "Stopped", message: causeText(failed) };
   const policy = spec.policy === undefined ? undefined : fleet.policy(spec.policy)?.spec;
   const rules = policy?.stages ?? [];
-  const open = openStages(
-    { ...facts, stages: status.stages ?? [], boards, rules, approved: spec.approved ?? [] },
-    fleet,
-  );
+  const stageFacts = {
+    ...facts,
+    stages: status.stages ?? [],
+    boards,
+    rules,
+    approved: spec.approved ?? [],
+    skip: spec.skip ?? [],
+  };
+  const lost = spec.back ? [] : lostBoards(stageFacts, fleet);
+  if (lost.length > 0) return courseWithLost(lost, { spec, status }, fleet);
+  const open = openStages(stageFacts, fleet);
   const stages = spec.back ? (status.stages ?? []) : [...open.stages];
   if (!boards.some(isPending) && (spec.back || open.wait === undefined))
     return {
@@ -146,6 +155,18 @@ function courseOf(
     ...takeTurns(turnFacts, fleet),
     ...(!spec.back && open.approval && { approval: open.approval }),
   };
+}
+
+/** No further board begins. The stop lasts under a new leader, whose times begin anew. */
+function courseWithLost(
+  lost: readonly string[],
+  { spec, status }: Pick<Upgrade, "spec" | "status">,
+  fleet: FleetState,
+): Course {
+  const cause = `${namesText(lost)}: not Ready any more after the switch to ${spec.version}`;
+  const isOverdue = status.phase === "Stopped" || lost.some((name) => fleet.presenceMs(name) >= lostMsMax);
+  if (!isOverdue) return { phase: spec.paused ? "Paused" : "Running", message: `${cause}; the other boards wait` };
+  return { phase: "Stopped", message: `${cause}. If the release is not the cause, run ${skipCommand(lost)}` };
 }
 
 function withStep(observed: ObservedBoard, given: UpgradeStep | undefined, upgrade: Upgrade): UpgradeBoard {

@@ -199,6 +199,52 @@ describe("a broken release", () => {
     await fleet.untilPhase("Complete");
   });
 
+  it.each([
+    ["while its stage is watched", 600],
+    ["after its stage has passed", 1_010],
+  ])("stops at a board that dies %s, until a person skips it", async (_, seconds) => {
+    const fleet = new SimulatedFleet(1, 2);
+    fleet.setPolicy({
+      stages: [
+        { name: "canary", count: 1, waitSeconds: 1_000 },
+        { name: "rest", waitSeconds: 200 },
+      ],
+    });
+    fleet.upgrade({});
+    await fleet.until(() => fleet.status.boards?.[0]?.state === "Done");
+    await fleet.run(seconds);
+    fleet.board("p1").hasLink = false;
+    const begun = order(fleet);
+    await fleet.untilPhase("Stopped");
+    expect(troubleOf(fleet)?.advice).toMatch(/^p1: not Ready any more .* bramble upgrade resume --skip p1\./);
+    fleet.steer("resume");
+    await fleet.run(2_000);
+    expect([fleet.status.phase, order(fleet)]).toEqual(["Stopped", begun]);
+    fleet.steer("resume", ["p1"]);
+    await fleet.untilPhase("Complete");
+    expect(order(fleet)).toBe("p1 p2 v1");
+    fleet.board("p2").hasLink = false;
+    await fleet.run(400);
+    expect(fleet.status.phase).toBe("Complete");
+  });
+
+  it("passes no stage whose only board is away, and watches that board for the whole wait when it returns", async () => {
+    const fleet = new SimulatedFleet(1, 2);
+    fleet.labels.set("p1", { site: "lab" });
+    const lab = { name: "lab", nodeSelector: { matchLabels: { site: "lab" } }, waitSeconds: 500 };
+    fleet.setPolicy({ stages: [lab, { name: "rest" }] });
+    await fleet.run(5);
+    fleet.board("p1").hasLink = false;
+    await fleet.run(10);
+    fleet.upgrade({});
+    await fleet.run(600);
+    expect([order(fleet), fleet.status.message]).toEqual(["", expect.stringContaining("bring back p1, or run")]);
+    fleet.board("p1").hasLink = true;
+    await fleet.run(550);
+    expect(order(fleet)).toBe("p1");
+    await fleet.untilPhase("Complete");
+  });
+
   it("is given up at once by a board in its trial when the upgrade is taken back", async () => {
     const fleet = new SimulatedFleet(1, 2);
     fleet.upgrade({});
