@@ -1,4 +1,5 @@
 /** The `bramble` program: connects the command line to its actions. */
+import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { CliActions, CliContext } from "../cli/cli-actions.ts";
@@ -12,6 +13,13 @@ import { bramble } from "./release.ts";
 /** Commands that take longer than this have much to compute, such as copies of volumes. */
 const longCommandMs = 2_000;
 const longCommand = setTimeout(useOptimizingCompilers, longCommandMs).unref();
+
+/**
+ * The time to connect to each but the last address of a name, for all connections that set none. Node's own 250 ms fail on
+ * satellite and mobile links. This allows one lost packet there, and leaves time for the next address within a request's 10 s.
+ */
+const connectAttemptMs = 2_000;
+setDefaultAutoSelectFamilyAttemptTimeout(connectAttemptMs);
 
 // Late, one command at a time: what `run` needs is large, and `token create` should not wait for it.
 const actions: CliActions = {

@@ -19,7 +19,19 @@ export class Interruption extends UsageError {}
 
 /** The message of any thrown value. */
 export function messageOf(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown);
+  const error = tellingError(thrown);
+  return error instanceof Error ? error.message : String(error);
+}
+
+/**
+ * A connection to a name with several addresses fails with one error for each, and no message. Returns the first that says more
+ * than that this machine has no IPv6, or no IPv4. Returns any other value as it is.
+ */
+export function tellingError(thrown: unknown): unknown {
+  if (!(thrown instanceof AggregateError) || thrown.message !== "") return thrown;
+  const lacksFamily = (error: unknown) =>
+    ["ENETUNREACH", "EADDRNOTAVAIL", "EAFNOSUPPORT"].some((code) => hasErrorCode(error, code));
+  return thrown.errors.find((error) => !lacksFamily(error)) ?? thrown.errors[0] ?? thrown;
 }
 
 /** An external failure. A later retry may succeed. */

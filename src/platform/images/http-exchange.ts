@@ -4,7 +4,7 @@ import { type RequestOptions, request as secureRequest } from "node:https";
 import type { Writable } from "node:stream";
 import { type Chunks, FetchError, trickleBytes } from "../../images/ports.ts";
 import { deadline } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
+import { messageOf, tellingError } from "../../lib/errors.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import { systemClock } from "../host/system-clock.ts";
 import { Gatherer } from "./gatherer.ts";
@@ -23,7 +23,7 @@ const causes: Readonly<Record<string, string>> = {
 /** The same text for the same cause, because each new one is written to the fleet's state. */
 export function fetchErrorOf(who: string, thrown: unknown): FetchError {
   if (thrown instanceof FetchError) return thrown;
-  const first = thrown instanceof AggregateError ? thrown.errors[0] : thrown;
+  const first = tellingError(thrown);
   const cause = causes[first instanceof Error && "code" in first ? String(first.code) : ""];
   const failure = cause === undefined ? "unsupported" : "unreachable";
   return new FetchError(failure, `${who}: ${cause ?? messageOf(thrown)}`, { cause: thrown });

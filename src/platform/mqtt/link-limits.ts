@@ -11,6 +11,8 @@ export const keepAliveSecondsMax = 600;
 
 /** From the first SYN to CONNACK. Then the next target is tried. */
 export const connectTimeoutMs = 2_000;
+/** The time for each but the last address of a broker's name. The program's usual time would leave none for the next address. */
+export const connectAttempts = { autoSelectFamilyAttemptTimeout: connectTimeoutMs / 2 };
 /**
  * The timeout doubles with every round in which all voters have failed, up to this maximum. Without that, a voter to
  * which a thousand boards return at once would lose each of them just before it answers.

@@ -12,6 +12,7 @@ import { systemClock } from "../host/system-clock.ts";
 import { identityOf, type PeerIdentity } from "../pki/peer-identity.ts";
 import {
   boardPacketBytesMax,
+  connectAttempts,
   connectTimeoutMs,
   goodbyeMsMax,
   keepAliveSeconds,
@@ -147,6 +148,7 @@ export class MqttConnection {
     const { accepts } = target;
     const socket = connectTls({
       ...target.endpoint,
+      ...connectAttempts,
       secureContext: secureContextOf(credentials),
       rejectUnauthorized: true,
       // The certificate must name the voter, not its address, which may change.
@@ -161,6 +163,7 @@ export class MqttConnection {
     });
     socket.setNoDelay(true);
     socket.setTimeout(connectTimeoutMs, () => socket.destroy(new Error("no machine answers there")));
+    socket.on("connectionAttempt", () => socket.setTimeout(connectTimeoutMs));
     socket.once("connect", () => socket.setTimeout(0));
     // mqtt.js passes on only errors that carry a code.
     socket.on("error", (error) => {

@@ -1,7 +1,7 @@
 /** How sockets reach a receiver or a broker, and what is said when they do not. */
 import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
-import { messageOf } from "../../lib/errors.ts";
+import { messageOf, tellingError } from "../../lib/errors.ts";
 import type { Destination } from "../../telemetry/ports.ts";
 
 const usualPorts: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "mqtt:": 1883, "mqtts:": 8883 };
@@ -30,6 +30,7 @@ const causes: Readonly<Record<string, string>> = {
   EAI_AGAIN: "its name cannot be resolved",
   EHOSTUNREACH: "no machine answers there",
   ENETUNREACH: "there is no route to it",
+  ETIMEDOUT: "it does not answer in time",
   ECONNRESET: "it has closed the connection",
   CERT_NOT_YET_VALID: "its certificate is not valid yet: check the leader's clock",
 };
@@ -37,7 +38,8 @@ const unknownAuthority = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/;
 
 /** The same text for the same cause, because each new one is written to the fleet's state. */
 export function unreachable({ url }: Destination, thrown: unknown): Error {
-  const code = thrown instanceof Error && "code" in thrown ? String(thrown.code) : "";
+  const error = tellingError(thrown);
+  const code = error instanceof Error && "code" in error ? String(error.code) : "";
   const cause = unknownAuthority.test(code)
     ? 'its certificate is not trusted: put its authority into the Secret, as "ca.crt"'
     : code === "EPROTO" || code.startsWith("ERR_SSL")

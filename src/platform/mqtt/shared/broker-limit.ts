@@ -2,7 +2,7 @@
 import { connect as connectTls } from "node:tls";
 import { MqttClient } from "mqtt";
 import type { Endpoint } from "../../../lib/endpoint.ts";
-import { connectTimeoutMs } from "../link-limits.ts";
+import { connectAttempts, connectTimeoutMs } from "../link-limits.ts";
 import { secureContextOf, type TlsCredentials } from "../tls-credentials.ts";
 
 /** In bytes. Infinity if the broker has no limit, undefined if it refuses the connection. */
@@ -12,7 +12,13 @@ export function askBrokerLimit(
   clientId: string,
 ): Promise<number | undefined> {
   return new Promise((resolve) => {
-    const dial = () => connectTls({ host, port, secureContext: secureContextOf(credentials) });
+    const dial = () =>
+      connectTls({
+        host,
+        port,
+        ...connectAttempts,
+        secureContext: secureContextOf(credentials),
+      });
     const client = new MqttClient(dial, {
       clientId,
       protocolVersion: 5,
