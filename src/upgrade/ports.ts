@@ -1,5 +1,7 @@
 /** What a board can replace, its program or its system, as the part `upgrade` sees it. */
+
 import type { ReleaseFile } from "../api/rules/upgrade/release-list.ts";
+import type { DataPath } from "./data-paths.ts";
 
 /** All of it is read from the disk, so it is the same after a restart or a power cut. */
 export interface Installed {
@@ -23,6 +25,8 @@ export interface Slots {
   read(): Promise<Installed>;
   /** Bytes that `stage` needs for this file, and bytes that there are. */
   space(file: ReleaseFile): Promise<{ readonly needed: number; readonly free: number }>;
+  /** Why a new version would not see the data at one of these paths, with the remedy. A new program sees all. */
+  obstacle?(paths: readonly DataPath[]): Promise<string | undefined>;
   /** Fills the other slot from `path`. The caller has checked the signature of `file`; this checks the bytes against it. */
   stage(version: string, file: ReleaseFile, path: string, signal: AbortSignal): Promise<void>;
   /** Begins the trial of the staged or the previous version, and restarts the program or the board. `note` is the caller's. */

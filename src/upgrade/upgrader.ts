@@ -1,4 +1,5 @@
 /** Carries out a board's orders to upgrade, one step at a time, and ends its trials. */
+
 import type { UpgradeAnswer } from "../api/rules/upgrade/board-report.ts";
 import { type UpgradeOrder, type UpgradeTarget, upgradeTargets } from "../api/rules/upgrade/orders.ts";
 import type { ReleaseFile } from "../api/rules/upgrade/release-list.ts";
@@ -8,6 +9,7 @@ import { withDiskRemedy } from "../lib/disk-faults.ts";
 import type { Logger } from "../lib/logger.ts";
 import { oneLine } from "../lib/one-line.ts";
 import { acceptRelease } from "./accept-release.ts";
+import type { DataPath } from "./data-paths.ts";
 import type { FoundSlots, Installed, Slots } from "./ports.ts";
 import { type BoardCondition, judgeTrial, readNote, writeNote } from "./trial.ts";
 
@@ -16,6 +18,7 @@ export interface UpgraderOptions {
   readonly slots: Readonly<Record<UpgradeTarget, FoundSlots>>;
   readonly log: Logger;
   condition(): BoardCondition;
+  dataPaths(): readonly DataPath[];
   /** Of the disk on which files arrive. */
   freeBytes(): Promise<number>;
   /** The path of a blob that has arrived whole. */
@@ -107,6 +110,9 @@ export class Upgrader {
 
   async #goOn(order: UpgradeOrder, slots: Slots, { staged }: Installed, file: ReleaseFile): Promise<Verdict> {
     const { step, version, blobs } = order;
+    // At every step: a pod may have come to the board since the check.
+    const obstacle = await slots.obstacle?.(this.#options.dataPaths());
+    if (obstacle !== undefined) return { state: "refused", message: obstacle };
     const digest = blobs.find(({ name }) => name === file.name)?.digest;
     const isStaged = staged === version && this.#staged === file.sha256;
     if (isStaged && (step === "stage" || step === "start")) return this.#startOf(version, order, slots);

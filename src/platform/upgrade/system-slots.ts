@@ -1,12 +1,15 @@
 /** The two slots of a board image's card (docs/design/system-slots.md). */
+
 import { existsSync, readFileSync, readlinkSync } from "node:fs";
 import { readFile, rm, statfs } from "node:fs/promises";
 import { uptime } from "node:os";
 import type { ReleaseFile } from "../../api/rules/upgrade/release-list.ts";
 import { OperationalError } from "../../lib/errors.ts";
+import type { DataPath } from "../../upgrade/data-paths.ts";
 import type { FoundSlots, Installed, Slots } from "../../upgrade/ports.ts";
 import { runLongCommand } from "../host/run-command.ts";
 import { writeDurably } from "../host/write-durably.ts";
+import { SlotOverlays } from "./slot-overlays.ts";
 import { checkBundle, installBundle, stopRauc } from "./system-bundle.ts";
 import { descriptionPath, type SystemDescription, systemDescription } from "./system-files.ts";
 import {
@@ -47,6 +50,7 @@ class SystemSlots implements Slots {
   readonly #system: SystemDescription;
   readonly #booted: SlotName;
   readonly #other: SlotName;
+  readonly #overlays: SlotOverlays;
   /** `read` is called twice a second during an upgrade, and the script that prints the counter starts a dozen processes. */
   #shown: string | undefined;
 
@@ -54,6 +58,7 @@ class SystemSlots implements Slots {
     this.#system = system;
     this.#booted = booted;
     this.#other = otherThan(booted);
+    this.#overlays = new SlotOverlays(booted);
   }
 
   async read(): Promise<Installed> {
@@ -76,6 +81,10 @@ class SystemSlots implements Slots {
     return { needed: overlayBytes, free: bavail * bsize };
   }
 
+  obstacle(paths: readonly DataPath[]): Promise<string | undefined> {
+    return this.#overlays.obstacle(paths);
+  }
+
   /** Throws `TerminalError` if these bytes will never run here. */
   async stage(version: string, file: ReleaseFile, path: string, signal: AbortSignal): Promise<void> {
     const { returned } = await this.#readOutsideTrial();
@@ -84,8 +93,7 @@ class SystemSlots implements Slots {
     await stopRauc();
     await writeRecord({ returned });
     await this.#changeCounter(slotsScript, "set-state", this.#other, "bad");
-    // Changes to the slot's earlier system would hide files of the new one.
-    await rm(`${directory}/${this.#other}`, { recursive: true, force: true });
+    await this.#overlays.clearOther();
     await installBundle(path, certificate, signal);
     await writeRecord({ returned, staged: { slot: this.#other, version } });
   }

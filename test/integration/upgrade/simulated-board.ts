@@ -38,6 +38,8 @@ export class SimulatedBoard {
   trialMs: number | undefined;
   isRebootRequired = false;
   rebootObstacle: string | undefined;
+  /** A hostPath that lies in the overlay of its system. */
+  unsharedPath: string | undefined;
   boots = 1;
   readonly started: string[] = [];
   readonly blobs = new Set<string>();
@@ -119,6 +121,8 @@ export class SimulatedBoard {
       ...{ architecture: this.architecture, bootId: `boot-${this.boots}`, log: silentLogger },
       slots: { program: none, system: none, [this.target]: own },
       slice: () => this.slice,
+      dataPaths: () =>
+        this.unsharedPath === undefined ? [] : [{ path: this.unsharedPath, user: "a pod", isReadOnly: false }],
       condition: () => ({
         ...{ reachesFleet: this.isInStep, uptimeMs: this.#fleet.nowMs - this.#upAtMs },
         hasEngine: this.#flaw !== "hasNoEngine",
@@ -153,6 +157,7 @@ export class SimulatedBoard {
         return { ...this.installed, ...(trial && { trial: { ...trial, time: time() } }) };
       },
       space: async ({ size }) => ({ needed: size, free: this.freeBytes }),
+      obstacle: async ([data]) => data && `${data.path} would stay behind`,
       stage: async (version) => {
         const { previous: _, ...rest } = this.installed;
         if (this.#fleet.flawOf(version) === "doesNotRun") throw new Error("it does not run on this board");

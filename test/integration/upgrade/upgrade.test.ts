@@ -299,6 +299,21 @@ describe("boards check for themselves", () => {
     expect([order(fleet), fetched(fleet)]).toEqual(["", []]);
   });
 
+  it("a system that would hide a pod's data is refused, also if the pod comes after the checks", async () => {
+    const fleet = new SimulatedFleet(1, 2);
+    for (const board of fleet.boards) board.target = "system";
+    fleet.board("p1").unsharedPath = "/etc/mosquitto";
+    fleet.upgrade({ target: "system" });
+    await fleet.untilPhase("Refused");
+    expect(fleet.status.message).toBe("p1: /etc/mosquitto would stay behind");
+    fleet.board("p1").unsharedPath = undefined;
+    fleet.steer("resume");
+    await fleet.until(() => order(fleet) === "p1");
+    fleet.board("p2").unsharedPath = "/etc/mosquitto";
+    await fleet.untilPhase("Complete");
+    expect([order(fleet), troubleOf(fleet)?.title]).toEqual(["p1 v1", "The upgrade to 1.1.0 waits for p2"]);
+  });
+
   it("a refusal lasts until a person resumes", async () => {
     const fleet = new SimulatedFleet(1, 1);
     fleet.board("p1").freeBytes = 0;

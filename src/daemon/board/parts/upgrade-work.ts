@@ -1,4 +1,5 @@
 /** Connects the room `upgrade` to this board's slice, slots, blobs and health table. */
+
 import { existsSync } from "node:fs";
 import { rm, statfs } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,6 +11,7 @@ import { findProgramSlots } from "../../../platform/upgrade/find-program-slots.t
 import { readKeptKeys, writeKeptKeys } from "../../../platform/upgrade/kept-keys.ts";
 import { findSystemSlots } from "../../../platform/upgrade/system-slots.ts";
 import { unpackBlob } from "../../../platform/upgrade/unpack-blob.ts";
+import { dataPathsOf } from "../../../upgrade/data-paths.ts";
 import { FollowedOrders } from "../../../upgrade/followed-orders.ts";
 import type { BoardCondition } from "../../../upgrade/trial.ts";
 import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
@@ -32,6 +34,11 @@ export async function startUpgradeWork(context: BoardPartContext): Promise<Runni
     log: context.log.with({ room: "upgrade" }),
     slots: { program: findProgramSlots(), system: findSystemSlots() },
     slice: () => desired.slice.value.objects,
+    dataPaths() {
+      const { pods, mirrorPods, persistentVolumes } = desired.slice.value.view;
+      const own = { path: dataDir, user: "Bramble", isReadOnly: false };
+      return [own, ...dataPathsOf([...pods.values(), ...mirrorPods], persistentVolumes)];
+    },
     condition: () => conditionOf(context),
     report: (report: UpgradeReport) => reporter.node.annotate({ [upgradeAnnotation]: JSON.stringify(report) }),
     readKeys: () => readKeptKeys(dataDir),
