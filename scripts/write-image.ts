@@ -17,6 +17,8 @@ export interface ImageFile {
   readonly content?: string | Buffer;
   readonly linkname?: string;
   readonly mode: number;
+  /** The number of its user and of its group; root by default. */
+  readonly owner?: number;
 }
 
 export interface ImageDefinition {
@@ -61,8 +63,8 @@ export async function writeImage(path: string, image: ImageDefinition): Promise<
 
 export async function tar(entries: readonly ImageFile[]): Promise<Buffer> {
   const archive = pack();
-  for (const { name, content, linkname, mode } of entries) {
-    const owner = { uid: 0, gid: 0, mtime: longAgo, mode, name };
+  for (const { name, content, linkname, mode, owner: id = 0 } of entries) {
+    const owner = { uid: id, gid: id, mtime: longAgo, mode, name };
     if (linkname !== undefined) archive.entry({ ...owner, type: "symlink", linkname });
     else if (content === undefined) archive.entry({ ...owner, type: "directory" });
     else archive.entry(owner, content);

@@ -276,6 +276,8 @@ export interface EngineImage {
   readonly id: string;
   /** Empty for root. */
   readonly user: string;
+  /** The paths of its `VOLUME`s, if it has any. */
+  readonly volumes?: readonly string[];
   /** The engine has pulled it itself. */
   readonly isFromRegistry?: boolean;
 }

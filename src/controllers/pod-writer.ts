@@ -1,4 +1,5 @@
 /** Creates and deletes the pods of workloads, and records the events of Kubernetes' own controllers. */
+
 import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { controllerOf } from "../api/meta/owner.ts";
 import type { ControllerContext } from "../client/controller-context.ts";
@@ -11,6 +12,7 @@ import { messageOf } from "../lib/errors.ts";
 import { forgetOldest } from "../lib/forget-oldest.ts";
 import { inParallel } from "../lib/in-parallel.ts";
 import type { Random } from "../lib/random.ts";
+import type { ComposeServices } from "./image-volumes/compose-services.ts";
 import type { Owner } from "./pod-from-template.ts";
 
 /** Number of writes at the same time: enough for the log to store many with one write to the disk. */
@@ -22,6 +24,7 @@ const failedOwnersMax = 1000;
 export class PodWriter {
   readonly #context: ControllerContext;
   readonly #recorder: EventRecorder;
+  readonly #services: ComposeServices | undefined;
   /**
    * Suffixes of the names of pods that could not be created, by their owner's uid. The next try uses them again: if the
    * pod was created although the reply was lost, it is found by its name. And an equal error message raises the count of
@@ -29,7 +32,9 @@ export class PodWriter {
    */
   readonly #failedSuffixes = new Map<string, readonly string[]>();
 
-  constructor(context: ControllerContext, recorder: EventRecorder) {
+  /** With `services`, pods of Compose services get the claims for their images' VOLUMEs. */
+  constructor(context: ControllerContext, recorder: EventRecorder, services?: ComposeServices) {
+    this.#services = services;
     this.#context = context;
     this.#recorder = recorder;
   }
@@ -113,8 +118,9 @@ export class PodWriter {
   async #createNamed(owner: Owner, podOf: (suffix: string) => Pod, suffix: string, signal: AbortSignal): Promise<Pod> {
     const { client, random } = this.#context;
     const pod = podOf(suffix);
+    const create = (complete: Pod) => client.create(podResource, complete, signal);
     try {
-      return await client.create(podResource, pod, signal);
+      return await (this.#services?.createPod(pod, create, signal) ?? create(pod));
     } catch (error) {
       if (!isAlreadyExists(error)) throw error;
       const holder = await client.find(podResource, pod.metadata, signal);

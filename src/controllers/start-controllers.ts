@@ -20,6 +20,7 @@ import { endpointsController } from "./endpoints/reconcile.ts";
 import { garbageCollectorController } from "./garbage-collector/reconcile.ts";
 import { horizontalPodAutoscalerController } from "./horizontal-pod-autoscaler/reconcile.ts";
 import { imagePinController } from "./image-pin/reconcile.ts";
+import { imageVolumesController } from "./image-volumes/reconcile.ts";
 import { ingressController } from "./ingress/reconcile.ts";
 import { ingressAddressController } from "./ingress-address/reconcile.ts";
 import type { CertificateAuthority } from "./ingress-certificates/certificate-authority.ts";
@@ -120,6 +121,7 @@ export function makeControllers(context: ControllerContext, facts: FleetFacts): 
     ingressAddressController(context),
     ingressCertificatesController(context, facts.certificateAuthority, timeMs),
     ephemeralClaimsController(context),
+    imageVolumesController(context),
     claimsController(context),
     volumesController(context),
     volumeCopiesController(context),

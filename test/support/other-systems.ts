@@ -33,7 +33,10 @@ const podman = (system: string, ...docker: readonly string[]): AdapterFiles => (
   docker,
   root: [],
 });
-const usual = [stable, podman(ownSystem, "src/platform/docker/docker-runtime.docker.test.ts")];
+const usual = [
+  stable,
+  podman(ownSystem, "src/platform/docker/docker-runtime.docker.test.ts", "src/agent/image-volumes.docker.test.ts"),
+];
 const long = [stable, testing, ...[ownSystem, otherSystem].map((system) => podman(system, "src/**/*.docker.test.ts"))];
 
 interface Project {

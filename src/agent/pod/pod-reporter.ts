@@ -1,8 +1,11 @@
 /** Reports a pod's status when it has changed. */
+
 import type { Pod } from "../../api/kinds/pod.ts";
 import { boardRestarted, endedByBoard } from "../../api/kinds/pod-disruption.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import { type PodCondition, type PodStatus, resizeConditions } from "../../api/kinds/pod-status.ts";
+import { findCondition } from "../../api/meta/condition.ts";
+import { type ImageVolume, imageVolumesKeptCondition } from "../../api/rules/compose/image-volumes.ts";
 import { nextVersionCondition } from "../../api/rules/rollout/next-version.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { AgentContext } from "../agent-context.ts";
@@ -13,6 +16,7 @@ import { podStatus } from "./status.ts";
 
 interface Found extends Omit<ContainerFacts, "nowMs"> {
   readonly eviction?: Eviction | undefined;
+  readonly unkeptVolumes?: readonly ImageVolume[];
   /** A container is about to be stopped, so the status will change soon. */
   readonly isStopping: boolean;
 }
@@ -68,12 +72,19 @@ export class PodReporter {
     if (sameJson(status, before)) return before;
     this.#last = status;
     this.#recordBackOffs(pod, status, before);
+    this.#recordUnkeptVolumes(pod, status, before);
     const { reason, message = "" } = status;
     if (reason === "DeadlineExceeded" && before.reason !== reason)
       this.#context.events.record(pod, "Normal", reason, message);
     const { namespace = "default", name, uid = "" } = pod.metadata;
     report({ type: "podStatus", namespace, name, uid, status });
     return status;
+  }
+
+  #recordUnkeptVolumes(pod: Pod, status: PodStatus, before: PodStatus): void {
+    const message = findCondition(status.conditions, imageVolumesKeptCondition)?.message;
+    if (message !== undefined && message !== findCondition(before.conditions, imageVolumesKeptCondition)?.message)
+      this.#context.events.record(pod, "Warning", "ImageVolumeNotKept", message);
   }
 
   /** Records one event each time that a container starts to wait. */
@@ -102,6 +113,7 @@ function all({ initContainerStatuses = [], containerStatuses = [] }: PodStatus) 
 const ownTypes = new Set([
   ...resizeConditions,
   nextVersionCondition,
+  imageVolumesKeptCondition,
   "PodReadyToStartContainers",
   "Initialized",
   "ContainersReady",

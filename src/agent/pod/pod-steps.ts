@@ -7,6 +7,7 @@ import type { Container } from "../../api/kinds/container.ts";
 import { hostPortsOf } from "../../api/kinds/host-ports.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { copyAnnotation, fillAnnotation } from "../../api/rules/compose/annotations.ts";
+import { imageVolumesAnnotation } from "../../api/rules/compose/image-volumes.ts";
 import { hostPathDeviceWarnings } from "../../api/rules/devices/host-path-devices.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
@@ -116,9 +117,13 @@ export async function startContainer(
   // Not with the sandbox, which an earlier release may have started without this file.
   if (hasOwnHostname(pod))
     await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${podHostname(pod)}\n`);
-  const mounts = await mountsOf(pod, step, variables, context);
+  const keepsVolumes = step.role === "app" && pod.metadata.annotations?.[imageVolumesAnnotation] !== undefined;
+  const imageVolumes = keepsVolumes ? await import("./image-volume-mounts.ts") : undefined;
+  const mounting = imageVolumes?.withoutFormerVolumes(container, image) ?? container;
+  const unclaimed = (await imageVolumes?.imageVolumeMounts(pod, mounting, image, context, signal)) ?? [];
+  const mounts = [...(await mountsOf(pod, { ...step, container: mounting }, variables, context)), ...unclaimed];
   if ([fillAnnotation, copyAnnotation].some((key) => pod.metadata.annotations?.[key] !== undefined))
-    await (await import("./claim-contents.ts")).addClaimContents(pod, container, image.id, context, signal);
+    await (await import("./claim-contents.ts")).addClaimContents(pod, mounting, image.id, context, signal);
   const grant = await context.devices.grant(pod, container);
   for (const message of hostPathDeviceWarnings(pod.spec, container))
     events.record(pod, "Warning", "DeviceNotAccessible", message, container.name);

@@ -35,6 +35,7 @@ import { eventReason, isTeardown, stepProblem } from "./step-failure.ts";
 import { StepRetries } from "./step-retries.ts";
 import { stopContainers } from "./stop-containers.ts";
 import { TerminationMessages } from "./termination-messages.ts";
+import { UnkeptVolumes } from "./unkept-volumes.ts";
 
 /** Far more steps than any pod needs. The limit keeps a bug in the plan from using the board's whole CPU. */
 const stepsPerWakeMax = 200;
@@ -56,6 +57,7 @@ export class PodWorker {
   readonly #reporter: PodReporter;
   readonly #terminationMessages: TerminationMessages;
   readonly #resizes = new ContainerResizes();
+  readonly #unkeptVolumes = new UnkeptVolumes();
   /** The pod as it last was in the slice. Its hooks and events need it after it has been removed from there. */
   #lastPod: Pod | undefined;
   #observedName: PodName = { namespace: "", name: "" };
@@ -312,6 +314,7 @@ export class PodWorker {
     const plan = planPod(this.#view(pod, observed, resizes));
     if (pod !== undefined) {
       await this.#terminationMessages.update(pod, observed);
+      await this.#unkeptVolumes.update(pod, observed, this.#context.runtime);
       this.#reportStatus(pod, plan, observed, resizes);
     }
     if (plan.type === "gone") {
@@ -349,7 +352,8 @@ export class PodWorker {
         refusal: this.#resizeRefusal,
       };
       const eviction = this.#eviction;
-      const facts = { observed, starting, unready, terminationMessages, problems, resize, eviction };
+      const unkeptVolumes = this.#unkeptVolumes.all;
+      const facts = { observed, starting, unready, terminationMessages, problems, resize, eviction, unkeptVolumes };
       this.#context.onPodSeen(this.uid, this.#reporter.report(pod, { ...facts, isStopping: plan?.type === "stop" }));
     } else if (observed.containers.every(({ state }) => state !== "running")) {
       this.#context.onPodSeen(this.uid, undefined);

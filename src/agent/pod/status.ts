@@ -2,6 +2,7 @@
  * Computes a pod's status from the board's view. Pure: equal views give equal statuses, so that only changes are
  * reported.
  */
+
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { ofGeneration } from "../../api/kinds/pod-conditions.ts";
@@ -10,6 +11,7 @@ import { sidecarsOf } from "../../api/kinds/pod-state.ts";
 import type { PodCondition, PodPhase, PodStatus } from "../../api/kinds/pod-status.ts";
 import { findCondition, withCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
+import { type ImageVolume, unkeptCondition } from "../../api/rules/compose/image-volumes.ts";
 import { nextVersionCondition } from "../../api/rules/rollout/next-version.ts";
 import { boardRestartConditions } from "./board-restart.ts";
 import { withResizeConditions, withResources } from "./container-resizes.ts";
@@ -30,6 +32,7 @@ export interface PodFacts extends ContainerFacts {
   /** The board's current boot. */
   readonly bootId: string;
   readonly eviction?: Eviction | undefined;
+  readonly unkeptVolumes?: readonly ImageVolume[];
   /** The answer to the announcement of the pod's next version. */
   readonly nextVersion?: PodCondition | undefined;
 }
@@ -152,7 +155,9 @@ function conditionsOf(pod: Pod, facts: PodFacts, findings: Findings, previous: P
   );
   const { eviction, nextVersion } = facts;
   if (nextVersion === undefined) conditions = conditions.filter(({ type }) => type !== nextVersionCondition);
+  const unkept = unkeptCondition(pod, facts.unkeptVolumes ?? []);
   for (const next of [
+    ...(unkept === undefined ? [] : [unkept]),
     ...(nextVersion === undefined ? [] : [nextVersion]),
     ...(eviction === undefined ? [] : [disruption(endedByBoard, eviction.message)]),
     ...boardRestartConditions(pod, facts.observed, findings.phase, facts.bootId),

@@ -1,7 +1,7 @@
 /** Gives an empty volume the files that an image has at its mount's path, with their owners, as Docker does. */
-import { chmod, chown, lstat, readdir, rename, rm, rmdir } from "node:fs/promises";
-import { join } from "node:path";
-import { messageOf } from "../../lib/errors.ts";
+import { chmod, chown, link, lstat, open, readdir, rename, rm, rmdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { hasErrorCode, messageOf } from "../../lib/errors.ts";
 import { KeyedMutex } from "../../lib/keyed-mutex.ts";
 import { type Archiver, NoSuchPathError } from "../ports.ts";
 import { makeDirectory } from "./make-path.ts";
@@ -31,19 +31,41 @@ export function fillVolume(
         await archiver.unpack(files(), incoming, signal);
         await rename(incoming, complete);
       }
-      const present = new Set(await readdir(directory));
-      for (const name of await readdir(complete)) {
-        if (present.has(name)) await rm(join(complete, name), { recursive: true });
-        else await rename(join(complete, name), join(directory, name));
+      for (const entry of await readdir(complete, { withFileTypes: true })) {
+        const source = join(complete, entry.name);
+        await moveUnlessTaken(source, join(directory, entry.name), entry.isDirectory());
+        await rm(source, { recursive: true, force: true });
       }
       const { uid, gid, mode } = await lstat(complete);
       await chown(directory, uid, gid);
       await chmod(directory, mode);
+      await flush(directory);
       await rmdir(complete);
+      // Otherwise a power cut could repeat the move, after the program has deleted files or changed the owner.
+      await flush(dirname(complete));
     } catch (thrown) {
       await rm(incoming, { recursive: true, force: true });
       if (!(thrown instanceof NoSuchPathError))
         throw failedMount(`cannot fill the volume from the image: ${messageOf(thrown)}`, thrown);
     }
   });
+}
+
+/** Another container may write to the volume meanwhile. A rename would replace its file; a link fails. */
+async function moveUnlessTaken(source: string, target: string, isDirectory: boolean): Promise<void> {
+  const isTaken = (thrown: unknown) => ["EEXIST", "ENOTEMPTY", "ENOTDIR"].some((code) => hasErrorCode(thrown, code));
+  if (await lstat(target).catch(() => undefined)) return;
+  try {
+    if (isDirectory) await rename(source, target);
+    else await link(source, target);
+  } catch (thrown) {
+    // A file system without links.
+    if (!isDirectory && hasErrorCode(thrown, "EPERM")) await rename(source, target);
+    else if (!isTaken(thrown)) throw thrown;
+  }
+}
+
+async function flush(directory: string): Promise<void> {
+  await using handle = await open(directory, "r");
+  await handle.sync();
 }

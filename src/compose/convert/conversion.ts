@@ -1,13 +1,10 @@
 /** What the steps of a conversion share: the project, its settings, and the objects so far. */
-import { appNameLabel } from "../../api/rules/compose/annotations.ts";
+import { appNameLabel, projectLabel } from "../../api/rules/compose/annotations.ts";
 import type { PlainObject } from "../../api/rules/manifests/manifest-object.ts";
 import { hashName } from "../../lib/hash-name.ts";
 import type { Project } from "../load/load-project.ts";
 import { ComposeError, type Place } from "../notes.ts";
 import type { Value } from "../value.ts";
-
-/** On every object of a project; an apply prunes by it. */
-export const projectLabel = "bramble.io/compose-project";
 
 export interface ConvertOptions {
   /** An existing namespace. By default the project gets one of its own name. */

@@ -1,17 +1,10 @@
 /** Converts a resolved project into manifests and notes. */
-import { appNameLabel } from "../../api/rules/compose/annotations.ts";
+import { appNameLabel, projectLabel } from "../../api/rules/compose/annotations.ts";
 import { rankOf } from "../../api/rules/manifests/plan-prune.ts";
 import type { Project } from "../load/load-project.ts";
 import type { Note } from "../notes.ts";
 import { containerOf } from "./container.ts";
-import {
-  Conversion,
-  type ConvertedObject,
-  type ConvertOptions,
-  filled,
-  kubernetesName,
-  projectLabel,
-} from "./conversion.ts";
+import { Conversion, type ConvertedObject, type ConvertOptions, filled, kubernetesName } from "./conversion.ts";
 import { type DraftPod, draftPods } from "./draft-pod.ts";
 import { addNames, noteNetworks, portsOf, publishPorts } from "./network.ts";
 import { placementFields, placePods } from "./placement.ts";

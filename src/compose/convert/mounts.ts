@@ -1,5 +1,5 @@
 /** A service's mounts: named volumes, bind mounts and memory. */
-import { copyAnnotation, fillAnnotation } from "../../api/rules/compose/annotations.ts";
+import { composeClaimSpec, copyAnnotation, fillAnnotation } from "../../api/rules/compose/annotations.ts";
 import { isWithin, lastName, relativePath, resolvePath } from "../project-files.ts";
 import { bytesOf } from "../units.ts";
 import type { Value } from "../value.ts";
@@ -181,9 +181,7 @@ function restoreCommand(folder: string, claim: string, namespace: string): strin
 }
 
 export function addClaim(name: string, origin: string, { at }: Value, conversion: Conversion): void {
-  // Claims have no limit here, and the size only has to fit on the smallest card.
-  const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "100Mi" } } };
-  conversion.add({ apiVersion: "v1", kind: "PersistentVolumeClaim", name, origin, at }, { spec });
+  conversion.add({ apiVersion: "v1", kind: "PersistentVolumeClaim", name, origin, at }, { spec: composeClaimSpec });
 }
 
 /** A claim is on one board, and a global service on all. */

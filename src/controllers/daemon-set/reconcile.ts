@@ -1,4 +1,5 @@
 /** Creates and deletes the pods of each DaemonSet as planned, and updates its status. */
+
 import { type DaemonSet, daemonSetResource } from "../../api/kinds/apps/daemon-set.ts";
 import { eventResource } from "../../api/kinds/event.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
@@ -17,6 +18,7 @@ import { AwayBoards } from "../away-boards.ts";
 import { carryOutClaims } from "../claim-writer.ts";
 import { planClaims } from "../claims.ts";
 import { earliest } from "../earliest.ts";
+import { ComposeServices } from "../image-volumes/compose-services.ts";
 import { byControllerUid, byOrphanage } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { LastingEvents } from "../lasting-events.ts";
@@ -47,7 +49,7 @@ export function daemonSetController(context: ControllerContext, gates: RolloutGa
   const orphans = pods.cache.indexBy(byOrphanage);
   const recorder = new EventRecorder(client, eventResource, "daemonset-controller", context);
   const lasting = new LastingEvents(recorder);
-  const podWriter = new PodWriter(context, recorder);
+  const podWriter = new PodWriter(context, recorder, new ComposeServices(context));
   const noticeWriter = new StatusWriter(client, podResource, pods);
   const statusWriter = new StatusWriter(client, daemonSetResource, sets);
   const revisions = new RevisionKeeper(context, daemonSetResource, hashLabel);

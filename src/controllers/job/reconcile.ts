@@ -1,4 +1,5 @@
 /** Runs the pods of each Job until it has ended, one step at a time. */
+
 import { ApiError } from "../../api/api-error.ts";
 import { type Job, jobResource } from "../../api/kinds/batch/job.ts";
 import { eventResource } from "../../api/kinds/event.ts";
@@ -12,6 +13,7 @@ import { EventRecorder } from "../../client/event-recorder.ts";
 import type { Change } from "../../client/informer.ts";
 import { boardsAway } from "../away-boards.ts";
 import { carryOutClaims } from "../claim-writer.ts";
+import { ComposeServices } from "../image-volumes/compose-services.ts";
 import { byControllerUid, byNodeName, byOrphanage } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { PodWriter } from "../pod-writer.ts";
@@ -39,7 +41,7 @@ export function jobController(context: ControllerContext): Controller {
   const podsByNode = pods.cache.indexBy(byNodeName);
   const orphans = pods.cache.indexBy(byOrphanage);
   const recorder = new EventRecorder(client, eventResource, "job-controller", context);
-  const podWriter = new PodWriter(context, recorder);
+  const podWriter = new PodWriter(context, recorder, new ComposeServices(context));
   const refusals = new KeyedBackoff(refusalBackoff);
   const time = new ActiveTime(clock);
 

@@ -1,4 +1,5 @@
 /** Creates and deletes the pods of ReplicaSets and ReplicationControllers as planned, and updates their status. */
+
 import { ApiError } from "../../api/api-error.ts";
 import { replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
 import { eventResource } from "../../api/kinds/event.ts";
@@ -17,6 +18,7 @@ import { boardsAway } from "../away-boards.ts";
 import { carryOutClaims } from "../claim-writer.ts";
 import { planClaims } from "../claims.ts";
 import { templateVersion } from "../deployment/template-text.ts";
+import { ComposeServices } from "../image-volumes/compose-services.ts";
 import { byControllerUid, byOrphanage } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { podFromTemplate } from "../pod-from-template.ts";
@@ -56,7 +58,8 @@ function replicaController<T extends Replicated>(
   const setsByController = sets.cache.indexBy(byControllerUid);
   const podsByController = pods.cache.indexBy(byControllerUid);
   const orphans = pods.cache.indexBy(byOrphanage);
-  const podWriter = new PodWriter(context, new EventRecorder(client, eventResource, component, context));
+  const recorder = new EventRecorder(client, eventResource, component, context);
+  const podWriter = new PodWriter(context, recorder, new ComposeServices(context));
   const refusals = new KeyedBackoff(refusalBackoff);
   const statusWriter = new StatusWriter(client, resource, sets);
 

@@ -16,7 +16,7 @@ const listedImage = z.object({
 const inspected = z.object({
   Id: z.string(),
   RepoDigests: z.array(z.string()).catch([]),
-  Config: z.object({ User: z.string().nullish() }).nullish(),
+  Config: z.object({ User: z.string().nullish(), Volumes: z.record(z.string(), z.unknown()).nullish() }).nullish(),
   Metadata: z.object({ LastTagTime: z.string() }).catch({ LastTagTime: "" }),
 });
 const usedImages = z.array(z.object({ ImageID: z.string().catch("") }));
@@ -35,7 +35,13 @@ export async function findImage(
   try {
     const { Id: id, Config: config, RepoDigests } = inspected.parse(await docker.getImage(reference).inspect());
     const isFromRegistry = RepoDigests.length > 0 && !usesContainerdStore(await info());
-    return { id, user: config?.User ?? "", ...(isFromRegistry && { isFromRegistry }) };
+    const volumes = Object.keys(config?.Volumes ?? {});
+    return {
+      id,
+      user: config?.User ?? "",
+      ...(volumes.length > 0 && { volumes }),
+      ...(isFromRegistry && { isFromRegistry }),
+    };
   } catch (thrown) {
     if (statusOf(thrown) === 404) return undefined;
     const refusal = translateError(thrown);

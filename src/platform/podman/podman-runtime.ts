@@ -1,4 +1,5 @@
 /** The `Runtime` port on Podman's service: Docker's, except where Podman answers or behaves differently. */
+
 import { existsSync, readFileSync } from "node:fs";
 import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { hostname, tmpdir, uptime } from "node:os";
@@ -24,6 +25,7 @@ import {
   toResources,
   toSpecGenerator,
 } from "./podman-container.ts";
+import { readPodmanDirectory } from "./podman-directory.ts";
 import { findPodmanName, podmanNames, podNames } from "./podman-images.ts";
 import { readPodmanLog } from "./podman-logs.ts";
 
@@ -142,7 +144,9 @@ export function podmanRuntime(socketPath: string): Runtime {
         throw new InvalidImageNameError("invalid reference format");
       for (const name of podmanNames(reference)) {
         const image = await runtime.image(name);
-        if (image !== undefined) return { id: image.id, user: image.user };
+        if (image === undefined) continue;
+        const { isFromRegistry: _, ...known } = image;
+        return known;
       }
       return undefined;
     },
@@ -169,6 +173,9 @@ export function podmanRuntime(socketPath: string): Runtime {
     pull: (reference, signal, credential) => runtime.pull(fullImageName(reference), signal, credential),
 
     mountsImages: async () => false,
+
+    files: (id, signal, directory) =>
+      directory === undefined ? runtime.files(id, signal) : readPodmanDirectory(docker, id, directory, signal),
 
     async diskUse(ids) {
       const containers = await listInspected(docker, ids === undefined ? {} : { id: [...ids] }, inspect);

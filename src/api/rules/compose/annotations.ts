@@ -8,6 +8,12 @@ interface Annotated {
 /** The label by which pods name one another in `startsAfterAnnotation`. */
 export const appNameLabel = "app.kubernetes.io/name";
 
+/** On every object of a project; an apply prunes by it. */
+export const projectLabel = "bramble.io/compose-project";
+
+/** Claims have no limit here, and the size only has to fit on the smallest card. */
+export const composeClaimSpec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "100Mi" } } };
+
 /** On a pod: `db=healthy,migrate=completed`. It gets no board before these pods of its namespace are that far. */
 export const startsAfterAnnotation = "bramble.io/starts-after";
 /** On a Service: further names in its namespace, which may have `_` and `.`. */

@@ -1,0 +1,71 @@
+/** Keeps what a Compose service writes to the `VOLUME`s of its image. Loaded with the first such pod. */
+
+import { join } from "node:path";
+import type { Container } from "../../api/kinds/container.ts";
+import type { Pod } from "../../api/kinds/pod.ts";
+import {
+  cleanPath,
+  imageVolumePrefix,
+  imageVolumesAnnotation,
+  imageVolumesMax,
+  needsClaimsMessage,
+  needsClaimsReason,
+  uncoveredPaths,
+} from "../../api/rules/compose/image-volumes.ts";
+import { contentVersion } from "../../lib/content-version.ts";
+import type { AgentContext } from "../agent-context.ts";
+import type { EngineImage, RuntimeMount } from "../ports.ts";
+import { fillVolume } from "../volumes/fill-volume.ts";
+import { makeDirectory } from "../volumes/make-path.ts";
+import { isThere } from "../volumes/own-directory.ts";
+import { label, latest, observePod } from "./observed-pod.ts";
+import { podImages } from "./pod-image.ts";
+import { podDirectory } from "./pod-mounts.ts";
+import { StepError } from "./step-error.ts";
+
+/** Without the claims of paths that are no VOLUMEs in this image, as with Docker Compose. They would hide its files. */
+export function withoutFormerVolumes(container: Container, { volumes = [] }: EngineImage): Container {
+  const paths = new Set(volumes.map(cleanPath));
+  const volumeMounts = (container.volumeMounts ?? []).filter(
+    ({ name, mountPath }) => !name.startsWith(imageVolumePrefix) || paths.has(mountPath),
+  );
+  return { ...container, volumeMounts };
+}
+
+/**
+ * Mounts for the VOLUMEs that the pod has none for: directories that last as long as the pod. Throws `StepError` instead
+ * if the container has not run yet and can get claims; the leader then replaces the pod.
+ */
+export async function imageVolumeMounts(
+  pod: Pod,
+  container: Container,
+  image: EngineImage,
+  context: AgentContext,
+  signal: AbortSignal,
+): Promise<RuntimeMount[]> {
+  const { runtime, archiver } = context;
+  const { uid = "", annotations } = pod.metadata;
+  const paths = uncoveredPaths(container, image.volumes);
+  if (paths.length === 0) return [];
+  const previous = latest(observePod(uid, await runtime.list(`${label.uid}=${uid}`)), "app", container.name);
+  const nameOf = (path: string) => `${imageVolumePrefix}${contentVersion(`${container.name} ${path}`).slice(0, 12)}`;
+  const sourceOf = (path: string) => join(podDirectory(uid, context), "volumes", nameOf(path));
+  const hasRun = previous !== undefined || (await Promise.all(paths.map(sourceOf).map(isThere))).includes(true);
+  // A stand-in is unknown to the leader.
+  const isStandIn = context.keptImage !== undefined;
+  if (!hasRun && !isStandIn && annotations?.[imageVolumesAnnotation] === "claims")
+    throw new StepError(needsClaimsReason, needsClaimsMessage(paths.slice(0, imageVolumesMax)), { isPassing: true });
+  const mounts: RuntimeMount[] = [];
+  for (const path of paths) {
+    const source = sourceOf(path);
+    // A container that an earlier release has started has its data in a volume of the engine, which goes with it.
+    const files = () =>
+      previous === undefined
+        ? podImages(pod, context, signal).files(image.id, nameOf(path), path)
+        : runtime.files(previous.id, signal, path);
+    await makeDirectory(source, 0o777);
+    if (archiver !== undefined) await fillVolume(source, files, archiver, signal);
+    mounts.push({ source, target: path, readOnly: false });
+  }
+  return mounts;
+}

@@ -1,0 +1,24 @@
+/** The `VOLUME`s of a pod's images whose data no claim has, for the pod's condition. */
+import type { Pod } from "../../api/kinds/pod.ts";
+import { type ImageVolume, imageVolumesAnnotation, uncoveredPaths } from "../../api/rules/compose/image-volumes.ts";
+import type { Runtime } from "../ports.ts";
+import { latest, type ObservedPod } from "./observed-pod.ts";
+
+export class UnkeptVolumes {
+  /** By the container's name. The engine is asked once for each image. */
+  readonly #known = new Map<string, { readonly imageId: string; readonly paths: readonly string[] }>();
+
+  get all(): readonly ImageVolume[] {
+    return [...this.#known].flatMap(([container, { paths }]) => paths.map((path) => ({ container, path })));
+  }
+
+  async update(pod: Pod, observed: ObservedPod, runtime: Pick<Runtime, "image">): Promise<void> {
+    if (pod.metadata.annotations?.[imageVolumesAnnotation] === undefined) return;
+    for (const container of pod.spec.containers) {
+      const imageId = latest(observed, "app", container.name)?.imageId;
+      if (imageId === undefined || imageId === this.#known.get(container.name)?.imageId) continue;
+      const image = await runtime.image(imageId);
+      this.#known.set(container.name, { imageId, paths: uncoveredPaths(container, image?.volumes) });
+    }
+  }
+}
