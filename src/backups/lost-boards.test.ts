@@ -43,11 +43,78 @@ const fleet: NewFleet = {
 it("frees what lost boards had, and leaves kept boards alone", () => {
   const { put, remove, waiting, byHand } = planLostBoards(objects, fleet);
   expect(namesOf(remove)).toEqual(["Node lost", "Pod web", "PersistentVolume lost"]);
-  expect(namesOf(put)).toEqual(["Pod alone", "PersistentVolumeClaim on-lost", "BackupSchedule nightly"]);
-  const [pod, claim, schedule]: readonly Loose[] = put;
+  expect(namesOf(put)).toEqual([
+    "Pod alone",
+    "PersistentVolumeClaim on-lost",
+    "PersistentVolume kept",
+    "BackupSchedule nightly",
+  ]);
+  const [pod, claim, volume, schedule]: readonly Loose[] = put;
   expect([pod.spec, claim.spec, schedule.spec]).toEqual([{}, {}, { repository: "/mnt/new", board: "new" }]);
   expect(claim.metadata.annotations).toEqual({ "bramble.io/copying": "restoring from backup nightly/0000000a" });
+  expect(volume.metadata.annotations).toEqual({ "bramble.io/created": "true" });
   expect([waiting, byHand]).toEqual([["shop/on-lost"], ["shop/on-hand"]]);
+});
+
+const plan = {
+  source: "lost",
+  epoch: 2,
+  intervalMs: 1,
+  mayBeEmpty: false,
+  wasCopied: false,
+  round: 0,
+  keepers: ["kept"],
+  dropped: [],
+  former: [],
+  passedOver: [],
+  behind: [],
+};
+function annotated(object: Loose, annotations: object): Loose {
+  return { ...object, metadata: { ...object.metadata, annotations } };
+}
+
+it.each([
+  ["is unfinished", { isKept: true }, "waiting"],
+  ["is complete", { isKept: true, copy: { epoch: 2 } }, "copied"],
+  ["is empty", { isKept: true, copy: { epoch: 2, isEmpty: true } }, "waiting"],
+  ["is older than the backup", { isKept: true, copy: { epoch: 2, isStale: true } }, "waiting"],
+] as const)("counts on a kept board's copy only if it is reported complete: one that %s", (_, report, outcome) => {
+  const reports = { "bramble.io/volume-copies": JSON.stringify([["lost", report]]) };
+  const volume = annotated(volumeOn("lost"), { "bramble.io/copy-plan": JSON.stringify(plan) });
+  const copied = {
+    ...objects,
+    nodes: [objectOf("Node", "lost"), annotated(objectOf("Node", "kept"), reports)],
+    volumes: [{ ...volume, spec: { claimRef: { namespace: "shop", name: "on-lost" } } }],
+  };
+  const claims = [{ claim: "shop/on-lost", snapshot: "0000000c", files: 1, bytes: 1 }];
+  const changes = planLostBoards(copied, { ...fleet, backup: { ...fleet.backup, claims } });
+  expect({ waiting: changes.waiting, copied: changes.copied }).toEqual({
+    waiting: [],
+    copied: [],
+    [outcome]: ["shop/on-lost"],
+  });
+});
+
+it("repeats no old decision on the newer data of a kept board", () => {
+  const former = [{ board: "kept", epoch: 2, fate: "remove" }];
+  const moving = { ...plan, former, dropped: ["kept"], stage: "lastPass", moveTo: "lost" };
+  const volume = annotated(volumeOn("kept"), {
+    "bramble.io/copy-plan": JSON.stringify(moving),
+    "bramble.io/promote-to": "b",
+  });
+  const recycled = { spec: { hostPath: {}, persistentVolumeReclaimPolicy: "Recycle" }, status: { phase: "Released" } };
+  const old = {
+    nodes: objects.nodes,
+    pods: [],
+    schedules: [],
+    volumes: [volume, annotated(objectOf("PersistentVolume", "hand", recycled), { "bramble.io/used-on": "kept" })],
+    claims: [annotated(claimOn("kept"), { "bramble.io/copying": "restoring from backup nightly/00000009" })],
+  };
+  const [own, byHand, claim]: readonly Loose[] = planLostBoards(old, fleet).put;
+  const { "bramble.io/copy-plan": text, ...others } = own.metadata.annotations;
+  expect(JSON.parse(text)).toEqual({ ...plan, former: [{ board: "kept", epoch: 2, fate: "aside" }] });
+  expect([others, claim.metadata.annotations]).toEqual([{ "bramble.io/created": "true" }, {}]);
+  expect(byHand.spec.persistentVolumeReclaimPolicy).toBe("Retain");
 });
 
 it("suspends the schedules of a copy, which would write to the original's repository", () => {

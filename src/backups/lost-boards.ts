@@ -18,10 +18,12 @@ import { formatTime } from "../api/meta/time.ts";
 import { isPassingClaim } from "../api/rules/backup/claim-backup.ts";
 import { waitingClaim } from "../api/rules/backup/waiting-claim.ts";
 import { copyPlanOf } from "../api/rules/volumes/copy-plan.ts";
+import { copyReportsOf } from "../api/rules/volumes/copy-report.ts";
 import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../api/volume-names.ts";
 import { objectKey, parseObjectKey } from "../client/object-cache.ts";
 import type { Backup } from "../protocol/backup-catalogue.ts";
+import { keptClaim, keptVolume } from "./kept-volumes.ts";
 
 export interface RestoredObjects {
   readonly nodes: readonly Node[];
@@ -50,7 +52,7 @@ export interface FleetChanges {
   readonly lostBoards: readonly string[];
   /** `<namespace>/<name>` of the claims that wait for their data. */
   readonly waiting: readonly string[];
-  /** Of the claims of lost boards that have a copy on a kept one. They stay as they are. */
+  /** Of the claims of lost boards that have a complete copy on a kept one. They keep their volumes. */
   readonly copied: readonly string[];
   /** Of the claims whose volumes were made by hand on a board. */
   readonly byHand: readonly string[];
@@ -72,12 +74,13 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
       (claim) => volumeOfClaim(claim, (name) => volumes.find(({ metadata }) => metadata.name === name)) !== undefined,
     );
   const stranded = objects.volumes.filter(({ metadata }) => isLost(metadata.labels?.[boardLabel]));
-  // Its copy on a kept board is newer than the backup.
-  const isCopied = (volume: PersistentVolume) => copyPlanOf(volume)?.keepers.some((board) => !isLost(board)) === true;
+  const keptNodes = objects.nodes.filter((node) => !nodes.includes(node));
+  const isCopied = (volume: PersistentVolume) => keptNodes.some((node) => hasBetterCopy(node, volume, backup));
   const volumes = stranded.filter((volume) => !isCopied(volume));
   const byHand = objects.volumes.filter(
     ({ metadata, spec }) => metadata.labels?.[boardLabel] === undefined && (spec.local ?? spec.hostPath) !== undefined,
   );
+  const kept = objects.volumes.filter((volume) => !volumes.includes(volume));
   const waiting = claimsOn(volumes).filter((claim) => !isPassingClaim(claim));
   return {
     put: [
@@ -85,6 +88,8 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
         .filter(isAlone)
         .map((pod) => ({ ...pod, spec: { ...pod.spec, nodeName: undefined }, status: { phase: "Pending" } })),
       ...waiting.map((claim) => waitingClaim(claim, { schedule: backup.schedule, backup: backup.id })),
+      ...kept.flatMap((volume) => keptVolume(volume) ?? []),
+      ...claimsOn(kept).flatMap((claim) => keptClaim(claim) ?? []),
       ...objects.schedules.map((schedule) => restoredSchedule(schedule, fleet)),
     ],
     remove: [...nodes, ...pods.filter((pod) => !isAlone(pod)), ...volumes, ...claimsOn(volumes).filter(isPassingClaim)],
@@ -93,6 +98,16 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
     copied: claimsOn(stranded.filter(isCopied)).map(objectKey),
     byHand: claimsOn(byHand).map(objectKey),
   };
+}
+
+/** Whether the board has reported a complete copy, and the backup has nothing newer. To be named as a keeper is not enough. */
+function hasBetterCopy(node: Node, volume: PersistentVolume, { claims }: Backup): boolean {
+  const plan = copyPlanOf(volume);
+  const copy = copyReportsOf(node).get(volume.metadata.name)?.copy;
+  if (copy === undefined || plan?.keepers.includes(node.metadata.name) !== true) return false;
+  if (copy.epoch === plan.epoch && copy.isStale !== true && copy.isEmpty !== true) return true;
+  const { namespace, name } = volume.spec.claimRef ?? {};
+  return copy.isEmpty !== true && !claims.some(({ claim }) => claim === `${namespace}/${name}`);
 }
 
 /** The state was saved in the middle of its schedule's run, and knows nothing of that run's end. */
