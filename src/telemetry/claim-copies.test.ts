@@ -77,4 +77,10 @@ it("a copy's age comes from its keeper, whatever the clocks show, and a stale co
     title: "The claim default/data lacks a current copy",
     advice: "it is from Monday",
   });
+
+  await fleet.send("POST", claims, { metadata: { name: "old", annotations: { "bramble.io/aside-of": "data" } }, spec });
+  await soon("attention/copy.default.old").toMatchObject({ advice: expect.stringContaining("delete it once") });
+  const lost = conditions.map((condition) => ({ ...condition, reason: "BoardAway" }));
+  await fleet.send("PATCH", `${claims}/data/status`, { status: { conditions: lost } }, "application/merge-patch+json");
+  await soon("attention/copy.default.old").toMatchObject({ advice: expect.stringMatching(/^Keep it/) });
 });

@@ -14,7 +14,8 @@ import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { type ReferencedKind, referencesOf } from "../../api/pod-references.ts";
 import { servedIngresses } from "../../api/rules/ingress/ingress-class.ts";
 import { secretsOfIngress } from "../../api/rules/ingress/ingress-routes.ts";
-import { boardsOfPlan, copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
+import { boardsOfPlan, copyPlanOf, hasUnreadablePlan } from "../../api/rules/volumes/copy-plan.ts";
+import { copyReportsOf } from "../../api/rules/volumes/copy-report.ts";
 import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
 import { boardLabel } from "../../api/volume-names.ts";
 import { FleetValues } from "../../client/fleet-values.ts";
@@ -73,6 +74,7 @@ export function informerSource(
   const podsByNamespace = pods.cache.indexBy(byNamespace);
   const policiesByNamespace = policies.cache.indexBy(byNamespace);
   const volumesByBoard = volumes.cache.indexBy(byBoard);
+  const unreadable = volumes.cache.indexBy((volume) => (hasUnreadablePlan(volume) ? [""] : []));
 
   const touch = (boards: readonly string[]) => {
     for (const board of new Set(boards)) onTouched(board);
@@ -101,6 +103,7 @@ export function informerSource(
   });
   volumes.onChange((change) => {
     touch(bothSides(change).flatMap(byBoard));
+    if (bothSides(change).some(hasUnreadablePlan)) touchAll();
     const { claimRef } = change.object.spec;
     if (claimRef?.name !== undefined) touchUsersOf("PersistentVolumeClaim", claimRef.namespace, claimRef.name);
   });
@@ -138,7 +141,12 @@ export function informerSource(
     podsOn: (board) => podsByNode.get(board),
     referenced: (kind, namespace, name) => referenced[kind].cache.get(`${namespace}/${name}`),
     volume: (name) => volumes.cache.get(name),
-    volumesOn: (board) => volumesByBoard.get(board),
+    volumesOn(board) {
+      const node = nodes.cache.get(board);
+      // A plan that cannot be read names no boards, so the boards that report on the volume keep it.
+      const reported = unreadable.get("").filter(({ metadata }) => node && copyReportsOf(node).has(metadata.name));
+      return [...volumesByBoard.get(board), ...reported];
+    },
     ingressSecretsFor(board) {
       const labels = nodes.cache.get(board)?.metadata.labels;
       const served = servedIngresses(labels, ingresses.cache.values(), Array.from(classes.cache.values()));

@@ -14,7 +14,7 @@ import { ApiClient } from "../../client/api-client.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { assign, readVolumeOf, requireReady } from "../volumes/copy-volume.ts";
-import { annotate, askEveryMs, insist, isReady, read } from "../volumes/volume-requests.ts";
+import { annotate, askEveryMs, insist, isReady, read, requireReadablePlan } from "../volumes/volume-requests.ts";
 import { type VolumeFlags, withoutPods } from "../volumes/without-pods.ts";
 
 export interface ReplaceFlags extends VolumeFlags {
@@ -43,6 +43,7 @@ export async function replaceData(
   const board = volume.metadata.labels?.[boardLabel];
   if (board === undefined)
     throw new UsageError(`the volume of ${name} was created by hand: delete the claim, then run this again`);
+  requireReadablePlan(volume);
   const isLost = !(await isConnected(session, board));
   const to = isLost ? flags.to : board;
   if (to === undefined)

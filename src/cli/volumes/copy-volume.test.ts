@@ -140,7 +140,9 @@ it("no pod stops if another one of the claim is on a board that is away", async 
 
 async function withClaims(line: string) {
   const api = fleet.api.asTransport(administrator);
-  return brambleCommand(line, { actions: { connect: async () => connectionTo(api), copyVolume: async () => [] } });
+  return brambleCommand(line, {
+    actions: { connect: async () => connectionTo(api), copyVolume: async () => [], checkVolumeFile: async () => {} },
+  });
 }
 
 async function bindClaim(): Promise<void> {
@@ -161,4 +163,21 @@ it("a claim that no board can take is a warning for a drain, and keeps its board
   expect(await withClaims("drain b1")).toMatchObject({ code: 0, err: expect.stringContaining("notes stays on b1") });
   const { code, err } = await withClaims("boards remove b1");
   expect([code, err]).toEqual([1, expect.stringMatching(/b1 is not removed.*default\/notes.*--leave-claims/)]);
+});
+
+it.each(["move notes --to b2", "promote notes --yes", "restore notes notes.tar --to b2"])(
+  "volume %s changes nothing while the plan cannot be read",
+  async (line) => {
+    const annotations = { "bramble.io/copy-plan": '{"stage": "later"}' };
+    await fleet.send("PATCH", `${volumes}/pv`, { metadata: { annotations } }, merge);
+    const { code, err } = await withClaims(`volume ${line}`);
+    expect([code, await boardOfVolume()]).toEqual([1, "b1"]);
+    expect(err).toContain("is damaged or from a later release");
+  },
+);
+
+it("a restore on another board says that the lost one puts its data aside", async () => {
+  await fleet.send("PATCH", "/api/v1/nodes/b1/status", { status: { conditions: [] } }, merge);
+  const { out, err } = await withClaims("volume restore notes notes.tar --to b2");
+  expect([out, err]).toEqual([expect.stringContaining("If b1 returns, it puts its data aside"), ""]);
 });

@@ -9,7 +9,17 @@ import { boardLabel, copyingAnnotation, movingTo, selectedNodeAnnotation } from 
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { CliActions, VolumeCopyRequest } from "../cli-actions.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
-import { annotate, askEveryMs, insist, isReady, patch, patiently, read } from "./volume-requests.ts";
+import {
+  annotate,
+  askEveryMs,
+  insist,
+  isReady,
+  list,
+  patch,
+  patiently,
+  read,
+  requireReadablePlan,
+} from "./volume-requests.ts";
 import { type VolumeFlags, withoutPods } from "./without-pods.ts";
 
 /** Copies data, and prints how far it is. */
@@ -68,6 +78,7 @@ export async function restoreVolume(
     claim = await bindTo(session, claim, flags.to);
   }
   const { volume, board: from } = await volumeOf(session, claim);
+  requireReadablePlan(volume);
   const to = flags.to ?? from;
   await requireReady(session, to);
   const { name } = volume.metadata;
@@ -76,7 +87,11 @@ export async function restoreVolume(
     if (to !== from) await insist(session, () => assign(session, volume, to));
   });
   session.io.out(`The volume of ${claimName} on ${to} has the content of ${file}.\n`);
-  if (to !== from) await removeOldCopy(session, name, from, copy);
+  if (to === from) return;
+  const nodes = await list(session, nodeResource, { fieldSelector: `metadata.name=${from}` });
+  if (nodes.some(isReady)) await removeOldCopy(session, name, from, copy);
+  else
+    session.io.out(`If ${from} returns, it puts its data aside in a claim of its own. That may have newer changes.\n`);
 }
 
 export function claimCalled(session: ObjectSession, name: string): Promise<PersistentVolumeClaim> {
@@ -152,7 +167,7 @@ async function removeOldCopy(session: ObjectSession, volume: string, board: stri
   const { signal } = session.io;
   await patiently(session, signal, () => copy({ volume, remove: board }, signal)).catch((thrown: unknown) => {
     session.io.err(
-      `Warning: ${board} still has the old copy (${messageOf(thrown)}): delete the directory volumes/${volume} in its data directory\n`,
+      `Warning: ${board} still has its directory of ${volume} (${messageOf(thrown)}): see \`bramble volume strays\`\n`,
     );
   });
 }

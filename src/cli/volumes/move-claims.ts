@@ -7,13 +7,13 @@ import { nodeResource } from "../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
 import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
-import { copyReportsOf } from "../../api/rules/volumes/copy-report.ts";
+import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../../api/rules/volumes/copy-report.ts";
 import { copyingAnnotation, moveToAnnotation, movingTo } from "../../api/volume-names.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { type Copy, claimCalled, moveAsArchive, requireReady, volumeOf } from "./copy-volume.ts";
-import { askEveryMs, insist, isReady, read, request } from "./volume-requests.ts";
+import { askEveryMs, insist, isReady, read, request, requireReadablePlan } from "./volume-requests.ts";
 import { podsOf, release, requireMovable, type VolumeFlags, withoutPods } from "./without-pods.ts";
 
 export interface BoundClaim {
@@ -67,6 +67,7 @@ export function moveClaims(
   const reason = { why: movingTo(move.to), board: move.to };
   return session.io.interruptible(async (signal) => {
     const withdraw = ({ volume }: BoundClaim) => request(session, volume, { [moveToAnnotation]: null });
+    for (const { volume } of claims) requireReadablePlan(volume);
     for (const { claim } of claims) for (const pod of await podsOf(session, claim)) requireMovable(pod, reason, move);
     const ahead = new Set<BoundClaim>();
     try {
@@ -164,6 +165,8 @@ async function readMove(session: ObjectSession, name: string, { from, to }: Move
   const failure = source?.failures?.find(({ keeper }) => keeper === to)?.message ?? source?.problem ?? target?.problem;
   const isAsked = volume.metadata.annotations?.[moveToAnnotation] === to;
   const ended = isAsked ? undefined : "the move was called off: see the claim's events";
-  const obstacle = away === undefined ? (failure ?? ended) : `board ${away} is not connected`;
+  const unreadable = nodes.find((node) => hasUnreadableReport(node, name));
+  const unknown = unreadable && unreadableReportText(unreadable.metadata.name);
+  const obstacle = away === undefined ? (unknown ?? failure ?? ended) : `board ${away} is not connected`;
   return { plan: copyPlanOf(volume), source, target, obstacle, isTargetReady: away !== to };
 }

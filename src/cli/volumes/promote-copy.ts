@@ -6,6 +6,8 @@ import { controllerOf } from "../../api/meta/owner.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { shortDuration } from "../../api/printing.ts";
 import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
+import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../../api/rules/volumes/copy-report.ts";
+import { asideClaimsOf, remedyWithoutCopy } from "../../api/rules/volumes/lost-data.ts";
 import { canRun } from "../../api/rules/volumes/suited-boards.ts";
 import { copyingAnnotation, promoteToAnnotation } from "../../api/volume-names.ts";
 import { UsageError } from "../../lib/errors.ts";
@@ -13,7 +15,7 @@ import type { ClaimOverview } from "../../protocol/telemetry/overview.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { completeCopies, lackedText, readClaims } from "./claim-losses.ts";
 import { claimCalled, volumeOf } from "./copy-volume.ts";
-import { askEveryMs, insist, read, reportOn, request } from "./volume-requests.ts";
+import { askEveryMs, insist, isReady, list, read, reportOn, request, requireReadablePlan } from "./volume-requests.ts";
 import { podsOf } from "./without-pods.ts";
 
 export interface PromoteFlags {
@@ -29,6 +31,7 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
   const { io } = session;
   const claim = await claimCalled(session, name);
   const { volume, board } = await volumeOf(session, claim);
+  requireReadablePlan(volume);
   const copying = claim.metadata.annotations?.[copyingAnnotation];
   if (copying !== undefined)
     throw new UsageError(`${name} is held (${copying}): wait, or remove its annotation ${copyingAnnotation}`);
@@ -36,6 +39,7 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
     (one) => one.namespace === claim.metadata.namespace && one.name === name,
   );
   const copy = chooseCopy(name, known, flags.to);
+  if (copy === undefined) throw new UsageError(await whyNoCopy(session, claim, volume, board, flags.to));
   const isLost = known?.offlineMs !== undefined || (await reportOn(session, board, volume))?.isMissing === true;
   if (!isLost && !flags.force) {
     throw new UsageError(
@@ -60,7 +64,7 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
 
 type Copy = ClaimOverview["copies"][number];
 
-function chooseCopy(name: string, claim: ClaimOverview | undefined, to: string | undefined): Copy {
+function chooseCopy(name: string, claim: ClaimOverview | undefined, to: string | undefined): Copy | undefined {
   const copies = (claim === undefined ? [] : completeCopies(claim)).filter(({ node }) => (to ?? node) === node);
   const online = copies.find(({ isOnline }) => isOnline);
   if (online !== undefined) return online;
@@ -68,8 +72,29 @@ function chooseCopy(name: string, claim: ClaimOverview | undefined, to: string |
     throw new UsageError(
       `the copy of ${name} is on ${copies[0]?.node}, which is offline: start it, then run this again`,
     );
-  if (to !== undefined) throw new UsageError(`${to} has no complete copy of ${name}: see \`bramble volume status\``);
-  throw new UsageError(`${name} has no complete copy: start its board, or restore the claim from a backup`);
+  return undefined;
+}
+
+async function whyNoCopy(
+  session: ObjectSession,
+  { metadata: { name, namespace = "" } }: PersistentVolumeClaim,
+  volume: PersistentVolume,
+  board: string,
+  to: string | undefined,
+): Promise<string> {
+  const nodes = await list(session, nodeResource);
+  const keepers = copyPlanOf(volume)?.keepers.filter((keeper) => (to ?? keeper) === keeper) ?? [];
+  for (const node of nodes.filter(({ metadata }) => keepers.includes(metadata.name))) {
+    const keeper = node.metadata.name;
+    if (hasUnreadableReport(node, volume.metadata.name)) return unreadableReportText(keeper);
+    const { problem } = copyReportsOf(node).get(volume.metadata.name) ?? {};
+    if (problem !== undefined) return `${keeper} may have a copy of ${name}, but cannot read it: ${problem}`;
+  }
+  const isOnline = (wanted: string) => nodes.some((node) => node.metadata.name === wanted && isReady(node));
+  if (to !== undefined) return `${to} has no complete copy of ${name}: see \`bramble volume status\``;
+  const asides = asideClaimsOf(volume, await list(session, persistentVolumeResource));
+  const aside = asides.find((one) => isOnline(one.board));
+  return `${name} has no complete copy. ${remedyWithoutCopy({ name, namespace }, aside, isOnline(board))}`;
 }
 
 function consequences(claim: ClaimOverview | undefined, { node, ageMs }: Copy, board: string, nowMs: number): string {

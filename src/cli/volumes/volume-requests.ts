@@ -7,8 +7,10 @@ import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../..
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { Resource } from "../../api/resource.ts";
+import { hasUnreadablePlan, unreadablePlanText } from "../../api/rules/volumes/copy-plan.ts";
 import { copyReportsOf } from "../../api/rules/volumes/copy-report.ts";
 import { collectionPath, objectPath } from "../../client/resource-path.ts";
+import { UsageError } from "../../lib/errors.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { plainList } from "../objects/plain-object.ts";
 
@@ -40,6 +42,11 @@ export async function list<T extends ApiObject>(
 export async function reportOn(session: ObjectSession, board: string, { metadata }: PersistentVolume) {
   const node = (await list(session, nodeResource, { fieldSelector: `metadata.name=${board}` }))[0];
   return node && copyReportsOf(node).get(metadata.name);
+}
+
+/** Before a command changes the volume's board or data. Throws `UsageError`. */
+export function requireReadablePlan(volume: PersistentVolume): void {
+  if (hasUnreadablePlan(volume)) throw new UsageError(unreadablePlanText(volume.metadata.name));
 }
 
 /** Asks the leader for something about the volume, or with `null` no longer. */

@@ -1,9 +1,12 @@
 /** Says on a claim how old its copies are at most, or what is wrong with them. Pure. */
 import { formatTime } from "../../api/meta/time.ts";
 import { shortDuration } from "../../api/printing.ts";
-import { type CopyPlan, staleAfterMs } from "../../api/rules/volumes/copy-plan.ts";
+import type { ClaimName } from "../../api/rules/volumes/claim-groups.ts";
+import { type CopyPlan, staleAfterMs, unreadablePlanText } from "../../api/rules/volumes/copy-plan.ts";
+import { unreadableReportText } from "../../api/rules/volumes/copy-report.ts";
 import { copiesAnnotation, copyBoardsAnnotation } from "../../api/rules/volumes/copy-settings.ts";
-import { type CopyFacts, failureOf, holdersOf, isReady, reportOf } from "./facts.ts";
+import { remedyWithoutCopy } from "../../api/rules/volumes/lost-data.ts";
+import { type CopyFacts, failureOf, holdersOf, isReady, reportOf, unreadableBoard } from "./facts.ts";
 import { promotionCandidates } from "./promotion.ts";
 
 export interface CopyCondition {
@@ -19,12 +22,20 @@ export const unsupported = lacking(
   `only volumes that Bramble has created can be copied: use the storage class local-copied, or remove ${copiesAnnotation}`,
 );
 
-/** `claim`: its name and namespace, as commands take them. */
-export function copyCondition(facts: CopyFacts, plan: CopyPlan, claim: string): CopyCondition {
-  return ofSource(facts, plan, claim) ?? ofKeepers(facts, plan);
+export function unreadablePlan(volume: string): CopyCondition {
+  return lacking("Unreadable", unreadablePlanText(volume));
 }
 
-function ofSource(facts: CopyFacts, plan: CopyPlan, claim: string): CopyCondition | undefined {
+export function unreadableReport(facts: CopyFacts): CopyCondition | undefined {
+  const board = unreadableBoard(facts);
+  return board === undefined ? undefined : lacking("Unreadable", unreadableReportText(board));
+}
+
+export function copyCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition {
+  return unreadableReport(facts) ?? ofSource(facts, plan, claim) ?? ofKeepers(facts, plan);
+}
+
+function ofSource(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition | undefined {
   const { source } = plan;
   const { isMissing, problem } = reportOf(facts, source);
   const isThere = isReady(facts, source);
@@ -36,10 +47,18 @@ function ofSource(facts: CopyFacts, plan: CopyPlan, claim: string): CopyConditio
   const withheld = obstacle === undefined ? "" : `; it is not promoted by itself, because ${obstacle}`;
   const remedy =
     holders.length > 0
-      ? `${holders.map((holder) => copyText(facts, holder)).join(", and ")}${withheld}. To go on with it: bramble volume promote ${claim}`
-      : `no board has a copy. Restore the claim${isThere ? `, or let it begin empty with ${copiesAnnotation}: "0"` : ""}`;
+      ? `${holders.map((holder) => copyText(facts, holder)).join(", and ")}${withheld}. To go on with it: bramble volume promote ${claim.name} -n ${claim.namespace}`
+      : withoutCopyText(facts, plan, claim);
   if (isThere) return lacking("DataMissing", `${source} no longer has the volume's directory; ${remedy}`);
   return lacking("BoardAway", `${source} ${facts.boards.has(source) ? "is offline" : "was removed"}; ${remedy}`);
+}
+
+function withoutCopyText(facts: CopyFacts, { source, keepers }: CopyPlan, claim: ClaimName): string {
+  const hindered = keepers.find((keeper) => reportOf(facts, keeper).problem !== undefined);
+  if (hindered !== undefined)
+    return `${hindered} may have a copy, but cannot read it: ${reportOf(facts, hindered).problem}. Then: bramble volume promote ${claim.name} -n ${claim.namespace}`;
+  const aside = facts.asides?.find(({ board }) => isReady(facts, board));
+  return `no board has a copy. ${remedyWithoutCopy(claim, aside, isReady(facts, source))}`;
 }
 
 function ofKeepers(facts: CopyFacts, plan: CopyPlan): CopyCondition {

@@ -1,7 +1,8 @@
 /** One volume and its boards, as the planners of copies see them. */
-import type { CopyPlan } from "../../api/rules/volumes/copy-plan.ts";
+import { boardsOfPlan, type CopyPlan } from "../../api/rules/volumes/copy-plan.ts";
 import type { CopyReport } from "../../api/rules/volumes/copy-report.ts";
 import type { CopySettings } from "../../api/rules/volumes/copy-settings.ts";
+import type { AsideClaim } from "../../api/rules/volumes/lost-data.ts";
 
 export interface CopyBoard {
   /** By the leader's monotonic clock; undefined while the board is Ready. */
@@ -11,6 +12,8 @@ export interface CopyBoard {
   readonly runsPods: boolean;
   /** Of a board that is away: its last one. Undefined until it has a part in the plan, and from an earlier release. */
   readonly report: CopyReport | undefined;
+  /** There may be a report, which cannot be read. */
+  readonly isUnreadable?: boolean;
 }
 
 /** Another volume of the same pods. They can run only where all their volumes are. */
@@ -28,6 +31,9 @@ export interface CopyFacts {
   readonly settings: CopySettings;
   /** The volume is being deleted, and serves no claim. */
   readonly isDeleted: boolean;
+  /** The policy `Retain`: its directories and copies outlast it. */
+  readonly isRetained?: boolean;
+  readonly asides?: readonly AsideClaim[];
   /** The claim's annotation `bramble.io/copying`. */
   readonly copying: string | undefined;
   /** What a person has asked for. */
@@ -59,7 +65,13 @@ export function isReady(facts: Pick<CopyFacts, "boards">, board: string): boolea
 
 /** The source is there, and has the volume. */
 export function isServing(facts: CopyFacts, { source, takeover }: CopyPlan): boolean {
-  return isReady(facts, source) && takeover === undefined && reportOf(facts, source).isMissing !== true;
+  const isKnown = isReady(facts, source) && facts.boards.get(source)?.isUnreadable !== true;
+  return isKnown && takeover === undefined && reportOf(facts, source).isMissing !== true;
+}
+
+/** A board with a part in the plan whose report cannot be read. */
+export function unreadableBoard({ board, plan, boards }: CopyFacts): string | undefined {
+  return [board, ...boardsOfPlan(plan)].find((name) => boards.get(name)?.isUnreadable);
 }
 
 /** The keepers that have a complete copy. */

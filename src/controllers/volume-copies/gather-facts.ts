@@ -9,8 +9,9 @@ import type { StorageClass } from "../../api/kinds/storage/storage-class.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
 import { claimsOfPod } from "../../api/pod-claims.ts";
 import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
-import { copyReportsOf } from "../../api/rules/volumes/copy-report.ts";
-import { type CopySettings, copySettingsOf } from "../../api/rules/volumes/copy-settings.ts";
+import { copyReportsOf, hasUnreadableReport } from "../../api/rules/volumes/copy-report.ts";
+import { type CopySettings, copySettingsOf, noCopies } from "../../api/rules/volumes/copy-settings.ts";
+import { asideClaimsOf } from "../../api/rules/volumes/lost-data.ts";
 import { storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
 import { canRun, isMetered, suitedBoards } from "../../api/rules/volumes/suited-boards.ts";
 import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
@@ -42,17 +43,20 @@ export function mayWrite(pod: Pod): boolean {
 export function gatherFacts({ volume, claim, pods, roundMs }: ClaimedVolume, fleet: FleetObjects): CopyFacts {
   const { name, labels, annotations, deletionTimestamp } = volume.metadata;
   const storageClass = storageClassNamed(volume.spec.storageClassName ?? "", fleet.classes);
-  const settings = claim === undefined ? unclaimedSettings(volume) : copySettingsOf(claim, storageClass);
+  const settings = settingsOf(volume, claim, fleet.classes);
   const areReplaced = pods.every((pod) => controllerOf(pod) !== undefined);
   const boardOf = (node: Node): CopyBoard => ({
     awayMs: fleet.awayMs.get(node.metadata.name),
     isCordoned: node.spec.unschedulable === true,
     runsPods: areReplaced && canRun(pods, node),
     report: copyReportsOf(node).get(name),
+    isUnreadable: hasUnreadableReport(node, name),
   });
   return {
     ...{ settings, roundMs, plan: copyPlanOf(volume), board: labels?.[boardLabel] ?? "" },
     isDeleted: deletionTimestamp !== undefined && volume.status.phase !== "Bound",
+    isRetained: volume.spec.persistentVolumeReclaimPolicy === "Retain",
+    asides: asideClaimsOf(volume, fleet.volumes),
     copying: claim?.metadata.annotations?.[copyingAnnotation],
     moveTo: annotations?.[moveToAnnotation],
     promoteTo: annotations?.[promoteToAnnotation],
@@ -67,13 +71,23 @@ export function gatherFacts({ volume, claim, pods, roundMs }: ClaimedVolume, fle
   };
 }
 
-/** A volume that is retained keeps its copies. One that is to be deleted keeps them until then. */
-function unclaimedSettings(volume: PersistentVolume): CopySettings {
-  const none = copySettingsOf({ metadata: {} }, undefined);
+/**
+ * A class that is missing may only be being replaced, so the plan's settings stand in for it. A volume without a claim
+ * keeps the copies that it has, until it is deleted.
+ */
+export function settingsOf(
+  volume: PersistentVolume,
+  claim: PersistentVolumeClaim | undefined,
+  classes: readonly StorageClass[],
+): CopySettings {
+  const { storageClassName = "", persistentVolumeReclaimPolicy } = volume.spec;
   const plan = copyPlanOf(volume);
-  if (plan === undefined || volume.spec.persistentVolumeReclaimPolicy === "Recycle") return none;
-  const { keepers, intervalMs, mayBeEmpty } = plan;
-  return { ...none, intervalMs, mayBeEmpty, copies: keepers.length, boards: keepers };
+  const { keepers, intervalMs, mayBeEmpty } = plan ?? { ...noCopies, keepers: [] };
+  const present = { ...noCopies, intervalMs, mayBeEmpty, copies: keepers.length, boards: keepers };
+  if (claim === undefined) return persistentVolumeReclaimPolicy === "Recycle" ? noCopies : present;
+  const storageClass = storageClassNamed(storageClassName, classes);
+  const isClassMissing = storageClass === undefined && storageClassName !== "";
+  return copySettingsOf(claim, storageClass, isClassMissing ? { ...present, boards: [], ...plan?.asked } : noCopies);
 }
 
 function siblingOf(claim: PersistentVolumeClaim | undefined, fleet: FleetObjects): Sibling | undefined {
@@ -81,10 +95,7 @@ function siblingOf(claim: PersistentVolumeClaim | undefined, fleet: FleetObjects
   const board = volume?.metadata.labels?.[boardLabel];
   if (claim === undefined || volume === undefined || board === undefined) return undefined;
   const { keepers = [], behind = [] } = copyPlanOf(volume) ?? {};
-  const { promoteAfterMs } = copySettingsOf(
-    claim,
-    storageClassNamed(volume.spec.storageClassName ?? "", fleet.classes),
-  );
+  const { promoteAfterMs } = settingsOf(volume, claim, fleet.classes);
   const follows = fleet.nodes
     .filter((node) => promoteAfterMs !== undefined && copyReportsOf(node).get(volume.metadata.name)?.copy !== undefined)
     .map(({ metadata }) => metadata.name)

@@ -11,7 +11,8 @@ type Keeping = Pick<CopyPlan, "keepers" | "dropped" | "passedOver" | "behind" | 
 export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
   const { boards, settings, isDeleted } = facts;
   const withFiles = [...boards.keys()].filter((board) => reportOf(facts, board).isKept === true).sort();
-  if (isDeleted) return { keepers: [], dropped: withFiles, passedOver: [], behind: [], wasCopied: false };
+  if (isDeleted)
+    return { keepers: [], dropped: facts.isRetained ? [] : withFiles, passedOver: [], behind: [], wasCopied: false };
 
   const holders = withFiles.filter((board) => reportOf(facts, board).copy !== undefined);
   // A board that was told to remove its copy may have done so since its last report.
@@ -23,19 +24,22 @@ export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
   const chosen = isServing(facts, plan)
     ? choose(facts, { ...plan, passedOver }, holders)
     : plan.keepers.filter((keeper) => settings.copies > 0 && boards.has(keeper));
-  const spared = holders.filter((holder) => !isReplaced(facts, plan, holder, chosen));
+  const outOfReach = withFiles.filter((board) => reportOf(facts, board).isOutOfReach === true);
+  const spared = [...holders, ...outOfReach].filter((holder) => !isReplaced(facts, plan, holder, chosen));
   const keepers = union(chosen, spared, plan.moveTo === undefined ? [] : [plan.moveTo]).filter(
     (board) => board !== plan.source,
   );
   const isNeeded = (board: string) =>
     keepers.includes(board) || spared.includes(board) || (board === plan.source && plan.takeover !== undefined);
   const isSettled = chosen.length === keepers.length && chosen.every((board) => isCurrent(facts, plan, board));
+  // The source reports a missing directory only while `wasCopied` holds.
+  const isGuarded = settings.copies > 0 || spared.some((holder) => holder !== plan.moveTo && holder !== plan.source);
   return {
     keepers,
     dropped: withFiles.filter((board) => !isNeeded(board)),
     passedOver: isSettled ? [] : passedOver.filter((board) => boards.has(board)),
     behind: keepers.filter((keeper) => isBehind(facts, plan, keeper)),
-    wasCopied: settings.copies > 0 && (plan.wasCopied || holders.length > 0),
+    wasCopied: isGuarded && (plan.wasCopied || holders.length > 0),
   };
 }
 
@@ -76,15 +80,21 @@ function isCurrent(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
 function isReplaced(facts: CopyFacts, plan: CopyPlan, holder: string, chosen: readonly string[]): boolean {
   const { settings } = facts;
   const { copy } = reportOf(facts, holder);
-  if (chosen.includes(holder) || !isReady(facts, plan.source) || plan.takeover !== undefined) return false;
-  if (settings.copies === 0) return true;
+  if (chosen.includes(holder) || !isServing(facts, plan)) return false;
+  if (settings.copies === 0) return plan.dropped.includes(holder) || hasShownData(facts, plan);
   // After the fleet was restored from a snapshot, a copy may be newer than the volume.
-  if (!isServing(facts, plan) || (copy?.epoch ?? 0) > plan.epoch) return false;
+  if ((copy?.epoch ?? 0) > plan.epoch) return false;
   const mayBeEmpty = settings.mayBeEmpty || copy?.isEmpty === true;
   const isEnough = (board: string) =>
     isCurrent(facts, plan, board) && (mayBeEmpty || reportOf(facts, board).copy?.isEmpty !== true);
   const wanted = settings.boards.length === 0 ? settings.copies : Math.min(settings.copies, settings.boards.length);
   return chosen.length >= wanted && chosen.every(isEnough);
+}
+
+/** A source notices the loss of its directory only at the next pass, so it is asked before the last copy goes. */
+function hasShownData({ boards }: CopyFacts, { source }: CopyPlan): boolean {
+  const report = boards.get(source)?.report;
+  return report !== undefined && (report.hasData === true || report.format === undefined);
 }
 
 /** While the source is away all copies become stale, which says nothing about what they lack. */

@@ -29,6 +29,11 @@ interface Scene {
   /** The pod has a second claim with this plan. */
   readonly sibling?: Partial<CopyPlan>;
   readonly label?: string;
+  readonly isClassMissing?: boolean;
+  /** The volume is being deleted, with this policy. */
+  readonly deleted?: "Retain" | "Delete";
+  /** An earlier board of the volume has put its data aside. */
+  readonly asideOn?: string;
 }
 
 const holds = (copy: Partial<NonNullable<CopyReport["copy"]>> = {}): Board => ({
@@ -38,7 +43,7 @@ const holds = (copy: Partial<NonNullable<CopyReport["copy"]>> = {}): Board => ({
 function nodeOf([name, { report, awayMs, disk = "30Gi", labels = {}, annotations, spec }]: [string, Board]): Node {
   const reports = copyReportsText(new Map([["pv-data", report ?? {}]]));
   return makeNode(name, {
-    metadata: { labels, annotations: { ...annotations, [copyReportsAnnotation]: reports } },
+    metadata: { labels, annotations: { [copyReportsAnnotation]: reports, ...annotations } },
     ...(spec && { spec }),
     status: {
       ...{ capacity: { "ephemeral-storage": disk }, allocatable: { "ephemeral-storage": disk } },
@@ -64,7 +69,7 @@ function objectsOf(name: string, plan: Partial<CopyPlan> | undefined, annotation
   };
 }
 
-function decide({ boards, plan, annotations, pod, sibling, label }: Scene) {
+function decide({ boards, plan, annotations, pod, sibling, label, isClassMissing, deleted, asideOn }: Scene) {
   const own = objectsOf("data", plan, annotations, label);
   const all = [own, ...(sibling ? [objectsOf("logs", sibling)] : [])];
   const volumes = all.map(({ claim: { metadata } }) => ({
@@ -73,12 +78,22 @@ function decide({ boards, plan, annotations, pod, sibling, label }: Scene) {
   }));
   const owner = { apiVersion: "apps/v1", kind: "ReplicaSet", name: "app", uid: "u", controller: true };
   const user = makePod("app", { metadata: { ownerReferences: [owner] }, spec: { nodeName: "a", volumes, ...pod } });
+  const released = deleted && {
+    claim: undefined,
+    volume: makeVolume("pv-data", {
+      metadata: { ...own.volume.metadata, deletionTimestamp: "2026-01-01T00:00:00Z" },
+      spec: { ...own.volume.spec, persistentVolumeReclaimPolicy: deleted },
+      status: { phase: "Released" },
+    }),
+  };
+  const asides = asideOn === undefined ? [] : [objectsOf(`data-aside-${asideOn}-2`, undefined, {}, asideOn)];
+  const storageClass = makeStorageClass("local-copied", { metadata: { name: "local-copied", annotations: oneCopy } });
   const facts = gatherFacts(
-    { ...own, pods: [user], roundMs: 0 },
+    { ...own, ...released, pods: [user], roundMs: 0 },
     {
       nodes: Object.entries(boards).map(nodeOf),
-      volumes: all.map(({ volume }) => volume),
-      classes: [makeStorageClass("local-copied", { metadata: { name: "local-copied", annotations: oneCopy } })],
+      volumes: [...all, ...asides].map(({ volume }) => volume),
+      classes: isClassMissing ? [] : [storageClass],
       awayMs: new Map(
         Object.entries(boards).flatMap(([name, { awayMs }]) => (awayMs ? [[name, awayMs] as const] : [])),
       ),
@@ -86,7 +101,7 @@ function decide({ boards, plan, annotations, pod, sibling, label }: Scene) {
     },
   );
   const next = planCopies(facts)?.plan;
-  return { ...next, condition: next && copyCondition(facts, next, "data") };
+  return { ...next, condition: next && copyCondition(facts, next, { namespace: "default", name: "data" }) };
 }
 
 const oneCopy = { "bramble.io/copies": "1" };
@@ -134,6 +149,69 @@ describe("the copy on b", () => {
   });
 });
 
+describe("the last copy", () => {
+  const kept = { keepers: ["b"], dropped: [], wasCopied: true };
+  const withSource = (report: CopyReport) => ({ boards: { a: { report }, b: holds() }, plan: { keepers: ["b"] } });
+  const none = { "bramble.io/copies": "0" };
+
+  it("stays with the plan's settings while the StorageClass is missing", () => {
+    const asked = { copies: 2, boards: ["b", "c"], promoteAfterMs: 60_000 };
+    const scene = { boards: { a: {}, b: holds(), c: {} }, isClassMissing: true };
+    expect(decide({ ...scene, plan: { keepers: ["b"], intervalMs: 20_000 } })).toMatchObject({
+      ...kept,
+      intervalMs: 20_000,
+    });
+    expect(decide({ ...scene, plan: { keepers: ["b"], asked } })).toMatchObject({ keepers: ["b", "c"], asked });
+  });
+
+  it("stays while the source lacks the data, also if the claim asks for no copies", () => {
+    expect(decide({ ...withSource({ isMissing: true }), annotations: none })).toMatchObject(kept);
+  });
+
+  it("goes only when the source has looked at its directory since", () => {
+    expect(decide({ ...withSource({ format: 2 }), annotations: none })).toMatchObject(kept);
+    expect(decide({ ...withSource({ format: 2, hasData: true }), annotations: none }).dropped).toEqual(["b"]);
+    expect(decide({ ...withSource({}), annotations: none }).dropped, "a source of 0.6.0").toEqual(["b"]);
+  });
+
+  it("stays, and so does a former directory, when a retained volume is deleted", () => {
+    const former = [{ board: "c", epoch: 1, fate: "aside" as const }];
+    const scene = { boards: { a: {}, b: holds(), c: { awayMs: 1 } }, plan: { keepers: ["b"], former } };
+    expect(decide({ ...scene, deleted: "Retain" })).toMatchObject({ keepers: [], dropped: [], former: [] });
+    expect(decide({ ...scene, deleted: "Delete" })).toMatchObject({ keepers: [], dropped: ["b"], former });
+    expect(decide({ boards: { a: {}, b: { disk: "1Ti" }, c: holds() } }).keepers, "created again").toEqual(["c"]);
+  });
+
+  it("stays while its disk is missing, until another one is complete", () => {
+    const b = { report: { isKept: true, isOutOfReach: true, problem: "/mnt/ssd does not exist" } };
+    const plan = { keepers: ["b"] };
+    expect(decide({ boards: { a: {}, b, c: {} }, plan })).toMatchObject({ keepers: ["b", "c"], dropped: [] });
+    expect(decide({ boards: { a: {}, b, c: holds() }, plan }).dropped).toEqual(["b"]);
+  });
+});
+
+it("a report that cannot be read stops the plan of its own volume only", () => {
+  const withEntry = (name: string) => {
+    const entries = [
+      ["pv-data", holds().report],
+      [name, { copy: "later" }],
+    ].slice(name === "pv-data" ? 1 : 0);
+    const b = { annotations: { [copyReportsAnnotation]: JSON.stringify(entries) } };
+    return decide({ boards: { a: {}, b, c: {} }, plan: { keepers: ["b"] } });
+  };
+  expect(withEntry("pv-other").condition?.reason).toBe("Copied");
+  expect(withEntry("pv-data").source).toBeUndefined();
+});
+
+it("a claim without board and copy names the data that was put aside, and how to go on with it", () => {
+  const scene = { boards: { a: { awayMs: 1 }, b: {} }, plan: { keepers: ["b"] } };
+  expect(decide({ ...scene, asideOn: "b" }).condition?.message).toMatch(
+    /volume save data-aside-b-2 data.tar -n default.*volume restore data data.tar -n default --to b --force/,
+  );
+  const boards = { a: { report: { isMissing: true } }, b: {} };
+  expect(decide({ ...scene, boards }).condition?.message).toMatch(/backup restore claim data.*volume start-empty data/);
+});
+
 describe("after the loss of its board, a claim with promote-after", () => {
   const annotations = { "bramble.io/promote-after": "1m" };
   const scene = { boards: { a: { awayMs: 60_000 }, b: holds() }, plan: { keepers: ["b"] }, annotations };
@@ -160,7 +238,9 @@ describe("after the loss of its board, a claim with promote-after", () => {
   ])("leaves it to a person if %s", (why, change) => {
     const { stage, condition } = decide({ ...scene, ...change });
     expect(stage).not.toBe("choosing");
-    expect(condition?.message).toMatch(new RegExp(`^a is offline; b has a copy; .* because ${why}.*promote data$`));
+    expect(condition?.message).toMatch(
+      new RegExp(`^a is offline; b has a copy; .* because ${why}.*promote data -n default$`),
+    );
   });
 });
 

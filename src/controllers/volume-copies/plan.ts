@@ -5,7 +5,7 @@
 import { formatTime } from "../../api/meta/time.ts";
 import { type CopyPlan, type FormerBoard, staleAfterMs } from "../../api/rules/volumes/copy-plan.ts";
 import { movingTo } from "../../api/volume-names.ts";
-import { awayMsOf, type CopyFacts, isReady, isServing, reportOf } from "./facts.ts";
+import { awayMsOf, type CopyFacts, isReady, isServing, reportOf, unreadableBoard } from "./facts.ts";
 import { keeperLostAfterMs, planKeepers } from "./keepers.ts";
 import { answerMsMax, lostMsOf, newestCopy, promotionCandidates } from "./promotion.ts";
 
@@ -33,17 +33,21 @@ export interface CopyDecision extends CopyStep {
   readonly recheckMs: number | undefined;
 }
 
-/** Undefined for a volume that has never needed a plan. */
+/** Undefined for a volume that has never needed a plan, and while a report cannot be read. */
 export function planCopies(facts: CopyFacts): CopyDecision | undefined {
   const { settings, moveTo, promoteTo, isDeleted } = facts;
   const isAsked = settings.copies > 0 || (moveTo ?? promoteTo) !== undefined;
   if (facts.plan === undefined && (isDeleted || !isAsked)) return undefined;
-  const { intervalMs, mayBeEmpty } = settings;
-  const before = { ...(facts.plan ?? firstPlan(facts.board)), intervalMs, mayBeEmpty };
+  // A person can still promote a copy whose report is readable.
+  const isPromoted = promoteTo !== undefined || facts.plan?.takeover !== undefined;
+  if (unreadableBoard(facts) !== undefined && !isPromoted) return undefined;
+  const { intervalMs, mayBeEmpty, ...asked } = settings;
+  const before = { ...(facts.plan ?? firstPlan(facts.board)), intervalMs, mayBeEmpty, asked };
   const step = isDeleted ? planDeletion(before) : planSource(facts, before);
   const isDone = ({ board, epoch }: FormerBoard) => (reportOf(facts, board).cleared ?? 0) >= epoch;
   const { former } = step.plan;
-  const plan = { ...step.plan, ...planKeepers(facts, step.plan), former: former.filter((entry) => !isDone(entry)) };
+  const left = isDeleted && facts.isRetained ? [] : former.filter((entry) => !isDone(entry));
+  const plan = { ...step.plan, ...planKeepers(facts, step.plan), former: left };
   const asides = former.filter((entry) => isDone(entry) && reportOf(facts, entry.board).aside?.includes(entry.epoch));
   return { ...step, plan, asides, recheckMs: nextChangeMs(facts, plan) };
 }

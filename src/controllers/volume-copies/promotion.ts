@@ -22,6 +22,7 @@ export function promotionCandidates(facts: CopyFacts, plan: CopyPlan): Candidate
   const tests: readonly (readonly [string, (board: string) => boolean])[] = [
     ["no board with a copy is online", () => true],
     ["the copy was stale already", (board) => !plan.behind.includes(board)],
+    ["the copy's age is unknown", (board) => reportOf(facts, board).copy?.epoch !== 0],
     ["its pods would not start on the board with the copy", (board) => boards.get(board)?.runsPods === true],
     [
       "another claim of its pods would not follow",

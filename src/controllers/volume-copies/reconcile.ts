@@ -8,12 +8,17 @@ import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { storageClassResource } from "../../api/kinds/storage/storage-class.ts";
 import { findCondition, withCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import { boardsOfPlan, type CopyPlan, copyPlanAnnotation, copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
+import {
+  boardsOfPlan,
+  type CopyPlan,
+  copyPlanAnnotation,
+  copyPlanOf,
+  hasUnreadablePlan,
+} from "../../api/rules/volumes/copy-plan.ts";
 import { copyReportsOf } from "../../api/rules/volumes/copy-report.ts";
-import { copiedCondition, copySettingsOf } from "../../api/rules/volumes/copy-settings.ts";
-import { storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
+import { copiedCondition } from "../../api/rules/volumes/copy-settings.ts";
 import { affinityTo } from "../../api/rules/volumes/volume-board.ts";
-import { boardLabel, moveToAnnotation, promoteToAnnotation } from "../../api/volume-names.ts";
+import { asideOfAnnotation, boardLabel, moveToAnnotation, promoteToAnnotation } from "../../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, watch } from "../../client/define-controller.ts";
@@ -26,9 +31,9 @@ import { byClaimKey } from "../indexes.ts";
 import { StatusWriter } from "../status-writer.ts";
 import { copiesFinalizer, localVolumeFinalizer } from "../volumes/names.ts";
 import { keepAside } from "./aside.ts";
-import { type CopyCondition, copyCondition, unsupported } from "./condition.ts";
-import { type CopyFacts, isReady } from "./facts.ts";
-import { type FleetObjects, gatherFacts, mayWrite } from "./gather-facts.ts";
+import { type CopyCondition, copyCondition, unreadablePlan, unreadableReport, unsupported } from "./condition.ts";
+import { type CopyFacts, isReady, isServing } from "./facts.ts";
+import { type FleetObjects, gatherFacts, mayWrite, settingsOf } from "./gather-facts.ts";
 import { type CopyDecision, planCopies } from "./plan.ts";
 
 const again: Outcome = { kind: "after", delayMs: 0 };
@@ -60,8 +65,8 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     const { namespace = "", name: claimName = "", uid } = volume.spec.claimRef ?? {};
     const named = claims.cache.get(`${namespace}/${claimName}`);
     const claim = named?.metadata.uid === uid ? named : undefined;
-    const storageClass = storageClassNamed(volume.spec.storageClassName ?? "", Array.from(classes.cache.values()));
-    const wantsCopies = claim !== undefined && copySettingsOf(claim, storageClass).copies > 0;
+    if (hasUnreadablePlan(volume)) return tellUnreadable(volume, claim, unreadablePlan(name), signal);
+    const wantsCopies = claim !== undefined && settingsOf(volume, claim, Array.from(classes.cache.values())).copies > 0;
     const { labels, annotations = {}, finalizers = [] } = volume.metadata;
     const isAsked = [copyPlanAnnotation, moveToAnnotation, promoteToAnnotation].some((key) => key in annotations);
     const isOwn = finalizers.includes(localVolumeFinalizer) || finalizers.includes(copiesFinalizer);
@@ -71,7 +76,10 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     const users = claim === undefined ? [] : podsByClaim.get(objectKey(claim)).filter(mayWrite);
     const facts = gatherFacts({ volume, claim, pods: users, roundMs: roundMsOf(volume) }, fleetObjects());
     const decision = planCopies(facts);
-    if (decision === undefined) return done;
+    if (decision === undefined) {
+      const unreadable = unreadableReport(facts);
+      return unreadable === undefined ? done : tellUnreadable(volume, claim, unreadable, signal);
+    }
     for (const former of decision.asides) {
       const message = `${former.board} has put its data aside, in ${await keepAside(client, volume, former, signal)}`;
       recorder.record(claim ?? volume, { type: "Warning", reason: "DataPutAside", message });
@@ -81,8 +89,27 @@ export function volumeCopiesController(context: ControllerContext): Controller {
       return again;
     }
     await endStrayPods(users, facts, decision.plan, signal);
-    const condition = wantsCopies ? copyCondition(facts, decision.plan, `${claimName} -n ${namespace}`) : undefined;
-    return tell(claim, condition, decision.recheckMs, signal);
+    const condition = copyCondition(facts, decision.plan, { namespace, name: claimName });
+    // A claim that asks for no copies any more keeps them while they may be all that is left.
+    const isTold = wantsCopies || (decision.plan.wasCopied && !isServing(facts, decision.plan));
+    return tell(claim, isTold ? condition : undefined, decision.recheckMs, signal);
+  }
+
+  function tellUnreadable(
+    volume: PersistentVolume,
+    claim: PersistentVolumeClaim | undefined,
+    condition: CopyCondition,
+    signal: AbortSignal,
+  ): Promise<Outcome> {
+    const { reason, message } = condition;
+    if (claim === undefined) recorder.record(volume, { type: "Warning", reason, message });
+    return tell(claim, condition, undefined, signal);
+  }
+
+  /** The claim's own volume, or for data that was put aside also the volume that it came from. */
+  function volumesConcerning({ metadata, spec }: PersistentVolumeClaim): readonly string[] {
+    const origin = claims.cache.get(`${metadata.namespace}/${metadata.annotations?.[asideOfAnnotation] ?? ""}`);
+    return [spec.volumeName, origin?.spec.volumeName].flatMap((name) => name ?? []);
   }
 
   function fleetObjects(): FleetObjects {
@@ -168,7 +195,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     concurrency: 1,
     for: persistentVolumeResource,
     watches: [
-      watch(claims, ({ object: { spec } }) => (spec.volumeName === undefined ? [] : [spec.volumeName])),
+      watch(claims, ({ object }) => volumesConcerning(object)),
       watch(classes, () => Array.from(volumes.cache.values(), objectKey)),
       watch(nodes, () => planned.get("").map(objectKey)),
       watch(pods, ({ object }) => byClaimKey(object).flatMap((key) => claims.cache.get(key)?.spec.volumeName ?? [])),

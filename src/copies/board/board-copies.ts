@@ -1,5 +1,6 @@
 /** All of a board's work with the copies of volumes (`docs/design/claim-copies.md`). */
-import type { CopyReport } from "../../api/rules/volumes/copy-report.ts";
+import { unreadablePlanText } from "../../api/rules/volumes/copy-plan.ts";
+import { type CopyReport, copyReportFormat } from "../../api/rules/volumes/copy-report.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { Semaphore } from "../../lib/semaphore.ts";
 import type { CopyAge } from "../../protocol/telemetry/carriers.ts";
@@ -24,6 +25,8 @@ export class BoardCopies {
   readonly #options: BoardCopiesOptions;
   readonly #duties = new Map<string, VolumeDuty>();
   readonly #passes = new Semaphore(passesAtOnce);
+  #damaged: readonly string[] = [];
+  #unreadable: readonly string[] = [];
 
   private constructor(options: BoardCopiesOptions) {
     this.#options = options;
@@ -32,19 +35,32 @@ export class BoardCopies {
   /** Does nothing until the first `update`. */
   static async open(options: BoardCopiesOptions): Promise<BoardCopies> {
     const copies = new BoardCopies(options);
-    for (const [name, record] of await options.files.readRecords())
-      copies.#add(name, record, options.reports.get(name));
+    await copies.readRecords();
     return copies;
   }
 
-  /** See `VolumeDuty.update`. */
-  update(volumes: readonly PlannedVolume[], isInStep: boolean): void {
+  /** Call it again while there are `damagedRecords`, which a person may have removed. */
+  async readRecords(): Promise<void> {
+    const records = [...(await this.#options.files.readRecords())].filter(([name]) => !this.#duties.has(name));
+    for (const [name, record] of records)
+      if (record !== undefined) this.#add(name, record, this.#options.reports.get(name));
+    this.#damaged = records.flatMap(([name, record]) => (record === undefined ? name : []));
+  }
+
+  /** The volumes for which the board does nothing, because it cannot read what it has done so far. */
+  get damagedRecords(): readonly string[] {
+    return this.#damaged;
+  }
+
+  /** See `VolumeDuty.update`. `unreadable`: the volumes of the slice whose plans cannot be read. */
+  update(volumes: readonly PlannedVolume[], isInStep: boolean, unreadable: readonly string[] = []): void {
     const byName = new Map(volumes.map((volume) => [volume.name, volume]));
-    for (const { name, directory, plan } of volumes)
+    this.#unreadable = unreadable;
+    for (const { name, directory, plan } of volumes.filter((volume) => !this.#damaged.includes(volume.name)))
       if (!this.#duties.has(name) && hasDuty(plan, this.#options.node)) this.#add(name, { directory }, undefined);
     for (const [name, duty] of this.#duties) {
       if (duty.report === undefined && !byName.has(name)) this.#duties.delete(name);
-      else duty.update(byName.get(name), isInStep);
+      else duty.update(byName.get(name), isInStep && !unreadable.includes(name));
     }
   }
 
@@ -64,7 +80,14 @@ export class BoardCopies {
   }
 
   get reports(): ReadonlyMap<string, CopyReport> {
-    return new Map(Array.from(this.#duties).flatMap(([name, { report }]) => (report ? [[name, report] as const] : [])));
+    const reports = new Map<string, CopyReport>();
+    const add = (name: string, report: CopyReport) =>
+      reports.set(name, { ...reports.get(name), ...report, format: copyReportFormat });
+    for (const [name, { report }] of this.#duties) if (report !== undefined) add(name, report);
+    for (const name of this.#unreadable) add(name, { problem: unreadablePlanText(name) });
+    for (const name of this.#damaged)
+      add(name, { problem: `its record copies/${name}.json is damaged: delete that file in its data directory` });
+    return reports;
   }
 
   get ages(): readonly CopyAge[] {

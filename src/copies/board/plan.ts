@@ -1,10 +1,19 @@
 /** What a volume's plan means for one board. Pure. */
 import { boardsOfPlan, type CopyPlan, type FormerBoard } from "../../api/rules/volumes/copy-plan.ts";
+import type { CopyReport } from "../../api/rules/volumes/copy-report.ts";
 
 /** Whether the board has anything to do, or to report. */
 export function hasDuty(plan: CopyPlan, board: string): boolean {
   if (plan.source === board && (plan.keepers.length > 0 || plan.takeover !== undefined)) return true;
   return boardsOfPlan(plan).includes(board);
+}
+
+export type Presence = Pick<CopyReport, "isMissing" | "hasData">;
+
+/** What the source reports of the volume's directory. */
+export function presenceOf({ wasCopied, asked }: CopyPlan, isThere: boolean): Presence {
+  if (isThere) return asked?.copies === 0 ? { hasData: true } : {};
+  return wasCopied ? { isMissing: true } : {};
 }
 
 /** The keepers that the board sends to now. */

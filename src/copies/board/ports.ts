@@ -12,6 +12,7 @@ export interface PlannedVolume {
   readonly directory: string;
   readonly claim: { readonly namespace: string; readonly name: string };
   readonly plan: CopyPlan;
+  /** It is being deleted, and its policy does not retain its data. */
   readonly isDeleted: boolean;
 }
 
@@ -29,8 +30,8 @@ export type VolumeRecord = Readonly<z.infer<typeof volumeRecordSchema>>;
 
 /** Each change is durable once it resolves. */
 export interface CopyFiles {
-  /** By the names of the volumes. */
-  readRecords(): Promise<ReadonlyMap<string, VolumeRecord>>;
+  /** By the names of the volumes. Undefined for a record that is damaged, or from a later release. */
+  readRecords(): Promise<ReadonlyMap<string, VolumeRecord | undefined>>;
   writeRecord(volume: string, record: VolumeRecord | undefined): Promise<void>;
   /** Rejects if the disk for a volume's directory is missing. */
   requireDisk(directory: string): Promise<void>;

@@ -10,12 +10,14 @@ import type { CopyLink } from "../ports.ts";
 import { CopySender } from "./copy-sender.ts";
 import { type Offer, writeLine } from "./greeting.ts";
 import { KeptVolume } from "./kept-volume.ts";
-import { dueEntries, hasDuty, receiversOf, refusalOf } from "./plan.ts";
+import { dueEntries, hasDuty, type Presence, presenceOf, receiversOf, refusalOf } from "./plan.ts";
 import type { CopyContext, PlannedVolume, VolumeRecord } from "./ports.ts";
 
 /** A volume's directory appears with its first pod. */
 const directoryEveryMs = 2_000;
 const orphanEveryMs = 60_000;
+/** A disk may be mounted long after the board has started. */
+const diskEveryMs = 10_000;
 
 export interface DutyOptions {
   readonly name: string;
@@ -46,7 +48,9 @@ export class VolumeDuty {
   #incoming: { readonly from: string; readonly epoch: number; readonly ending: AbortController } | undefined;
   #frozen: KeptCopy | undefined;
   #took: number | undefined;
-  #isMissing = false;
+  #presence: Presence = {};
+  /** Why the files of the copy cannot be found. */
+  #absence: string | undefined;
   /** Undefined until the disk has been read. */
   #aside: readonly number[] | undefined;
 
@@ -116,6 +120,7 @@ export class VolumeDuty {
     this.#isOpen = false;
     await this.kept.receive(offer, offeredMs, link, signal);
     this.#isOpen = true;
+    this.#absence = undefined;
     await this.#remember({ copy: { epoch: offer.epoch } });
   }
 
@@ -126,7 +131,8 @@ export class VolumeDuty {
       // A pass may take hours, and wakes the loop at its end. Meanwhile the copy may become stale.
       const isReceiving = this.#incoming?.ending.signal.aborted === false;
       if (!isReceiving) await this.#turns.run(() => this.#settle(volume, this.#isInStep));
-      if (this.#isOpen || this.kept.isComplete) this.#publish(volume, undefined);
+      if (this.#isOpen || this.kept.isComplete) this.#publish(volume, this.#absence);
+      if (this.#absence !== undefined) return { againMs: diskEveryMs };
       const staleMs = volume && this.kept.isComplete ? this.kept.freshMs(staleAfterMs(volume.plan)) : 0;
       return { againMs: sendMs ?? (this.isOrphan ? orphanEveryMs : staleMs > 0 ? staleMs : undefined) };
     } catch (thrown) {
@@ -141,7 +147,7 @@ export class VolumeDuty {
     const isSource = volume?.plan.source === node && volume.plan.takeover === undefined && !volume.isDeleted;
     const isThere = isSource && (await files.isThere(volume.directory));
     // A restore replaces the directory in two steps.
-    if (!isSource || volume.plan.stage !== "held") this.#isMissing = isSource && !isThere && volume.plan.wasCopied;
+    if (!isSource || volume.plan.stage !== "held") this.#presence = isSource ? presenceOf(volume.plan, isThere) : {};
     const wanted = new Map(isThere ? receiversOf(volume.plan, node).map((to) => [senderKey(volume, to), to]) : []);
     for (const [key, sender] of this.#senders) {
       if (wanted.has(key)) continue;
@@ -160,10 +166,13 @@ export class VolumeDuty {
 
   async #settle(volume: PlannedVolume | undefined, isInStep: boolean): Promise<void> {
     const { node } = this.#context;
+    const isKeeper = volume?.plan.keepers.includes(node) === true;
+    const mustRead =
+      !this.#isOpen || this.isOrphan || this.#absence !== undefined || (isKeeper && !this.kept.isComplete);
+    if (this.#record.copy !== undefined && mustRead) await this.#requireDisk();
     if (volume !== undefined) this.#aside = await this.#asideEpochs(volume.directory, volume.plan);
     if (isInStep && volume?.plan.dropped.includes(node)) await this.#removeCopy();
-    if ((!this.#isOpen || this.isOrphan) && this.#record.copy !== undefined) await this.kept.open();
-    this.#isOpen = true;
+    if (mustRead) await this.#open(isKeeper);
     if (volume !== undefined && isInStep) {
       await this.#clear(volume);
       if (volume.plan.source === node && volume.plan.takeover !== undefined) await this.#takeOver(volume);
@@ -173,6 +182,25 @@ export class VolumeDuty {
     if (!isInStep || (volume !== undefined && hasDuty(volume.plan, node))) return;
     if (!this.kept.isComplete) await this.#removeCopy();
     if (this.#record.copy === undefined) await this.#forget();
+  }
+
+  async #requireDisk(): Promise<void> {
+    await this.#context.files.requireDisk(this.#record.directory).catch((thrown: unknown) => {
+      this.#absence = messageOf(thrown);
+      throw thrown;
+    });
+  }
+
+  /** Reads the copy. A keeper also finds one whose record is lost. */
+  async #open(isKeeper: boolean): Promise<void> {
+    const { place } = this.kept;
+    const isGone = isKeeper && !(await this.#context.files.isThere(place));
+    if (isKeeper && !isGone) await this.#remember({ copy: this.#record.copy ?? { epoch: 0 } });
+    // A mount point without its disk is an empty directory.
+    const wasComplete = (this.#record.copy?.epoch ?? 0) > 0;
+    this.#absence = isGone && wasComplete ? `${place} is missing: if its disk is not mounted, mount it` : undefined;
+    if (this.#record.copy !== undefined) await this.kept.open();
+    this.#isOpen = true;
   }
 
   /** Makes way, as a board whose directory is not the volume. */
@@ -218,6 +246,7 @@ export class VolumeDuty {
 
   async #removeCopy(): Promise<void> {
     if (this.#record.copy === undefined) return;
+    await this.#requireDisk();
     this.kept.forget();
     await this.#context.files.remove(this.kept.place);
     await this.#remember({ copy: undefined });
@@ -248,7 +277,8 @@ export class VolumeDuty {
       ...{ problem, took: this.#took, copy: this.#frozen ?? this.#copyReport(volume?.plan) },
       ...(copy !== undefined && { isKept: true }),
       ...(this.#aside?.length && { aside: [...this.#aside] }),
-      ...(this.#isMissing && { isMissing: true }),
+      ...this.#presence,
+      ...(copy !== undefined && this.#absence !== undefined && { isOutOfReach: true }),
       ...(failures.length > 0 && { failures }),
     };
     this.report = isOver && problem === undefined ? undefined : report;

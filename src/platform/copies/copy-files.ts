@@ -27,11 +27,10 @@ export function copyFiles({ recordsDirectory, volumesDirectory, mounts }: CopyFi
     async readRecords() {
       const names = (await isThere(recordsDirectory)) ? await readdir(recordsDirectory) : [];
       const read = async (name: string) => {
-        const record = volumeRecordSchema.safeParse(jsonOf(await readFile(join(recordsDirectory, name), "utf8"))).data;
-        // Without its record, a copy is found again with the next pass.
-        return record === undefined ? [] : [[name.slice(0, -suffix.length), record] as const];
+        const text = await readFile(join(recordsDirectory, name), "utf8").catch(() => "");
+        return [name.slice(0, -suffix.length), volumeRecordSchema.safeParse(jsonOf(text)).data] as const;
       };
-      return new Map((await Promise.all(names.filter((name) => name.endsWith(suffix)).map(read))).flat());
+      return new Map(await Promise.all(names.filter((name) => name.endsWith(suffix)).map(read)));
     },
     async writeRecord(volume, record) {
       const path = join(recordsDirectory, volume + suffix);

@@ -9,15 +9,22 @@ import type { Trouble } from "./trouble.ts";
 /** A first copy, or a promotion, is no problem until it has taken so long. */
 const underWayMsMax = 3_600_000;
 
-/** `fromMs`: the time from which it is a problem. */
-export function copyTrouble(claim: PersistentVolumeClaim): { trouble: Trouble; fromMs: number } | undefined {
+/** `fromMs`: the time from which it is a problem. `claims`: all of the fleet. */
+export function copyTrouble(
+  claim: PersistentVolumeClaim,
+  claims: readonly PersistentVolumeClaim[],
+): { trouble: Trouble; fromMs: number } | undefined {
   const { namespace = "", name, annotations } = claim.metadata;
   const about = { namespace, kind: "PersistentVolumeClaim", name };
   const origin = annotations?.[asideOfAnnotation];
   if (origin !== undefined) {
     const command = `bramble volume save ${name} ${name}.tar -n ${namespace}`;
     const title = `Data of the claim ${namespace}/${origin} was put aside in the claim ${name}`;
-    const advice = `It may have changes that the promoted copy lacks. Look at it with \`${command}\`, then delete that claim.`;
+    const owner = claims.find(({ metadata }) => metadata.namespace === namespace && metadata.name === origin);
+    const advice =
+      owner !== undefined && isLost(owner)
+        ? `Keep it: ${origin} cannot reach its own data, so this may be all that is left. See \`bramble describe pvc ${origin} -n ${namespace}\`.`
+        : `It may have changes that ${origin} lacks. Look at it with \`${command}\`, and delete it once ${origin} has all that you need.`;
     return { trouble: { ...about, severity: "warning", title, advice, command }, fromMs: 0 };
   }
   const {
@@ -27,11 +34,15 @@ export function copyTrouble(claim: PersistentVolumeClaim): { trouble: Trouble; f
     lastTransitionTime,
   } = findCondition(claim.status.conditions, copiedCondition) ?? {};
   if (status !== "False") return undefined;
-  const isLost = reason === "BoardAway" || reason === "DataMissing";
-  const title = `The claim ${namespace}/${name} ${isLost ? "cannot reach its data" : "lacks a current copy"}`;
+  const title = `The claim ${namespace}/${name} ${isLost(claim) ? "cannot reach its data" : "lacks a current copy"}`;
   const isUnderWay = reason === "Copying" || reason === "Promoting";
   return {
-    trouble: { ...about, severity: isLost ? "critical" : "warning", title, advice: message },
+    trouble: { ...about, severity: isLost(claim) ? "critical" : "warning", title, advice: message },
     fromMs: isUnderWay ? (parseTime(lastTransitionTime ?? "") ?? 0) + underWayMsMax : 0,
   };
+}
+
+function isLost({ status }: PersistentVolumeClaim): boolean {
+  const { reason } = findCondition(status.conditions, copiedCondition) ?? {};
+  return reason === "BoardAway" || reason === "DataMissing";
 }

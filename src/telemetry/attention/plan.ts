@@ -156,7 +156,7 @@ function findInOtherObjects(view: TroubleView, found: Findings): void {
     const id = `claim.${claim.namespace}.${claim.name}`;
     note(found, id, fullClaim(claim, found.before.has(id)));
   }
-  for (const { trouble, fromMs } of (view.allClaims ?? []).flatMap((claim) => copyTrouble(claim) ?? [])) {
+  for (const { trouble, fromMs } of (view.allClaims ?? []).flatMap((claim, _, all) => copyTrouble(claim, all) ?? [])) {
     if (fromMs > view.nowMs) recheck(found, fromMs - view.nowMs);
     else note(found, `copy.${trouble.namespace}.${trouble.name}`, trouble);
   }

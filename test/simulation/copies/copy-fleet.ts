@@ -64,7 +64,7 @@ export class CopyFleet {
   }
 
   get condition() {
-    return this.plan && copyCondition(this.#facts(), this.plan, "data");
+    return this.plan && copyCondition(this.#facts(), this.plan, { namespace: "default", name: "data" });
   }
 
   start(board: SimulatedBoard): Promise<void> {

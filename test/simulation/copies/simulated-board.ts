@@ -43,6 +43,9 @@ export class SimulatedBoard {
   isDoomed = false;
   diskWrites = 0;
   record: VolumeRecord | undefined;
+  isRecordDamaged = false;
+  /** `bare`: the disk is not mounted, but its mount point is the directory of the volumes. */
+  disk: "mounted" | "missing" | "bare" = "mounted";
   readonly #world: BoardWorld;
   readonly #links = new Set<CopyLink>();
   #boot = 0;
@@ -125,12 +128,14 @@ export class SimulatedBoard {
 
   #files(boot: number): CopyFiles {
     return {
-      readRecords: async () => new Map(this.record && [[volumeName, this.record]]),
+      readRecords: async () => new Map(this.record && [[volumeName, this.isRecordDamaged ? undefined : this.record]]),
       writeRecord: async (_, record) => {
         if (record !== this.record) await this.#write(boot, () => (this.record = record));
       },
-      requireDisk: async () => {},
-      isThere: (path) => this.#step(boot, () => this.directories.has(path)),
+      requireDisk: async () => {
+        if (this.disk === "missing") throw new Error("/volumes does not exist: mount the disk");
+      },
+      isThere: (path) => this.#step(boot, () => this.disk === "mounted" && this.directories.has(path)),
       rename: (from, to) => this.#write(boot, () => this.#rename(from, to)),
       remove: (path) => this.#write(boot, () => this.directories.delete(path)),
     };
@@ -168,7 +173,7 @@ export class SimulatedBoard {
       },
       open: (place) =>
         this.#step(boot, () => {
-          const content = this.directories.get(place);
+          const content = this.disk === "mounted" ? this.directories.get(place) : undefined;
           return content && stateOf(content);
         }),
       promote: async (place, to) => {

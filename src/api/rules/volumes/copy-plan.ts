@@ -28,6 +28,8 @@ const copyPlanSchema = z.object({
   epoch: z.int(),
   intervalMs: z.int().positive(),
   mayBeEmpty: z.boolean(),
+  /** The claim's further settings. They stand in for those of a StorageClass that is missing. Absent before 0.7.0. */
+  asked: z.object({ copies: z.int(), boards: names, promoteAfterMs: z.int().optional() }).optional(),
   /** The boards that keep a copy. */
   keepers: names,
   /** The boards that remove theirs. */
@@ -52,10 +54,20 @@ const copyPlanSchema = z.object({
 });
 export type CopyPlan = Readonly<z.infer<typeof copyPlanSchema>>;
 
+/** Undefined also for a plan that cannot be read: see `hasUnreadablePlan`. */
 export const copyPlanOf = memoize(({ metadata }: PersistentVolume): CopyPlan | undefined => {
   const text = metadata.annotations?.[copyPlanAnnotation];
   return text === undefined ? undefined : copyPlanSchema.safeParse(jsonOf(text)).data;
 });
+
+/** The plan is damaged, or from a later release. Nothing may be decided about such a volume. */
+export function hasUnreadablePlan(volume: PersistentVolume): boolean {
+  return volume.metadata.annotations?.[copyPlanAnnotation] !== undefined && copyPlanOf(volume) === undefined;
+}
+
+export function unreadablePlanText(volume: string): string {
+  return `the annotation ${copyPlanAnnotation} of persistentvolume ${volume} is damaged or from a later release, so the volume and its copies stay as they are. Upgrade all boards and this command to the same release, or undo the change of the annotation`;
+}
 
 /** The boards besides the source that have something to do. */
 export function boardsOfPlan(plan: CopyPlan | undefined): readonly string[] {
@@ -75,6 +87,7 @@ export function asideName(name: string, { board, epoch }: Pick<FormerBoard, "boa
 /** Why no container of this board may begin to use the volume now. */
 export function whyWithheld(volume: PersistentVolume, board: string | undefined): string | undefined {
   const plan = copyPlanOf(volume);
+  if (hasUnreadablePlan(volume)) return `cannot be used: ${unreadablePlanText(volume.metadata.name)}`;
   if (plan === undefined) return undefined;
   const owner = volume.metadata.labels?.[boardLabel];
   if (owner !== board) return `is on the board ${owner} now`;

@@ -27,10 +27,17 @@ const sendFailureSchema = z.object({
 });
 export type SendFailure = z.infer<typeof sendFailureSchema>;
 
+/** Says that a board sets the fields which 0.7.0 has added. */
+export const copyReportFormat = 2;
+
 const copyReportSchema = z.object({
+  /** Absent from a board of 0.6.0. */
+  format: z.int().optional(),
   /** The board has files of a copy, complete or not. */
   isKept: z.boolean().optional(),
   copy: keptCopySchema.optional(),
+  /** The disk with these files is missing, so they may be a complete copy. `problem` names the disk. */
+  isOutOfReach: z.boolean().optional(),
   /** The epoch for which its copy has become the volume. */
   took: z.int().optional(),
   /** Up to this epoch it has done what the plan asks of it as a former board. */
@@ -39,19 +46,43 @@ const copyReportSchema = z.object({
   aside: z.array(z.int()).optional(),
   /** The board is the source, and has no directory of the volume. */
   isMissing: z.boolean().optional(),
+  /** The board is the source, and has seen the directory since the plan asks for no copies. */
+  hasData: z.boolean().optional(),
   failures: z.array(sendFailureSchema).optional(),
   /** Why the board cannot do its part. */
   problem: z.string().optional(),
 });
 export type CopyReport = Readonly<z.infer<typeof copyReportSchema>>;
 
-const reportsSchema = z.array(z.tuple([z.string(), copyReportSchema]));
+const entrySchema = z.tuple([z.string()], z.unknown());
 
-/** By the names of the volumes. A board of an earlier release has none. */
-export const copyReportsOf = memoize(
-  ({ metadata }: Node): ReadonlyMap<string, CopyReport> =>
-    new Map(reportsSchema.safeParse(jsonOf(metadata.annotations?.[copyReportsAnnotation] ?? "[]")).data),
-);
+const readReports = memoize(({ metadata }: Node) => {
+  const entries = z.array(z.unknown()).safeParse(jsonOf(metadata.annotations?.[copyReportsAnnotation] || "[]")).data;
+  const named = entries?.flatMap((entry) => [entrySchema.safeParse(entry).data].filter((one) => one !== undefined));
+  const reports = new Map<string, CopyReport>();
+  const unreadable = new Set<string>();
+  for (const [volume, value] of named ?? []) {
+    const report = copyReportSchema.safeParse(value).data;
+    if (report === undefined) unreadable.add(volume);
+    else reports.set(volume, report);
+  }
+  return { reports, unreadable, hasNameless: entries === undefined || entries.length !== named?.length };
+});
+
+/** Those that can be read, by the names of the volumes. A board of an earlier release has none. */
+export function copyReportsOf(node: Node): ReadonlyMap<string, CopyReport> {
+  return readReports(node).reports;
+}
+
+/** The board has, or may have, a report of the volume that is damaged or from a later release. */
+export function hasUnreadableReport(node: Node, volume: string): boolean {
+  const { reports, unreadable, hasNameless } = readReports(node);
+  return unreadable.has(volume) || (hasNameless && !reports.has(volume));
+}
+
+export function unreadableReportText(board: string): string {
+  return `the annotation ${copyReportsAnnotation} of the Node ${board} is damaged or from a later release, so the volume and its copies stay as they are. Upgrade all boards to the same release, or run systemctl restart bramble on ${board}`;
+}
 
 export function copyReportsText(reports: ReadonlyMap<string, CopyReport>): string {
   return reports.size === 0 ? "" : JSON.stringify([...reports].sort(([one], [other]) => (one < other ? -1 : 1)));

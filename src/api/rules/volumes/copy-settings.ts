@@ -70,15 +70,23 @@ function textOf(object: Annotated | undefined, key: string): string | undefined 
   return object?.metadata.annotations?.[key]?.trim().toLowerCase() || undefined;
 }
 
-/** The claim's annotations take precedence. */
-export function copySettingsOf(claim: Annotated, storageClass: Annotated | undefined): CopySettings {
+export const noCopies: CopySettings = {
+  copies: 0,
+  intervalMs: 300_000,
+  promoteAfterMs: undefined,
+  boards: [],
+  mayBeEmpty: false,
+};
+
+/** The claim's annotations take precedence. `unset` applies where neither has one. */
+export function copySettingsOf(claim: Annotated, storageClass: Annotated | undefined, unset = noCopies): CopySettings {
   const of = <T>({ key, read }: Setting<T>) => read(textOf(claim, key) ?? textOf(storageClass, key) ?? "");
   return {
-    copies: of(copies) ?? 0,
-    intervalMs: of(interval) ?? 300_000,
-    promoteAfterMs: of(promoteAfter) || undefined,
-    boards: of(boards) ?? [],
-    mayBeEmpty: of(mayBeEmpty) ?? false,
+    copies: of(copies) ?? unset.copies,
+    intervalMs: of(interval) ?? unset.intervalMs,
+    promoteAfterMs: (of(promoteAfter) ?? unset.promoteAfterMs) || undefined,
+    boards: of(boards) ?? unset.boards,
+    mayBeEmpty: of(mayBeEmpty) ?? unset.mayBeEmpty,
   };
 }
 

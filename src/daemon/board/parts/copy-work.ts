@@ -1,7 +1,7 @@
 /** Connects the room `copies` to this board's slice, pods, disks and mesh. */
 import { join } from "node:path";
 import { ownDirectory } from "../../../agent/volumes/persistent-volume.ts";
-import { copyPlanOf } from "../../../api/rules/volumes/copy-plan.ts";
+import { copyPlanOf, hasUnreadablePlan } from "../../../api/rules/volumes/copy-plan.ts";
 import { copyReportsOf, copyReportsText } from "../../../api/rules/volumes/copy-report.ts";
 import { boardLabel, copyReportsAnnotation } from "../../../api/volume-names.ts";
 import { BoardCopies } from "../../../copies/board/board-copies.ts";
@@ -20,6 +20,8 @@ import type { BoardPartContext } from "../board-part.ts";
 
 /** For voters that have restarted since the last pass. */
 const agesEveryMs = { usual: 30_000, metered: 600_000 };
+
+const recordsEveryMs = 10_000;
 
 const failure: Fault = {
   reason: "CopiesNotKept",
@@ -65,8 +67,14 @@ export class CopyWork {
     const { node, desired, reporter } = this.#context;
     this.#copies ??= await this.#open();
     const copies = this.#copies;
+    if (copies.damagedRecords.length > 0) await copies.readRecords();
     const volumes = this.#volumes();
-    copies.update(volumes, desired.isInStep.value);
+    const unreadable = desired.slice.value.view.persistentVolumes.filter(hasUnreadablePlan);
+    copies.update(
+      volumes,
+      desired.isInStep.value,
+      unreadable.map(({ metadata }) => metadata.name),
+    );
     const text = copyReportsText(copies.reports);
     if (text !== this.#reported) reporter.node.annotate({ [copyReportsAnnotation]: text });
     this.#reported = text;
@@ -75,7 +83,11 @@ export class CopyWork {
       copies,
       volumes.some(({ plan }) => plan.keepers.includes(node)),
     );
-    return { faults: copies.orphans.slice(0, 1).map(orphaned), againMs };
+    const damaged = copies.damagedRecords.slice(0, 1).map((name) => join(this.#recordsDirectory, `${name}.json`));
+    return {
+      faults: [...copies.orphans.slice(0, 1).map(orphaned), ...damaged.map(damagedRecord)],
+      againMs: damaged.length > 0 ? recordsEveryMs : againMs,
+    };
   }
 
   #open(): Promise<BoardCopies> {
@@ -101,7 +113,8 @@ export class CopyWork {
       const claim = { namespace: volume.spec.claimRef?.namespace ?? "", name: volume.spec.claimRef?.name ?? "" };
       // A command has given the volume to another board, and the leader's plan has yet to follow.
       const current = labels?.[boardLabel] === plan.source ? plan : { ...plan, stage: "held" as const };
-      return [{ name, directory, claim, plan: current, isDeleted: deletionTimestamp !== undefined }];
+      const isDeleted = deletionTimestamp !== undefined && volume.spec.persistentVolumeReclaimPolicy !== "Retain";
+      return [{ name, directory, claim, plan: current, isDeleted }];
     });
   }
 
@@ -144,11 +157,20 @@ export class CopyWork {
   }
 }
 
+function damagedRecord(path: string): Fault {
+  return {
+    reason: "CopyRecordDamaged",
+    message: `${path} is damaged or from a later release, so the board leaves that volume and its copy as they are`,
+    remedy: "upgrade the board, or delete the file: the board then looks for the copy itself",
+    condition: "Degraded",
+  };
+}
+
 function orphaned(place: string): Fault {
   return {
     reason: "CopyWithoutVolume",
     message: `${place} is the copy of a volume that the fleet no longer has`,
-    remedy: "take from it what you need, and delete the directory",
+    remedy: "create its PersistentVolume again; or take from it what you need, and delete the directory",
     condition: "Degraded",
   };
 }
