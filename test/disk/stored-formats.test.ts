@@ -1,66 +1,23 @@
 /** Boards that are upgraded: today's code opens what each format's first release stored, and finds all of it. */
-import { execFileSync } from "node:child_process";
-import { randomUUID } from "node:crypto";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { configMapResource } from "../../src/api/kinds/config-map.ts";
 import { secretResource } from "../../src/api/kinds/secret.ts";
 import { storedResources } from "../../src/api/resources.ts";
-import { createApiServer } from "../../src/apiserver/api-server.ts";
-import { EncryptedStore } from "../../src/apiserver/encryption/encrypted-store.ts";
-import { ApiClient } from "../../src/client/api-client.ts";
+import type { ApiClient } from "../../src/client/api-client.ts";
 import { restoreFleet } from "../../src/daemon/commands/restore.ts";
-import { openKeyring } from "../../src/daemon/voter/voter-keyring.ts";
-import { readVoterRecord } from "../../src/daemon/voter/voter-record.ts";
 import { silentLogger as log } from "../../src/lib/logger.ts";
-import { MetricRegistry } from "../../src/lib/metrics.ts";
 import { eventually } from "../../src/lib/testing/eventually.ts";
-import { FileDisk } from "../../src/platform/disk/file-disk.ts";
 import { FleetDirectory } from "../../src/platform/host/fleet-directory.ts";
-import { secureRandom as random } from "../../src/platform/host/secure-random.ts";
-import { systemClock as clock } from "../../src/platform/host/system-clock.ts";
 import { boardCipher } from "../../src/platform/level/board-cipher.ts";
 import { LevelSliceStore } from "../../src/platform/level/level-slice-store.ts";
-import { LevelStateBackend } from "../../src/platform/level/level-state-backend.ts";
 import { sliceKey } from "../../src/protocol/board-link.ts";
-import { openReplicatedStore } from "../../src/replication/open-replicated-store.ts";
-import type { VoterId } from "../../src/replication/ports.ts";
+import { askVoter, fixtures, unpackFixture } from "./stored-fleet.ts";
 
-const fixtures = join(import.meta.dirname, "../fixtures");
 const formats = readdirSync(fixtures).filter((name) => name.startsWith("format-"));
 const shop = { namespace: "shop" };
-
-/** Starts the voter whose data `path` holds, and asks `questions` of its API once it leads. */
-async function askVoter(path: string, questions: (client: ApiClient) => Promise<void>): Promise<void> {
-  const directory = new FleetDirectory(path);
-  const { voterId, members, bootstrap } = await directory.readIdentity();
-  const id = voterId as VoterId;
-  const voter = await openReplicatedStore({
-    id,
-    ...(bootstrap ? { bootstrap: members } : { contacts: members }),
-    hasHeldLog: (await readVoterRecord(path))?.voterId === id,
-    disk: await FileDisk.open(join(path, "raft")),
-    stateBackend: await LevelStateBackend.open(join(path, "state")),
-    transport: { send: () => {}, onMessage: () => {}, setMembers: () => {}, onEnded: () => {} },
-    metrics: new MetricRegistry(),
-    clock,
-    random,
-    log,
-    onFailure: (error: unknown) => {
-      throw error;
-    },
-  });
-  try {
-    await eventually("it leads", () => voter.leadership.role === "leader");
-    const store = new EncryptedStore(voter, await openKeyring(directory));
-    const api = createApiServer({ store, clock, random, log, newUid: randomUUID });
-    await questions(new ApiClient(api.asTransport({ user: "admin", groups: ["system:masters"] })));
-  } finally {
-    await voter.close();
-  }
-}
 
 async function expectEverything(client: ApiClient, stored: readonly string[]): Promise<void> {
   const lampPath = "/apis/example.org/v1/namespaces/shop/lamps/kitchen";
@@ -96,10 +53,8 @@ describe.each(formats)("what a board has in %s", (format) => {
 
   let dataDir: string;
   beforeEach(() => {
-    dataDir = mkdtempSync(join(tmpdir(), `bramble-${format}-`));
-    execFileSync("tar", ["-xzf", join(fixtures, format, "data.tar.gz"), "-C", dataDir]);
+    dataDir = unpackFixture(format, "data.tar.gz");
   });
-  afterEach(() => rmSync(dataDir, { recursive: true }));
 
   it("opens as a voter's log and state, with every object", () => askVoter(dataDir, hasEverything));
 
@@ -111,6 +66,8 @@ describe.each(formats)("what a board has in %s", (format) => {
     await askVoter(copy, hasEverything);
   });
 
+  // The slices of the third format, which has two boards, are in its own file.
+  if (format === "format-3") return;
   it("opens as a board's slice", async () => {
     const { keyPem } = await new FleetDirectory(dataDir).readPki();
     const store = await LevelSliceStore.open(join(dataDir, "slice"), boardCipher(keyPem), log);

@@ -29,7 +29,7 @@ const copiedClaim = JSON.stringify({
   spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } },
 });
 
-describe.each(earlierReleases)("a fleet of release $release", ({ commit }) => {
+describe.each(earlierReleases)("a fleet of release $release", ({ release, commit }) => {
   let lab: Lab;
   let running: string[][];
   const kubectl = (board: string, line: string, input?: string) =>
@@ -84,7 +84,8 @@ describe.each(earlierReleases)("a fleet of release $release", ({ commit }) => {
     await expectWork();
   });
 
-  it("refuses a feature that its other voters do not know, and names them", async () => {
+  // Release 0.6.0 knows copies.
+  it.skipIf(release === "0.6.0")("refuses a feature that its other voters do not know, and names them", async () => {
     await expect(kubectl("b2", "create -f -", copiedClaim)).rejects.toThrow(/on every voter: first upgrade b1, b3/);
   });
 

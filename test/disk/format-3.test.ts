@@ -1,0 +1,157 @@
+/** What two boards of release 0.6.0 hold besides the voter's state, and what today's controllers do with that state. */
+
+import { hash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeEach, expect, it } from "vitest";
+import { viewSlice } from "../../src/agent/slice/slice-view.ts";
+import { boundVolume, ownDirectory } from "../../src/agent/volumes/persistent-volume.ts";
+import { controllerRevisionResource } from "../../src/api/kinds/apps/controller-revision.ts";
+import { type DaemonSet, daemonSetResource } from "../../src/api/kinds/apps/daemon-set.ts";
+import { type Deployment, deploymentResource } from "../../src/api/kinds/apps/deployment.ts";
+import { replicaSetResource } from "../../src/api/kinds/apps/replica-set.ts";
+import { type StatefulSet, statefulSetResource } from "../../src/api/kinds/apps/stateful-set.ts";
+import { persistentVolumeResource } from "../../src/api/kinds/persistent-volume.ts";
+import { podResource } from "../../src/api/kinds/pod.ts";
+import type { ApiObject } from "../../src/api/meta/object-meta.ts";
+import { claimsOfPod } from "../../src/api/pod-claims.ts";
+import type { Resource } from "../../src/api/resource.ts";
+import { copyPlanOf } from "../../src/api/rules/volumes/copy-plan.ts";
+import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-command.ts";
+import type { ApiClient } from "../../src/client/api-client.ts";
+import { SharedInformers } from "../../src/client/shared-informers.ts";
+import { SimulatedAuthority } from "../../src/controllers/ingress-certificates/testing/simulated-authority.ts";
+import { makeControllers, runControllers } from "../../src/controllers/start-controllers.ts";
+import { volumeRecordSchema } from "../../src/copies/board/ports.ts";
+import { BlobStore } from "../../src/images/store/blob-store.ts";
+import { Catalogue } from "../../src/images/store/catalogue.ts";
+import { silentLogger as log } from "../../src/lib/logger.ts";
+import { eventually } from "../../src/lib/testing/eventually.ts";
+import { Place } from "../../src/platform/copies/target/place.ts";
+import { FleetDirectory } from "../../src/platform/host/fleet-directory.ts";
+import { secureRandom as random } from "../../src/platform/host/secure-random.ts";
+import { systemClock as clock } from "../../src/platform/host/system-clock.ts";
+import { boardCipher } from "../../src/platform/level/board-cipher.ts";
+import { LevelSliceStore } from "../../src/platform/level/level-slice-store.ts";
+import { sliceKey } from "../../src/protocol/board-link.ts";
+import { askVoter, fixtures, unpackFixture } from "./stored-fleet.ts";
+
+const text = "kept since 0.6.0\n";
+const notesVolume = "pvc-e8b2d52a-188e-4e56-88c1-c3014d605f42";
+let b1: string;
+let b2: string;
+
+beforeEach(() => {
+  b1 = unpackFixture("format-3", "data.tar.gz", "second-board.tar.gz");
+  b2 = join(b1, "b2");
+});
+
+async function sliceOn(dataDir: string) {
+  const { keyPem } = await new FleetDirectory(dataDir).readPki();
+  const store = await LevelSliceStore.open(join(dataDir, "slice"), boardCipher(keyPem), log);
+  const objects = (await store.load()) ?? [];
+  await store.close();
+  const { node } = await new FleetDirectory(dataDir).readIdentity();
+  return viewSlice(new Map(objects.map((object) => [sliceKey(object), object])), node, (_, error) => {
+    throw error;
+  });
+}
+
+it.each([
+  ["b1", ["hello", "notes", "web"], "notes", "note"],
+  ["b2", ["diary", "idle", "web"], "diary", "page"],
+])("the slice of %s has its pods, and leads to the files of their volumes", async (board, workloads, writer, file) => {
+  const dataDir = board === "b1" ? b1 : b2;
+  const slice = await sliceOn(dataDir);
+  const pods = Array.from(slice.pods.values());
+  expect(pods.map(({ metadata }) => metadata.name.split("-")[0]).sort()).toEqual(workloads);
+  const directories = pods
+    .filter(({ metadata }) => metadata.name.startsWith(writer))
+    .flatMap((pod) => claimsOfPod(pod).map((claim) => boundVolume(pod, claim, slice)))
+    .map((volume) => ownDirectory(volume, join(dataDir, "volumes")) ?? "");
+  expect(directories.map((directory) => readFileSync(join(directory, file), "utf8"))).toEqual([text]);
+});
+
+it("the copy is complete, and its board knows that it keeps it", async () => {
+  const volume = (await sliceOn(b2)).persistentVolume(notesVolume);
+  expect(volume && copyPlanOf(volume)).toMatchObject({ source: "b1", keepers: ["b2"], epoch: 1 });
+  const record = JSON.parse(readFileSync(join(b2, "copies", `${notesVolume}.json`), "utf8"));
+  expect(volumeRecordSchema.parse(record)).toMatchObject({ copy: { epoch: 1 } });
+  const place = new Place(join(b2, "volumes", `.copy-${notesVolume}`));
+  expect(await place.read()).toBeDefined();
+  expect(readFileSync(join(place.files, "note"), "utf8")).toBe(text);
+});
+
+it("both boards have every blob of the loaded image", async () => {
+  for (const dataDir of [b1, b2]) {
+    const [build] = (await sliceOn(dataDir)).loadedImages.get("docker.io/library/idle:1")?.builds ?? [];
+    const store = new BlobStore(join(dataDir, "image-blobs/blobs"));
+    const catalogue = new Catalogue(join(dataDir, "image-blobs/catalogue.json"));
+    await catalogue.load(log);
+    const blobs = await store.list();
+    expect(blobs).toHaveLength(4);
+    expect(blobs.map(({ digest }) => digest)).toContain(build?.digest);
+    for (const { digest } of blobs) {
+      expect(`sha256:${hash("sha256", (await store.document(digest)) ?? "")}`).toBe(digest);
+      expect(catalogue.get(digest)).toBeDefined();
+    }
+  }
+});
+
+type Workload = Deployment | DaemonSet | StatefulSet;
+const workloadResources: readonly Resource<Workload>[] = [deploymentResource, daemonSetResource, statefulSetResource];
+const madeResources: readonly Resource<ApiObject>[] = [
+  podResource,
+  replicaSetResource,
+  controllerRevisionResource,
+  persistentVolumeResource,
+];
+
+/** Everything that a restart or a rollout would change. */
+async function running(client: ApiClient) {
+  const found: unknown[] = [];
+  for (const resource of madeResources)
+    for (const { metadata } of (await client.list(resource)).items)
+      found.push([metadata.name, metadata.uid, metadata.deletionTimestamp, metadata.generation]);
+  for (const resource of workloadResources)
+    for (const { spec } of (await client.list(resource)).items) found.push(spec.template);
+  return found;
+}
+
+it("today's controllers restart no pod and start no rollout, nor does applying the Compose file again", () =>
+  askVoter(b1, async (client) => {
+    const before = await running(client);
+    const environment = { clock, random, log };
+    const context = { ...environment, client, informers: new SharedInformers(client, environment) };
+    const controllers = makeControllers(context, {
+      presence: { state: () => "present", isSilent: () => false, onChange: () => () => {} },
+      podCidr: "10.42.0.0/16",
+      caPem: readFileSync(join(b1, "pki/ca.crt"), "utf8"),
+      apiServers: { current: () => ({ addresses: ["10.99.0.1"], port: 6443 }), onChange: () => {} },
+      // So that the CronJob makes no pod for the nights since.
+      timeMs: () => undefined,
+      sha256: (content) => hash("sha256", content),
+      certificateFault: () => undefined,
+      certificateAuthority: new SimulatedAuthority(),
+    });
+    const ending = new AbortController();
+    const ended = runControllers(context, controllers, ending.signal);
+    try {
+      const actions = { connect: async () => connectionTo(client.transport), boardOfFleet: async () => undefined };
+      const applied = await brambleCommand(["apply", "-f", join(fixtures, "format-3/compose.yaml")], { actions });
+      expect(applied.code, applied.err).toBe(0);
+      // A change without any effect shows when the controller has been through the workload.
+      for (const resource of workloadResources)
+        for (const { metadata } of (await client.list(resource)).items) {
+          const changed = await client.mergePatch(resource, metadata, { spec: { revisionHistoryLimit: 77 } });
+          await eventually(`${metadata.name} is reconciled`, async () => {
+            const { status } = await client.get(resource, metadata);
+            return status.observedGeneration === changed.metadata.generation;
+          });
+        }
+    } finally {
+      ending.abort(new Error("the test is over"));
+      await ended;
+    }
+    expect(await running(client)).toEqual(before);
+  }));

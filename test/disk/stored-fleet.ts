@@ -1,0 +1,62 @@
+/** Opens the fleets of `test/fixtures`. */
+import { execFileSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { onTestFinished } from "vitest";
+import { createApiServer } from "../../src/apiserver/api-server.ts";
+import { EncryptedStore } from "../../src/apiserver/encryption/encrypted-store.ts";
+import { ApiClient } from "../../src/client/api-client.ts";
+import { openKeyring } from "../../src/daemon/voter/voter-keyring.ts";
+import { readVoterRecord } from "../../src/daemon/voter/voter-record.ts";
+import { silentLogger as log } from "../../src/lib/logger.ts";
+import { MetricRegistry } from "../../src/lib/metrics.ts";
+import { eventually } from "../../src/lib/testing/eventually.ts";
+import { FileDisk } from "../../src/platform/disk/file-disk.ts";
+import { FleetDirectory } from "../../src/platform/host/fleet-directory.ts";
+import { secureRandom as random } from "../../src/platform/host/secure-random.ts";
+import { systemClock as clock } from "../../src/platform/host/system-clock.ts";
+import { LevelStateBackend } from "../../src/platform/level/level-state-backend.ts";
+import { openReplicatedStore } from "../../src/replication/open-replicated-store.ts";
+import type { VoterId } from "../../src/replication/ports.ts";
+
+export const fixtures = join(import.meta.dirname, "../fixtures");
+
+/** Unpacks archives of a format's fixture into one directory, which lasts until the test ends. */
+export function unpackFixture(format: string, ...archives: readonly string[]): string {
+  const directory = mkdtempSync(join(tmpdir(), `bramble-${format}-`));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  for (const archive of archives) execFileSync("tar", ["-xzf", join(fixtures, format, archive), "-C", directory]);
+  return directory;
+}
+
+/** Starts the voter whose data `path` holds, and asks `questions` of its API once it leads. */
+export async function askVoter(path: string, questions: (client: ApiClient) => Promise<void>): Promise<void> {
+  const directory = new FleetDirectory(path);
+  const { voterId, members, bootstrap } = await directory.readIdentity();
+  const id = voterId as VoterId;
+  const voter = await openReplicatedStore({
+    id,
+    ...(bootstrap ? { bootstrap: members } : { contacts: members }),
+    hasHeldLog: (await readVoterRecord(path))?.voterId === id,
+    disk: await FileDisk.open(join(path, "raft")),
+    stateBackend: await LevelStateBackend.open(join(path, "state")),
+    transport: { send: () => {}, onMessage: () => {}, setMembers: () => {}, onEnded: () => {} },
+    metrics: new MetricRegistry(),
+    clock,
+    random,
+    log,
+    onFailure: (error: unknown) => {
+      throw error;
+    },
+  });
+  try {
+    await eventually("it leads", () => voter.leadership.role === "leader");
+    const store = new EncryptedStore(voter, await openKeyring(directory));
+    const api = createApiServer({ store, clock, random, log, newUid: randomUUID });
+    await questions(new ApiClient(api.asTransport({ user: "admin", groups: ["system:masters"] })));
+  } finally {
+    await voter.close();
+  }
+}
