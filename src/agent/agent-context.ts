@@ -23,13 +23,13 @@ import type { Archiver, CloneRepository, Mounts, PodNetwork, Runtime } from "./p
 import type { SliceView } from "./slice/slice-view.ts";
 import type { PodTokens } from "./tokens/pod-tokens.ts";
 import type { PausedContainers } from "./volumes/paused-containers.ts";
+import type { VolumeDirectories } from "./volumes/volume-directories.ts";
 
 export interface AgentContext {
   readonly node: string;
   /** `<data directory>/pods` */
   readonly podsDirectory: string;
-  /** `<data directory>/volumes` */
-  readonly volumesDirectory: string;
+  readonly directories: VolumeDirectories;
   readonly runtime: Runtime;
   readonly network: PodNetwork;
   readonly mounts: Mounts;

@@ -1,3 +1,4 @@
+import { existsSync, globSync } from "node:fs";
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -114,14 +115,23 @@ describe("a board's agent", () => {
     await eventually("it is empty once more", () => board.voter.goneVolumes.length === 3);
   });
 
-  it.each(["Filesystem", "Block"])(
-    "keeps a claim's directory when the pod goes, and removes it with the volume (volumeMode %s)",
-    async (volumeMode) => {
+  it.each([
+    ["Filesystem", "Delete", "volumes/.trash/*-pv-1/note"],
+    ["Block", "Delete", "volumes/.trash/*-pv-1/note"],
+    ["Filesystem", "Retain", "volumes/pv-1/note"],
+  ])(
+    "keeps a claim's directory until its volume goes (volumeMode %s), and with the policy %s leaves it at %s",
+    async (volumeMode, persistentVolumeReclaimPolicy, place) => {
       const volume = (metadata: object = {}) => ({
         apiVersion: "v1",
         kind: "PersistentVolume",
         metadata: { name: "pv-1", uid: "uid-pv-1", ...metadata },
-        spec: { local: { path: "pv-1" }, claimRef: { namespace: "default", name: "data" }, volumeMode },
+        spec: {
+          local: { path: "pv-1" },
+          claimRef: { namespace: "default", name: "data" },
+          volumeMode,
+          persistentVolumeReclaimPolicy,
+        },
       });
       const claim = {
         apiVersion: "v1",
@@ -129,7 +139,6 @@ describe("a board's agent", () => {
         metadata: { name: "data", namespace: "default", uid: "uid-data" },
         spec: { volumeName: "pv-1", volumeMode },
       };
-      const { access } = await import("node:fs/promises");
       const directory = `${board.dataDir}/volumes/pv-1`;
       board.voter.put(
         nodeObject,
@@ -143,12 +152,13 @@ describe("a board's agent", () => {
       await board.startAgent();
       board.voter.connect();
       await bench.settled("db", "Running");
-      await access(directory);
+      await writeFile(`${directory}/note`, "");
       // Deleted while its pod still runs: the directory stays until the pod has gone.
       board.voter.put(volume({ deletionTimestamp: "2026-01-01T00:00:00Z" }));
       board.voter.remove("Pod default/db");
       await eventually("the volume is gone", () => board.voter.goneVolumes.includes("pv-1"));
-      await expect(access(directory)).rejects.toThrow();
+      expect(globSync(place, { cwd: board.dataDir })).toHaveLength(1);
+      expect(existsSync(directory)).toBe(persistentVolumeReclaimPolicy === "Retain");
       expect(engine.containers).toEqual([]);
     },
   );

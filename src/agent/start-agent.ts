@@ -13,7 +13,7 @@ import { PodDevices } from "./devices/pod-devices.ts";
 import type { DeviceFiles } from "./devices/ports.ts";
 import { ImageHistory } from "./disk/image-history.ts";
 import { diskLimitsPart } from "./disk/keep-disk-limits.ts";
-import { type DiskSpaceOptions, diskSpacePart, makeSpace, withLessRoom } from "./disk/watch-disk-space.ts";
+import { type DiskSpaceOptions, diskSpacePart, makeSpace } from "./disk/watch-disk-space.ts";
 import { EnginePart } from "./engine/engine-part.ts";
 import { Downloads, type DownloadsOptions } from "./images/downloads.ts";
 import { VoterQuestions } from "./link/voter-questions.ts";
@@ -45,6 +45,7 @@ import { PodTokens } from "./tokens/pod-tokens.ts";
 import { TokenRequester } from "./tokens/token-requester.ts";
 import type { HeldClaim } from "./volumes/claim-holds.ts";
 import { PausedContainers } from "./volumes/paused-containers.ts";
+import type { VolumeDirectories } from "./volumes/volume-directories.ts";
 
 /**
  * Each start needs memory for a moment: runc runs several times, from a copy of its 10 MB that the kernel cannot drop. Eight at
@@ -60,6 +61,7 @@ export interface AgentOptions {
   readonly runtime: Runtime;
   readonly network: PodNetwork;
   readonly mounts: Mounts;
+  readonly directories: VolumeDirectories;
   /** Without it, the board does not run pods with `gitRepo` volumes. */
   readonly cloneRepository: CloneRepository | undefined;
   /** Without it, neither the board's volumes nor the files of images can be copied. */
@@ -183,10 +185,9 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
     {
       ...{ ...all, podsDirectory, addresses, imageHistory, arch: facts.arch, events: reporter.events },
       ...{ devices, paused },
-      volumesDirectory: join(options.dataDir, "volumes"),
       seccompDirectory: join(options.dataDir, "seccomp"),
       starts: new Semaphore(startsAtOnce(facts.memoryBytes)),
-      makeSpace: async (bytes) => void (await makeSpace(withLessRoom(disk, bytes), signal, { isUrgent: true })),
+      makeSpace: async (bytes) => void (await makeSpace(disk, signal, { bytes })),
       imageQuestions: new VoterQuestions({
         ...context,
         kind: "image",
@@ -212,6 +213,7 @@ function openImages(context: BoardContext, options: AgentOptions, agent: BoardAg
   const { highPercent, lowPercent } = upkeep.imageGc;
   const disk: DiskSpaceOptions = {
     ...{ ...context, ...options, history },
+    trash: options.directories.trash,
     neededImages: () => agent.neededImages?.concat(agent.neededBuilds),
     hasEnded: (uid) => agent.hasEnded(uid),
     marks: { percentMin: 100 - highPercent, percentEnough: 100 - lowPercent },
@@ -286,6 +288,7 @@ function evictionParts(
       ...shared,
       thresholds: upkeep.evictionHard,
       volumesOf: (uid) => useOf(uid),
+      trash: options.directories.trash,
       freeDisk: async () => void (await makeSpace(disk, signal)),
       isPressed: (pressure) => reporter.node.has(pressure),
       onCalm: () => isConnected.value || agent.undoEvictions(),

@@ -44,3 +44,22 @@ export const copyReportsAnnotation = "bramble.io/volume-copies";
 
 /** On PersistentVolumes that Bramble created, as `"true"`: the directory has existed, so it never begins empty by itself. */
 export const createdAnnotation = "bramble.io/created";
+
+/**
+ * On PersistentVolumes, by commands: the ID of the directory in the board's trash, or of the stray one, that becomes the volume.
+ * An ID that begins with `emptyStartPrefix` allows one empty start instead.
+ */
+export const beginWithAnnotation = "bramble.io/begin-with";
+export const emptyStartPrefix = "empty-";
+
+/** On Nodes, by commands: IDs with commas between them. Stray directories go to the trash; those in the trash are removed. */
+export const discardAnnotation = "bramble.io/discard";
+
+/** On Nodes, by the board: its trash, and its stray and missing directories (`rules/volumes/volume-report.ts`). */
+export const volumeReportAnnotation = "bramble.io/volumes";
+
+/** The condition of a claim whose board no longer has the volume's directory. */
+export const dataMissingCondition = "bramble.io/DataMissing";
+
+/** The finalizer of a volume that Bramble created. It stays until the board has given the directory up. */
+export const localVolumeFinalizer = "bramble.io/local-volume";

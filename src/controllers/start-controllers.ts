@@ -47,6 +47,7 @@ import { ttlAfterFinishedController } from "./ttl-after-finished/reconcile.ts";
 import { valuesRestartController } from "./values-restart/reconcile.ts";
 import { variantController } from "./variant/reconcile.ts";
 import { volumeCopiesController } from "./volume-copies/reconcile.ts";
+import { volumeDataController } from "./volume-data/reconcile.ts";
 import { claimsController } from "./volumes/claims-reconcile.ts";
 import { ephemeralClaimsController } from "./volumes/ephemeral-reconcile.ts";
 import { volumesController } from "./volumes/volumes-reconcile.ts";
@@ -124,6 +125,7 @@ export function makeControllers(context: ControllerContext, facts: FleetFacts): 
     imageVolumesController(context),
     claimsController(context),
     volumesController(context),
+    volumeDataController(context),
     volumeCopiesController(context),
     loadedImageController(context),
     imagePinController(context),

@@ -30,6 +30,8 @@ export interface BoardImagesOptions {
   readonly neighbours: Neighbours;
   readonly openRepository: (reference: string, credentials: Credentials) => Promise<Repository>;
   readonly view: () => BoardView;
+  /** Removes as much of the board's trash as these bytes need. */
+  readonly emptyTrash?: (bytes: number) => Promise<void>;
   /** Called for each chunk that comes or goes. */
   readonly onMoved: (bytes: number, counterpart: Counterpart) => void;
   /** Blobs have come or gone, or are no longer in use. */

@@ -19,8 +19,8 @@ export interface UpgraderOptions {
   readonly log: Logger;
   condition(): BoardCondition;
   dataPaths(): readonly DataPath[];
-  /** Of the disk on which files arrive. */
-  freeBytes(): Promise<number>;
+  /** Of the disk on which files arrive, after the board's trash has made way for the `needed` bytes. */
+  freeBytes(needed: number): Promise<number>;
   /** The path of a blob that has arrived whole. */
   findBlob(digest: string): Promise<string | undefined>;
   /** Unpacks a blob into a temporary file of at most `size` bytes. */
@@ -148,10 +148,11 @@ export class Upgrader {
 
   /** A program takes its packed form and an unpacked copy besides its slot, which is mostly on the same disk. */
   async #shortage({ target, step }: UpgradeOrder, slots: Slots, file: ReleaseFile, isFetched: boolean) {
-    const slot = await slots.space(file);
+    const before = await slots.space(file);
     const blobBytes = isFetched || step !== "check" ? 0 : file.size / (target === "program" ? 2 : 1);
-    const needed = reserveBytes + blobBytes + (target === "program" ? file.size + slot.needed : 0);
-    const short = [slot, { needed, free: await this.#options.freeBytes() }].find((each) => each.free < each.needed);
+    const needed = reserveBytes + blobBytes + (target === "program" ? file.size + before.needed : 0);
+    const free = await this.#options.freeBytes(needed);
+    const short = [await slots.space(file), { needed, free }].find((each) => each.free < each.needed);
     return short && `its disk has too little space, and needs ${byteText(short.needed)}: delete files or volumes on it`;
   }
 

@@ -19,7 +19,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { SimulatedRuntime } from "../../src/agent/testing/simulated-runtime.ts";
 import { openStream, type StreamBench } from "../../src/agent/testing/stream-bench.ts";
-import { podObject, TestMounts } from "../../src/agent/testing/test-board.ts";
+import { podObject } from "../../src/agent/testing/test-board.ts";
+import { testDirectories } from "../../src/agent/volumes/testing/test-directories.ts";
 import { VolumeCopies } from "../../src/agent/volumes/volume-copies.ts";
 import { administrator } from "../../src/apiserver/testing/test-api.ts";
 import { TestHttps } from "../../src/apiserver/testing/test-https.ts";
@@ -50,9 +51,8 @@ function board(name: string): StreamBench {
     dialler: { dial: () => Promise.reject(new Error("nothing is dialled")) },
     pod: podObject("web"),
     copies: new VolumeCopies({
-      volumesDirectory: at(`${name}/volumes`),
+      directories: testDirectories(at(`${name}/volumes`)),
       archiver: tarArchiver,
-      mounts: new TestMounts(),
       isUsed: () => used.includes(name),
       isHere: () => false,
     }),
@@ -218,7 +218,8 @@ describe("a volume", () => {
           .split("\t")[0],
       ),
     ).toBeLessThan(1024);
-    expect(readdirSync(at("b1/volumes"))).toEqual([]);
+    expect(readdirSync(at("b1/volumes"))).toEqual([".trash"]);
+    expect(readdirSync(at("b1/volumes/.trash")).filter((name) => name.endsWith(volume))).toHaveLength(1);
     const moved = (await https.fleet.send("GET", `${pvs}/${volume}`)).body;
     expect(moved.metadata.labels).toEqual({ "bramble.io/board": "b2" });
     expect(JSON.stringify(moved.spec.nodeAffinity)).toContain('"values":["b2"]');

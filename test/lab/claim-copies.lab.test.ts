@@ -31,7 +31,8 @@ const until = (what: string, timeoutMs: number, check: () => Promise<boolean>) =
   waitUntil(what, timeoutMs, () => check().catch(() => false), 500);
 const hasReason = (reason: string) =>
   until(`the claim is ${reason}`, 90_000, async () => {
-    return (await kubectl("get pvc notes -o jsonpath={.status.conditions[0].reason}")) === reason;
+    const path = '{.status.conditions[?(@.type=="bramble.io/Copied")].reason}';
+    return (await kubectl(`get pvc notes -o jsonpath=${path}`)) === reason;
   });
 
 /** Writes a note, and waits until the copy has it. */
@@ -186,5 +187,6 @@ it("the copy goes with its claim", async () => {
   await hasReason("Copied");
   await kubectl("delete deployment/notes pvc/notes");
   await until("the volume is gone", 60_000, async () => (await kubectl("get pv -o name")) === "");
-  for (const board of ["b2", "b3"]) expect(await lab.on(board)(["ls", "-A", volumesOn(board)])).toBe("");
+  for (const board of ["b2", "b3"])
+    expect(await lab.on(board)(["ls", "-A", "--ignore=.marker-*", volumesOn(board)])).toBe(".trash\n");
 }, 300_000);

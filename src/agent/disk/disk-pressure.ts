@@ -14,7 +14,7 @@ export interface Marks {
 }
 
 const imageMarksDefault: Marks = { percentMin: 15, percentEnough: 20 };
-const dataMarks: Marks = { percentMin: 10, percentEnough: 15 };
+export const dataMarks: Marks = { percentMin: 10, percentEnough: 15 };
 
 export interface DiskSpaces {
   /** The file system with the engine's images. */

@@ -7,7 +7,8 @@ import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { DiskSpace, Runtime, StoredImage } from "../ports.ts";
-import { diskPressure, type Marks, needsSpace } from "./disk-pressure.ts";
+import type { Trash } from "../volumes/trash/trash.ts";
+import { dataMarks, diskPressure, type Marks, needsSpace } from "./disk-pressure.ts";
 
 const checkMs = 60_000;
 /** Images younger than this are kept, because a person who pulls one by hand is about to use it. */
@@ -35,6 +36,7 @@ export interface DiskSpaceOptions {
   readonly dropKeptLogs?: (() => Promise<void>) | undefined;
   /** Removes the blobs that the board has only for other boards' sake. */
   readonly dropCachedBlobs?: (() => Promise<void>) | undefined;
+  readonly trash?: Pick<Trash, "removeWhile">;
   /** When unused images are removed; a kubelet's values unless given. */
   readonly marks?: Marks;
   /** Whether the Node has the condition `DiskPressure`. */
@@ -65,7 +67,9 @@ export function diskSpacePart(options: DiskSpaceOptions): Part {
         freeBytesMax = 0;
       }
       freeBytesMax = Math.max(freeBytesMax, images.freeBytes);
-      const message = diskPressure({ images, data: await dataSpace?.() }, isPressed(), marks);
+      const data = await dataSpace?.();
+      await emptyTrash(options, data, dataMarks);
+      const message = diskPressure({ images, data: data && (await dataSpace?.()) }, isPressed(), marks);
       return { faults: message === undefined ? [] : [{ ...diskFull, message }], againMs: checkMs };
     },
   };
@@ -78,15 +82,45 @@ const diskFull = {
   isSteady: true,
 } as const;
 
+export interface SpaceRequest {
+  /** What is about to arrive. With it, removing begins as soon as less is free than it would leave. */
+  readonly bytes?: number;
+  /** Keeps the containers of pods that have ended a short time ago, for their logs. */
+  readonly keepsLogs?: boolean;
+}
+
 /**
- * Removes unused images if the disk is filling up, and then the containers of ended pods with their images. Returns the
- * free space afterwards. `isUrgent`: begins as soon as less is free than it would leave. `keepsLogs`: not those of pods that
- * have ended a short time ago.
+ * Removes unused images if the disk is filling up, then the containers of ended pods with their images, and last the trash,
+ * because nothing brings that back. Returns the free space afterwards.
  */
 export async function makeSpace(
   options: DiskSpaceOptions,
   signal: AbortSignal,
-  { isUrgent = false, keepsLogs = false } = {},
+  { bytes, keepsLogs = false }: SpaceRequest = {},
+): Promise<DiskSpace> {
+  const room = await removeImages(withLessRoom(options, bytes ?? 0), signal, bytes !== undefined, keepsLogs);
+  return (await emptyTrash(options, room, options.marks, bytes)) ? options.runtime.imageSpace() : room;
+}
+
+/** Only as far as the disk would be under pressure otherwise. `space` already lacks `bytes`. Returns whether it was. */
+async function emptyTrash(
+  { trash, isPressed, log }: DiskSpaceOptions,
+  space: DiskSpace | undefined,
+  marks: Marks | undefined,
+  bytes = 0,
+): Promise<boolean> {
+  if (trash === undefined || space === undefined || !needsSpace(space, isPressed(), marks)) return false;
+  const isShort = (now: DiskSpace) => needsSpace({ ...now, freeBytes: now.freeBytes - bytes }, isPressed(), marks);
+  // The trash's own part reports that.
+  await trash.removeWhile(space.device, isShort, bytes).catch((err: unknown) => log.debug("trash stays", { err }));
+  return true;
+}
+
+async function removeImages(
+  options: DiskSpaceOptions,
+  signal: AbortSignal,
+  isUrgent: boolean,
+  keepsLogs: boolean,
 ): Promise<DiskSpace> {
   const { runtime, marks } = options;
   const room = await runtime.imageSpace();
@@ -106,7 +140,7 @@ export async function makeSpace(
 }
 
 /** The disk as it will be when `bytes` more are on it. */
-export function withLessRoom(options: DiskSpaceOptions, bytes: number): DiskSpaceOptions {
+function withLessRoom(options: DiskSpaceOptions, bytes: number): DiskSpaceOptions {
   const { runtime } = options;
   const imageSpace = async () => {
     const space = await runtime.imageSpace();

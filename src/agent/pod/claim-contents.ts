@@ -6,7 +6,8 @@ import { annotationItems, copyAnnotation, fillAnnotation } from "../../api/rules
 import type { AgentContext } from "../agent-context.ts";
 import { copyFiles } from "../volumes/copy-files.ts";
 import { fillVolume } from "../volumes/fill-volume.ts";
-import { boundVolume, ownDirectory } from "../volumes/persistent-volume.ts";
+import { ownDirectory } from "../volumes/own-directory.ts";
+import { boundVolume } from "../volumes/persistent-volume.ts";
 import { prepareVolume } from "../volumes/prepare-volume.ts";
 import { podImages } from "./pod-image.ts";
 import { podPlace, volumeContext } from "./pod-mounts.ts";
@@ -37,7 +38,7 @@ async function fillClaims(
     const volume = pod.spec.volumes?.find((one) => one.name === name && names.includes(name));
     const claim = volume && claimOfVolume(pod, volume);
     if (claim === undefined || claim.readOnly || subPath || subPathExpr || context.archiver === undefined) continue;
-    const directory = ownDirectory(boundVolume(pod, claim, context.slice()), context.volumesDirectory);
+    const directory = ownDirectory(boundVolume(pod, claim, context.slice()), context.directories.volumesDirectory);
     const files = () => podImages(pod, context, signal).files(imageId, name, mountPath);
     if (directory !== undefined) await fillVolume(directory, files, context.archiver, signal);
   }

@@ -5,11 +5,13 @@ import type { Container, VolumeMount } from "../../api/kinds/container.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { claimOfVolume } from "../../api/pod-claims.ts";
+import { wasCreated } from "../../api/rules/volumes/volume-creation.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { RuntimeDevice, RuntimeMount } from "../ports.ts";
 import type { CopyOrigins } from "../volumes/copied-volume.ts";
 import { imageMount } from "../volumes/image-volume.ts";
-import { boundVolume, findDevice, isDevice, ownDirectory } from "../volumes/persistent-volume.ts";
+import { ownDirectory } from "../volumes/own-directory.ts";
+import { boundVolume, findDevice, isDevice } from "../volumes/persistent-volume.ts";
 import { prepareVolume, type VolumeContext } from "../volumes/prepare-volume.ts";
 import { clearContainerPlaces, containerPlaces, mountSubPath } from "../volumes/sub-path.ts";
 import { failedMount } from "../volumes/volume-files.ts";
@@ -53,7 +55,7 @@ export async function mountsOf(
     if (volume === undefined) throw configError(`the pod has no volume ${name}`);
     const claim = claimOfVolume(pod, volume);
     const persistent = claim && boundVolume(pod, claim, context.slice());
-    if (persistent !== undefined && isDevice(persistent, context.volumesDirectory))
+    if (persistent !== undefined && isDevice(persistent, context.directories.volumesDirectory))
       throw wrongMode(name, persistent, "volumeMounts");
     const source = await prepareVolume(
       pod,
@@ -121,17 +123,21 @@ function copyOrigins({ metadata }: Pod, context: AgentContext): CopyOrigins {
     archiver: context.archiver,
     directoryOf(name) {
       const volume = context.slice().persistentVolume(name);
-      const directory = volume && ownDirectory(volume, context.volumesDirectory);
+      const directory = volume && ownDirectory(volume, context.directories.volumesDirectory);
       if (directory === undefined) throw failedMount("it is not on this board any more");
       if (context.isVolumeUsed(name, metadata.uid ?? "")) throw failedMount("other pods use it: stop them");
       return directory;
+    },
+    wasCreated(name) {
+      const volume = context.slice().persistentVolume(name);
+      return volume !== undefined && wasCreated(volume);
     },
   };
 }
 
 /** The directory of the pod's volumes. */
 export function volumeContext(pod: Pod, context: AgentContext, signal?: AbortSignal): VolumeContext {
-  const { mounts, tokens, cloneRepository, volumesDirectory, podsDirectory } = context;
+  const { mounts, tokens, cloneRepository, directories, podsDirectory } = context;
   return {
     origins: copyOrigins(pod, context),
     images: podImages(pod, context, signal ?? new AbortController().signal),
@@ -139,7 +145,7 @@ export function volumeContext(pod: Pod, context: AgentContext, signal?: AbortSig
     tokens,
     cloneRepository,
     signal,
-    volumesDirectory,
+    directories,
     podVolumes: join(podsDirectory, pod.metadata.uid ?? "", "volumes"),
   };
 }

@@ -11,6 +11,7 @@ import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import type { Eviction } from "../pod/eviction.ts";
 import { label, observePods } from "../pod/observed-pod.ts";
 import type { BoardCapacity, DiskSpace, Runtime } from "../ports.ts";
+import type { Trash } from "../volumes/trash/trash.ts";
 import { measurePods, type PodMeter } from "./measure-pods.ts";
 import { evictionMessage, evictionOrder, worthShareMin } from "./rank-pods.ts";
 import { type Capacities, isOfDisk, type PressureResource, type Shortage, shortagesOf } from "./shortages.ts";
@@ -38,6 +39,7 @@ export interface PressureOptions extends PartContext {
   readonly volumesOf: PodMeter["volumesOf"];
   /** Removes what nobody needs from the disk with the images. */
   readonly freeDisk: () => Promise<void>;
+  readonly trash?: Pick<Trash, "removeWhile">;
   /** The pods that the board is to run, by uid. */
   readonly pods: () => ReadonlyMap<string, Pod>;
   readonly evict: (uid: string, eviction: Eviction) => void;
@@ -99,7 +101,19 @@ async function findShortages(options: PressureOptions): Promise<readonly Shortag
   const short = shortagesOf(await readCapacities(options), options.thresholds);
   if (!short.some(({ resource }) => isOfDisk(resource))) return short;
   await options.freeDisk();
+  await emptyTrash(options);
   return shortagesOf(await readCapacities(options), options.thresholds);
+}
+
+/** No pod is evicted for a disk that has trash, whatever the thresholds are. */
+async function emptyTrash(options: PressureOptions): Promise<void> {
+  const { trash, thresholds } = options;
+  const { data, images } = await readCapacities(options);
+  const isShort = (disks: Partial<Capacities>) =>
+    shortagesOf({ data: undefined, images: undefined, ...disks }, thresholds).length > 0;
+  // The trash's own part reports what cannot be removed, and an eviction must not wait for that.
+  await trash?.removeWhile(data?.device, (space) => isShort({ data: space })).catch(() => {});
+  await trash?.removeWhile(images?.device, (space) => isShort({ images: space })).catch(() => {});
 }
 
 async function readCapacities({ runtime, boardCapacity, dataSpace }: PressureOptions): Promise<Capacities> {

@@ -1,14 +1,14 @@
 /** Lets voters open streams on this board: logs, commands, forwarded ports, measurements and copies of volumes. */
-import { join } from "node:path";
 import { boardLabel } from "../../api/volume-names.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { HomeStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
-import type { Archiver, BoardMeter, Mounts, PodDialler, Runtime } from "../ports.ts";
+import type { Archiver, BoardMeter, PodDialler, Runtime } from "../ports.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import { UsageMeter } from "../usage/usage-meter.ts";
 import { VolumeCopies } from "../volumes/volume-copies.ts";
+import type { VolumeDirectories } from "../volumes/volume-directories.ts";
 import { serveStreams } from "./serve-streams.ts";
 import { StreamAcceptor } from "./stream-acceptor.ts";
 import type { StreamContext } from "./stream-context.ts";
@@ -25,9 +25,8 @@ export interface StreamPorts
 interface StreamOptions extends StreamPorts, Pick<StreamContext, "paused"> {
   readonly node: string;
   readonly address: string | undefined;
-  readonly dataDir: string;
+  readonly directories: VolumeDirectories;
   readonly runtime: Runtime;
-  readonly mounts: Mounts;
   readonly archiver: Archiver | undefined;
   readonly clock: Clock;
   readonly log: Logger;
@@ -50,14 +49,13 @@ export function openStreams(options: StreamOptions, pods: BoardPods): () => void
 }
 
 function openVolumeCopies(
-  { node, dataDir, mounts, log }: StreamOptions,
+  { node, directories, log }: StreamOptions,
   archiver: Archiver,
   pods: BoardPods,
 ): VolumeCopies {
   const copies = new VolumeCopies({
-    volumesDirectory: join(dataDir, "volumes"),
+    directories,
     archiver,
-    mounts,
     isUsed: (volume) => pods.isVolumeUsed(volume),
     isHere: (volume) => pods.slice.persistentVolume(volume)?.metadata.labels?.[boardLabel] === node,
   });

@@ -4,7 +4,7 @@ import { quantityValue } from "../../api/meta/quantity.ts";
 import { type Clock, endsWithin } from "../../lib/clock.ts";
 import type { VolumeUse } from "../../protocol/telemetry/carriers.ts";
 import type { DiskSpace, DiskUse } from "../ports.ts";
-import { ownDirectory } from "../volumes/persistent-volume.ts";
+import { ownDirectory } from "../volumes/own-directory.ts";
 
 export interface VolumeGaugeOptions {
   readonly clock: Clock;

@@ -1,16 +1,20 @@
 /** A board's context and its agent, with defaults for all that a test does not care about. */
+
+import { join } from "node:path";
 import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import { Latest } from "../../lib/feed.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
+import { boardDiskCalls } from "../../platform/host/volumes/board-disk-calls.ts";
 import { type BoardContext, type BoardContextOptions, openBoardContext } from "../board-context.ts";
 import type { NameResolution } from "../pod/pod-files.ts";
 import { type Agent, type AgentOptions, startAgent } from "../start-agent.ts";
+import { testDirectories } from "../volumes/testing/test-directories.ts";
 import { SimulatedDevices } from "./simulated-devices.ts";
 
 type Needed = "node" | "facts" | "link" | "sliceStore" | "clock" | "dataDir" | "runtime" | "mounts";
-type AllOptions = BoardContextOptions & AgentOptions;
+type AllOptions = BoardContextOptions & Omit<AgentOptions, "directories">;
 export type TestAgentOptions = Pick<AllOptions, Needed> & Partial<AllOptions>;
 
 export interface TestAgent extends Agent {
@@ -26,7 +30,12 @@ export async function startTestAgent(
   const options = { ...defaults(given), ...given };
   const context = await openBoardContext(options);
   prepare(context);
-  const agent = await startAgent(context, options);
+  const directories = testDirectories(join(options.dataDir, "volumes"), {
+    clock: options.clock,
+    calls: { ...boardDiskCalls, requireAnswer: (path) => options.mounts.requireAnswer(path) },
+    volumes: () => context.desired.slice.value.view.persistentVolumes,
+  });
+  const agent = await startAgent(context, { ...options, directories });
   return {
     ...agent,
     context,

@@ -1,9 +1,10 @@
 /** Volumes that begin as a copy of another one of the same board. */
-import { rename, rm } from "node:fs/promises";
+import { dirname } from "node:path";
 import { messageOf } from "../../lib/errors.ts";
 import type { Archiver } from "../ports.ts";
 import { makeDirectory } from "./make-path.ts";
-import { besides, incomingPrefix, isThere, shortageOf } from "./own-directory.ts";
+import { besides, incomingPrefix, isThere } from "./own-directory.ts";
+import type { VolumeDirectories } from "./volume-directories.ts";
 import { failedMount } from "./volume-files.ts";
 
 export interface CopyOrigins {
@@ -13,6 +14,12 @@ export interface CopyOrigins {
    * use it, because a file that is being written could be copied in part.
    */
   directoryOf(volume: string): string;
+  /** Whether the fleet knows that the volume has had a directory. */
+  wasCreated(volume: string): boolean;
+}
+
+interface CopyContext extends CopyOrigins {
+  readonly directories: VolumeDirectories;
 }
 
 /** Copies in progress by their directories: several pods may need the same one. */
@@ -22,7 +29,7 @@ const copies = new Map<string, Promise<void>>();
 export async function copyVolumeOnce(
   directory: string,
   origin: string,
-  origins: CopyOrigins,
+  origins: CopyContext,
   signal: AbortSignal,
 ): Promise<void> {
   if (await isThere(directory)) return;
@@ -31,24 +38,24 @@ export async function copyVolumeOnce(
   await copying.finally(() => copies.delete(directory));
 }
 
-async function copy(directory: string, origin: string, origins: CopyOrigins, signal: AbortSignal): Promise<void> {
-  const { archiver } = origins;
+async function copy(directory: string, origin: string, origins: CopyContext, signal: AbortSignal): Promise<void> {
+  const { archiver, directories } = origins;
   if (archiver === undefined) throw failedMount("this board cannot copy volumes");
   const aside = besides(directory, incomingPrefix);
   try {
     const source = origins.directoryOf(origin);
-    await rm(aside, { recursive: true, force: true });
+    await directories.removeIncoming(aside);
     await makeDirectory(aside, 0o777);
     if (await isThere(source)) {
-      const shortage = await shortageOf(aside, await archiver.sizeOf(source));
+      const shortage = await directories.makeSpace(dirname(aside), await archiver.sizeOf(source));
       if (shortage !== undefined) throw new Error(shortage);
       await archiver.unpack(archiver.pack(source, signal, undefined), aside, signal);
-    }
+    } else if (origins.wasCreated(origin)) throw new Error("its directory is missing: see the conditions of its claim");
     // A pod may have begun to use it meanwhile.
     origins.directoryOf(origin);
-    await rename(aside, directory);
+    await directories.replace(directory, aside);
   } catch (thrown) {
-    await rm(aside, { recursive: true, force: true });
+    await directories.removeIncoming(aside);
     throw failedMount(`cannot copy persistentvolume "${origin}": ${messageOf(thrown)}`, thrown);
   }
 }

@@ -1,6 +1,9 @@
 /** The directories of this board's own volumes, which outlive pods. */
-import { access, rename, rm, statfs } from "node:fs/promises";
+import { readdir, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
+import { localProvisioner, provisionedByAnnotation } from "../../api/volume-names.ts";
+import { hasErrorCode } from "../../lib/errors.ts";
 
 /** The data directory in the paths of provisioned volumes. Boards may use another one. */
 const provisionedBelow = "/var/lib/bramble/volumes/";
@@ -10,6 +13,15 @@ export const replacedPrefix = ".replaced-";
 
 /** Prefix of a volume's content that is still arriving. */
 export const incomingPrefix = ".incoming-";
+
+/** Prefix of the directory in which a board keeps its copy of a volume. */
+export const copyPrefix = ".copy-";
+
+/** The trash, in each directory of volumes. */
+export const trashName = ".trash";
+
+/** The names that Bramble gives to volumes, also to those of data that was put aside. */
+export const provisionedName = /^pvc-[0-9a-f-]{36}(-aside-[a-z0-9-]+)?$/;
 
 /**
  * The directory of a volume that Bramble created, from its `spec.local.path`: a direct child of the volumes directory, or
@@ -23,7 +35,15 @@ export function ownPath(
   const name = path.startsWith(provisionedBelow) ? path.slice(provisionedBelow.length) : path;
   if (/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name)) return join(volumesDirectory, name);
   const isOnDisk = path.startsWith("/") && !path.split("/").includes("..") && basename(path) === volume;
-  return isOnDisk && /^pvc-[0-9a-f-]{36}(-aside-[a-z0-9-]+)?$/.test(volume) ? path : undefined;
+  return isOnDisk && provisionedName.test(volume) ? path : undefined;
+}
+
+/** The directory of a volume that Bramble created; undefined for others. */
+export function ownDirectory({ metadata, spec }: PersistentVolume, volumesDirectory: string): string | undefined {
+  if (spec.local === undefined) return undefined;
+  const own = ownPath({ volume: metadata.name, path: spec.local.path }, volumesDirectory);
+  const isOnDisk = own === spec.local.path && dirname(own) !== volumesDirectory;
+  return isOnDisk && metadata.annotations?.[provisionedByAnnotation] !== localProvisioner ? undefined : own;
 }
 
 /** The path with that name beside `directory`, on the same file system. */
@@ -31,32 +51,19 @@ export function besides(directory: string, prefix: string): string {
   return join(dirname(directory), `${prefix}${basename(directory)}`);
 }
 
-/**
- * After an interrupted replacement: removes the old content if the new one is in place, or else brings it back. Call it
- * before the volume is used.
- */
-export async function settleReplaced(directory: string): Promise<void> {
-  const old = besides(directory, replacedPrefix);
-  if (!(await isThere(old))) return;
-  if (await isThere(directory)) await rm(old, { recursive: true, force: true });
-  else await rename(old, directory);
-}
-
-/** Why so many bytes do not fit on the disk of `directory`; undefined if they do. */
-export async function shortageOf(directory: string, bytes: number): Promise<string | undefined> {
-  const { bavail, bsize } = await statfs(directory);
-  const freeBytes = bavail * bsize;
-  if (freeBytes >= bytes) return undefined;
-  return `the volume needs ${megabytes(bytes)} MB, and this board has ${megabytes(freeBytes)} MB free: free some space`;
-}
-
-function megabytes(bytes: number): string {
-  return (bytes / 1e6).toFixed(0);
-}
-
+/** A disk that cannot be read is an error, and never a reason to think that data is gone. */
 export function isThere(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  );
+  return stat(path).then(() => true, unlessAbsent(false));
+}
+
+/** None for a directory that does not exist. Rejects for one that cannot be read. */
+export function namesIn(directory: string): Promise<string[]> {
+  return readdir(directory).catch(unlessAbsent([]));
+}
+
+function unlessAbsent<T>(answer: T): (thrown: unknown) => T {
+  return (thrown) => {
+    if (hasErrorCode(thrown, "ENOENT") || hasErrorCode(thrown, "ENOTDIR")) return answer;
+    throw thrown;
+  };
 }

@@ -3,28 +3,22 @@
  * prepared, and directories of NFS servers.
  */
 
-import { realpath, rm, stat } from "node:fs/promises";
-import { dirname } from "node:path";
+import { realpath, stat } from "node:fs/promises";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Volume } from "../../api/kinds/volume.ts";
 import { foreignClaim, type PodClaim } from "../../api/pod-claims.ts";
-import { copyPlanOf, whyWithheld } from "../../api/rules/volumes/copy-plan.ts";
+import { whyWithheld } from "../../api/rules/volumes/copy-plan.ts";
 import { notServedText, volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
-import {
-  copyingAnnotation,
-  copyOfAnnotation,
-  localProvisioner,
-  provisionedByAnnotation,
-} from "../../api/volume-names.ts";
+import { copyingAnnotation, copyOfAnnotation } from "../../api/volume-names.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { StepError } from "../pod/step-error.ts";
 import type { Mounts } from "../ports.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import { type CopyOrigins, copyVolumeOnce } from "./copied-volume.ts";
 import { prepareHostPath, requireAnswer } from "./host-path.ts";
-import { makeDirectory } from "./make-path.ts";
-import { isThere, ownPath, settleReplaced } from "./own-directory.ts";
+import { ownDirectory } from "./own-directory.ts";
+import type { VolumeDirectories } from "./volume-directories.ts";
 import { failedMount } from "./volume-files.ts";
 
 /** The claim's volume. Throws `StepError` (`FailedMount`) while there is none. */
@@ -54,8 +48,7 @@ export function boundVolume(pod: Pod, podClaim: PodClaim, slice: SliceView): Per
 
 export interface PersistentVolumeContext {
   readonly mounts: Mounts;
-  /** `<data directory>/volumes` */
-  readonly volumesDirectory: string;
+  readonly directories: VolumeDirectories;
   /** Without it, volumes that copy others are refused. */
   readonly origins?: CopyOrigins;
   /** Ends a copy that is in progress. */
@@ -69,8 +62,10 @@ export interface PersistentVolumeContext {
 export async function preparePersistentVolume(
   volume: PersistentVolume,
   place: string,
-  { mounts, volumesDirectory, origins, signal }: PersistentVolumeContext,
+  context: PersistentVolumeContext,
 ): Promise<string> {
+  const { mounts } = context;
+  const { volumesDirectory } = context.directories;
   const { local, hostPath, nfs, mountOptions = [] } = volume.spec;
   if (isDevice(volume, volumesDirectory)) return findDevice(volume);
   if (nfs !== undefined) return mountNfsVolume(nfs, mountOptions, place, mounts);
@@ -88,21 +83,7 @@ export async function preparePersistentVolume(
         return place;
       }
       await prepareHostPath(path, "Directory", mounts, "local volume");
-    } else {
-      if (dirname(own) === volumesDirectory) await makeDirectory(volumesDirectory, 0o700);
-      else await requireDisk(dirname(own), mounts);
-      await settleReplaced(own);
-      if (copyPlanOf(volume)?.wasCopied === true && !(await isThere(own)))
-        throw failedMount(
-          `${own} is missing, and the pod does not begin with an empty volume: see the claim's conditions`,
-        );
-      const origin = volume.metadata.annotations?.[copyOfAnnotation];
-      if (origin !== undefined) {
-        if (origins === undefined) throw failedMount("this board cannot copy volumes");
-        await copyVolumeOnce(own, origin, origins, signal ?? new AbortController().signal);
-      }
-      await makeDirectory(own, 0o777);
-    }
+    } else await prepareOwnDirectory(volume, own, context);
     if (mountOptions.length === 0) return path;
     await mounts.mountWithOptions(path, place, mountOptions).catch((thrown: unknown) => {
       throw failedMount(`cannot mount with the options ${mountOptions.join(",")}: ${messageOf(thrown)}`, thrown);
@@ -157,29 +138,25 @@ export async function mountNfsVolume(
   return place;
 }
 
-/** Removes the directory of a volume that is being deleted. Returns false if Bramble did not create it. */
-export async function removePersistentVolume(
+/** Creates the directory for the volume's first pod, and never again. */
+async function prepareOwnDirectory(
   volume: PersistentVolume,
-  { mounts, volumesDirectory }: { readonly mounts: Mounts; readonly volumesDirectory: string },
-): Promise<boolean> {
-  const own = ownDirectory(volume, volumesDirectory);
-  if (own === undefined) return false;
-  if (dirname(own) !== volumesDirectory) await mounts.requireAnswer(dirname(own));
-  await rm(own, { recursive: true, force: true });
-  return true;
-}
-
-/** The directory of a volume that Bramble created; undefined for others. */
-export function ownDirectory({ metadata, spec }: PersistentVolume, volumesDirectory: string): string | undefined {
-  if (spec.local === undefined) return undefined;
-  const own = ownPath({ volume: metadata.name, path: spec.local.path }, volumesDirectory);
-  const isOnDisk = own === spec.local.path && dirname(own) !== volumesDirectory;
-  return isOnDisk && metadata.annotations?.[provisionedByAnnotation] !== localProvisioner ? undefined : own;
-}
-
-/** Without its disk, the volume would begin empty, on the disk below the mount point. */
-async function requireDisk(directory: string, mounts: Mounts): Promise<void> {
-  await requireAnswer(directory, mounts);
-  if (await isThere(directory)) return;
-  throw failedMount(`${directory} does not exist on this board: mount the disk, or create the directory on it`);
+  directory: string,
+  { directories, origins, signal }: PersistentVolumeContext,
+): Promise<void> {
+  let state = await directories.stateOf(volume, directory).catch((thrown: unknown) => {
+    throw failedMount(messageOf(thrown), thrown);
+  });
+  const origin = volume.metadata.annotations?.[copyOfAnnotation];
+  if (state === "new" && origin !== undefined) {
+    if (origins === undefined) throw failedMount("this board cannot copy volumes");
+    await copyVolumeOnce(directory, origin, { ...origins, directories }, signal ?? new AbortController().signal);
+  }
+  if (state === "new") state = await directories.create(volume, directory);
+  if (state === "ordered")
+    throw new StepError("FailedMount", `${directory} is about to get its data`, { isPassing: true });
+  if (state === "missing")
+    throw failedMount(
+      `${directory} is missing (DataMissing), and the pod does not begin with an empty volume: see the claim's conditions`,
+    );
 }

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { persistentVolumeSchema } from "../../api/kinds/persistent-volume.ts";
 import { TestMounts } from "../testing/test-board.ts";
 import { reclaimData } from "./reclaim-data.ts";
+import { testDirectories } from "./testing/test-directories.ts";
 
 let directory: string;
 let mounts: TestMounts;
@@ -29,7 +30,7 @@ function reclaim(policy: "Recycle" | "Delete", name: string): Promise<void> {
       persistentVolumeReclaimPolicy: policy,
     },
   });
-  return reclaimData(volume, { mounts, volumesDirectory: join(directory, "data/volumes") });
+  return reclaimData(volume, { mounts, directories: testDirectories(join(directory, "data/volumes")) });
 }
 
 it("empties a directory, or removes it, also if that was done before a power cut", async () => {

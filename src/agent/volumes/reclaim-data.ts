@@ -1,23 +1,17 @@
 /** Removes the files of a released claim from a volume that a person made. */
 
-import { readdir, realpath, rm, rmdir } from "node:fs/promises";
+import { readdir, realpath, rmdir } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import { reclaimOf } from "../../api/rules/volumes/reclaiming.ts";
-import type { Mounts } from "../ports.ts";
 import { makeDirectories } from "./make-path.ts";
 import { isThere } from "./own-directory.ts";
-import { preparePersistentVolume } from "./persistent-volume.ts";
-
-export interface ReclaimContext {
-  readonly mounts: Mounts;
-  /** `<data directory>/volumes` */
-  readonly volumesDirectory: string;
-}
+import { type PersistentVolumeContext, preparePersistentVolume } from "./persistent-volume.ts";
 
 /** Rejects with the reason for a person. */
-export async function reclaimData(volume: PersistentVolume, room: ReclaimContext): Promise<void> {
-  const { mounts, volumesDirectory } = room;
+export async function reclaimData(volume: PersistentVolume, room: PersistentVolumeContext): Promise<void> {
+  const { mounts } = room;
+  const { volumesDirectory, calls } = room.directories;
   const { hostPath } = volume.spec;
   const isRemoved = reclaimOf(volume) === "remove";
   if (isRemoved && hostPath !== undefined) {
@@ -35,8 +29,8 @@ export async function reclaimData(volume: PersistentVolume, room: ReclaimContext
     }
     const mounted = await mounts.mountBelow(path);
     if (mounted !== undefined) throw new Error(`${mounted} is mounted in the volume: unmount it first`);
-    if (isRemoved) await rm(path, { recursive: true, force: true });
-    else for (const name of await readdir(path)) await rm(join(path, name), { recursive: true, force: true });
+    if (isRemoved) await calls.removeTree(path);
+    else for (const name of await readdir(path)) await calls.removeTree(join(path, name));
   } finally {
     await mounts.unmountBelow(aside);
     // Not recursively: what is still mounted must stay.

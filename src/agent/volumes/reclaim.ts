@@ -1,23 +1,27 @@
-/** Removes the directories of deleted volumes once no pod of the board uses them. */
+/** Gives up the directories of deleted volumes once no pod of the board uses them. */
 
+import { dirname } from "node:path";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { claimsOfPod } from "../../api/pod-claims.ts";
 import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
 import { boardLabel } from "../../api/volume-names.ts";
+import { withDiskRemedy } from "../../lib/disk-faults.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { SliceView } from "../slice/slice-view.ts";
-import { removePersistentVolume } from "./persistent-volume.ts";
+import { ownDirectory } from "./own-directory.ts";
 import { reclaimData } from "./reclaim-data.ts";
 
+type ReclaimerContext = Pick<AgentContext, "node" | "slice" | "mounts" | "directories" | "events" | "report">;
+
 export class VolumeReclaimer {
-  readonly #context: AgentContext;
+  readonly #context: ReclaimerContext;
   readonly #reported = new Set<string>();
   readonly #usedBy = new Map<string, readonly string[]>();
   #pending: Promise<void> = Promise.resolve();
 
-  constructor(context: AgentContext) {
+  constructor(context: ReclaimerContext) {
     this.#context = context;
   }
 
@@ -73,15 +77,22 @@ export class VolumeReclaimer {
   }
 
   async #remove(volume: PersistentVolume): Promise<void> {
-    const { log, report, node } = this.#context;
+    const { directories, events, report, node } = this.#context;
     const { name, uid = "", labels } = volume.metadata;
+    const directory = ownDirectory(volume, directories.volumesDirectory);
+    if (directory === undefined) return;
     try {
-      const wasOwn = await removePersistentVolume(volume, this.#context);
+      // As in Kubernetes, retained data outlasts its PersistentVolume, which a person may create again.
+      if (volume.spec.persistentVolumeReclaimPolicy !== "Retain") {
+        await directories.calls.requireAnswer(dirname(directory));
+        await directories.giveUp(directory, "deleted");
+      }
       // Boards that keep a copy, or had the volume before, get it in their slices, too.
-      if (wasOwn && (labels?.[boardLabel] ?? node) === node) report({ type: "volumeGone", name, uid });
+      if ((labels?.[boardLabel] ?? node) === node) report({ type: "volumeGone", name, uid });
     } catch (thrown) {
       this.#reported.delete(uid);
-      log.warn("cannot remove a released volume", { volume: name, error: messageOf(thrown) });
+      const message = `cannot move ${directory} to the trash: ${withDiskRemedy(thrown)}`;
+      events.recordOf({ kind: "PersistentVolume", name, uid }, "Warning", "VolumeFailedDelete", message);
     }
   }
 

@@ -1,30 +1,20 @@
 /**
- * Reads, replaces and removes the content of this board's volumes as archives. Only directories that Bramble has created
+ * Reads, replaces and gives up the content of this board's volumes as archives. Only directories that Bramble has created
  * are touched.
  */
 
-import { readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { messageOf } from "../../lib/errors.ts";
-import type { Archiver, Mounts } from "../ports.ts";
+import type { Archiver } from "../ports.ts";
 import { StreamRefusal } from "../streams/stream-refusal.ts";
 import { type ArchiveSum, ArchiveSummer } from "./archive-sum.ts";
 import { makeDirectories, makeDirectory } from "./make-path.ts";
-import {
-  besides,
-  incomingPrefix,
-  isThere,
-  ownPath,
-  replacedPrefix,
-  settleReplaced,
-  shortageOf,
-} from "./own-directory.ts";
+import { besides, incomingPrefix, isThere, namesIn, ownPath, replacedPrefix } from "./own-directory.ts";
+import type { VolumeDirectories } from "./volume-directories.ts";
 
 export interface VolumeCopiesOptions {
-  /** `<data directory>/volumes` */
-  readonly volumesDirectory: string;
+  readonly directories: VolumeDirectories;
   readonly archiver: Archiver;
-  readonly mounts: Pick<Mounts, "requireAnswer">;
   /** Whether a pod of this board uses the PersistentVolume, also one that is still ending. */
   readonly isUsed: (volume: string) => boolean;
   /** Whether the PersistentVolume belongs to this board. */
@@ -48,11 +38,12 @@ export class VolumeCopies {
 
   /** Removes what an interrupted copy has left. */
   async clear(): Promise<void> {
-    const { volumesDirectory } = this.#options;
-    for (const name of await readdir(volumesDirectory).catch(() => [])) {
-      if (name.startsWith(incomingPrefix)) await rm(join(volumesDirectory, name), { recursive: true, force: true });
+    const { directories } = this.#options;
+    const { volumesDirectory } = directories;
+    for (const name of await namesIn(volumesDirectory)) {
+      if (name.startsWith(incomingPrefix)) await directories.removeIncoming(join(volumesDirectory, name));
       if (name.startsWith(replacedPrefix))
-        await settleReplaced(join(volumesDirectory, name.slice(replacedPrefix.length)));
+        await directories.settle(join(volumesDirectory, name.slice(replacedPrefix.length)));
     }
   }
 
@@ -67,7 +58,7 @@ export class VolumeCopies {
   ) {
     const directory = await this.#directoryOf(source);
     if (!source.live) this.#requireUnused(source);
-    await settleReplaced(directory);
+    await this.#options.directories.settle(directory);
     if (!(await isThere(directory))) {
       throw new StreamRefusal("NotFound", `this board has no data of persistentvolume "${source.volume}"`);
     }
@@ -88,8 +79,9 @@ export class VolumeCopies {
       throw new StreamRefusal("Unavailable", `another copy to persistentvolume "${target.volume}" is in progress`);
     }
     const parent = dirname(directory);
-    await makeDirectories(this.#options.volumesDirectory, 0o700);
-    const shortage = await shortageOf(parent, sizeBytes).catch((cause: NodeJS.ErrnoException) => {
+    const { directories } = this.#options;
+    await makeDirectories(directories.volumesDirectory, 0o700);
+    const shortage = await directories.makeSpace(parent, sizeBytes).catch((cause: NodeJS.ErrnoException) => {
       throw new StreamRefusal("BadRequest", `the directory ${parent} cannot be used on this board (${cause.code})`);
     });
     if (shortage !== undefined) throw new StreamRefusal("BadRequest", shortage);
@@ -97,13 +89,13 @@ export class VolumeCopies {
     this.#arriving.set(directory, { signal, ended: ended.promise });
     const place = besides(directory, incomingPrefix);
     const discard = async () => {
-      await rm(place, { recursive: true, force: true }).finally(() => {
+      await directories.removeIncoming(place).finally(() => {
         this.#arriving.delete(directory);
         ended.resolve();
       });
     };
     try {
-      await rm(place, { recursive: true, force: true });
+      await directories.removeIncoming(place);
       // An archive that was made by hand may have no entry for its top directory, which then keeps this mode.
       await makeDirectory(place, 0o755);
     } catch (thrown) {
@@ -118,30 +110,28 @@ export class VolumeCopies {
       },
       keep: async () => {
         this.#requireUnused(target);
-        await settleReplaced(directory);
-        if (await isThere(directory)) await rename(directory, besides(directory, replacedPrefix));
-        await rename(place, directory);
-        await settleReplaced(directory);
+        await directories.replace(directory, place);
       },
       discard,
     };
   }
 
-  /** Removes the directory of a volume that has moved to another board. Throws `StreamRefusal` while it is still here. */
+  /** Puts the directory of a volume that has left the board into the trash. Throws `StreamRefusal` while it is still here. */
   async remove(source: CopiedVolume): Promise<void> {
     const directory = await this.#directoryOf(source);
     this.#requireUnused(source);
     if (this.#options.isHere(source.volume)) {
       throw new StreamRefusal("Unavailable", `persistentvolume "${source.volume}" still belongs to this board`);
     }
-    await rm(directory, { recursive: true, force: true });
+    await this.#options.directories.giveUp(directory, "moved");
   }
 
   async #directoryOf(copied: CopiedVolume): Promise<string> {
     const { volume, path } = copied;
-    const directory = ownPath(copied, this.#options.volumesDirectory);
+    const { volumesDirectory, calls } = this.#options.directories;
+    const directory = ownPath(copied, volumesDirectory);
     if (directory !== undefined) {
-      await this.#options.mounts.requireAnswer(dirname(directory)).catch((thrown: unknown) => {
+      await calls.requireAnswer(dirname(directory)).catch((thrown: unknown) => {
         throw new StreamRefusal("Unavailable", messageOf(thrown));
       });
       return directory;

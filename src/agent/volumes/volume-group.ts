@@ -54,7 +54,7 @@ async function pathForGroup(
   if (claim === undefined) return undefined;
   const persistent = boundVolume(pod, claim, slice);
   const { hostPath, nfs } = persistent.spec;
-  return (hostPath ?? nfs) === undefined && !isDevice(persistent, room.volumesDirectory)
+  return (hostPath ?? nfs) === undefined && !isDevice(persistent, room.directories.volumesDirectory)
     ? preparePersistentVolume(persistent, own, room)
     : undefined;
 }

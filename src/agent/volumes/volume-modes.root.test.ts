@@ -19,6 +19,7 @@ import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 import { viewSlice } from "../slice/slice-view.ts";
 import { podObject, TestMounts } from "../testing/test-board.ts";
 import { prepareVolume } from "./prepare-volume.ts";
+import { testDirectories } from "./testing/test-directories.ts";
 import { giveVolumesToGroup } from "./volume-group.ts";
 
 const place = { hostAddress: undefined, podAddress: undefined, allocatable: {} };
@@ -47,7 +48,7 @@ async function make(volume: object, objects: readonly SliceObject[] = [], securi
     mounts: new TestMounts(),
     tokens: { current: async () => "a.b.c" },
     podVolumes: join(root, "pod"),
-    volumesDirectory: join(root, "volumes"),
+    directories: testDirectories(join(root, "volumes")),
   };
   const [parsed] = pod.spec.volumes ?? [];
   if (parsed === undefined) throw new Error("the pod has no volume");

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { podSchema } from "../../api/kinds/pod.ts";
+import { boardDiskCalls } from "../../platform/host/volumes/board-disk-calls.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
 import { sliceKey } from "../../protocol/board-link.ts";
 import type { CloneRepository } from "../ports.ts";
@@ -10,6 +11,7 @@ import { viewSlice } from "../slice/slice-view.ts";
 import { podObject, TestMounts } from "../testing/test-board.ts";
 import { type ImageSource, imageMount } from "./image-volume.ts";
 import { prepareVolume } from "./prepare-volume.ts";
+import { testDirectories } from "./testing/test-directories.ts";
 
 const place = { hostAddress: undefined, podAddress: undefined, allocatable: {} };
 
@@ -60,11 +62,14 @@ describe("a pod's volumes", () => {
       mounts,
       tokens: { current: async () => granted },
       podVolumes: join(directory, "pod"),
-      volumesDirectory: join(directory, "volumes"),
+      directories: testDirectories(join(directory, "volumes"), {
+        calls: { ...boardDiskCalls, requireAnswer: (path) => mounts.requireAnswer(path) },
+      }),
       cloneRepository,
       images,
       origins: {
         archiver: images.archiver,
+        wasCreated: (name: string) => name === "lost",
         directoryOf(name: string) {
           if (isOriginUsed) throw new Error("other pods use it");
           return join(directory, "volumes", name);
@@ -250,6 +255,21 @@ describe("a pod's volumes", () => {
     await rm(join(path, "page"));
     isOriginUsed = true;
     expect(await readdir(await prepare(desired, claim, volume))).not.toContain("page");
+  });
+
+  it("makes no empty clone of a volume whose directory is missing", async () => {
+    const claim = object("PersistentVolumeClaim", "d", { spec: { volumeName: "pv" } });
+    const volume: SliceObject = {
+      ...object("PersistentVolume", "pv", {
+        spec: { local: { path: "pv" }, claimRef: { namespace: "default", name: "d" } },
+      }),
+      metadata: { name: "pv", resourceVersion: "1", annotations: { "bramble.io/copy-of": "lost" } },
+    };
+    isOriginUsed = false;
+    await expect(prepare({ persistentVolumeClaim: { claimName: "d" } }, claim, volume)).rejects.toThrow(
+      'cannot copy persistentvolume "lost": its directory is missing',
+    );
+    expect(await readdir(join(directory, "volumes"))).toEqual([]);
   });
 
   it("uses an ephemeral claim only if it was made for this pod", async () => {

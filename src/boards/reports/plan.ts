@@ -12,7 +12,7 @@ import { referencesOf } from "../../api/pod-references.ts";
 import { isDeviceResource } from "../../api/rules/devices/pod-devices.ts";
 import { nextVersionCondition } from "../../api/rules/rollout/next-version.ts";
 import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
-import { boardLabel } from "../../api/volume-names.ts";
+import { boardLabel, localVolumeFinalizer } from "../../api/volume-names.ts";
 import { sameJson } from "../../lib/same-json.ts";
 
 export type Refusal = { readonly kind: "refused"; readonly why: string };
@@ -198,8 +198,6 @@ export type VolumeGoneDecision =
   | { readonly kind: "release"; readonly finalizers: readonly string[] }
   /** `boards` have to reclaim the volume still. */
   | { readonly kind: "reclaimed"; readonly boards: readonly string[] };
-
-const localVolumeFinalizer = "bramble.io/local-volume";
 
 export function planVolumeGoneReport(
   board: string,

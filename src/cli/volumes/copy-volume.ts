@@ -3,9 +3,11 @@
 import { nodeResource } from "../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
+import { copyPlanAnnotation, firstPlan } from "../../api/rules/volumes/copy-plan.ts";
 import { affinityTo } from "../../api/rules/volumes/volume-board.ts";
 import { notServedText, volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, copyingAnnotation, movingTo, selectedNodeAnnotation } from "../../api/volume-names.ts";
+import { ApiClient } from "../../client/api-client.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { CliActions, VolumeCopyRequest } from "../cli-actions.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
@@ -134,10 +136,25 @@ async function requireHeld(session: ObjectSession, claim: PersistentVolumeClaim)
   throw new UsageError(`pods may have changed ${name} during the copy, as another command released it: try again`);
 }
 
-/** One write decides where the volume is. */
-export async function assign(session: ObjectSession, { metadata }: PersistentVolume, board: string): Promise<void> {
+/**
+ * One write decides where the volume is. If its present board is away, the volume gets a plan, by which that board puts its
+ * directory aside when it returns.
+ */
+export async function assign(
+  session: ObjectSession,
+  { metadata }: PersistentVolume,
+  board: string,
+  annotations: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  const from = metadata.labels?.[boardLabel] ?? board;
+  const node = from === board ? undefined : await new ApiClient(session.api).find(nodeResource, { name: from });
+  const needsPlan = node !== undefined && !isReady(node) && metadata.annotations?.[copyPlanAnnotation] === undefined;
   await patch(session, persistentVolumeResource, metadata, {
-    metadata: { uid: metadata.uid, labels: { [boardLabel]: board } },
+    metadata: {
+      uid: metadata.uid,
+      labels: { [boardLabel]: board },
+      annotations: { ...annotations, ...(needsPlan && { [copyPlanAnnotation]: JSON.stringify(firstPlan(from)) }) },
+    },
     spec: { nodeAffinity: affinityTo(board) },
   });
 }
@@ -163,7 +180,7 @@ async function bindTo(
 }
 
 /** The move is complete without this, so a failure is only a warning. */
-async function removeOldCopy(session: ObjectSession, volume: string, board: string, copy: Copy): Promise<void> {
+export async function removeOldCopy(session: ObjectSession, volume: string, board: string, copy: Copy): Promise<void> {
   const { signal } = session.io;
   await patiently(session, signal, () => copy({ volume, remove: board }, signal)).catch((thrown: unknown) => {
     session.io.err(

@@ -8,6 +8,8 @@ import { claimsTable, readClaims } from "./claim-losses.ts";
 import { type Copy, restoreVolume, saveVolume } from "./copy-volume.ts";
 import { type Move, moveVolume } from "./move-claims.ts";
 import { type PromoteFlags, promoteCopy } from "./promote-copy.ts";
+import { addTrashCommands } from "./trash-commands.ts";
+import { forceText } from "./without-pods.ts";
 
 const progressEveryMs = 5_000;
 
@@ -66,9 +68,8 @@ export function addVolumeCommands(program: Command, actions: CliActions, io: Cli
       await actions.checkVolumeFile(file, "restore");
       await restoreVolume(await open(flags), claim, file, flags, copyWith(actions, flags, io));
     });
+  addTrashCommands(volume, open, (flags) => copyWith(actions, flags, io));
 }
-
-const forceText = "also stop pods that no controller starts again, and pods of boards that will not come back";
 
 export function copyWith(actions: CliActions, flags: AdministratorFiles, io: CliContext): Copy {
   return async (request: VolumeCopyRequest, signal: AbortSignal) => {

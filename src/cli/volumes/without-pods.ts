@@ -18,6 +18,8 @@ export interface VolumeFlags {
   readonly force: boolean;
 }
 
+export const forceText = "also stop pods that no controller starts again, and pods of boards that will not come back";
+
 interface Reason {
   /** Shown with pods that wait. */
   readonly why: string;

@@ -4,10 +4,15 @@ import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
 import { asideName, type FormerBoard } from "../../api/rules/volumes/copy-plan.ts";
 import { affinityTo } from "../../api/rules/volumes/volume-board.ts";
-import { asideOfAnnotation, boardLabel, localProvisioner, provisionedByAnnotation } from "../../api/volume-names.ts";
+import {
+  asideOfAnnotation,
+  boardLabel,
+  localProvisioner,
+  localVolumeFinalizer,
+  provisionedByAnnotation,
+} from "../../api/volume-names.ts";
 import type { ApiClient } from "../../client/api-client.ts";
 import { isAlreadyExists } from "../../client/refusal.ts";
-import { localVolumeFinalizer } from "../volumes/names.ts";
 
 /** Leaves room for the board's name. */
 const claimNameLengthMax = 160;

@@ -3,7 +3,7 @@
  * goes on. Each step is one write of the PersistentVolume, so that another leader can continue after any of them.
  */
 import { formatTime } from "../../api/meta/time.ts";
-import { type CopyPlan, type FormerBoard, staleAfterMs } from "../../api/rules/volumes/copy-plan.ts";
+import { type CopyPlan, type FormerBoard, firstPlan, staleAfterMs } from "../../api/rules/volumes/copy-plan.ts";
 import { movingTo } from "../../api/volume-names.ts";
 import { awayMsOf, type CopyFacts, isReady, isServing, reportOf, unreadableBoard } from "./facts.ts";
 import { keeperLostAfterMs, planKeepers } from "./keepers.ts";
@@ -50,11 +50,6 @@ export function planCopies(facts: CopyFacts): CopyDecision | undefined {
   const plan = { ...step.plan, ...planKeepers(facts, step.plan), former: left };
   const asides = former.filter((entry) => isDone(entry) && reportOf(facts, entry.board).aside?.includes(entry.epoch));
   return { ...step, plan, asides, recheckMs: nextChangeMs(facts, plan) };
-}
-
-function firstPlan(source: string) {
-  const nobody = { keepers: [], dropped: [], former: [], passedOver: [], behind: [] };
-  return { source, epoch: 1, round: 0, wasCopied: false, ...nobody };
 }
 
 function planDeletion(plan: CopyPlan): CopyStep {

@@ -7,11 +7,10 @@ import { findCondition } from "../../api/meta/condition.ts";
 import { copyPlanAnnotation, whyWithheld } from "../../api/rules/volumes/copy-plan.ts";
 import { copiedCondition } from "../../api/rules/volumes/copy-settings.ts";
 import { affinityTo } from "../../api/rules/volumes/volume-board.ts";
-import { boardLabel, copyReportsAnnotation } from "../../api/volume-names.ts";
+import { boardLabel, copyReportsAnnotation, localVolumeFinalizer } from "../../api/volume-names.ts";
 import { informerSource } from "../../boards/slice/informer-source.ts";
 import { SmallFleet } from "../../boards/testing/small-fleet.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
-import { localVolumeFinalizer } from "../volumes/names.ts";
 
 it("a plan that cannot be read stays, is reported on the claim, and still reaches the board with the copy", async () => {
   const fleet = await SmallFleet.start(["b1", "b2", "b3"]);

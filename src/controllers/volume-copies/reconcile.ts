@@ -18,7 +18,13 @@ import {
 import { copyReportsOf } from "../../api/rules/volumes/copy-report.ts";
 import { copiedCondition } from "../../api/rules/volumes/copy-settings.ts";
 import { affinityTo } from "../../api/rules/volumes/volume-board.ts";
-import { asideOfAnnotation, boardLabel, moveToAnnotation, promoteToAnnotation } from "../../api/volume-names.ts";
+import {
+  asideOfAnnotation,
+  boardLabel,
+  localVolumeFinalizer,
+  moveToAnnotation,
+  promoteToAnnotation,
+} from "../../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, watch } from "../../client/define-controller.ts";
@@ -29,7 +35,7 @@ import { canonicalJson } from "../../lib/canonical-json.ts";
 import { AwayBoards } from "../away-boards.ts";
 import { byClaimKey } from "../indexes.ts";
 import { StatusWriter } from "../status-writer.ts";
-import { copiesFinalizer, localVolumeFinalizer } from "../volumes/names.ts";
+import { copiesFinalizer } from "../volumes/names.ts";
 import { keepAside } from "./aside.ts";
 import { type CopyCondition, copyCondition, unreadablePlan, unreadableReport, unsupported } from "./condition.ts";
 import { type CopyFacts, isReady, isServing } from "./facts.ts";

@@ -6,6 +6,7 @@ import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../..
 import { podResource } from "../../api/kinds/pod.ts";
 import { storageClassResource } from "../../api/kinds/storage/storage-class.ts";
 import { dataSourceOf } from "../../api/rules/volumes/data-source.ts";
+import { claimMetadataAnnotation } from "../../api/rules/volumes/volume-origin.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, watch } from "../../client/define-controller.ts";
@@ -61,6 +62,11 @@ export function claimsController(context: ControllerContext): Controller {
         const finalizers = metadata.finalizers?.filter((name) => name !== claimProtectionFinalizer);
         await client.update(persistentVolumeClaimResource, { ...claim, metadata: { ...metadata, finalizers } }, signal);
         return done;
+      }
+      case "noteClaim": {
+        const { name, uid } = next.volume.metadata;
+        const patch = { metadata: { uid, annotations: { [claimMetadataAnnotation]: next.text ?? null } } };
+        return shown(await client.mergePatch(persistentVolumeResource, { name }, patch, signal));
       }
       case "createVolume":
         return shown(await client.create(persistentVolumeResource, next.volume, signal));

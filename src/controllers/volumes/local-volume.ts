@@ -4,9 +4,14 @@ import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
 import type { StorageClass } from "../../api/kinds/storage/storage-class.ts";
 import { affinityTo } from "../../api/rules/volumes/volume-board.ts";
-import { boardLabel, copyOfAnnotation, localProvisioner, provisionedByAnnotation } from "../../api/volume-names.ts";
+import {
+  boardLabel,
+  copyOfAnnotation,
+  localProvisioner,
+  localVolumeFinalizer,
+  provisionedByAnnotation,
+} from "../../api/volume-names.ts";
 import { ownValue } from "../../lib/own-value.ts";
-import { localVolumeFinalizer } from "./names.ts";
 
 /** Of a StorageClass: an existing directory on another disk of the boards, such as `/mnt/ssd/volumes`. */
 const diskParameter = "path";

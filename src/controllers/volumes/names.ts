@@ -1,6 +1,4 @@
 /** Finalizers, labels and annotations of volumes and claims. */
-/** Finalizer that stays until the board has removed the volume's directory. */
-export const localVolumeFinalizer = "bramble.io/local-volume";
 /** Finalizer that stays until other boards have removed their copies of the volume. */
 export const copiesFinalizer = "bramble.io/volume-copies";
 /** Finalizer that stays while pods use the claim. */

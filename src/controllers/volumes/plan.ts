@@ -20,15 +20,17 @@ import {
 import { boardsWithData, reclaimOf } from "../../api/rules/volumes/reclaiming.ts";
 import { missingStorageClassMessage, storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
 import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel, localProvisioner, selectedNodeAnnotation, usedOnAnnotation } from "../../api/volume-names.ts";
+import { claimMetadataAnnotation, claimMetadataText } from "../../api/rules/volumes/volume-origin.ts";
+import {
+  boardLabel,
+  localProvisioner,
+  localVolumeFinalizer,
+  selectedNodeAnnotation,
+  usedOnAnnotation,
+} from "../../api/volume-names.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { classMistake, localVolumeFor } from "./local-volume.ts";
-import {
-  claimProtectionFinalizer,
-  defaultClassAnnotation,
-  localVolumeFinalizer,
-  volumeProtectionFinalizer,
-} from "./names.ts";
+import { claimProtectionFinalizer, defaultClassAnnotation, volumeProtectionFinalizer } from "./names.ts";
 
 export type ClaimStep =
   | { readonly step: "none" }
@@ -36,6 +38,8 @@ export type ClaimStep =
   | { readonly step: "explain"; readonly reason: string; readonly message: string; readonly type: "Normal" | "Warning" }
   | { readonly step: "protect" }
   | { readonly step: "unprotect" }
+  /** Writes the labels and annotations of a deleted claim into its volume. */
+  | { readonly step: "noteClaim"; readonly volume: PersistentVolume; readonly text: string | undefined }
   | { readonly step: "createVolume"; readonly volume: PersistentVolume }
   /** Writes the claim's name into the volume. */
   | { readonly step: "reserveVolume"; readonly volume: PersistentVolume }
@@ -61,12 +65,22 @@ export function planClaim(snapshot: ClaimSnapshot): ClaimStep {
   const isProtected = claim.metadata.finalizers?.includes(claimProtectionFinalizer) === true;
   if (claim.metadata.deletionTimestamp !== undefined) {
     const inUse = pods.some((pod) => !isPodFinished(pod));
-    return isProtected && !inUse ? { step: "unprotect" } : { step: "none" };
+    return isProtected && !inUse ? planRelease(snapshot) : { step: "none" };
   }
   if (!isProtected) return { step: "protect" };
   return claim.status.phase === "Bound" || claim.spec.volumeName !== undefined
     ? planNamedVolume(snapshot, claim.spec.volumeName ?? "")
     : planUnbound(snapshot);
+}
+
+/** The volume's data outlasts the claim, in the trash or retained, and may get the same claim again. */
+function planRelease({ claim, volumes }: ClaimSnapshot): ClaimStep {
+  const volume = volumeOfClaim(claim, (name) => volumes.get(name));
+  const text = claimMetadataText(claim);
+  const { labels, annotations } = volume?.metadata ?? {};
+  if (volume === undefined || labels?.[boardLabel] === undefined || text === annotations?.[claimMetadataAnnotation])
+    return { step: "unprotect" };
+  return { step: "noteClaim", volume, text };
 }
 
 function planNamedVolume({ claim, volumes, nodes }: ClaimSnapshot, volumeName: string): ClaimStep {

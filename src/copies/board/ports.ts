@@ -1,6 +1,7 @@
 /** What a board's work with copies gets from the rest of the board. */
 import { z } from "zod";
 import type { CopyPlan } from "../../api/rules/volumes/copy-plan.ts";
+import type { TrashReason } from "../../api/rules/volumes/volume-report.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { CopyLink, VolumeCopier } from "../ports.ts";
@@ -37,8 +38,8 @@ export interface CopyFiles {
   requireDisk(directory: string): Promise<void>;
   isThere(path: string): Promise<boolean>;
   rename(from: string, to: string): Promise<void>;
-  /** A power cut leaves all of the directory or none of it at `path`. Does nothing if it is gone. */
-  remove(path: string): Promise<void>;
+  /** Moves a volume's directory, or a copy, to the board's trash. Does nothing if it is gone. */
+  giveUp(path: string, reason: TrashReason): Promise<void>;
 }
 
 export interface CopyContext {

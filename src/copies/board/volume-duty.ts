@@ -209,7 +209,8 @@ export class VolumeDuty {
     for (const entry of dueEntries(plan, node, this.#record.cleared ?? 0)) {
       const isVolume = plan.source === node && plan.takeover === undefined;
       if (!isVolume) await files.requireDisk(directory);
-      if (!isVolume && (isDeleted || entry.fate === "remove")) await files.remove(directory);
+      if (!isVolume && (isDeleted || entry.fate === "remove"))
+        await files.giveUp(directory, isDeleted ? "deleted" : "moved");
       else if (!isVolume && (await files.isThere(directory))) {
         await files.rename(directory, asideName(directory, entry));
         log.warn("the data of a volume was put aside", { volume: name, path: asideName(directory, entry) });
@@ -248,7 +249,7 @@ export class VolumeDuty {
     if (this.#record.copy === undefined) return;
     await this.#requireDisk();
     this.kept.forget();
-    await this.#context.files.remove(this.kept.place);
+    await this.#context.files.giveUp(this.kept.place, this.#volume?.isDeleted ? "deleted" : "dropped");
     await this.#remember({ copy: undefined });
   }
 

@@ -1,21 +1,13 @@
 /** This board's volumes in backups: finds their directories, and replaces their content. */
-import { readdir, rename, rm } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Agent } from "../../agent/start-agent.ts";
 import { makeDirectories, makeDirectory } from "../../agent/volumes/make-path.ts";
-import {
-  besides,
-  incomingPrefix,
-  isThere,
-  ownPath,
-  settleReplaced,
-  shortageOf,
-} from "../../agent/volumes/own-directory.ts";
+import { besides, incomingPrefix, isThere, ownPath } from "../../agent/volumes/own-directory.ts";
+import type { VolumeDirectories } from "../../agent/volumes/volume-directories.ts";
 import { asideName } from "../../api/rules/volumes/copy-plan.ts";
 import { KeyedMutex } from "../../lib/keyed-mutex.ts";
-import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
-import { syncDirectory } from "../../platform/host/write-durably.ts";
 import { fetchVolume } from "../../platform/restic/fetch-volume.ts";
 import type { Restic } from "../../platform/restic/restic.ts";
 import { saveVolume } from "../../platform/restic/save-volume.ts";
@@ -23,8 +15,7 @@ import { BackupError, type JobOf, type JobResult } from "../../protocol/backup-j
 
 export interface BackupVolumes extends Pick<Agent, "holdStill"> {
   readonly node: string;
-  /** `<data directory>/volumes` */
-  readonly volumesDirectory: string;
+  readonly directories: VolumeDirectories;
   /** Whether a pod of this board has the PersistentVolume, or waits for it. */
   readonly isUsed: (volume: string) => boolean;
 }
@@ -58,10 +49,11 @@ export async function restoreClaim(
   signal: AbortSignal,
 ): Promise<JobResult<"restoreClaim">> {
   const directory = await directoryOf(job, volumes);
+  const { directories } = volumes;
   const place = besides(directory, incomingPrefix);
   return restores.run(directory, async () => {
-    await rm(place, { recursive: true, force: true });
-    const shortage = await shortageOf(dirname(directory), job.bytes);
+    await directories.removeIncoming(place);
+    const shortage = await directories.makeSpace(dirname(directory), job.bytes);
     if (shortage !== undefined) throw new BackupError("DiskFull", shortage);
     await makeDirectory(place, 0o700);
     try {
@@ -70,28 +62,28 @@ export async function restoreClaim(
       if (await isThere(directory)) await untilUnused(job.volume, volumes, signal);
       signal.throwIfAborted();
       const hadData = (await isThere(directory)) && (await readdir(directory)).length > 0;
-      if (hadData) await rename(directory, asideName(directory, { board: volumes.node, epoch: job.aside }));
-      await rename(fetched, directory);
-      await syncDirectory(dirname(directory));
+      const aside = asideName(directory, { board: volumes.node, epoch: job.aside });
+      await directories.replaceAside(directory, fetched, hadData ? aside : undefined);
       return { hadData };
     } finally {
-      await rm(place, { recursive: true, force: true });
+      await directories.removeIncoming(place);
     }
   });
 }
 
 async function directoryOf(
   job: { readonly volume: string; readonly path: string },
-  { volumesDirectory }: BackupVolumes,
+  { directories }: BackupVolumes,
 ): Promise<string> {
+  const { volumesDirectory } = directories;
   const directory = ownPath(job, volumesDirectory);
   if (directory === undefined)
     throw new BackupError("CreatedByHand", "its volume was created by hand: copy its data yourself");
   await makeDirectories(volumesDirectory, 0o700);
-  await boardMounts.requireAnswer(dirname(directory));
+  await directories.calls.requireAnswer(dirname(directory));
   if (!(await isThere(dirname(directory))))
     throw new BackupError("DiskMissing", `${dirname(directory)} does not exist on its board: mount the disk`);
-  await settleReplaced(directory);
+  await directories.settle(directory);
   return directory;
 }
 

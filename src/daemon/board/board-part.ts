@@ -3,6 +3,7 @@ import type { BoardContext } from "../../agent/board-context.ts";
 import type { NameResolution } from "../../agent/pod/pod-files.ts";
 import type { Agent } from "../../agent/start-agent.ts";
 import type { PayloadBytes } from "../../agent/uplink/plan.ts";
+import type { VolumeDirectories } from "../../agent/volumes/volume-directories.ts";
 import type { FetchImage } from "../../images/ports.ts";
 import type { UploadLink } from "../../images/upload/upload-link.ts";
 import { Feed, Latest } from "../../lib/feed.ts";
@@ -24,6 +25,7 @@ export interface RunningPart {
 export interface BoardPartContext extends BoardContext<ReturnType<typeof openAgentLink>> {
   readonly board: Board;
   readonly membership: VoterMembership;
+  readonly directories: VolumeDirectories;
   readonly found: Findings;
 }
 

@@ -1,5 +1,4 @@
 /** Carries out a voter's job for a backup on this board (`protocol/backup-jobs.ts`). Loaded with the first one. */
-import { join } from "node:path";
 import { unreachable } from "../../lib/assert.ts";
 import { withDiskRemedy } from "../../lib/disk-faults.ts";
 import { gatewayOf } from "../../network/render/links.ts";
@@ -42,7 +41,8 @@ export interface BackupBoard extends BackupVolumes {
 type JobStream = Pick<BoardStream, "read" | "write" | "finish">;
 export type BackupJobServer = (stream: JobStream, signal: AbortSignal) => Promise<void>;
 
-export async function openBackupJobs({ node, board, desired, found }: BoardPartContext): Promise<BackupJobServer> {
+export async function openBackupJobs(context: BoardPartContext): Promise<BackupJobServer> {
+  const { node, board, directories, desired, found } = context;
   const view = () => desired.slice.value.view;
   const pods = () => {
     if (found.pods.value === undefined) throw new BackupError("BoardAway", `board ${node} is starting: wait for it`);
@@ -50,7 +50,9 @@ export async function openBackupJobs({ node, board, desired, found }: BoardPartC
   };
   const id = `${node}-${certificateSha256(board.credentials.current.caPem).slice(0, 8)}`;
   const self: BackupBoard = {
-    ...{ node, dataDirectory: board.directory.path, volumesDirectory: join(board.directory.path, "volumes") },
+    node,
+    directories,
+    dataDirectory: board.directory.path,
     id,
     cache: new SharedCache(id),
     meshAddress() {

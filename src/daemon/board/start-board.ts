@@ -2,8 +2,10 @@
 
 import { join } from "node:path";
 import { openBoardContext } from "../../agent/board-context.ts";
+import { VolumeDirectories } from "../../agent/volumes/volume-directories.ts";
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import { readBoardFacts } from "../../platform/host/measurements/board-facts.ts";
+import { boardDiskCalls } from "../../platform/host/volumes/board-disk-calls.ts";
 import { boardCipher } from "../../platform/level/board-cipher.ts";
 import { LevelSliceStore } from "../../platform/level/level-slice-store.ts";
 import { bramble } from "../release.ts";
@@ -28,6 +30,7 @@ import { startPods } from "./parts/pods.ts";
 import { startPrograms } from "./parts/programs.ts";
 import { startUpgrade } from "./parts/upgrade.ts";
 import { startUplink } from "./parts/uplink.ts";
+import { startVolumes } from "./parts/volumes.ts";
 
 /** Started in this order, and stopped in reverse. Parts that follow Services or policies come before the pods. */
 const boardParts: readonly BoardPart[] = [
@@ -39,6 +42,7 @@ const boardParts: readonly BoardPart[] = [
   startLanAddresses,
   startUplink,
   startImages,
+  startVolumes,
   startPods,
   startCopies,
   // The link connects here: every part that reads the fleet's messages has started.
@@ -92,8 +96,15 @@ async function startParts(board: Board, membership: VoterMembership, stack: Asyn
   });
   stack.use(context);
   const found = newFindings(context.onError);
+  const directories = new VolumeDirectories({
+    volumesDirectory: join(directory.path, "volumes"),
+    calls: boardDiskCalls,
+    clock: environment.clock,
+    volumes: () => context.desired.slice.value.view.persistentVolumes,
+    onError: context.onError,
+  });
   for (const start of boardParts) {
-    const part = await start({ ...context, board, membership, found });
+    const part = await start({ ...context, board, membership, directories, found });
     stack.defer(() => part.stop());
   }
   context.desired.partsHaveStarted();

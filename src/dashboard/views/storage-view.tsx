@@ -1,4 +1,4 @@
-/** Persistent volume claims with their nodes, and the disk usage of all nodes. */
+/** Persistent volume claims with their nodes, the trash, and the disk usage of all nodes. */
 import { Age, Ago, Badge, Meter } from "../parts/figures.tsx";
 import { LongName } from "../parts/long-name.tsx";
 import { type Column, inOrder, OrderedHeads } from "../parts/ordered-table.tsx";
@@ -11,6 +11,7 @@ import { counted, formatBytes } from "../state/format-values.ts";
 import { shareOf } from "../state/metric-history.ts";
 import type { Tone } from "../state/tone.ts";
 import { attention, boards, claims, hidden, moment } from "../store.ts";
+import { StorageTrash } from "./storage-trash.tsx";
 
 const phaseTones: Readonly<Record<ClaimState["phase"], Tone>> = { Bound: "good", Pending: "busy", Lost: "bad" };
 
@@ -25,6 +26,7 @@ export function StorageView() {
         <h2 id="claims">{counted(all.length, "claim")}</h2>
         {all.length === 0 ? <Nothing>There are no persistent volume claims.</Nothing> : <Claims claims={all} />}
       </section>
+      {!hidden.value.has("nodes") && <StorageTrash />}
       {!hidden.value.has("nodes") && (
         <section class="card" aria-labelledby="disks">
           <h2 id="disks">Disk usage</h2>

@@ -17,7 +17,7 @@ export interface SpaceRequest {
 }
 
 /** Makes space for what images usually take. Throws `FetchError` only if the least that they can take does not fit. */
-export async function requireSpace({ store, engine }: BoardBlobs, request: SpaceRequest): Promise<void> {
+export async function requireSpace({ store, engine, emptyTrash }: BoardBlobs, request: SpaceRequest): Promise<void> {
   const { spoolBytes, layers, makeSpace } = request;
   const sizes = layers.map(({ size }) => size);
   const packedBytes = sizes.reduce((sum, size) => sum + size, 0);
@@ -35,6 +35,8 @@ export async function requireSpace({ store, engine }: BoardBlobs, request: Space
   const usual = await shortage(usualGrowth);
   if (usual === undefined) return;
   await makeSpace(usual.bytes);
+  const least = await shortage(1);
+  if (least !== undefined) await emptyTrash?.(least.bytes + reserveBytes);
   const certain = await shortage(1);
   if (certain === undefined) return;
   throw new FetchError(

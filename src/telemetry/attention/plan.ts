@@ -17,6 +17,7 @@ import { containerFailure } from "../verdicts/container-failure.ts";
 import { backupTrouble } from "./backup-troubles.ts";
 import { boardTroubles, type HeardMetrics } from "./board-troubles.ts";
 import { copyTrouble } from "./copy-troubles.ts";
+import { missingData, strayData } from "./data-troubles.ts";
 import { emptyServices } from "./empty-services.ts";
 import { fullClaim, type MeasuredClaim } from "./full-claims.ts";
 import { missingDevice } from "./missing-devices.ts";
@@ -115,6 +116,7 @@ function findInBoards(view: TroubleView, found: Findings): void {
       lasts: (kind) => found.before.has(boardId(name, kind)),
     });
     for (const [kind, trouble] of troubles) note(found, boardId(name, kind), trouble);
+    note(found, boardId(name, "strays"), strayData(node, view.volumes));
     recheck(found, recheckMs);
   }
   for (const voter of view.voterOnly ?? []) {
@@ -160,6 +162,8 @@ function findInOtherObjects(view: TroubleView, found: Findings): void {
     if (fromMs > view.nowMs) recheck(found, fromMs - view.nowMs);
     else note(found, `copy.${trouble.namespace}.${trouble.name}`, trouble);
   }
+  for (const claim of view.allClaims ?? [])
+    note(found, `data.${claim.metadata.namespace}.${claim.metadata.name}`, missingData(claim));
   for (const device of view.devices ?? []) note(found, `device.${device.metadata.name}`, missingDevice(device));
   for (const source of view.sources)
     note(found, `source.${source.metadata.namespace}.${source.metadata.name}`, sourceTrouble(source));

@@ -10,7 +10,9 @@ export function unclaimedVolume({ metadata, spec, status }: PersistentVolume): T
   if (spec.persistentVolumeReclaimPolicy !== "Retain") return undefined;
   const { name, labels } = metadata;
   const node = ownValue(labels, boardLabel);
-  const command = `kubectl delete pv ${name}`;
+  const discard = `kubectl patch pv ${name} -p '{"spec": {"persistentVolumeReclaimPolicy": "Delete"}}'`;
+  // Deleting one of Bramble's own retained volumes would leave its directory, as a stray one.
+  const command = node === undefined ? `kubectl delete pv ${name}` : discard;
   return {
     severity: "warning",
     title: `No claim uses the volume ${name}${node === undefined ? "" : ` on ${node}`} any more`,

@@ -137,7 +137,7 @@ export class SimulatedBoard {
       },
       isThere: (path) => this.#step(boot, () => this.disk === "mounted" && this.directories.has(path)),
       rename: (from, to) => this.#write(boot, () => this.#rename(from, to)),
-      remove: (path) => this.#write(boot, () => this.directories.delete(path)),
+      giveUp: (path) => this.#write(boot, () => this.directories.delete(path)),
     };
   }
 

@@ -9,6 +9,7 @@ import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { validateCopySettings } from "../../rules/volumes/copy-settings.ts";
+import { validateTrashTime } from "../../rules/volumes/trash-time.ts";
 import { type Cause, forbidden, invalid, notSupported, required } from "../../validation/cause.ts";
 import { validateEach, validateText, validateUnique } from "../../validation/checks.ts";
 import { labelKey } from "../../validation/names.ts";
@@ -94,7 +95,11 @@ export const storageClassResource: Resource<StorageClass> = defineResource<Stora
   ],
   answersWithDeleted: true,
   validate: validateStorageClass,
-  validateSubmitted: (object) => [...validateTopologies(object), ...validateCopySettings(object)],
+  validateSubmitted: (object) => [
+    ...validateTopologies(object),
+    ...validateCopySettings(object),
+    ...validateTrashTime(object),
+  ],
   validateUpdate: (next, current) => [
     ...(["provisioner", "parameters", "reclaimPolicy", "volumeBindingMode"] as const).flatMap((field) =>
       sameJson(next[field], current[field]) ? [] : [forbidden(field, `updates to ${field} are forbidden.`)],

@@ -69,6 +69,12 @@ export function unreadablePlanText(volume: string): string {
   return `the annotation ${copyPlanAnnotation} of persistentvolume ${volume} is damaged or from a later release, so the volume and its copies stay as they are. Upgrade all boards and this command to the same release, or undo the change of the annotation`;
 }
 
+/** The plan of a volume without copies. The leader adds the claim's settings. */
+export function firstPlan(source: string): CopyPlan {
+  const nobody = { keepers: [], dropped: [], former: [], passedOver: [], behind: [] };
+  return { source, epoch: 1, round: 0, intervalMs: 300_000, mayBeEmpty: false, wasCopied: false, ...nobody };
+}
+
 /** The boards besides the source that have something to do. */
 export function boardsOfPlan(plan: CopyPlan | undefined): readonly string[] {
   return plan === undefined ? [] : [...plan.keepers, ...plan.dropped, ...plan.former.map(({ board }) => board)];

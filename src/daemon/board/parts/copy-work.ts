@@ -1,6 +1,6 @@
 /** Connects the room `copies` to this board's slice, pods, disks and mesh. */
 import { join } from "node:path";
-import { ownDirectory } from "../../../agent/volumes/persistent-volume.ts";
+import { ownDirectory } from "../../../agent/volumes/own-directory.ts";
 import { copyPlanOf, hasUnreadablePlan } from "../../../api/rules/volumes/copy-plan.ts";
 import { copyReportsOf, copyReportsText } from "../../../api/rules/volumes/copy-report.ts";
 import { boardLabel, copyReportsAnnotation } from "../../../api/volume-names.ts";
@@ -14,7 +14,6 @@ import { gatewayOf } from "../../../network/render/links.ts";
 import { BlockCopier } from "../../../platform/copies/block-copier.ts";
 import { copyFiles } from "../../../platform/copies/copy-files.ts";
 import { type CopyListener, copyPort, dialBoard, listenForCopies } from "../../../platform/copies/mesh-links.ts";
-import { boardMounts } from "../../../platform/host/volumes/board-mounts.ts";
 import type { BoardTelemetry } from "../../../protocol/telemetry/carriers.ts";
 import type { BoardPartContext } from "../board-part.ts";
 
@@ -94,11 +93,10 @@ export class CopyWork {
     const { node, board, clock, log, desired, found } = this.#context;
     const [agent, own] = [found.pods.value, desired.slice.value.view.node(node)];
     assert(agent !== undefined, "the pods start before the copies");
-    const directories = { recordsDirectory: this.#recordsDirectory, volumesDirectory: this.#volumesDirectory };
     return BoardCopies.open({
       ...{ node, clock, log: log.with({ room: "copies" }), holdStill: agent.holdStill, isUsed: agent.isVolumeUsed },
       copier: new BlockCopier(clock, join(board.directory.path, "copy-scratch")),
-      files: copyFiles({ ...directories, mounts: boardMounts }),
+      files: copyFiles({ recordsDirectory: this.#recordsDirectory, directories: this.#context.directories }),
       dial: (keeper, signal) => this.#dial(keeper, signal),
       reports: own === undefined ? new Map() : copyReportsOf(own),
       onChange: () => this.#loop.wake(),
@@ -170,7 +168,7 @@ function orphaned(place: string): Fault {
   return {
     reason: "CopyWithoutVolume",
     message: `${place} is the copy of a volume that the fleet no longer has`,
-    remedy: "create its PersistentVolume again; or take from it what you need, and delete the directory",
+    remedy: "create its PersistentVolume again; or see `bramble volume strays`, and adopt or discard it",
     condition: "Degraded",
   };
 }

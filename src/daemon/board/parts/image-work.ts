@@ -1,5 +1,6 @@
 /** Connects the room `images` to this board's slice, engine, mesh and registries. */
 import { networkInterfaces } from "node:os";
+import { dirname } from "node:path";
 import { z } from "zod";
 import type { BoardSlice } from "../../../agent/desired-state.ts";
 import { isEngineAway } from "../../../agent/engine/engine-away.ts";
@@ -71,6 +72,7 @@ export class ImageWork {
     const images = await BoardImages.open({
       ...{ node, directory, clock, view, architecture: facts.arch, log: context.log.with({ room: "images" }) },
       engine: await openImageStore(socketPath),
+      emptyTrash: async (bytes) => void (await context.directories.makeSpace(dirname(directory), bytes)),
       neighbours: meshNeighbours(() => work.#server?.address),
       openRepository: async (reference, credentials) =>
         registryRepository(reference, credentials, view().settings, await readEngineNetwork(socketPath)),

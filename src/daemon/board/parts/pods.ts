@@ -68,6 +68,7 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
     {
       ...{ dataDir, cloneRepository, directoryUse, mounts: boardMounts, archiver: tarArchiver },
       ...{ nameResolution: found.nameResolution, unreachable: found.unreachable },
+      directories: context.directories,
       runtime: logs.runtime,
       dropKeptLogs: () => logs.dropKept(),
       network: networkAfterNames(context),

@@ -1,11 +1,12 @@
 /** Connects the room `upgrade` to this board's slice, slots, blobs and health table. */
 
 import { existsSync } from "node:fs";
-import { rm, statfs } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { isPodReady } from "../../../api/kinds/pod-state.ts";
 import { type UpgradeReport, upgradeAnnotation } from "../../../api/rules/upgrade/board-report.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
+import { readDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
 import { runCommand } from "../../../platform/host/run-command.ts";
 import { findProgramSlots } from "../../../platform/upgrade/find-program-slots.ts";
 import { readKeptKeys, writeKeptKeys } from "../../../platform/upgrade/kept-keys.ts";
@@ -43,7 +44,10 @@ export async function startUpgradeWork(context: BoardPartContext): Promise<Runni
     report: (report: UpgradeReport) => reporter.node.annotate({ [upgradeAnnotation]: JSON.stringify(report) }),
     readKeys: () => readKeptKeys(dataDir),
     writeKeys: (list) => writeKeptKeys(dataDir, list),
-    freeBytes: () => statfs(dataDir).then(({ bavail, bsize }) => bavail * bsize),
+    async freeBytes(needed) {
+      await context.directories.makeSpace(dataDir, needed);
+      return (await readDiskSpace(dataDir)).freeBytes;
+    },
     findBlob: async (digest) => found.images.value?.findBlob(digest),
     unpack: (path, size, signal) => unpackBlob(path, unpacked, size, signal),
     isRebootRequired: () => existsSync("/run/reboot-required"),

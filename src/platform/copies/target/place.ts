@@ -6,6 +6,7 @@ import { makeDirectories } from "../../../agent/volumes/make-path.ts";
 import { CopyError } from "../../../copies/copy-error.ts";
 import { type CopyRecord, copyRecord } from "../../../copies/transfer/messages.ts";
 import { runLongCommand } from "../../host/run-command.ts";
+import { removeTree } from "../../host/volumes/remove-tree.ts";
 import { syncDirectory, writeDurably } from "../../host/write-durably.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { openToRead, unlessMissing } from "../held-tree.ts";
@@ -140,9 +141,4 @@ async function exists(path: string): Promise<boolean> {
 async function hasEntries(path: string): Promise<boolean> {
   for await (const _ of (await opendir(path).catch(unlessMissing)) ?? []) return true;
   return false;
-}
-
-/** Node's own `rm` keeps all names of a directory in memory, and fails on paths that are too long. */
-async function removeTree(path: string): Promise<void> {
-  if (await exists(path)) await runLongCommand(["rm", "--recursive", "--force", "--one-file-system", "--", path]);
 }

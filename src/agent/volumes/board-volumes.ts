@@ -1,0 +1,233 @@
+/**
+ * Looks after the directories of the board's volumes: gives them their markers, carries out the orders of `bramble volume`, and
+ * reports the trash and what is stray or missing (`docs/design/trash.md`).
+ */
+import { dirname } from "node:path";
+import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
+import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
+import { wasCreated } from "../../api/rules/volumes/volume-creation.ts";
+import type { LooseDirectory, Trashed, VolumeReport } from "../../api/rules/volumes/volume-report.ts";
+import { beginWithAnnotation, boardLabel, createdAnnotation, emptyStartPrefix } from "../../api/volume-names.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { oneLine } from "../../lib/one-line.ts";
+import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
+import { findStrays, type Stray, strayIdOf } from "./find-strays.ts";
+import { isThere, ownDirectory } from "./own-directory.ts";
+import { collectorPart } from "./trash/collector.ts";
+import type { TrashEntry } from "./trash/plan.ts";
+import type { VolumeDirectories } from "./volume-directories.ts";
+
+/** For directories that vanish, and disks that are mounted late. */
+const checkMs = 30_000;
+/** While an order waits for a pod's end, or a directory may only be between two steps of a move. */
+const soonMs = 2_000;
+/** A directory is unnamed for a moment during a move by archive, and before data that was put aside has its volume. */
+const strayAfterMs = 10_000;
+const problemLengthMax = 400;
+
+/** What the fleet wants of the board. */
+export interface WantedVolumes {
+  readonly volumes: readonly PersistentVolume[];
+  /** The IDs of `discardAnnotation`. */
+  readonly discarded: readonly string[];
+  /** A voter has confirmed the slice. Without that, no order is carried out, and no directory counts as stray. */
+  readonly isInStep: boolean;
+}
+
+export interface BoardVolumesOptions extends PartContext {
+  readonly node: string;
+  readonly directories: VolumeDirectories;
+  readonly wanted: () => WantedVolumes;
+  /** Those that an earlier process has reported. They are not counted again. */
+  readonly knownStrays: readonly LooseDirectory[];
+  /** Whether a pod of the board uses the PersistentVolume, also one that is still ending. */
+  readonly isUsed: (volume: string) => boolean;
+  /** Called after each check with a confirmed slice. */
+  readonly onReport: (report: Omit<VolumeReport, "unlisted">) => void;
+}
+
+interface SeenStray extends Stray {
+  /** By the monotonic clock. */
+  readonly seenMs: number;
+  /** Undefined until they are counted. */
+  bytes: number | undefined;
+}
+
+type Findings = Pick<VolumeReport, "created" | "missing" | "begun">;
+
+export class BoardVolumes {
+  readonly #options: BoardVolumesOptions;
+  readonly #loop: PartLoop;
+  readonly #collector: PartLoop;
+  /** By ID. */
+  #strays = new Map<string, SeenStray>();
+  #isCounting = false;
+  #isOrderWaiting = false;
+
+  /** Does nothing until the first `wake`. */
+  constructor(options: BoardVolumesOptions) {
+    const { directories, wanted } = options;
+    this.#options = options;
+    const failure = {
+      reason: "VolumesNotChecked",
+      message: "the board cannot read a directory of its volumes, so their trash is neither listed nor emptied",
+      remedy: "see bramble doctor and dmesg on the board",
+      condition: "Degraded",
+    } as const;
+    this.#loop = new PartLoop({ name: "volumes", failure, reconcile: () => this.#reconcile() }, options);
+    const discarded = () => (wanted().isInStep ? wanted().discarded : []);
+    this.#collector = new PartLoop(collectorPart({ ...options, discarded }), options);
+    directories.changes.subscribe(() => this.wake());
+  }
+
+  /** What the fleet wants has changed. */
+  wake(): void {
+    this.#loop.wake();
+  }
+
+  async stop(): Promise<void> {
+    await this.#loop.stop();
+    // It may be removing a large directory, which the next process finishes.
+    void this.#collector.stop();
+    await this.#options.directories.trash.saveTimes().catch((thrown: unknown) => {
+      this.#options.log.warn("cannot record the times in the trash", { error: messageOf(thrown) });
+    });
+  }
+
+  async #reconcile(): Promise<Outcome> {
+    const { directories, wanted, clock, onReport } = this.#options;
+    const { volumes, discarded, isInStep } = wanted();
+    const failures = await this.#readDisks(volumes, isInStep);
+    this.#collector.wake();
+    const findings: Findings = { created: [], missing: [], begun: [] };
+    this.#isOrderWaiting = false;
+    for (const volume of volumes) await this.#check(volume, isInStep, findings);
+    if (isInStep) {
+      for (const { id, path } of this.#strays.values())
+        if (discarded.includes(id)) await directories.giveUp(path, "discarded").catch((error) => failures.push(error));
+    }
+    const strays = Array.from(this.#strays.values());
+    const lasting = strays.filter(({ seenMs }) => clock.monotonicMs() - seenMs >= strayAfterMs);
+    if (isInStep) {
+      const trash = directories.trash.entries.filter(({ note }) => note.keepMs > 0);
+      onReport({
+        ...findings,
+        trash: trash.map((entry) => this.#trashed(entry)),
+        strays: lasting.map((stray) => this.#loose(stray)),
+      });
+    }
+    this.#countNext();
+    if (failures.length > 0) throw failures[0];
+    return { againMs: this.#isOrderWaiting || lasting.length < strays.length ? soonMs : checkMs };
+  }
+
+  /** Returns the errors of the disks that cannot be read. One that is not mounted has neither trash nor strays. */
+  async #readDisks(volumes: readonly PersistentVolume[], isInStep: boolean): Promise<unknown[]> {
+    const { node, directories } = this.#options;
+    const failures: unknown[] = [];
+    const found: Stray[] = [];
+    for (const volume of volumes) {
+      const directory = ownDirectory(volume, directories.volumesDirectory);
+      if (directory !== undefined) await directories.disks.remember(dirname(directory)).catch(() => {});
+    }
+    for (const disk of await directories.disks.all()) {
+      try {
+        if (disk !== directories.volumesDirectory) await directories.calls.requireAnswer(disk);
+        await directories.trash.read(disk);
+        if (isInStep) found.push(...(await findStrays(disk, node, volumes)));
+      } catch (thrown) {
+        failures.push(thrown);
+      }
+    }
+    if (isInStep) this.#strays = new Map(found.map((one) => [one.id, this.#strays.get(one.id) ?? this.#seen(one)]));
+    return failures;
+  }
+
+  #seen(stray: Stray): SeenStray {
+    const { knownStrays, clock } = this.#options;
+    const known = knownStrays.find(({ id }) => id === stray.id);
+    return { ...stray, seenMs: known === undefined ? clock.monotonicMs() : -strayAfterMs, bytes: known?.bytes };
+  }
+
+  async #check(volume: PersistentVolume, isInStep: boolean, findings: Findings): Promise<void> {
+    const { node, directories } = this.#options;
+    const { name, labels, annotations, deletionTimestamp } = volume.metadata;
+    const directory = ownDirectory(volume, directories.volumesDirectory);
+    if (directory === undefined || labels?.[boardLabel] !== node || deletionTimestamp !== undefined) return;
+    // The directory at its place may be an older one, until the copy has become the volume.
+    if (copyPlanOf(volume)?.takeover !== undefined) return;
+    const id = annotations?.[beginWithAnnotation];
+    try {
+      let state = await directories.stateOf(volume, directory);
+      if (state === "ordered" && id !== undefined && isInStep) {
+        await this.#begin(volume, directory, id);
+        state = await directories.stateOf(volume, directory);
+      }
+      if (state === "ordered") return;
+      if (id !== undefined) findings.begun.push({ volume: name, id });
+      if (state !== "new" && annotations?.[createdAnnotation] === undefined) findings.created.push(name);
+      if (state === "missing") findings.missing.push({ volume: name });
+    } catch (thrown) {
+      const problem = oneLine(messageOf(thrown), problemLengthMax);
+      if (id !== undefined) findings.begun.push({ volume: name, id, problem });
+      else if (wasCreated(volume)) findings.missing.push({ volume: name, cause: problem });
+    }
+  }
+
+  /** Throws with the cause for a person. */
+  async #begin(volume: PersistentVolume, directory: string, id: string): Promise<void> {
+    const { node, directories, isUsed } = this.#options;
+    if (id.startsWith(emptyStartPrefix)) return directories.begin(volume, directory, id, undefined);
+    // The volume has come to the board on which its directory was stray.
+    if ((await isThere(directory)) && id === (await strayIdOf(node, directory)))
+      return directories.begin(volume, directory, id, undefined);
+    const trashed = directories.trash.entries.find((entry) => entry.id === id);
+    const stray = this.#strays.get(id);
+    const found = trashed ?? stray;
+    if (found === undefined) throw new Error(`the board has no directory ${id}: see \`bramble volume trash list\``);
+    if (found.disk !== dirname(directory))
+      throw new Error(`the directory is in ${found.disk}, and the volume in ${dirname(directory)}: use --as`);
+    // A volume without a directory is mounted nowhere, although pods may wait for it.
+    if (isUsed(volume.metadata.name) && (await isThere(directory))) {
+      this.#isOrderWaiting = true;
+      return;
+    }
+    const isCopy = trashed?.note.isCopy ?? stray?.isCopy;
+    const source = isCopy ? await directories.calls.filesOfCopy(found.path) : found.path;
+    if (source === undefined) throw new Error(`the copy is not complete: take what you need from ${found.path}`);
+    await directories.begin(volume, directory, id, source);
+    if (isCopy) await directories.removeListing(found.path);
+  }
+
+  /** One directory at a time, beside the loop: counting a large one takes minutes. */
+  #countNext(): void {
+    const { trash, calls } = this.#options.directories;
+    const entry = trash.entries.find(({ note }) => note.bytes === undefined && note.keepMs > 0);
+    const stray = this.#strays.values().find(({ bytes }) => bytes === undefined);
+    if (this.#isCounting || (entry ?? stray) === undefined) return;
+    this.#isCounting = true;
+    const count = async () => {
+      if (entry !== undefined) await trash.measure(entry);
+      else if (stray !== undefined) stray.bytes = (await calls.use(stray.path)).bytes;
+    };
+    count()
+      .finally(() => {
+        this.#isCounting = false;
+      })
+      // After a failure, the next check counts again.
+      .then(
+        () => this.wake(),
+        () => {},
+      );
+  }
+
+  #trashed({ id, disk, note }: TrashEntry): Trashed {
+    const { reason, timeMs, keepMs } = note;
+    return { ...this.#loose({ ...note, id, disk }), reason, timeMs, keepMs };
+  }
+
+  #loose({ id, name, disk, isCopy, origin, bytes }: LooseDirectory): LooseDirectory {
+    const isOwnDisk = disk === this.#options.directories.volumesDirectory;
+    return { id, name, isCopy, origin, bytes, ...(!isOwnDisk && { disk }) };
+  }
+}

@@ -1,0 +1,17 @@
+import type { DiskSpace, DiskUse } from "../ports.ts";
+
+/** The port for work on the directories of volumes as a whole. */
+export interface DiskCalls {
+  /** After a power cut, the file has its old text or the new one. */
+  writeDurably(path: string, text: string): Promise<void>;
+  /** Makes the directory's new and renamed entries survive a power cut. */
+  syncDirectory(path: string): Promise<void>;
+  /** Removes a tree of any depth, but nothing that is mounted in it. Does nothing if it is gone. */
+  removeTree(path: string): Promise<void>;
+  /** Rejects if `path` is on a file server that does not answer. Called first for paths outside the data directory. */
+  requireAnswer(path: string): Promise<void>;
+  space(path: string): Promise<DiskSpace>;
+  use(directory: string): Promise<DiskUse>;
+  /** The directory with the files of the copy at `place`; undefined if that copy is not complete. */
+  filesOfCopy(place: string): Promise<string | undefined>;
+}

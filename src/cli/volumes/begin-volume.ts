@@ -1,0 +1,88 @@
+/** Tells a board with which data a volume goes on: a directory of its trash, a stray one, or none. Waits until it has. */
+import { nodeResource } from "../../api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
+import { findCondition } from "../../api/meta/condition.ts";
+import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
+import { volumeReportOf } from "../../api/rules/volumes/volume-report.ts";
+import { beginWithAnnotation, dataMissingCondition, emptyStartPrefix } from "../../api/volume-names.ts";
+import { UsageError } from "../../lib/errors.ts";
+import type { ObjectSession } from "../objects/object-session.ts";
+import { assign, claimCalled, requireReady, volumeOf } from "./copy-volume.ts";
+import { askEveryMs, insist, read, reportOn, request } from "./volume-requests.ts";
+import { podsOf } from "./without-pods.ts";
+
+const beginMsMax = 180_000;
+
+export interface StartEmptyFlags {
+  /** For a volume whose board was removed. */
+  readonly to?: string;
+  /** Also if a board has a copy. */
+  readonly force: boolean;
+}
+
+/** `bramble volume start-empty`. Only a volume without a directory starts empty, so this never hides data. */
+export async function startEmpty(session: ObjectSession, name: string, flags: StartEmptyFlags): Promise<void> {
+  const { io } = session;
+  const claim = await claimCalled(session, name);
+  const { volume, board } = await volumeOf(session, claim);
+  if (findCondition(claim.status.conditions, dataMissingCondition) === undefined)
+    throw new UsageError(
+      `the data of ${name} is not missing, as far as the fleet knows: to begin anew, delete the claim and create it again`,
+    );
+  for (const keeper of flags.force ? [] : (copyPlanOf(volume)?.keepers ?? []))
+    if ((await reportOn(session, keeper, volume))?.isKept === true)
+      throw new UsageError(
+        `${keeper} has a copy of ${name}: use it with \`bramble volume promote\`, or let it be overwritten with --force`,
+      );
+  const to = flags.to ?? board;
+  await requireReady(session, to);
+  const id = `${emptyStartPrefix}${io.random.below(2 ** 30).toString(16)}`;
+  await io.interruptible((signal) => beginWith(session, volume, { board: to, id }, signal));
+  io.out(`The volume of ${name} on ${to} is empty, and its pods start.\n`);
+  for (const { metadata } of (await podsOf(session, claim)).filter(({ status }) => status.phase === "Running"))
+    io.err(`Warning: pod ${metadata.name} still has the lost directory: delete the pod, so that it starts again\n`);
+}
+
+export interface Beginning {
+  readonly board: string;
+  /** See `beginWithAnnotation`. */
+  readonly id: string;
+}
+
+/** Gives the volume to that board, with that data. The order ends with the command. */
+export async function beginWith(
+  session: ObjectSession,
+  volume: PersistentVolume,
+  { board, id }: Beginning,
+  signal: AbortSignal,
+): Promise<void> {
+  await insist(session, () => assign(session, volume, board, { [beginWithAnnotation]: id }));
+  try {
+    await untilBegun(session, volume.metadata.name, { board, id }, signal);
+  } finally {
+    await request(session, volume, { [beginWithAnnotation]: null });
+  }
+}
+
+/** Throws `UsageError` with the board's reason. */
+export async function untilBegun(
+  session: ObjectSession,
+  name: string,
+  { board, id }: Beginning,
+  signal: AbortSignal,
+): Promise<void> {
+  const deadlineMs = session.io.nowMs() + beginMsMax;
+  for (;;) {
+    const { metadata } = await insist(session, () => read(session, persistentVolumeResource, name));
+    // The leader removes it once the board is done. One of an earlier release does not.
+    if (metadata.annotations?.[beginWithAnnotation] === undefined) return;
+    const node = await insist(session, () => read(session, nodeResource, board));
+    const answer = volumeReportOf(node)?.begun.find((each) => each.volume === name && each.id === id);
+    if (answer?.problem !== undefined) throw new UsageError(`${board} cannot do that: ${answer.problem}`);
+    if (answer !== undefined) return;
+    if (session.io.nowMs() > deadlineMs)
+      throw new UsageError(`${board} has not answered: check that it is online and has release 0.7.0 or later`);
+    signal.throwIfAborted();
+    await session.io.pause(askEveryMs);
+  }
+}

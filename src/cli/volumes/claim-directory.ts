@@ -1,0 +1,158 @@
+/** `bramble volume trash restore` and `bramble volume adopt`: makes a claim of a directory, on the board that has it. */
+import { randomUUID } from "node:crypto";
+import { namespaceResource } from "../../api/kinds/namespace.ts";
+import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
+import { affinityTo } from "../../api/rules/volumes/volume-board.ts";
+import type { VolumeOrigin } from "../../api/rules/volumes/volume-origin.ts";
+import {
+  beginWithAnnotation,
+  boardLabel,
+  createdAnnotation,
+  localProvisioner,
+  localVolumeFinalizer,
+  provisionedByAnnotation,
+} from "../../api/volume-names.ts";
+import { ApiClient } from "../../client/api-client.ts";
+import { collectionPath } from "../../client/resource-path.ts";
+import { UsageError } from "../../lib/errors.ts";
+import type { ObjectSession } from "../objects/object-session.ts";
+import { beginWith, untilBegun } from "./begin-volume.ts";
+import { type Copy, removeOldCopy, requireReady, volumeOf } from "./copy-volume.ts";
+import type { OnBoard } from "./loose-directories.ts";
+import { annotate } from "./volume-requests.ts";
+import { type VolumeFlags, withoutPods } from "./without-pods.ts";
+
+export interface ClaimFlags extends VolumeFlags {
+  /** Without it, the claim gets its former namespace. */
+  readonly namespace?: string;
+  /** Without it, the claim gets its former name. */
+  readonly as?: string;
+  /** A claim of that name gets the data. Its own goes to the trash. */
+  readonly replace: boolean;
+}
+
+export async function claimDirectory(
+  session: ObjectSession,
+  directory: OnBoard,
+  flags: ClaimFlags,
+  copy: Copy,
+): Promise<void> {
+  const { id, board, origin } = directory;
+  const name = flags.as ?? origin?.claim;
+  if (name === undefined) throw new UsageError(`the claim of ${id} is unknown: give it a name with --as`);
+  const namespace = flags.namespace ?? origin?.namespace ?? session.namespace ?? "default";
+  await requireReady(session, board);
+  const present = await new ApiClient(session.api).find(persistentVolumeClaimResource, { namespace, name });
+  if (present?.metadata.deletionTimestamp !== undefined)
+    throw new UsageError(`the claim ${name} is still being deleted: delete its pods, or choose another name with --as`);
+  // This command has created it, and was interrupted.
+  const isOwn = present?.metadata.annotations?.[beginWithAnnotation] === id;
+  if (present !== undefined && !isOwn && !flags.replace)
+    throw new UsageError(
+      `the namespace ${namespace} has a claim ${name}: choose another name with --as, or move its present data to the trash with --replace`,
+    );
+  if (present?.spec.volumeName !== undefined && !isOwn) await replaceData(session, present, directory, flags, copy);
+  else await addVolume(session, present ?? (await createClaim(session, namespace, name, directory)), directory);
+  const data = directory.isCopy ? "the data of the copy, which may lack the last changes" : "its data";
+  session.io.out(`The claim ${name} in the namespace ${namespace} has ${data}, on ${board}.\n`);
+}
+
+async function replaceData(
+  session: ObjectSession,
+  claim: PersistentVolumeClaim,
+  { id, board, disk }: OnBoard,
+  flags: VolumeFlags,
+  copy: Copy,
+): Promise<void> {
+  const { volume, board: from } = await volumeOf(session, claim);
+  const { name } = volume.metadata;
+  if (volume.spec.local?.path !== pathOf(name, disk))
+    throw new UsageError(
+      `the volume of ${claim.metadata.name} belongs on another disk than that data: delete the claim first, or use --as`,
+    );
+  await withoutPods(session, claim, { why: `getting the directory ${id}`, board }, flags, (signal) =>
+    beginWith(session, volume, { board, id }, signal),
+  );
+  if (from !== board) await removeOldCopy(session, name, from, copy);
+}
+
+/** It names its volume from the start, so that a pod which waits for the claim gets no new, empty one. */
+async function createClaim(
+  session: ObjectSession,
+  namespace: string,
+  name: string,
+  { id, origin }: OnBoard,
+): Promise<PersistentVolumeClaim> {
+  if ((await new ApiClient(session.api).find(namespaceResource, { name: namespace })) === undefined) {
+    const body = { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } };
+    await session.ask({ method: "POST", path: collectionPath(namespaceResource, undefined), body });
+    session.io.err(`namespace/${namespace} created\n`);
+  }
+  // Under another name, it is not the claim that Helm or a manifest has made.
+  const { labels, annotations } = origin?.namespace === namespace && origin.claim === name ? origin : unknownOrigin;
+  const body = {
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: { name, namespace, labels, annotations: { ...annotations, [beginWithAnnotation]: id } },
+    spec: {
+      accessModes: origin?.accessModes ?? ["ReadWriteOnce"],
+      storageClassName: origin?.storageClass,
+      resources: { requests: { storage: origin?.storage ?? "1Gi" } },
+      volumeName: newVolumeName(),
+    },
+  };
+  const path = collectionPath(persistentVolumeClaimResource, namespace);
+  return persistentVolumeClaimResource.schema.parse(await session.ask({ method: "POST", path, body }));
+}
+
+const unknownOrigin: Pick<VolumeOrigin, "labels" | "annotations"> = {};
+
+/** For a claim without a volume. The volume counts as created, so it never begins empty if the board fails to fill it. */
+async function addVolume(
+  session: ObjectSession,
+  claim: PersistentVolumeClaim,
+  { id, board, disk, origin }: OnBoard,
+): Promise<void> {
+  const { name, namespace, uid } = claim.metadata;
+  const { volumeName = `pvc-${uid}`, accessModes, storageClassName, resources } = claim.spec;
+  const body = {
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata: {
+      name: volumeName,
+      labels: { [boardLabel]: board },
+      annotations: {
+        [provisionedByAnnotation]: localProvisioner,
+        [createdAnnotation]: "true",
+        [beginWithAnnotation]: id,
+      },
+      finalizers: [localVolumeFinalizer],
+    },
+    spec: {
+      accessModes,
+      storageClassName,
+      capacity: { storage: resources.requests?.["storage"] },
+      claimRef: { apiVersion: "v1", kind: "PersistentVolumeClaim", name, namespace, uid },
+      persistentVolumeReclaimPolicy: origin?.reclaimPolicy ?? "Delete",
+      mountOptions: origin?.mountOptions,
+      local: { path: pathOf(volumeName, disk) },
+      nodeAffinity: affinityTo(board),
+    },
+  };
+  const known = await new ApiClient(session.api).find(persistentVolumeResource, { name: volumeName });
+  if (known === undefined)
+    await session.ask({ method: "POST", path: collectionPath(persistentVolumeResource, undefined), body });
+  else if (known.metadata.annotations?.[beginWithAnnotation] !== id)
+    throw new UsageError(`${name} has got a volume meanwhile: run this again with --replace`);
+  await untilBegun(session, volumeName, { board, id }, session.io.signal);
+  await annotate(session, claim, { [beginWithAnnotation]: null });
+}
+
+function newVolumeName(): string {
+  return `pvc-${randomUUID()}`;
+}
+
+function pathOf(volume: string, disk: string | undefined): string {
+  return disk === undefined ? volume : `${disk}/${volume}`;
+}

@@ -1,0 +1,104 @@
+/** The directories in the boards' trash, and the stray ones, as the commands list and find them. */
+import { nodeResource } from "../../api/kinds/node.ts";
+import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
+import { shortDuration } from "../../api/printing.ts";
+import { straysOf } from "../../api/rules/volumes/stray-directories.ts";
+import {
+  isSpare,
+  type LooseDirectory,
+  type Trashed,
+  trashReasonText,
+  type VolumeReport,
+  volumeReportOf,
+} from "../../api/rules/volumes/volume-report.ts";
+import { byteText } from "../../lib/byte-text.ts";
+import { UsageError } from "../../lib/errors.ts";
+import { oneLine } from "../../lib/one-line.ts";
+import type { ObjectSession } from "../objects/object-session.ts";
+import { textTable } from "../output.ts";
+import { isReady, list } from "./volume-requests.ts";
+
+export type OnBoard<T extends LooseDirectory = LooseDirectory> = T & {
+  readonly board: string;
+  readonly isOnline: boolean;
+};
+
+export async function readTrash(session: ObjectSession): Promise<OnBoard<Trashed>[]> {
+  const trash = await readFromBoards(session, (report) => report.trash);
+  return trash.sort((one, other) => (other.timeMs ?? 0) - (one.timeMs ?? 0));
+}
+
+export async function readStrays(session: ObjectSession): Promise<OnBoard[]> {
+  const volumes = await list(session, persistentVolumeResource);
+  return readFromBoards(session, (report) => straysOf(report, volumes));
+}
+
+async function readFromBoards<T extends LooseDirectory>(
+  session: ObjectSession,
+  listOf: (report: VolumeReport) => readonly T[],
+): Promise<OnBoard<T>[]> {
+  return (await list(session, nodeResource)).flatMap((node) => {
+    const board = node.metadata.name;
+    const report = volumeReportOf(node);
+    if (report === undefined) {
+      session.io.err(`Warning: the report of ${board} cannot be read: use the bramble of that board's release\n`);
+      return [];
+    }
+    if (report.unlisted > 0)
+      session.io.err(`Warning: ${board} has ${report.unlisted} more directories, which appear as others are removed\n`);
+    return listOf(report).map((directory) => ({ ...directory, board, isOnline: isReady(node) }));
+  });
+}
+
+/**
+ * `name` is an ID, or a claim in `namespace`. A volume goes before its copies, and before what a move has left behind; where
+ * that leaves a choice, a person makes it. Throws `UsageError`.
+ */
+export function findInTrash(trash: readonly OnBoard<Trashed>[], name: string, namespace: string): OnBoard<Trashed> {
+  const byId = trash.find(({ id }) => id === name);
+  if (byId !== undefined) return byId;
+  const named = trash.filter(({ origin }) => origin?.claim === name && origin.namespace === namespace);
+  const rankOf = (entry: Trashed) => (isSpare(entry) ? 2 : entry.isCopy ? 1 : 0);
+  const bestRank = Math.min(...named.map(rankOf));
+  const [best, ...equals] = named.filter((entry) => rankOf(entry) === bestRank);
+  if (best === undefined)
+    throw new UsageError(
+      `no board has ${name} of the namespace ${namespace} in its trash: see \`bramble volume trash list\`, and \`bramble volume strays\` for retained data`,
+    );
+  if (equals.length === 0) return best;
+  const ids = [best, ...equals].map(({ id }) => id).join(", ");
+  throw new UsageError(`the trash has ${name} more than once (${ids}): give an ID from \`bramble volume trash list\``);
+}
+
+export function findStray(strays: readonly OnBoard[], id: string): OnBoard {
+  const found = strays.find((stray) => stray.id === id) ?? strays.find((stray) => stray.name === id && !stray.isCopy);
+  if (found !== undefined) return found;
+  throw new UsageError(`no board has a stray directory ${id}: see \`bramble volume strays\``);
+}
+
+const heads = ["ID", "NAMESPACE", "CLAIM", "BOARD", "SIZE"];
+
+export function trashTable(trash: readonly OnBoard<Trashed>[], nowMs: number): string {
+  const rows = trash.map((entry) => {
+    const { timeMs, keepMs } = entry;
+    const age = timeMs === undefined || timeMs > nowMs + 60_000 ? "-" : shortDuration(Math.max(0, nowMs - timeMs));
+    return [...cellsOf(entry), age, shortDuration(keepMs), trashReasonText(entry)];
+  });
+  return textTable([[...heads, "AGE", "KEPT FOR", "WHY"], ...rows]);
+}
+
+export function straysTable(strays: readonly OnBoard[]): string {
+  const pathOf = ({ disk, name }: LooseDirectory) => oneLine(disk === undefined ? name : `${disk}/${name}`, 400);
+  return textTable([[...heads, "VOLUME"], ...strays.map((stray) => [...cellsOf(stray), pathOf(stray)])]);
+}
+
+function cellsOf({ id, name, origin, isCopy, board, isOnline, bytes }: OnBoard): string[] {
+  const cells = [
+    id,
+    origin?.namespace ?? "-",
+    `${origin?.claim ?? name}${isCopy ? " (copy)" : ""}`,
+    isOnline ? board : `${board} (offline)`,
+    bytes === undefined ? "-" : byteText(bytes),
+  ];
+  return cells.map((cell) => oneLine(cell, 300));
+}
