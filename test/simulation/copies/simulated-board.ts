@@ -185,7 +185,7 @@ export class SimulatedBoard {
   }
 }
 
-function linkPair(): readonly [CopyLink, CopyLink] {
+export function linkPair(): readonly [CopyLink, CopyLink] {
   const queues: [Uint8Array[], Uint8Array[]] = [[], []];
   let isClosed = false;
   let news = Promise.withResolvers<void>();

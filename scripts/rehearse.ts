@@ -1,0 +1,74 @@
+/**
+ * Rehearses users' commands and accidents in the simulation: `node scripts/rehearse.ts --seeds 2000 --from 1`.
+ *
+ * Prints the shortest story of each seed that loses data, and exits with 1 if there was any. `--stop` ends with the first,
+ * and `--whole` leaves it as long as it is. `--tell` prints every story, and `--log` also the fleet's log.
+ * `--fault NAME` puts a fault of test/simulation/rehearsal/known-faults.ts back first.
+ */
+import { enableCompileCache } from "node:module";
+import { join } from "node:path";
+import type { Clock } from "../src/lib/clock.ts";
+import { type Logger, silentLogger } from "../src/lib/logger.ts";
+import { prepareProcess } from "../test/simulation/rehearsal/fleet/prepare-process.ts";
+import { inventStory } from "../test/simulation/rehearsal/invent-story.ts";
+import { substitutionsOf } from "../test/simulation/rehearsal/known-faults.ts";
+import { shrink } from "../test/simulation/rehearsal/shrink.ts";
+import type { Step } from "../test/simulation/rehearsal/steps.ts";
+import { Sightings } from "../test/simulation/sometimes.ts";
+import { readArguments } from "./script-arguments.ts";
+
+const { values } = readArguments(import.meta.filename, 0, {
+  seeds: { type: "string", default: "100" },
+  from: { type: "string", default: "1" },
+  fault: { type: "string" },
+  stop: { type: "boolean", default: false },
+  whole: { type: "boolean", default: false },
+  tell: { type: "boolean", default: false },
+  log: { type: "boolean", default: false },
+});
+enableCompileCache(join(import.meta.dirname, "../node_modules/.cache/node"));
+const directory = prepareProcess(values.fault === undefined ? [] : substitutionsOf(String(values.fault)));
+const { outcomeText, rehearse } = await import("../test/simulation/rehearsal/rehearse.ts");
+const { SimulatedStage } = await import("../test/simulation/rehearsal/fleet/simulated-stage.ts");
+
+function logWith(clock: Clock, context: object = {}): Logger {
+  const print = (message: string, fields: object = {}) =>
+    console.log(`        [${(clock.monotonicMs() / 1_000).toFixed(1)}] ${message}`, { ...context, ...fields });
+  const child = (fields: object) => logWith(clock, { ...context, ...fields });
+  return values.log ? { ...silentLogger, info: print, warn: print, error: print, with: child } : silentLogger;
+}
+
+async function play(seed: number, steps: readonly Step[], isTold: boolean) {
+  using stage = await SimulatedStage.open(seed, join(directory, "fleet"), logWith);
+  return await rehearse(stage, steps, isTold ? console.log : undefined);
+}
+
+// Expected refusals make hundreds of errors in each story.
+if (!values.log) Error.stackTraceLimit = 0;
+const from = Number(values.from);
+const sightings = new Sightings();
+const failed: number[] = [];
+const usedBefore = process.cpuUsage();
+const cpuSeconds = () => Object.values(process.cpuUsage(usedBefore)).reduce((sum, one) => sum + one) / 1e6;
+let count = 0;
+for (; count < Number(values.seeds) && !(values.stop && failed.length > 0); count += 1) {
+  const seed = from + count;
+  const steps = inventStory(seed, { hasBackups: false });
+  const isTold = values.tell === true || values.log === true;
+  if (isTold) console.log(`\nSeed ${seed}:`);
+  const outcome = await play(seed, steps, isTold).catch((cause) =>
+    Promise.reject(new Error(`seed ${seed}`, { cause })),
+  );
+  sightings.add(outcome.sightings);
+  if (count % 20 === 19)
+    console.log(`${count + 1} seeds, ${cpuSeconds().toFixed(0)} s of CPU, ${failed.length} failed`);
+  if (outcome.violation === undefined) continue;
+  failed.push(seed);
+  const shortest = values.whole ? outcome : await shrink(steps, outcome, (fewer) => play(seed, fewer, false));
+  console.log(`\nSeed ${seed} fails (${outcome.violation.harm}):\n${outcomeText(shortest)}\n`);
+}
+for (const [what, times] of [...sightings.counts].sort()) console.log(`${String(times).padStart(6)} ${what}`);
+console.log(
+  `${count} seeds, ${(cpuSeconds() / count).toFixed(2)} s of CPU each; failed: ${failed.join(" ") || "none"}`,
+);
+process.exit(failed.length > 0 ? 1 : 0);

@@ -1,0 +1,52 @@
+/** A board's connection to the voter, which also carries its measurements. Messages arrive in order, while it is plugged in. */
+import { BoardCable, VoterSocket } from "../../../../src/boards/testing/board-cable.ts";
+import type { DownKind, UpKind } from "../../../../src/protocol/board-link.ts";
+import type { BoardTelemetryCarrier } from "../../../../src/protocol/telemetry/carriers.ts";
+import { Boot } from "./boot.ts";
+
+export class Socket extends VoterSocket implements BoardTelemetryCarrier {
+  readonly #telemetryHandlers: ((node: string, payload: Uint8Array) => void)[] = [];
+
+  onTelemetry(handler: (node: string, payload: Uint8Array) => void): void {
+    this.#telemetryHandlers.push(handler);
+  }
+
+  onArrival(handler: (node: string) => void): void {
+    this.onPresence((node, isConnected) => isConnected && handler(node));
+  }
+
+  onWill(handler: (node: string) => void): void {
+    this.onPresence((node, isConnected) => isConnected || handler(node));
+  }
+
+  receiveTelemetry(node: string, payload: Uint8Array): void {
+    if (this.connected.has(node)) for (const handler of this.#telemetryHandlers) handler(node, payload);
+  }
+}
+
+export class Cable extends BoardCable {
+  readonly #boot: Boot;
+  readonly #socket: Socket;
+
+  constructor(boot: Boot, socket: Socket) {
+    super(boot.machine.name);
+    this.#boot = boot;
+    this.#socket = socket;
+  }
+
+  override send(kind: UpKind, payload: Uint8Array): Promise<void> {
+    return this.#boot.call(false, () => super.send(kind, payload)).then(() => {});
+  }
+
+  override onMessage(handler: (kind: DownKind, payload: Uint8Array) => void): void {
+    super.onMessage((kind, payload) => this.#boot.run(() => handler(kind, payload)));
+  }
+
+  override onConnection(handler: (connected: boolean) => void): void {
+    super.onConnection((isConnected) => this.#boot.run(() => handler(isConnected)));
+  }
+
+  sendTelemetry(payload: Uint8Array): void {
+    if (this.#boot.hasPower) Boot.outside(() => this.#socket.receiveTelemetry(this.node, payload));
+  }
+}

@@ -1,0 +1,146 @@
+/** A board of a rehearsal: the real agent and the real part for copies, with a card and an SSD in real directories. */
+import { mkdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { startTestAgent } from "../../../../src/agent/testing/start-test-agent.ts";
+import { TestMounts, TestSliceStore, testFacts } from "../../../../src/agent/testing/test-board.ts";
+import type { Environment } from "../../../../src/client/controller.ts";
+import type { CopyLink } from "../../../../src/copies/ports.ts";
+import { type BoardPartContext, newFindings } from "../../../../src/daemon/board/board-part.ts";
+import { startCopies } from "../../../../src/daemon/board/parts/copies.ts";
+import { linkPair } from "../../copies/simulated-board.ts";
+import type { Observation } from "../stage.ts";
+import { ApplicationEngine } from "./application-engine.ts";
+import { Boot, type Machine } from "./boot.ts";
+import { Cable, type Socket } from "./cable.ts";
+import type { Timeline } from "./timeline.ts";
+
+export interface World extends Environment {
+  readonly directory: string;
+  readonly timeline: Timeline;
+  readonly socket: Socket;
+  readonly boards: ReadonlyMap<string, SimulatedBoard>;
+  readonly observations: Observation[];
+  beforeChange(board: string): void;
+}
+
+export class SimulatedBoard implements Machine {
+  readonly name: string;
+  readonly card: string;
+  readonly ssd: string;
+  engine: ApplicationEngine;
+  boot: Boot | undefined;
+  isCutOff = false;
+  hasSsd = true;
+  readonly #world: World;
+  readonly #mountPoint: string;
+  readonly #links = new Set<CopyLink>();
+  #slice = new TestSliceStore();
+  #cable: Cable | undefined;
+  #boots = 0;
+
+  constructor(name: string, world: World) {
+    this.name = name;
+    this.#world = world;
+    this.#mountPoint = join(world.directory, "ssd");
+    this.card = join(world.directory, name, "card");
+    this.ssd = join(world.directory, name, "ssd");
+    mkdirSync(join(this.ssd, "volumes"), { recursive: true });
+    this.engine = this.#newEngine();
+  }
+
+  /** All boards mount their SSD at the same path. */
+  locate(path: string): string {
+    if (!path.startsWith(this.#mountPoint)) return path;
+    return (this.hasSsd ? this.ssd : join(this.card, "mount-point")) + path.slice(this.#mountPoint.length);
+  }
+
+  beforeChange(): void {
+    this.#world.beforeChange(this.name);
+  }
+
+  dial(name: string): CopyLink | undefined {
+    const other = this.#world.boards.get(name);
+    const accept = other?.boot?.accept;
+    if (other === undefined || accept === undefined || this.isCutOff || other.isCutOff) return undefined;
+    const [own, theirs] = linkPair();
+    this.#links.add(own);
+    other.#links.add(theirs);
+    other.boot?.run(() => accept(this.name, theirs));
+    return own;
+  }
+
+  powerOn(): void {
+    const { timeline, clock } = this.#world;
+    mkdirSync(join(this.card, "mount-point"), { recursive: true });
+    const boot = new Boot(this, timeline, clock.nowMs() - timeline.nowMs);
+    this.boot = boot;
+    this.#boots += 1;
+    this.engine.comeBack();
+    void boot.run(() => this.#start(boot));
+  }
+
+  cutPower(): void {
+    this.boot?.cutPower();
+    this.boot = undefined;
+    this.#disconnect();
+    this.#cable = undefined;
+    this.engine.losePower();
+  }
+
+  setCable(isPlugged: boolean): void {
+    if (isPlugged !== this.isCutOff) return;
+    this.isCutOff = !isPlugged;
+    if (isPlugged) this.#connect();
+    else this.#disconnect();
+  }
+
+  eraseCard(): void {
+    rmSync(this.card, { recursive: true, force: true });
+    this.#slice = new TestSliceStore();
+    this.engine = this.#newEngine();
+  }
+
+  async #start(boot: Boot): Promise<void> {
+    const { random, log, socket } = this.#world;
+    const cable = new Cable(boot, socket);
+    const address = `10.99.0.${this.name.slice(1)}`;
+    const agent = await startTestAgent({
+      node: this.name,
+      facts: { ...testFacts, hostname: this.name, addresses: [address], bootId: `${this.#boots}` },
+      link: cable,
+      sliceStore: this.#slice,
+      dataDir: this.card,
+      runtime: this.engine,
+      mounts: new TestMounts(),
+      clock: boot.clock,
+      random,
+      log: log.with({ board: this.name }),
+    });
+    const found = newFindings(agent.context.onError);
+    found.pods.send(agent);
+    const credentials = { current: {}, onChange: () => () => {} };
+    const board = { directory: { path: this.card }, credentials, telemetry: { metered: false } };
+    // The part needs no more of a board than this.
+    await startCopies({ ...agent.context, board, found } as unknown as BoardPartContext);
+    agent.context.desired.partsHaveStarted();
+    if (!boot.hasPower) return;
+    this.#cable = cable;
+    if (!this.isCutOff) this.#connect();
+  }
+
+  #connect(): void {
+    Boot.outside(() => this.#cable?.plugInto(this.#world.socket));
+  }
+
+  #disconnect(): void {
+    Boot.outside(() => this.#cable?.unplug());
+    for (const link of this.#links) link.close();
+    this.#links.clear();
+  }
+
+  #newEngine(): ApplicationEngine {
+    const { clock, observations } = this.#world;
+    const locate = (path: string) => this.locate(path);
+    return new ApplicationEngine({ board: this.name, clock, observations, locate, isCutOff: () => this.isCutOff });
+  }
+}

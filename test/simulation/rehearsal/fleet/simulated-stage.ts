@@ -1,0 +1,209 @@
+/** Three boards and a voter in one process and in virtual time, as the stage of one story. */
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import type { ApiReply, ApiRequest } from "../../../../src/api/exchange.ts";
+import { brambleCommand, connectionTo } from "../../../../src/cli/testing/bramble-command.ts";
+import type { Environment } from "../../../../src/client/controller.ts";
+import { assert } from "../../../../src/lib/assert.ts";
+import { type Clock, delay } from "../../../../src/lib/clock.ts";
+import type { Logger } from "../../../../src/lib/logger.ts";
+import { seededRandom } from "../../../../src/lib/random.ts";
+import { podWithClaims } from "../manifests.ts";
+import type { Ambush, Answer, Observation, Stage, Times } from "../stage.ts";
+import { Boot } from "./boot.ts";
+import { SimulatedBoard, type World } from "./simulated-board.ts";
+import { SimulatedVoter } from "./simulated-voter.ts";
+import { Timeline } from "./timeline.ts";
+
+const beginningMs = Date.UTC(2026, 2, 14, 9);
+/** Then the user presses Ctrl-C. */
+const patienceMs = 240_000;
+
+export class SimulatedStage implements Stage, Disposable {
+  readonly boards = ["b1", "b2", "b3"];
+  readonly hasBackups = false;
+  readonly times: Times = {
+    reactMs: 15_000,
+    startMs: 40_000,
+    copyIntervalMs: 90_000,
+    promoteAfterMs: 60_000,
+    trashMs: 600_000,
+    slackMs: 1_000,
+  };
+  readonly ssdPath: string;
+  readonly #world: World;
+  readonly #voter: SimulatedVoter;
+  readonly #boards = new Map<string, SimulatedBoard>();
+  #ambush: { readonly asked: Ambush; left: number } | undefined;
+
+  private constructor(directory: string, timeline: Timeline, environment: Environment, voter: SimulatedVoter) {
+    this.ssdPath = join(directory, "ssd", "volumes");
+    this.#voter = voter;
+    this.#world = {
+      ...environment,
+      directory,
+      timeline,
+      socket: voter.socket,
+      boards: this.#boards,
+      observations: [],
+      beforeChange: (board) => this.#beforeChange(board),
+    };
+    for (const name of this.boards) this.#boards.set(name, new SimulatedBoard(name, this.#world));
+  }
+
+  /** `directory` is removed at the end. */
+  static async open(seed: number, directory: string, logWith: (clock: Clock) => Logger): Promise<SimulatedStage> {
+    const timeline = new Timeline();
+    const clock: Clock = {
+      nowMs: () => beginningMs + timeline.nowMs,
+      monotonicMs: () => timeline.nowMs,
+      after: (delayMs, action) => timeline.after(delayMs, action),
+    };
+    const environment = { clock, random: seededRandom(seed), log: logWith(clock) };
+    const stage = new SimulatedStage(directory, timeline, environment, await SimulatedVoter.start(environment));
+    await stage.create("/api/v1/namespaces", { apiVersion: "v1", kind: "Namespace", metadata: { name: "default" } });
+    for (const board of stage.#boards.values()) board.powerOn();
+    await stage.pass(5_000);
+    return stage;
+  }
+
+  [Symbol.dispose](): void {
+    for (const board of this.#boards.values()) board.cutPower();
+    rmSync(this.#world.directory, { recursive: true, force: true });
+  }
+
+  nowMs(): number {
+    return this.#world.clock.nowMs();
+  }
+
+  pass(durationMs: number, isDone?: () => boolean): Promise<void> {
+    return this.#world.timeline.pass(durationMs, isDone);
+  }
+
+  async bramble(line: string): Promise<Answer> {
+    const { clock, timeline } = this.#world;
+    const interruption = new AbortController();
+    const cancel = clock.after(patienceMs, () => interruption.abort(new Error("the user has pressed Ctrl-C")));
+    const running = brambleCommand(line, {
+      actions: {
+        connect: async () => connectionTo(this.#voter.api),
+        copyVolume: () => Promise.reject(new Error("the simulation sends no archives through a voter")),
+      },
+      nowMs: clock.nowMs(),
+      meanwhile: (delayMs) => delay(clock, delayMs, new AbortController().signal),
+      interruption: interruption.signal,
+    });
+    const { code, out, err } = await timeline.finish(running, 3 * patienceMs).finally(cancel);
+    return { isOk: code === 0, text: out + err };
+  }
+
+  /** `bramble` has these verbs of kubectl, too. */
+  kubectl(line: string): Promise<Answer> {
+    return this.bramble(line);
+  }
+
+  async get(path: string): Promise<unknown> {
+    const { status, body } = await this.#request({ method: "GET", path });
+    return status === 404 ? undefined : body;
+  }
+
+  async create(path: string, object: object): Promise<boolean> {
+    const { status, body } = await this.#request({ method: "POST", path, body: JSON.parse(JSON.stringify(object)) });
+    assert(status !== 400 && status !== 422, `the rehearsal's objects are valid: ${JSON.stringify(body)}`);
+    return status === 201;
+  }
+
+  async patch(path: string, body: object): Promise<void> {
+    await this.#request({ method: "PATCH", path, contentType: "application/merge-patch+json", body });
+  }
+
+  podSpec(namespace: string, claims: readonly string[], isReader: boolean): object {
+    return podWithClaims(claims, { env: [{ name: isReader ? "READER" : "APPLICATION", value: namespace }] });
+  }
+
+  async write(namespace: string): Promise<void> {
+    for (const { engine } of this.#boards.values()) engine.write(namespace);
+  }
+
+  observations(): readonly Observation[] {
+    return this.#world.observations;
+  }
+
+  maySpare(): boolean {
+    return true;
+  }
+
+  hasPower(board: string): boolean {
+    return this.#board(board).boot !== undefined;
+  }
+
+  async cutPower(board: string): Promise<void> {
+    this.#board(board).cutPower();
+  }
+
+  async powerOn(board: string, hasSsd: boolean): Promise<void> {
+    this.#board(board).hasSsd = hasSsd;
+    this.#board(board).powerOn();
+  }
+
+  async mountSsd(board: string): Promise<void> {
+    this.#board(board).hasSsd = true;
+  }
+
+  async setCable(board: string, isPlugged: boolean): Promise<void> {
+    this.#board(board).setCable(isPlugged);
+  }
+
+  async eraseCard(board: string): Promise<void> {
+    this.#board(board).eraseCard();
+  }
+
+  async joinAnew(board: string): Promise<void> {
+    // Of the removal of a board, only this concerns its volumes.
+    await this.#request({ method: "DELETE", path: `/api/v1/nodes/${board}` });
+    await this.pass(this.times.reactMs);
+    await this.setCable(board, true);
+    await this.powerOn(board, true);
+  }
+
+  volumesOn(board: string, disk: "card" | "ssd"): string {
+    return join(this.#board(board)[disk], "volumes");
+  }
+
+  async changeLeader(): Promise<void> {
+    this.#voter.changeLeader();
+  }
+
+  setClock(board: string, nowMs: number): boolean {
+    const { boot } = this.#board(board);
+    if (boot !== undefined) boot.wallMs = nowMs - this.#world.timeline.nowMs;
+    return boot !== undefined;
+  }
+
+  ambush(asked: Ambush | undefined): void {
+    this.#ambush = asked && { asked, left: asked.changes };
+  }
+
+  #beforeChange(name: string): void {
+    const ambush = this.#ambush;
+    if (ambush?.asked.board !== name || ambush.left-- > 0) return;
+    this.#ambush = undefined;
+    const { by, onStrike } = ambush.asked;
+    Boot.outside(() => {
+      onStrike();
+      if (by === "leader") this.#voter.changeLeader();
+      else if (by === "cable") this.#board(name).setCable(false);
+      else this.#board(name).cutPower();
+    });
+  }
+
+  #request(request: ApiRequest): Promise<ApiReply> {
+    return this.#world.timeline.finish(this.#voter.api.request(request), patienceMs);
+  }
+
+  #board(name: string): SimulatedBoard {
+    const board = this.#boards.get(name);
+    assert(board !== undefined, `there is a board ${name}`);
+    return board;
+  }
+}

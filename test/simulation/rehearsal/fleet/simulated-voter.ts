@@ -1,0 +1,127 @@
+/** The fleet's side of a rehearsal: the real API, controllers, scheduler, slices and overview, on a store in memory. */
+import type { ApiReply, ApiTransport } from "../../../../src/api/exchange.ts";
+import { runtimeTimeZone } from "../../../../src/api/rules/cron-job/time-zone.ts";
+import { createApiServer } from "../../../../src/apiserver/api-server.ts";
+import { EventStore } from "../../../../src/apiserver/events/event-store.ts";
+import { administrator } from "../../../../src/apiserver/testing/test-api.ts";
+import { FleetPresence } from "../../../../src/boards/presence/fleet-presence.ts";
+import type { PresenceChannel } from "../../../../src/boards/presence/presence-reporter.ts";
+import { startBoards } from "../../../../src/boards/start-boards.ts";
+import { ApiClient } from "../../../../src/client/api-client.ts";
+import type { Environment } from "../../../../src/client/controller.ts";
+import { SharedInformers } from "../../../../src/client/shared-informers.ts";
+import { deploymentController } from "../../../../src/controllers/deployment/reconcile.ts";
+import { replicaSetController } from "../../../../src/controllers/replica-set/reconcile.ts";
+import { nodeIpamController } from "../../../../src/controllers/node-ipam/reconcile.ts";
+import { nodeLifecycleController } from "../../../../src/controllers/node-lifecycle/reconcile.ts";
+import { taintEvictionController } from "../../../../src/controllers/taint-eviction/reconcile.ts";
+import { podGcController } from "../../../../src/controllers/pod-gc/reconcile.ts";
+import { garbageCollectorController } from "../../../../src/controllers/garbage-collector/reconcile.ts";
+import { namespaceController } from "../../../../src/controllers/namespace/reconcile.ts";
+import { serviceAccountController } from "../../../../src/controllers/service-account/reconcile.ts";
+import { claimsController } from "../../../../src/controllers/volumes/claims-reconcile.ts";
+import { volumesController } from "../../../../src/controllers/volumes/volumes-reconcile.ts";
+import { volumeCopiesController } from "../../../../src/controllers/volume-copies/reconcile.ts";
+import { RolloutGates } from "../../../../src/controllers/rollout/gates.ts";
+import { runControllers } from "../../../../src/controllers/start-controllers.ts";
+import type { Random } from "../../../../src/lib/random.ts";
+import { overviewPath } from "../../../../src/protocol/telemetry/overview.ts";
+import { schedulerController } from "../../../../src/scheduler/scheduler.ts";
+import { Telemetry } from "../../../../src/telemetry/telemetry.ts";
+import { SingleVoterStore } from "../../../support/single-voter-store.ts";
+import { Socket } from "./cable.ts";
+
+/** Each command asks which kinds there are, and the answers never change. */
+const discovered = new Map<string, ApiReply>();
+
+export class SimulatedVoter {
+  /** As the administrator. */
+  readonly api: ApiTransport;
+  readonly socket = new Socket();
+  readonly #environment: Environment;
+  readonly #client: ApiClient;
+  readonly #presence: FleetPresence;
+  #leading = new AbortController();
+
+  private constructor(store: SingleVoterStore, environment: Environment) {
+    const { clock, random } = environment;
+    const { signal } = new AbortController();
+    const events = new EventStore(clock, random);
+    const server = createApiServer({ ...environment, store, events, newUid: () => newUid(random) });
+    const transport = server.asTransport(administrator);
+    const client = new ApiClient(transport);
+    const handlers: Parameters<PresenceChannel["onMessage"]>[0][] = [];
+    const presence: PresenceChannel = {
+      sendToLeader: (payload) => handlers.map((handler) => handler(store.self, payload)),
+      onMessage: (handler) => void handlers.push(handler),
+    };
+    const shared = { ...environment, client, informers: new SharedInformers(client, environment) };
+    const telemetry = new Telemetry(
+      {
+        ...shared,
+        fleet: "home",
+        version: "test",
+        self: store.self,
+        timeZones: runtimeTimeZone,
+        facts: () => ({ leadership: { term: 1 }, voters: [] }),
+        onFactsChange: () => () => {},
+        boards: this.socket,
+        voters: { sendToOthers() {}, onMessage() {}, onEnded() {} },
+      },
+      signal,
+    );
+    this.api = {
+      watch: (request, ended) => transport.watch(request, ended),
+      async request(request, ended) {
+        const { path } = request;
+        if (path === overviewPath)
+          return { status: 200, body: JSON.parse(JSON.stringify(telemetry.overview(undefined))) };
+        const reply = discovered.get(path) ?? (await transport.request(request, ended));
+        if (/^\/(api\/v1|apis|apis\/[^/]+\/[^/]+)$/.test(path)) discovered.set(path, reply);
+        return reply;
+      },
+    };
+    this.#environment = environment;
+    this.#client = client;
+    this.#presence = new FleetPresence(presence, clock);
+    this.changeLeader();
+    const voters = () => [{ node: "voter", address: "10.99.0.9:8883" }];
+    void startBoards({ ...shared, links: this.socket, presence, voters, onVotersChange: () => () => {} }, signal);
+  }
+
+  static async start(environment: Environment): Promise<SimulatedVoter> {
+    return new SimulatedVoter(await SingleVoterStore.open(), environment);
+  }
+
+  /** Aborts the controllers at any point, and starts others that go on from the state in the API. */
+  changeLeader(): void {
+    this.#leading.abort(new Error("another voter leads"));
+    this.#leading = new AbortController();
+    const { signal } = this.#leading;
+    const environment = this.#environment;
+    const context = { ...environment, client: this.#client, informers: new SharedInformers(this.#client, environment) };
+    this.#presence.lead(signal);
+    const gates = new RolloutGates(context, { timeMs: () => environment.clock.nowMs(), timeZones: runtimeTimeZone });
+    // Those that pods and volumes depend on. The others would only cost time.
+    const controllers = [
+      deploymentController(context, gates),
+      replicaSetController(context, gates),
+      nodeIpamController(context, "10.42.0.0/16"),
+      nodeLifecycleController(context, this.#presence),
+      taintEvictionController(context),
+      podGcController(context),
+      garbageCollectorController(context),
+      namespaceController(context),
+      serviceAccountController(context, "the CA of a rehearsal\n"),
+      claimsController(context),
+      volumesController(context),
+      volumeCopiesController(context),
+      schedulerController(context),
+    ];
+    void runControllers(context, controllers, signal);
+  }
+}
+
+function newUid(random: Random): string {
+  return "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx".replaceAll("x", () => random.below(16).toString(16));
+}

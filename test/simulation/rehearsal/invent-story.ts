@@ -1,0 +1,165 @@
+/**
+ * Makes the story of a seed. Steps drawn evenly would mostly be refused, so a story has a theme: a few acts, each of which is
+ * one of several steps that make sense there. Acts may be left out, and any other step may come between them.
+ */
+import { type Random, seededRandom } from "../../../src/lib/random.ts";
+import type { Accident, Application, Command, Role, Step, Storage } from "./steps.ts";
+
+type Deed = Command | Accident;
+type Act = readonly Deed[];
+
+type OnBoard = "move" | "drain" | "powerCut" | "reboot" | "cutOff" | "deadCard" | "loseDisk" | "lateDisk";
+
+const on = (type: OnBoard, ...boards: Role[]): Act => boards.map((board) => ({ type, board }));
+
+const write: Act = [{ type: "write" }];
+const waitForCopy: Act = [{ type: "wait", time: "copy" }];
+const waitForTrash: Act = [{ type: "wait", time: "trash" }];
+const repair: Act = [{ type: "repair" }, { type: "repair" }, { type: "reflash" }];
+const promote: Act = [{ type: "promote", isForced: false }];
+const deletion: Act = [{ type: "deleteClaims" }, { type: "deleteNamespace" }];
+const absence: Act = [...on("powerCut", "home"), ...on("cutOff", "home", "home")];
+const loss: Act = [{ type: "loseDirectory" }, ...on("deadCard", "home"), ...on("loseDisk", "home")];
+const departure: Act = [...on("move", "keeper", "keeper", "other"), ...on("drain", "home")];
+const settings: Act = [
+  { type: "recreateClass" },
+  { type: "recreateClass" },
+  ...[0, 1, 2].map((copies) => ({ type: "setCopies", copies }) as const),
+];
+const damage: Act = (["remove", "truncate", "overwrite"] as const).map((how) => ({ type: "damageCopy", how }));
+const clocks: Act = (["home", "keeper"] as const).flatMap((board) =>
+  (["next year", "1970"] as const).map((to) => ({ type: "clockJump", board, to }) as const),
+);
+const mishap: Act = [
+  ...on("reboot", "home", "keeper"),
+  ...on("lateDisk", "home", "keeper"),
+  ...on("powerCut", "keeper"),
+  ...on("cutOff", "keeper"),
+  ...on("deadCard", "keeper"),
+  ...on("loseDisk", "keeper"),
+  { type: "damageMarker" },
+  { type: "damageMarker" },
+  { type: "newLeader" },
+  ...clocks,
+];
+const wayBack: Act = [{ type: "restoreTrash" }, { type: "adopt" }, { type: "startEmpty" }];
+const backups: Act = [{ type: "backUp" }, { type: "restoreBackup" }];
+const anything: Act = [
+  ...[
+    write,
+    write,
+    waitForCopy,
+    repair,
+    promote,
+    deletion,
+    absence,
+    loss,
+    departure,
+    settings,
+    damage,
+    mishap,
+    wayBack,
+  ].flat(),
+  { type: "promote", isForced: true },
+  { type: "emptyTrash" },
+  { type: "create" },
+];
+
+interface Theme {
+  readonly storages: readonly Storage[];
+  readonly acts: readonly Act[];
+  readonly needsBackups?: true;
+}
+
+const withCopies: readonly Storage[] = ["copied", "copied", "ssd"];
+const any: readonly Storage[] = ["plain", "plain", "copied", "ssd"];
+
+const themes: readonly Theme[] = [
+  // A board is away, and the application goes on without it.
+  { storages: withCopies, acts: [write, absence, write, [...promote, ...waitForCopy], write, [...repair, ...loss]] },
+  // The data changes its board.
+  {
+    storages: [...withCopies, "plain"],
+    acts: [[...damage, ...write, ...mishap.slice(0, 2)], departure, write, [...departure, ...loss]],
+  },
+  // The original is destroyed.
+  { storages: any, acts: [write, loss, repair, [...promote, ...promote, ...wayBack], write] },
+  // Only a copy is left, and the user does something else first.
+  { storages: withCopies, acts: [loss, repair, [...settings, ...settings, ...mishap.slice(0, 4)], waitForTrash] },
+  // A slip.
+  {
+    storages: any,
+    acts: [
+      write,
+      deletion,
+      [...mishap, { type: "create" }, { type: "create" }],
+      [{ type: "restoreTrash" }, { type: "restoreTrash" }, { type: "emptyTrash" }],
+      write,
+    ],
+  },
+  // The user wants to keep the data beyond its objects.
+  {
+    storages: any,
+    acts: [
+      [{ type: "retain" }],
+      deletion,
+      [{ type: "deleteVolumes" }],
+      [...waitForTrash, { type: "emptyTrash" }],
+      [{ type: "createVolumes" }, { type: "adopt" }],
+    ],
+  },
+  // No plan at all.
+  { storages: any, acts: [anything, anything, anything, anything, anything] },
+  {
+    storages: any,
+    needsBackups: true,
+    acts: [backups.slice(0, 1), write, [...loss, ...deletion], repair, backups.slice(1), write],
+  },
+];
+
+export interface StoryOptions {
+  readonly hasBackups: boolean;
+  /** Ends the names of the applications, for several stories in one fleet. */
+  readonly suffix?: string;
+}
+
+export function inventStory(seed: number, { hasBackups, suffix = "" }: StoryOptions): readonly Step[] {
+  const random = seededRandom(seed);
+  const theme = pick(
+    random,
+    themes.filter(({ needsBackups }) => hasBackups || !needsBackups),
+  );
+  const app = inventApplication(random, `notes${suffix}`, theme.storages);
+  const apps = random.below(8) === 0 ? [app, inventApplication(random, `shop${suffix}`, any)] : [app];
+  const steps: Step[] = apps.flatMap((one) => [
+    { type: "create", app: one } as const,
+    { type: "write", app: one } as const,
+  ]);
+  if (app.storage !== "plain") steps.push({ type: "wait", time: "copy", app });
+  const others = hasBackups ? [...anything, ...backups, ...backups] : anything;
+  for (const act of theme.acts) {
+    if (random.below(6) === 0) steps.push({ ...pick(random, others), app: pick(random, apps) });
+    if (random.below(6) === 0) steps.push({ ...inventAmbush(random), app });
+    if (random.below(10) > 0) steps.push({ ...pick(random, act), app });
+  }
+  return steps;
+}
+
+function inventApplication(random: Random, name: string, storages: readonly Storage[]): Application {
+  const storage = pick(random, storages);
+  const claims = random.below(3) === 0 ? ["db", "files"] : ["db"];
+  return { name, claims, storage, promotesItself: storage !== "plain" && random.below(4) === 0 };
+}
+
+function inventAmbush(random: Random): Accident {
+  const board = pick<Role>(random, ["home", "home", "keeper", "keeper", "other"]);
+  const by = pick(random, ["power", "power", "power", "cable", "leader"] as const);
+  // Most steps make few changes, and a pass of a copy some dozens.
+  return { type: "ambush", board, by, changes: random.below(pick(random, [6, 20, 60])) };
+}
+
+function pick<T>(random: Random, choices: readonly T[]): T {
+  const choice = choices[random.below(choices.length)];
+  if (choice === undefined) throw new Error("there is nothing to choose from");
+  return choice;
+}

@@ -1,0 +1,300 @@
+/**
+ * The judge of a rehearsal. It knows what applications wrote and found, what users agreed to, what the fleet stated about its
+ * copies, and which disks were destroyed. It knows nothing of plans, markers or directories.
+ *
+ * Every flushed write can still be had, unless the user agreed to that loss, it is within the stated age of a copy or backup
+ * whose board died, or its time in the trash is over. No pod starts on data that is empty, older, damaged, another claim's or
+ * from two moments, without a report.
+ */
+import { contentOf, type Observation } from "./stage.ts";
+
+export type Harm = "lost" | "empty" | "older" | "damaged" | "foreign" | "two moments";
+
+export class Violation extends Error {
+  override readonly name = "Violation";
+  readonly harm: Harm;
+
+  constructor(harm: Harm, message: string) {
+    super(message);
+    this.harm = harm;
+  }
+}
+
+/** A row of `bramble volume status`. */
+export interface Statement {
+  readonly namespace: string;
+  readonly claim: string;
+  readonly board: string | undefined;
+  /** Copies and backups: each has everything that was written before `untilMs`. */
+  readonly spares: readonly { readonly place: string; readonly untilMs: number }[];
+}
+
+/** The user was told that the application goes on with other data than its newest. */
+export interface Consent {
+  readonly namespace: string;
+  readonly claims: readonly string[];
+  /** What was written before is still expected. */
+  readonly sinceMs: number;
+  /** The board that has the newest data, and may go on writing until it hears of this. */
+  readonly board: string | undefined;
+  /** The user has chosen other content for single claims. Their present data may go to the trash. */
+  readonly replaces: boolean;
+  readonly acceptsDamage: boolean;
+}
+
+interface Instance {
+  readonly namespace: string;
+  readonly board: string;
+  readonly number: number;
+  readonly wasCutOff: boolean;
+  /** What it has found and written. */
+  readonly view: Set<Write>;
+}
+
+export interface Write {
+  readonly namespace: string;
+  readonly claim: string;
+  readonly file: string;
+  readonly atMs: number;
+  readonly number: number;
+  readonly by: Instance;
+  /** No single moment has this write without these. */
+  readonly after: readonly Write[];
+  /** `current`: the application must find it. `left`: it has gone on without. `hidden`: of an earlier claim of that name. */
+  standing: "current" | "left" | "hidden";
+  /** The boards of which one has the original. */
+  homes: Set<string>;
+  /** Set once the original is destroyed: the copies and backups that were said to have it. */
+  spares: Set<string> | undefined;
+  /** When the user let it go to the trash. */
+  givenUpMs: number | undefined;
+  isExcused: boolean;
+}
+
+type Start = Extract<Observation, { type: "start" }>;
+
+export interface Circumstances {
+  /** The user has allowed promotions in advance, and the fleet has reported one. */
+  readonly wasPromoted: boolean;
+}
+
+export class Oracle {
+  readonly #writes = new Map<string, Write>();
+  readonly #instances = new Map<string, Instance>();
+  readonly #consents: (Consent & { readonly from: number; to: number; isUsed: boolean })[] = [];
+  /** Copies that an accident has harmed, with the time up to which their statements do not count. */
+  readonly #harmed = new Map<string, number>();
+  readonly #recovered = new Set<Write>();
+  #count = 0;
+
+  /** Throws `Violation`. */
+  observe(observation: Observation, circumstances: Circumstances): void {
+    if (observation.type === "write") this.#written(observation);
+    else if (observation.isReader) for (const write of this.#intact(observation)) this.#recovered.add(write);
+    else this.#started(observation, circumstances);
+  }
+
+  /** Returns a function to call when what happened during the command has been observed. */
+  consent(consent: Consent): () => void {
+    const entry = { ...consent, from: this.#count, to: Number.POSITIVE_INFINITY, isUsed: false };
+    this.#consents.push(entry);
+    return () => {
+      entry.to = this.#count;
+    };
+  }
+
+  /** The user deletes or replaces these claims. `isRetained`: their volumes stay. */
+  givenUp(namespace: string, claims: readonly string[], nowMs: number, isRetained = false): void {
+    for (const write of this.#of(namespace, claims))
+      if (write.standing === "current" && !isRetained) write.givenUpMs ??= nowMs;
+  }
+
+  /** The user deletes the claims with data that was put aside, too. */
+  leftGivenUp(namespace: string, nowMs: number): void {
+    for (const write of this.#of(namespace)) if (write.standing !== "current") write.givenUpMs ??= nowMs;
+  }
+
+  /** New claims of the old names begin empty. */
+  createdAnew(namespace: string): void {
+    for (const write of this.#of(namespace)) write.standing = "hidden";
+  }
+
+  trashEmptied(): void {
+    for (const write of this.#writes.values()) if (write.givenUpMs !== undefined) write.isExcused = true;
+  }
+
+  /** A claim may have changed its board without a pod that tells. */
+  stated(statements: readonly Statement[]): void {
+    for (const { namespace, claim, board } of statements) {
+      if (board === undefined) continue;
+      for (const write of this.#of(namespace, [claim])) if (write.standing === "current") write.homes.add(board);
+    }
+  }
+
+  /** An accident destroys what the board has of these claims. `statements` are from just before. */
+  destroyed(
+    board: string,
+    namespace: string,
+    claims: readonly string[],
+    statements: readonly Statement[],
+    nowMs: number,
+  ): void {
+    this.stated(statements);
+    this.copyHarmed(board, namespace, claims, nowMs);
+    for (const write of this.#of(namespace, claims)) {
+      if (write.spares !== undefined || !write.homes.has(board)) continue;
+      const stated = statements.find((one) => one.namespace === namespace && one.claim === write.claim);
+      const spares = (write.standing === "current" ? (stated?.spares ?? []) : []).filter(
+        ({ place, untilMs }) =>
+          write.atMs < untilMs && untilMs > (this.#harmed.get(`${place} ${namespace} ${write.claim}`) ?? -1),
+      );
+      write.spares = new Set(spares.map(({ place }) => place));
+      write.isExcused ||= spares.length === 0;
+    }
+  }
+
+  /** `untilMs` is infinite for damage that a later pass need not notice. */
+  copyHarmed(board: string, namespace: string, claims: readonly string[], untilMs: number): void {
+    for (const key of claims.map((claim) => `${board} ${namespace} ${claim}`))
+      this.#harmed.set(key, Math.max(untilMs, this.#harmed.get(key) ?? 0));
+    for (const write of this.#of(namespace, claims))
+      if (write.spares?.delete(board) === true && write.spares.size === 0) write.isExcused = true;
+  }
+
+  /** From now on, what pods find counts as recovered. */
+  beginRecovery(): void {
+    this.#recovered.clear();
+  }
+
+  /** The writes that the user has a right to, and has not got back. Those given up before `trashSinceMs` have expired. */
+  owed(trashSinceMs: number): readonly Write[] {
+    return [...this.#writes.values()].filter(
+      (write) => !write.isExcused && !this.#recovered.has(write) && (write.givenUpMs ?? Infinity) > trashSinceMs,
+    );
+  }
+
+  #written({ instance, claim, file, atMs }: Extract<Observation, { type: "write" }>): void {
+    const by = this.#instances.get(instance);
+    if (by === undefined) throw new Error(`the instance ${instance} writes before its start`);
+    const { namespace, view, board } = by;
+    const previous = [...view].findLast((write) => write.claim === claim && write.by === by);
+    const write: Write = {
+      namespace,
+      claim,
+      file,
+      atMs,
+      number: this.#count++,
+      by,
+      after: [...view],
+      // A pod that the fleet has given up writes to data whose fate is decided.
+      standing: previous?.standing ?? "current",
+      homes: new Set([board]),
+      spares: undefined,
+      givenUpMs: previous?.givenUpMs,
+      isExcused: false,
+    };
+    this.#writes.set(contentOf(namespace, claim, file), write);
+    view.add(write);
+  }
+
+  #started(start: Start, circumstances: Circumstances): void {
+    const { namespace, board } = start;
+    const view = new Set(this.#intact(start));
+    const earlier = [...this.#instances.values()].findLast((one) => one.namespace === namespace && one.board === board);
+    const instance = { namespace, board, view, number: this.#count++, wasCutOff: start.isCutOff };
+    this.#instances.set(start.instance, instance);
+    const fresh = this.#consents.filter((consent) => consent.namespace === namespace && !consent.isUsed);
+    const fail = (harm: Harm, text: string) => new Violation(harm, `${namespace} starts on ${board} ${text}`);
+    const isReplaced = fresh.some(({ replaces }) => replaces);
+
+    const foreign =
+      this.#foreign(start) ?? (isReplaced ? undefined : [...view].find((one) => one.standing === "hidden"));
+    if (foreign !== undefined && !start.isCutOff)
+      throw fail("foreign", `with data of another claim: ${typeof foreign === "string" ? foreign : nameOf(foreign)}.`);
+    const gaps = [...new Set([...view].flatMap(({ after }) => after))].filter((write) => !view.has(write));
+    const holes = gaps.filter((gap) => [...view].some((one) => one.claim === gap.claim && one.after.includes(gap)));
+    const broken = [...this.#named(start).filter((write) => !view.has(write)), ...holes];
+    if (broken.length > 0 && !this.#consents.some((one) => one.namespace === namespace && one.acceptsDamage))
+      throw fail("damaged", `with damaged data: ${namesOf(broken)} missing or changed, and nobody was told.`);
+
+    const expected = start.isCutOff && earlier !== undefined ? [...earlier.view] : this.#of(namespace);
+    const lacking = expected.filter((write) => write.standing === "current" && !view.has(write));
+    const unexplained = lacking.filter(
+      (write) => !broken.includes(write) && !this.#mayLack(write, board, circumstances),
+    );
+    const [first] = unexplained;
+    if (first !== undefined) {
+      const isEmpty = ![...view].some(({ claim }) => claim === first.claim);
+      const text = `with ${isEmpty ? "an empty volume" : "older data"}: ${namesOf(unexplained)} missing, and nobody was told.`;
+      throw fail(isEmpty ? "empty" : "older", text);
+    }
+    const torn = gaps.filter((gap) => !broken.includes(gap) && gap.standing === "current");
+    if (torn.length > 0 && !isReplaced)
+      throw fail("two moments", `with claims from two moments: ${namesOf(torn)} missing, but later writes are there.`);
+
+    if (start.isCutOff) return;
+    for (const consent of fresh) consent.isUsed = true;
+    for (const write of lacking) {
+      write.standing = "left";
+      // The original is gone, and the user has chosen to go on without what a copy may have of it.
+      write.isExcused ||= write.spares !== undefined;
+    }
+    for (const write of view) this.#found(write, board);
+  }
+
+  #found(write: Write, board: string): void {
+    this.#recovered.add(write);
+    write.standing = "current";
+    write.homes = new Set([board]);
+    write.spares = undefined;
+    write.givenUpMs = undefined;
+    write.isExcused = false;
+  }
+
+  #mayLack(write: Write, board: string, { wasPromoted }: Circumstances): boolean {
+    const { namespace, claim, atMs, number, by } = write;
+    const isAgreed = this.#consents.some((consent) => {
+      if (consent.namespace !== namespace || !consent.claims.includes(claim) || atMs < consent.sinceMs) return false;
+      return number < consent.from || (by.board === consent.board && (by.number < consent.to || by.wasCutOff));
+    });
+    return isAgreed || (wasPromoted && write.spares?.has(board) !== true);
+  }
+
+  #of(namespace: string, claims?: readonly string[]): readonly Write[] {
+    return [...this.#writes.values()].filter(
+      (write) => write.namespace === namespace && claims?.includes(write.claim) !== false,
+    );
+  }
+
+  #intact({ found }: Start): readonly Write[] {
+    return Object.values(found).flatMap((files) =>
+      Object.entries(files).flatMap(([file, content]) => {
+        const write = this.#writes.get(content);
+        return write?.file === file ? [write] : [];
+      }),
+    );
+  }
+
+  /** By the names of files. A file that is unknown was never flushed, and may hold anything. */
+  #named({ namespace, found }: Start): readonly Write[] {
+    return Object.entries(found).flatMap(([claim, files]) =>
+      Object.keys(files).flatMap((file) => this.#writes.get(contentOf(namespace, claim, file)) ?? []),
+    );
+  }
+
+  #foreign({ namespace, found }: Start): string | undefined {
+    return Object.entries(found)
+      .flatMap(([claim, files]) => Object.values(files).filter((text) => !text.startsWith(`${namespace}/${claim}/`)))
+      .find((text) => this.#writes.has(text));
+  }
+}
+
+function nameOf({ claim, file }: Write): string {
+  return `${claim}/${file}`;
+}
+
+/** `db/w1 is`, `db/w1, db/w2 are`. */
+export function namesOf(writes: readonly Write[]): string {
+  const names = [...new Set(writes.map(nameOf))];
+  return `${names.join(", ")} ${names.length === 1 ? "is" : "are"}`;
+}

@@ -1,0 +1,59 @@
+/** Runs `scripts/rehearse.ts`, which needs a process of its own: it replaces Node's file functions for the simulated boards. */
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { repetitions } from "../../support/repetitions.ts";
+import { knownFaults, substitutionsOf } from "./known-faults.ts";
+
+const seeds = repetitions({ usual: 8, long: 2_000, variable: "BRAMBLE_REHEARSAL_SEEDS" });
+const from = process.env["BRAMBLE_REHEARSAL_FROM"] || "1";
+const script = join(import.meta.dirname, "../../../scripts/rehearse.ts");
+const seedMsMax = 10_000;
+
+/** With fewer seeds, some of these may not occur. */
+const manySeeds = 200;
+const alwaysSeen = ["a copy is stated"];
+const seenInMany = [
+  "a claim is read",
+  "a damaged marker",
+  "a new card",
+  "a promotion is reported",
+  "an accident in the middle of a step",
+  "data put aside is read",
+  "drain",
+  "volume adopt",
+  "volume move",
+  "volume promote",
+  "volume start-empty",
+  "volume trash empty",
+  "volume trash restore",
+];
+
+function rehearse(args: string): Promise<{ readonly isOk: boolean; readonly text: string }> {
+  return new Promise((resolve) => {
+    execFile(process.execPath, [script, ...args.split(" ")], { maxBuffer: 2 ** 26 }, (error, out, err) =>
+      resolve({ isOk: error === null, text: out + err }),
+    );
+  });
+}
+
+it("no command and no accident loses data", { tags: ["long"], timeout: 120_000 + seeds * seedMsMax }, async () => {
+  const { isOk, text } = await rehearse(`--seeds ${seeds} --from ${from} --stop`);
+  expect(isOk, text).toBe(true);
+  for (const what of seeds < manySeeds ? alwaysSeen : [...alwaysSeen, ...seenInMany])
+    expect(text).toContain(` ${what}\n`);
+});
+
+it.for(Object.entries(knownFaults))(
+  "finds the fault %s when it is put back",
+  { tags: ["long"], timeout: manySeeds * seedMsMax },
+  async ([name, { story }]) => {
+    const { text } = await rehearse(`--seeds ${manySeeds} --fault ${name} --stop`);
+    console.log(text.slice(text.indexOf("Seed ")).split("\n\n", 2).join("\n\n"));
+    expect(text).toMatch(story);
+  },
+);
+
+it("the known faults still fit the source", () => {
+  for (const name of Object.keys(knownFaults)) expect(substitutionsOf(name)).not.toEqual([]);
+});

@@ -1,0 +1,57 @@
+/** Plays one story on a stage, and has the oracle judge it. */
+import type { Sightings } from "../sometimes.ts";
+import { accident, repair } from "./accidents.ts";
+import { command } from "./commands.ts";
+import { Violation } from "./oracle.ts";
+import { recover } from "./recover.ts";
+import type { Stage } from "./stage.ts";
+import { isAccident, type Step } from "./steps.ts";
+import { type Notes, User } from "./user.ts";
+
+export interface Outcome {
+  readonly story: readonly string[];
+  readonly violation: Violation | undefined;
+  readonly sightings: Sightings;
+}
+
+export async function rehearse(stage: Stage, steps: readonly Step[], onLine = (_: string) => {}): Promise<Outcome> {
+  const user = new User(stage, onLine);
+  const { story, sightings } = user;
+  try {
+    for (const step of steps) await play(user, step);
+    await repair(user);
+    for (const step of user.dead.size > 0 ? steps.slice(-1) : []) await play(user, { type: "reflash", app: step.app });
+    await stage.pass(3 * stage.times.reactMs);
+    await user.watch();
+    await recover(user);
+    return { story, sightings, violation: undefined };
+  } catch (thrown) {
+    if (thrown instanceof Violation) return { story, sightings, violation: thrown };
+    throw new Error(`the rehearsal itself failed after:\n${story.join("\n")}`, { cause: thrown });
+  }
+}
+
+async function play(user: User, step: Step): Promise<void> {
+  const notes = user.notes.get(step.app.name) ?? newNotes(step);
+  user.notes.set(step.app.name, notes);
+  await (isAccident(step) ? accident(user, notes, step) : command(user, notes, step));
+  if (step.type !== "ambush" && step.type !== "write") await user.stage.pass(user.stage.times.reactMs);
+  await user.watch();
+}
+
+function newNotes({ app }: Step): Notes {
+  return {
+    app,
+    isDeployed: false,
+    isRetained: false,
+    volumes: new Map(),
+    savedVolumes: new Map(),
+    home: undefined,
+    keeper: undefined,
+  };
+}
+
+/** The numbered steps, then what went wrong. */
+export function outcomeText({ story, violation }: Outcome): string {
+  return [...story, "", violation?.message ?? "Nothing was lost."].join("\n");
+}

@@ -1,0 +1,105 @@
+/** What a rehearsal needs of a fleet. The simulation and the lab each provide it. */
+import type { Interruption } from "./steps.ts";
+
+/** The files of each claim, with their content. */
+export type Found = Readonly<Record<string, Readonly<Record<string, string>>>>;
+
+/** What the applications themselves tell. `instance` is one start of a container. */
+export type Observation =
+  | {
+      readonly type: "start";
+      readonly instance: string;
+      readonly namespace: string;
+      readonly board: string;
+      /** It only looks at a claim, for the user. */
+      readonly isReader: boolean;
+      /** The board cannot have heard of anything that the fleet has decided meanwhile. */
+      readonly isCutOff: boolean;
+      readonly found: Found;
+    }
+  | {
+      /** The file is flushed. */
+      readonly type: "write";
+      readonly instance: string;
+      readonly claim: string;
+      readonly file: string;
+      readonly atMs: number;
+    };
+
+export interface Answer {
+  readonly isOk: boolean;
+  /** Standard output, then standard error. */
+  readonly text: string;
+}
+
+export interface Times {
+  /** Until the fleet has reacted to a change. */
+  readonly reactMs: number;
+  /** Until a pod has started, if it can. */
+  readonly startMs: number;
+  readonly copyIntervalMs: number;
+  readonly promoteAfterMs: number;
+  readonly trashMs: number;
+  /** By how much the rehearsal's own readings of time may be off. */
+  readonly slackMs: number;
+}
+
+export interface Stage {
+  /** Those that hold data. */
+  readonly boards: readonly string[];
+  readonly times: Times;
+  readonly hasBackups: boolean;
+  /** The `path` of a StorageClass for the boards' second disks. */
+  readonly ssdPath: string;
+  /** The true time, whatever the boards' clocks say. */
+  nowMs(): number;
+  /** Lets time pass; less of it if `isDone`. */
+  pass(durationMs: number, isDone?: () => boolean): Promise<void>;
+  bramble(line: string): Promise<Answer>;
+  /** `delete`, `annotate` and `uncordon`. */
+  kubectl(line: string): Promise<Answer>;
+  /** Undefined if there is no such object. */
+  get(path: string): Promise<unknown>;
+  /** False if the API refuses it. */
+  create(collection: string, object: object): Promise<boolean>;
+  patch(path: string, patch: object): Promise<void>;
+
+  /** How a pod with these claims becomes the application, or a reader. */
+  podSpec(namespace: string, claims: readonly string[], isReader: boolean): object;
+  /** Each running instance of the application writes to its claims. */
+  write(namespace: string): Promise<void>;
+  /** All so far. */
+  observations(): readonly Observation[];
+
+  /** False if the fleet would lose its majority without the board. */
+  maySpare(board: string): boolean;
+  hasPower(board: string): boolean;
+  cutPower(board: string): Promise<void>;
+  powerOn(board: string, hasSsd: boolean): Promise<void>;
+  /** Does nothing if the disk is mounted. */
+  mountSsd(board: string): Promise<void>;
+  setCable(board: string, isPlugged: boolean): Promise<void>;
+  /** For a board without power. */
+  eraseCard(board: string): Promise<void>;
+  /** Removes the board from the fleet, and joins its erased card under the same name. */
+  joinAnew(board: string): Promise<void>;
+  /** The directory of volumes on that disk, as this process reaches it. */
+  volumesOn(board: string, disk: "card" | "ssd"): string;
+  changeLeader(): Promise<void>;
+  /** False if a board's clock cannot be set. */
+  setClock(board: string, nowMs: number): boolean;
+  /** Calls `onStrike` when it happens. A later ambush, or `undefined`, replaces it. */
+  ambush(ambush: Ambush | undefined): void;
+}
+
+export interface Ambush {
+  readonly board: string;
+  readonly by: Interruption;
+  readonly changes: number;
+  readonly onStrike: () => void;
+}
+
+/** What an application writes into a file. */
+export function contentOf(namespace: string, claim: string, file: string): string {
+  return `${namespace}/${claim}/${file}`;
+}

@@ -1,0 +1,174 @@
+/** The person in a rehearsal: types commands, reads the fleet's answers, keeps the story, and tells the oracle. */
+import { z } from "zod";
+import { type ClaimOverview, overviewPath, overviewSchema } from "../../../src/protocol/telemetry/overview.ts";
+import { Sightings } from "../sometimes.ts";
+import { claimsPath } from "./manifests.ts";
+import { type Consent, Oracle, type Statement } from "./oracle.ts";
+import type { Answer, Stage } from "./stage.ts";
+import type { Application, Role } from "./steps.ts";
+
+/** What the user remembers of an application. */
+export interface Notes {
+  readonly app: Application;
+  isDeployed: boolean;
+  isRetained: boolean;
+  /** The names of its PersistentVolumes, by claim. */
+  readonly volumes: Map<string, string>;
+  /** The manifests of PersistentVolumes that the user has deleted, by claim. */
+  readonly savedVolumes: Map<string, object>;
+  home: string | undefined;
+  keeper: string | undefined;
+}
+
+const claimListSchema = z.object({
+  items: z.array(
+    z.object({
+      metadata: z.object({ name: z.string(), deletionTimestamp: z.string().optional() }),
+      spec: z.object({ volumeName: z.string().optional() }),
+    }),
+  ),
+});
+const eventListSchema = z.object({ items: z.array(z.object({ reason: z.string().optional() })) });
+
+export class User {
+  readonly stage: Stage;
+  readonly oracle = new Oracle();
+  readonly sightings = new Sightings();
+  readonly notes = new Map<string, Notes>();
+  /** Boards whose cards are dead. */
+  readonly dead = new Set<string>();
+  /** Numbered steps, with what came of them indented below. */
+  readonly story: string[] = [];
+  readonly #onLine: (line: string) => void;
+  #steps = 0;
+  #observed: number;
+
+  constructor(stage: Stage, onLine: (line: string) => void) {
+    this.stage = stage;
+    this.#onLine = onLine;
+    this.#observed = stage.observations().length;
+  }
+
+  tell(step: string): void {
+    this.#steps += 1;
+    this.#line(`${String(this.#steps).padStart(2)}. ${step}`);
+  }
+
+  remark(text: string): void {
+    for (const line of text.split("\n")) if (line.trim() !== "") this.#line(`      ${line}`);
+  }
+
+  async type(program: "bramble" | "kubectl", line: string): Promise<Answer> {
+    this.tell(`${program} ${line}`);
+    const answer = await this.stage[program](line);
+    if (program === "bramble" || !answer.isOk) this.remark(answer.text);
+    if (program === "bramble" && answer.isOk) this.sightings.sometimes(commandName(line));
+    return answer;
+  }
+
+  /** Types a command of `bramble` by which, if it succeeds, the application goes on with other data. */
+  async agree(line: string, consent: Omit<Consent, "acceptsDamage">): Promise<boolean> {
+    const { isOk, text } = await this.type("bramble", line);
+    // A command that gives up waiting has made its request all the same.
+    if (!isOk && !/has not (become|finished)/.test(text)) return false;
+    if (consent.replaces) this.oracle.givenUp(consent.namespace, consent.claims, this.stage.nowMs());
+    const end = this.oracle.consent({ ...consent, acceptsDamage: /damaged/i.test(text) });
+    await this.watch();
+    end();
+    return isOk;
+  }
+
+  /** Lets the oracle judge what the applications have seen since the last call. Throws `Violation`. */
+  async watch(): Promise<void> {
+    const { stage, oracle } = this;
+    for (const observation of stage.observations().slice(this.#observed)) {
+      this.#observed += 1;
+      const start = observation.type === "start" && !observation.isReader ? observation : undefined;
+      const notes = start && this.notes.get(start.namespace);
+      const isCutOff = start?.isCutOff === true;
+      if (start !== undefined) this.remark(`${start.namespace} starts on ${start.board}.`);
+      if (notes !== undefined && !isCutOff) notes.home = start?.board;
+      const wasPromoted = notes?.app.promotesItself === true && (await this.#wasPromoted(notes.app.name));
+      oracle.observe(observation, { wasPromoted });
+    }
+  }
+
+  /** Waits until a pod starts in the namespace, or long enough. `action` is what may cause that. */
+  async awaitStart(namespace: string, action: () => Promise<unknown>): Promise<boolean> {
+    const { stage } = this;
+    const before = stage.observations().length;
+    const hasStarted = () =>
+      stage
+        .observations()
+        .slice(before)
+        .some((one) => one.type === "start" && one.namespace === namespace);
+    await action();
+    await stage.pass(stage.times.startMs, hasStarted);
+    await this.watch();
+    return hasStarted();
+  }
+
+  /** The rows of `bramble volume status`. */
+  async status(): Promise<readonly ClaimOverview[]> {
+    const { claims = [] } = overviewSchema.parse(await this.stage.get(overviewPath));
+    for (const notes of this.notes.values()) {
+      const row = claims.find(({ namespace, name }) => namespace === notes.app.name && name === notes.app.claims[0]);
+      notes.home = row?.node ?? notes.home;
+      notes.keeper = row?.copies[0]?.node ?? notes.keeper;
+    }
+    if (claims.some(({ copies }) => copies.some(({ state }) => state === "Complete")))
+      this.sightings.sometimes("a copy is stated");
+    this.oracle.stated(claims.map((row) => statementOf(row, 0)));
+    return claims;
+  }
+
+  async statements(): Promise<readonly Statement[]> {
+    const askedMs = this.stage.nowMs() - this.stage.times.slackMs;
+    return (await this.status()).map((row) => statementOf(row, askedMs));
+  }
+
+  async boardAs(role: Role, notes: Notes): Promise<string> {
+    await this.status();
+    const { boards } = this.stage;
+    const home = notes.home ?? boards[0] ?? "";
+    const others = boards.filter((board) => board !== home);
+    const keeper = others.find((board) => board === notes.keeper) ?? others[0] ?? "";
+    return { home, keeper, other: others.find((board) => board !== keeper) ?? keeper }[role];
+  }
+
+  /** The claims of the namespace that are not being deleted, with their volumes. */
+  async claimsIn(namespace: string): Promise<ReadonlyMap<string, string | undefined>> {
+    const { items } = claimListSchema.parse(await this.stage.get(claimsPath(namespace)));
+    const lasting = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+    const notes = this.notes.get(namespace);
+    for (const { metadata, spec } of lasting)
+      if (spec.volumeName !== undefined && notes?.app.claims.includes(metadata.name))
+        notes.volumes.set(metadata.name, spec.volumeName);
+    return new Map(lasting.map(({ metadata, spec }) => [metadata.name, spec.volumeName]));
+  }
+
+  async #wasPromoted(namespace: string): Promise<boolean> {
+    const { items } = eventListSchema.parse(await this.stage.get(`/api/v1/namespaces/${namespace}/events`));
+    const wasPromoted = items.some(({ reason }) => reason === "Promoted");
+    if (wasPromoted) this.sightings.sometimes("a promotion is reported");
+    return wasPromoted;
+  }
+
+  #line(line: string): void {
+    this.story.push(line);
+    this.#onLine(line);
+  }
+}
+
+function statementOf({ namespace, name, node, copies, backupAgeMs }: ClaimOverview, nowMs: number): Statement {
+  const ages = copies.filter(({ state }) => state === "Complete" || state === "Stale");
+  const spares = [...ages, { node: "the backup", ageMs: backupAgeMs }].flatMap(({ node: place, ageMs }) =>
+    ageMs === undefined ? [] : [{ place, untilMs: nowMs - ageMs }],
+  );
+  return { namespace, claim: name, board: node, spares };
+}
+
+/** `volume trash restore`, without its arguments. */
+function commandName(line: string): string {
+  return /^(volume trash \S+|backup restore|(volume|backup|boards) \S+|\S+)/.exec(line)?.[0] ?? line;
+}
