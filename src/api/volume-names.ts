@@ -31,6 +31,12 @@ export const moveToAnnotation = "bramble.io/move-to";
 /** On PersistentVolumes, by `bramble volume promote`: the board whose copy becomes the volume. */
 export const promoteToAnnotation = "bramble.io/promote-to";
 
+/** On PersistentVolumes, by `bramble volume promote --force`: the board whose copy may be promoted although it is damaged. */
+export const promoteDamagedAnnotation = "bramble.io/promote-damaged";
+
+/** On PersistentVolumes, by `bramble volume verify`: with each new value, the keepers compare their copies with the volume. */
+export const verifyAnnotation = "bramble.io/verify";
+
 /** On the claim of data that was put aside: the claim whose data it was. */
 export const asideOfAnnotation = "bramble.io/aside-of";
 

@@ -25,6 +25,47 @@ export interface CopyResult extends CopyState {
   /** By this board. */
   readonly sentBytes: number;
   readonly heldMs: number;
+  /** On the target, if it has checked its copy or has made it from nothing. */
+  readonly findings?: PassFindings;
+}
+
+/** Each text names a few entries, and what is wrong with them. */
+export interface PassFindings {
+  /** What the copy still has after the pass. */
+  readonly damage: string | undefined;
+  readonly repaired: string | undefined;
+  /** Entries that the source cannot read, or that have changed there by themselves. */
+  readonly sourceDamage: string | undefined;
+}
+
+/** What the target checks with a pass (`docs/design/verified-copies.md`). */
+export interface PassChecks {
+  /** Finds damage first, which the pass repairs. `status` reads only entries that have changed or have no sum. */
+  readonly before?: "status" | "content" | undefined;
+  /** The source answers questions about its content. One of release 0.6.0 does not. */
+  readonly canCompare?: boolean;
+  /** The last pass of a move: the status is checked meanwhile, and no time is spent on sums. */
+  readonly isLast?: boolean;
+}
+
+/** A part of all entries. Both are fractions of 1, and the part wraps around. */
+export interface WeekShare {
+  readonly from: number;
+  readonly length: number;
+}
+
+/** The content that a check reads, besides the status of all entries. */
+export interface CheckScope {
+  /** At full speed, from the beginning, for at most so long. */
+  readonly readMsMax?: number;
+  /** At a limited rate, while passes go on. */
+  readonly share?: WeekShare;
+}
+
+export interface CopyHealth {
+  readonly damage: string | undefined;
+  /** The content of some entries can be checked only by a comparison with the source. */
+  readonly lacksSums: boolean;
 }
 
 export interface SendOptions {
@@ -42,7 +83,9 @@ export interface VolumeCopier {
   /** Closes the link, as `receive` does. */
   send(source: string, link: CopyLink, options: SendOptions): Promise<CopyResult>;
   /** `place` is a directory that belongs to this one copy. */
-  receive(place: string, link: CopyLink, signal: AbortSignal): Promise<CopyResult>;
+  receive(place: string, link: CopyLink, signal: AbortSignal, checks?: PassChecks): Promise<CopyResult>;
+  /** Compares the copy's files with what was recorded of them. Damage that it finds is found again until it is repaired. */
+  check(place: string, scope: CheckScope, signal: AbortSignal): Promise<CopyHealth>;
   /** Finishes or drops what a power cut has left. Undefined if there is no complete copy. */
   open(place: string): Promise<CopyState | undefined>;
   /**

@@ -20,10 +20,15 @@ export function claimsTable(claims: readonly ClaimOverview[]): string {
   return textTable([["NAMESPACE", "CLAIM", "BOARD", "COPIES", "BACKUP", "LOST WITH THE BOARD"], ...rows]);
 }
 
-/** The complete copies, the newest one first. */
+/** The complete copies: sound ones before damaged ones, and then the newest one first. */
 export function completeCopies({ copies }: ClaimOverview): ClaimOverview["copies"] {
   const ageOf = ({ ageMs = Number.MAX_SAFE_INTEGER }: ClaimOverview["copies"][number]) => ageMs;
-  return copies.filter(({ state }) => state !== "Copying").sort((one, other) => ageOf(one) - ageOf(other));
+  return copies
+    .filter(({ state }) => state !== "Copying")
+    .sort(
+      (one, other) =>
+        Number(one.damage !== undefined) - Number(other.damage !== undefined) || ageOf(one) - ageOf(other),
+    );
 }
 
 /** What a copy of that age lacks. A board that is offline is taken to have stopped then. */
@@ -37,9 +42,14 @@ function boardText({ node = "-", offlineMs }: ClaimOverview): string {
 }
 
 function copiesText({ copies }: ClaimOverview): string {
-  const texts = copies.map(({ node, state, ageMs, isOnline }) => {
+  const texts = copies.map(({ node, state, ageMs, isOnline, damage }) => {
     const age = ageMs === undefined ? [] : [`${shortDuration(ageMs)} old`];
-    const notes = [...age, ...(state === "Complete" ? [] : [state.toLowerCase()]), ...(isOnline ? [] : ["offline"])];
+    const notes = [
+      ...age,
+      ...(state === "Complete" ? [] : [state.toLowerCase()]),
+      ...(damage === undefined ? [] : ["damaged"]),
+      ...(isOnline ? [] : ["offline"]),
+    ];
     return notes.length === 0 ? node : `${node} (${notes.join(", ")})`;
   });
   return texts.join(", ") || "none";
@@ -49,5 +59,6 @@ function lossText(claim: ClaimOverview): string {
   const [newest] = completeCopies(claim);
   if (newest === undefined)
     return claim.backupAgeMs === undefined ? "everything" : lackedText(claim, claim.backupAgeMs);
-  return newest.ageMs === undefined ? "the changes since its last copy" : lackedText(claim, newest.ageMs);
+  const changes = newest.ageMs === undefined ? "the changes since its last copy" : lackedText(claim, newest.ageMs);
+  return newest.damage === undefined ? changes : `${changes}, and the damaged files`;
 }

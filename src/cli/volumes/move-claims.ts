@@ -6,14 +6,16 @@
 import { nodeResource } from "../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
+import { isBeforeVerifiedCopies } from "../../api/rules/upgrade/release-features.ts";
 import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../../api/rules/volumes/copy-report.ts";
+import { forMove, isVerified } from "../../api/rules/volumes/copy-verification.ts";
 import { copyingAnnotation, moveToAnnotation, movingTo } from "../../api/volume-names.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { type Copy, claimCalled, moveAsArchive, requireReady, volumeOf } from "./copy-volume.ts";
-import { askEveryMs, insist, isReady, read, request, requireReadablePlan } from "./volume-requests.ts";
+import { askEveryMs, insist, isReady, read, reportOn, request, requireReadablePlan } from "./volume-requests.ts";
 import { podsOf, release, requireMovable, type VolumeFlags, withoutPods } from "./without-pods.ts";
 
 export interface BoundClaim {
@@ -36,6 +38,8 @@ export interface Move extends VolumeFlags {
 const answerMsMax = 20_000;
 /** For the leader to see that the pods are gone. */
 const lastPassDueMs = 60_000;
+/** For damage that the target has found after its verification. */
+const repairMsMax = 60_000;
 
 export async function moveVolume(
   session: ObjectSession,
@@ -98,15 +102,20 @@ export function moveClaims(
   });
 }
 
-/** Resolves when `to` has a current copy; with false if the fleet cannot make one this way. */
+/** Resolves when `to` has a current and verified copy; with false if the fleet cannot make one this way. */
 async function copyAhead(session: ObjectSession, bound: BoundClaim, move: Move, signal: AbortSignal): Promise<boolean> {
   const { io } = session;
   const { name } = bound.claim.metadata;
   // An earlier command was killed. Nothing is copied while the claim is held.
   if (bound.claim.metadata.annotations?.[copyingAnnotation]?.startsWith(movingTo("")))
     await release(session, bound.claim);
+  if (isBeforeVerifiedCopies(await read(session, nodeResource, move.to))) {
+    io.err(`${move.to} has an earlier release, which cannot verify a copy: the pods stop for the whole copy\n`);
+    return false;
+  }
+  await endEarlierMove(session, bound, move, signal);
   await request(session, bound.volume, { [moveToAnnotation]: move.to });
-  io.err(`copying ${name} to ${move.to}, while its pods run\n`);
+  io.err(`copying ${name} to ${move.to} and verifying it, while its pods run\n`);
   const dueMs = io.nowMs() + answerMsMax;
   let hasBegun = false;
   return watchMove(session, bound, move, signal, ({ plan, source, target }) => {
@@ -114,11 +123,29 @@ async function copyAhead(session: ObjectSession, bound: BoundClaim, move: Move, 
       throw new UsageError(`another command holds ${name}: wait, or remove its annotation ${copyingAnnotation}`);
     const isAnswered = plan?.moveTo === move.to && source !== undefined && target !== undefined;
     hasBegun ||= isAnswered;
-    if (isAnswered && target.copy?.epoch === plan.epoch && !target.copy.isStale) return true;
+    if (isAnswered && target.copy?.epoch === plan.epoch && !target.copy.isStale && isVerified(target.copy, forMove))
+      return true;
     if (hasBegun || io.nowMs() <= dueMs) return undefined;
     io.err("the boards do not answer, as with an earlier release: the pods stop for the whole copy\n");
     return false;
   });
+}
+
+/** The verification for a command that was killed may be weeks old. */
+async function endEarlierMove(
+  session: ObjectSession,
+  { volume }: BoundClaim,
+  { to }: Move,
+  signal: AbortSignal,
+): Promise<void> {
+  const isLeft = async () => (await reportOn(session, to, volume))?.copy?.verified?.includes(forMove) === true;
+  if (!(await isLeft())) return;
+  await request(session, volume, { [moveToAnnotation]: null });
+  const dueMs = session.io.nowMs() + answerMsMax;
+  while (session.io.nowMs() < dueMs && (await isLeft())) {
+    signal.throwIfAborted();
+    await session.io.pause(askEveryMs);
+  }
 }
 
 function awaitLastPass(session: ObjectSession, bound: BoundClaim, move: Move, signal: AbortSignal): Promise<true> {
@@ -141,12 +168,19 @@ async function watchMove<T>(
   judge: (state: MoveState) => T | undefined,
 ): Promise<T> {
   const { io } = session;
+  let soundMs = io.nowMs();
   for (;;) {
     const state = await insist(session, () => readMove(session, bound.volume.metadata.name, move));
     const answer = judge(state);
     if (answer !== undefined) return answer;
     const isLate = io.nowMs() > (move.deadlineMs ?? Number.POSITIVE_INFINITY);
-    const obstacle = isLate ? "the time is up" : state.obstacle;
+    const { damage, verified } = state.target?.copy ?? {};
+    if (damage === undefined || !verified?.includes(forMove)) soundMs = io.nowMs();
+    const lasting =
+      io.nowMs() - soundMs > repairMsMax
+        ? `its copy on ${move.to} stays damaged (${damage}): check that board's disk`
+        : undefined;
+    const obstacle = isLate ? "the time is up" : (state.obstacle ?? lasting);
     // Once the volume has changed hands, the leader completes or undoes that.
     if (obstacle !== undefined && state.plan?.source !== move.to)
       throw new UsageError(`${bound.claim.metadata.name} stays on ${move.from}: ${obstacle}`);

@@ -9,7 +9,7 @@ import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../../api/rules/volumes/copy-report.ts";
 import { asideClaimsOf, remedyWithoutCopy } from "../../api/rules/volumes/lost-data.ts";
 import { canRun } from "../../api/rules/volumes/suited-boards.ts";
-import { copyingAnnotation, promoteToAnnotation } from "../../api/volume-names.ts";
+import { copyingAnnotation, promoteDamagedAnnotation, promoteToAnnotation } from "../../api/volume-names.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { ClaimOverview } from "../../protocol/telemetry/overview.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
@@ -21,7 +21,7 @@ import { podsOf } from "./without-pods.ts";
 export interface PromoteFlags {
   readonly to?: string;
   readonly yes: boolean;
-  /** Also while the volume's board works. */
+  /** Also while the volume's board works, and also a damaged copy. */
   readonly force: boolean;
 }
 
@@ -46,17 +46,22 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
       `${board} is online and has the data of ${name}: \`bramble volume move ${name} --to ${copy.node}\` loses nothing. To go back to the copy nevertheless, use --force`,
     );
   }
+  if (copy.damage !== undefined && !flags.force) throw damagedCopy(name, copy.node, copy.damage);
+  if (copy.damage !== undefined) io.err(`Warning: the copy on ${copy.node} is damaged: ${copy.damage}\n`);
   io.out(consequences(known, copy, board, io.nowMs()));
   await warnOfPods(session, claim, copy.node);
   if (!flags.yes && (await io.ask?.("Promote the copy?")) !== true)
     throw new UsageError("nothing was changed: confirm with --yes");
   await io.interruptible(async (signal) => {
-    await request(session, volume, { [promoteToAnnotation]: copy.node });
+    await request(session, volume, {
+      [promoteToAnnotation]: copy.node,
+      [promoteDamagedAnnotation]: copy.damage === undefined ? null : copy.node,
+    });
     try {
       await awaitPromotion(session, claim, volume, copy.node, signal);
     } finally {
       // A request that stays would take effect at an unknown time.
-      await request(session, volume, { [promoteToAnnotation]: null });
+      await request(session, volume, { [promoteToAnnotation]: null, [promoteDamagedAnnotation]: null });
     }
   });
   io.out(`The volume of ${name} is on ${copy.node} now, and its pods start there.\n`);
@@ -97,6 +102,11 @@ async function whyNoCopy(
   return `${name} has no complete copy. ${remedyWithoutCopy({ name, namespace }, aside, isOnline(board))}`;
 }
 
+function damagedCopy(name: string, board: string, damage: string): UsageError {
+  const remedy = "Use another copy or a backup, or take it as it is: run this again with --force";
+  return new UsageError(`the copy of ${name} on ${board} is damaged (${damage}). ${remedy}`);
+}
+
 function consequences(claim: ClaimOverview | undefined, { node, ageMs }: Copy, board: string, nowMs: number): string {
   const state =
     ageMs === undefined || claim === undefined
@@ -128,6 +138,9 @@ async function awaitPromotion(
     const plan = copyPlanOf(volume);
     if (plan?.source === to && plan.takeover === undefined) return;
     const isRefused = plan?.source !== to && volume.metadata.annotations?.[promoteToAnnotation] === undefined;
+    // The keeper checks its copy once more before it is promoted.
+    const damage = isRefused ? (await reportOn(session, to, volume))?.copy?.damage : undefined;
+    if (damage !== undefined) throw damagedCopy(name, to, damage);
     if (isRefused || session.io.nowMs() > deadlineMs)
       throw new UsageError(
         `the copy on ${to} has not become the volume: see \`bramble describe pvc ${name} -n ${namespace}\``,

@@ -9,6 +9,7 @@ import { type Copy, restoreVolume, saveVolume } from "./copy-volume.ts";
 import { type Move, moveVolume } from "./move-claims.ts";
 import { type PromoteFlags, promoteCopy } from "./promote-copy.ts";
 import { addTrashCommands } from "./trash-commands.ts";
+import { verifyCopies } from "./verify-copies.ts";
 import { forceText } from "./without-pods.ts";
 
 const progressEveryMs = 5_000;
@@ -23,13 +24,20 @@ export function addVolumeCommands(program: Command, actions: CliActions, io: Cli
     const claims = await readClaims(await open(flags));
     io.out(claims.length === 0 ? "No claim has a volume on a board.\n" : claimsTable(claims));
   });
+  namespacedCommand(volume.command("verify").description("compare a claim's copies with its volume, and repair them"))
+    .argument("<claim>")
+    .action(async (claim: string, flags: Flags) => verifyCopies(await open(flags), claim));
   namespacedCommand(
     volume.command("promote").description("make a claim's copy its volume, after the loss of its board"),
   )
     .argument("<claim>")
     .option("--to <board>", "the board whose copy is used; by default the one with the newest")
     .option("--yes", "do not ask", false)
-    .option("--force", "also while the claim's board is online: go back to the state of the copy", false)
+    .option(
+      "--force",
+      "also a damaged copy, and also while the claim's board is online: go back to the state of the copy",
+      false,
+    )
     .action(async (claim: string, flags: Flags & PromoteFlags) => promoteCopy(await open(flags), claim, flags));
   namespacedCommand(volume.command("move").description("move a claim's data to another board, and its pods with it"))
     .argument("<claim>")

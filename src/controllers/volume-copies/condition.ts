@@ -6,6 +6,7 @@ import { type CopyPlan, staleAfterMs, unreadablePlanText } from "../../api/rules
 import { unreadableReportText } from "../../api/rules/volumes/copy-report.ts";
 import { copiesAnnotation, copyBoardsAnnotation } from "../../api/rules/volumes/copy-settings.ts";
 import { remedyWithoutCopy } from "../../api/rules/volumes/lost-data.ts";
+import { damageOf, sourceDamageText } from "./damage.ts";
 import { type CopyFacts, failureOf, holdersOf, isReady, reportOf, unreadableBoard } from "./facts.ts";
 import { promotionCandidates } from "./promotion.ts";
 
@@ -41,13 +42,15 @@ function ofSource(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondi
   const isThere = isReady(facts, source);
   if (isThere && problem !== undefined) return lacking("Failing", `${source}: ${problem}`);
   if (isThere && plan.takeover !== undefined) return lacking("Promoting", `the copy on ${source} becomes the volume`);
-  if (isThere && !isMissing) return undefined;
+  const sourceDamage = sourceDamageText(facts, plan, `${claim.name} -n ${claim.namespace}`);
+  if (isThere && !isMissing) return sourceDamage === undefined ? undefined : lacking("SourceDamaged", sourceDamage);
   const holders = holdersOf(facts, plan);
   const { obstacle } = promotionCandidates(facts, plan);
   const withheld = obstacle === undefined ? "" : `; it is not promoted by itself, because ${obstacle}`;
+  const force = holders.every((holder) => damageOf(facts, holder) !== undefined) ? " --force" : "";
   const remedy =
     holders.length > 0
-      ? `${holders.map((holder) => copyText(facts, holder)).join(", and ")}${withheld}. To go on with it: bramble volume promote ${claim.name} -n ${claim.namespace}`
+      ? `${holders.map((holder) => copyText(facts, holder)).join(", and ")}${withheld}. To go on with it: bramble volume promote ${claim.name} -n ${claim.namespace}${force}`
       : withoutCopyText(facts, plan, claim);
   if (isThere) return lacking("DataMissing", `${source} no longer has the volume's directory; ${remedy}`);
   return lacking("BoardAway", `${source} ${facts.boards.has(source) ? "is offline" : "was removed"}; ${remedy}`);
@@ -84,6 +87,10 @@ function troubleOf(facts: CopyFacts, plan: CopyPlan, keeper: string): CopyCondit
   const { copy, problem } = reportOf(facts, keeper);
   if (!isReady(facts, keeper)) return lacking("KeeperAway", `${keeper}, which keeps a copy, is offline`);
   const failure = problem ?? failureOf(facts, plan, keeper)?.message;
+  if (copy?.damage !== undefined) {
+    const repair = failure === undefined ? "the next pass repairs it" : `its repair fails: ${failure}`;
+    return lacking("Damaged", `the copy on ${keeper} is damaged (${copy.damage}); ${repair}`);
+  }
   const stale = copy?.isStale ? copyText(facts, keeper) : undefined;
   if (failure !== undefined)
     return lacking("Failing", `${stale === undefined ? "" : `${stale}; `}copying to ${keeper} fails: ${failure}`);
@@ -98,6 +105,7 @@ function troubleOf(facts: CopyFacts, plan: CopyPlan, keeper: string): CopyCondit
 }
 
 function copyText(facts: CopyFacts, holder: string): string {
-  const { time } = reportOf(facts, holder).copy ?? {};
-  return time === undefined ? `${holder} has a copy` : `the copy on ${holder} is from ${formatTime(time)}`;
+  const { time, damage } = reportOf(facts, holder).copy ?? {};
+  const text = time === undefined ? `${holder} has a copy` : `the copy on ${holder} is from ${formatTime(time)}`;
+  return damage === undefined ? text : `${text} (damaged: ${damage})`;
 }

@@ -39,6 +39,8 @@ export interface CopyFacts {
   /** What a person has asked for. */
   readonly moveTo: string | undefined;
   readonly promoteTo: string | undefined;
+  /** The board whose copy the person takes although it is damaged. */
+  readonly promotesDamaged?: string | undefined;
   /** All that have a Node. */
   readonly boards: ReadonlyMap<string, CopyBoard>;
   /** Those that can take a new copy, the best one first. */

@@ -15,7 +15,13 @@ import { asideClaimsOf } from "../../api/rules/volumes/lost-data.ts";
 import { storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
 import { canRun, isMetered, suitedBoards } from "../../api/rules/volumes/suited-boards.ts";
 import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel, copyingAnnotation, moveToAnnotation, promoteToAnnotation } from "../../api/volume-names.ts";
+import {
+  boardLabel,
+  copyingAnnotation,
+  moveToAnnotation,
+  promoteDamagedAnnotation,
+  promoteToAnnotation,
+} from "../../api/volume-names.ts";
 import type { CopyBoard, CopyFacts, Sibling } from "./facts.ts";
 
 export interface FleetObjects {
@@ -60,6 +66,7 @@ export function gatherFacts({ volume, claim, pods, roundMs }: ClaimedVolume, fle
     copying: claim?.metadata.annotations?.[copyingAnnotation],
     moveTo: annotations?.[moveToAnnotation],
     promoteTo: annotations?.[promoteToAnnotation],
+    promotesDamaged: annotations?.[promoteDamagedAnnotation],
     boards: new Map(fleet.nodes.map((node) => [node.metadata.name, boardOf(node)])),
     suited: suitedBoards({ ...fleet, volume, storageClass, pods })
       .filter((node) => !isMetered(node) || settings.boards.includes(node.metadata.name))
@@ -97,7 +104,10 @@ function siblingOf(claim: PersistentVolumeClaim | undefined, fleet: FleetObjects
   const { keepers = [], behind = [] } = copyPlanOf(volume) ?? {};
   const { promoteAfterMs } = settingsOf(volume, claim, fleet.classes);
   const follows = fleet.nodes
-    .filter((node) => promoteAfterMs !== undefined && copyReportsOf(node).get(volume.metadata.name)?.copy !== undefined)
+    .filter((node) => {
+      const copy = copyReportsOf(node).get(volume.metadata.name)?.copy;
+      return promoteAfterMs !== undefined && copy !== undefined && copy.damage === undefined;
+    })
     .map(({ metadata }) => metadata.name)
     .filter((holder) => keepers.includes(holder) && !behind.includes(holder));
   return { board, keepers, follows };

@@ -1,18 +1,27 @@
-/** Chooses the boards that keep a volume's copies. No copy is given up before those that replace it are complete. Pure. */
+/** Chooses the boards that keep a volume's copies. No copy is given up before those that replace it are verified. Pure. */
 import { type CopyPlan, staleAfterMs } from "../../api/rules/volumes/copy-plan.ts";
+import { forReplacement, isVerified } from "../../api/rules/volumes/copy-verification.ts";
 import { ranked } from "../../api/rules/volumes/suited-boards.ts";
+import { betterThanSource } from "./damage.ts";
 import { awayMsOf, type CopyFacts, failureOf, isReady, isServing, reportOf } from "./facts.ts";
 
 /** Longer than a reboot: a new copy wears a card. */
 export const keeperLostAfterMs = 300_000;
 
-type Keeping = Pick<CopyPlan, "keepers" | "dropped" | "passedOver" | "behind" | "wasCopied">;
+type Keeping = Pick<CopyPlan, "keepers" | "dropped" | "passedOver" | "behind" | "wasCopied" | "verifying">;
 
 export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
   const { boards, settings, isDeleted } = facts;
   const withFiles = [...boards.keys()].filter((board) => reportOf(facts, board).isKept === true).sort();
   if (isDeleted)
-    return { keepers: [], dropped: facts.isRetained ? [] : withFiles, passedOver: [], behind: [], wasCopied: false };
+    return {
+      keepers: [],
+      dropped: facts.isRetained ? [] : withFiles,
+      passedOver: [],
+      behind: [],
+      wasCopied: false,
+      verifying: undefined,
+    };
 
   const holders = withFiles.filter((board) => reportOf(facts, board).copy !== undefined);
   // A board that was told to remove its copy may have done so since its last report.
@@ -31,6 +40,7 @@ export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
   );
   const isNeeded = (board: string) =>
     keepers.includes(board) || spared.includes(board) || (board === plan.source && plan.takeover !== undefined);
+  const isReplacing = spared.some((holder) => ![...chosen, plan.source, plan.moveTo].includes(holder));
   const isSettled = chosen.length === keepers.length && chosen.every((board) => isCurrent(facts, plan, board));
   // The source reports a missing directory only while `wasCopied` holds.
   const isGuarded = settings.copies > 0 || spared.some((holder) => holder !== plan.moveTo && holder !== plan.source);
@@ -39,6 +49,7 @@ export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
     dropped: withFiles.filter((board) => !isNeeded(board)),
     passedOver: isSettled ? [] : passedOver.filter((board) => boards.has(board)),
     behind: keepers.filter((keeper) => isBehind(facts, plan, keeper)),
+    verifying: isReplacing && chosen.length > 0 ? union(chosen) : undefined,
     wasCopied: isGuarded && (plan.wasCopied || holders.length > 0),
   };
 }
@@ -51,11 +62,13 @@ function choose(facts: CopyFacts, plan: CopyPlan, holders: readonly string[]): r
       (awayMsOf(facts, board) ?? 0) < keeperLostAfterMs &&
       (settings.boards.length === 0 || settings.boards.includes(board)),
   );
+  const better = betterThanSource(facts, plan);
   const best = ranked(candidates, (board) => [
     plan.passedOver.includes(board),
     // Only while there is another choice does it matter that the pods could not follow.
     suited.some((other) => boards.get(other)?.runsPods) && boards.get(board)?.runsPods !== true,
     !holders.includes(board),
+    !better.includes(board),
     board === plan.moveTo,
     !plan.keepers.includes(board),
     -siblings.filter(({ keepers }) => keepers.includes(board)).length,
@@ -72,7 +85,7 @@ function hasFailed(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
 
 function isCurrent(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
   const { copy } = reportOf(facts, keeper);
-  const isWell = isReady(facts, keeper) && failureOf(facts, plan, keeper) === undefined;
+  const isWell = isReady(facts, keeper) && failureOf(facts, plan, keeper) === undefined && copy?.damage === undefined;
   return isWell && copy?.epoch === plan.epoch && copy.isStale !== true && !plan.dropped.includes(keeper);
 }
 
@@ -84,11 +97,15 @@ function isReplaced(facts: CopyFacts, plan: CopyPlan, holder: string, chosen: re
   if (settings.copies === 0) return plan.dropped.includes(holder) || hasShownData(facts, plan);
   // After the fleet was restored from a snapshot, a copy may be newer than the volume.
   if ((copy?.epoch ?? 0) > plan.epoch) return false;
+  if (betterThanSource(facts, plan).includes(holder)) return false;
+  // A board that has been told to remove its copy may have done so: no new verification would save it.
+  const isProven = (board: string) =>
+    plan.dropped.includes(holder) || isVerified(reportOf(facts, board).copy, forReplacement);
   const mayBeEmpty = settings.mayBeEmpty || copy?.isEmpty === true;
   const isEnough = (board: string) =>
     isCurrent(facts, plan, board) && (mayBeEmpty || reportOf(facts, board).copy?.isEmpty !== true);
   const wanted = settings.boards.length === 0 ? settings.copies : Math.min(settings.copies, settings.boards.length);
-  return chosen.length >= wanted && chosen.every(isEnough);
+  return chosen.length >= wanted && chosen.every(isEnough) && chosen.every(isProven);
 }
 
 /** A source notices the loss of its directory only at the next pass, so it is asked before the last copy goes. */

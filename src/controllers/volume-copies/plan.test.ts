@@ -128,17 +128,20 @@ it("a claim that asks for no copies gets no plan, and one without a board for th
 
 describe("the copy on b", () => {
   const full = { report: { failures: [{ keeper: "b", message: "the disk is full", isKeepersFault: true }] } };
+  const verified = ["replacement"];
   const lost = { ...holds(), awayMs: 300_000 };
   it.each<[string, Scene["boards"], string[], string[]]>([
     ["stays, although c has more room", { b: holds(), c: { disk: "1Ti" } }, ["b"], []],
     ["stays while b reboots", { b: { ...holds(), awayMs: 299_000 }, c: {} }, ["b"], []],
     ["stays until its replacement is complete", { b: lost, c: {} }, ["b", "c"], []],
-    ["goes then", { b: lost, c: holds() }, ["c"], ["b"]],
-    ["does not go for an empty one", { b: lost, c: holds({ isEmpty: true }) }, ["b", "c"], []],
-    ["does not go while the source is away", { a: { awayMs: 1 }, b: lost, c: holds() }, ["b", "c"], []],
+    ["stays until that is verified", { b: lost, c: holds() }, ["b", "c"], []],
+    ["goes then", { b: lost, c: holds({ verified }) }, ["c"], ["b"]],
+    ["does not go for a damaged one", { b: lost, c: holds({ verified, damage: "x" }) }, ["b", "c"], []],
+    ["does not go for an empty one", { b: lost, c: holds({ verified, isEmpty: true }) }, ["b", "c"], []],
+    ["does not go while the source is away", { a: { awayMs: 1 }, b: lost, c: holds({ verified }) }, ["b", "c"], []],
     [
       "does not go if it is newer than the fleet's state",
-      { b: { ...lost, ...holds({ epoch: 2 }) }, c: holds() },
+      { b: { ...lost, ...holds({ epoch: 2 }) }, c: holds({ verified }) },
       ["b", "c"],
       [],
     ],
@@ -186,7 +189,7 @@ describe("the last copy", () => {
     const b = { report: { isKept: true, isOutOfReach: true, problem: "/mnt/ssd does not exist" } };
     const plan = { keepers: ["b"] };
     expect(decide({ boards: { a: {}, b, c: {} }, plan })).toMatchObject({ keepers: ["b", "c"], dropped: [] });
-    expect(decide({ boards: { a: {}, b, c: holds() }, plan }).dropped).toEqual(["b"]);
+    expect(decide({ boards: { a: {}, b, c: holds({ verified: ["replacement"] }) }, plan }).dropped).toEqual(["b"]);
   });
 });
 

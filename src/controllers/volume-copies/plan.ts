@@ -4,7 +4,9 @@
  */
 import { formatTime } from "../../api/meta/time.ts";
 import { type CopyPlan, type FormerBoard, firstPlan, staleAfterMs } from "../../api/rules/volumes/copy-plan.ts";
+import { forMove, isVerified } from "../../api/rules/volumes/copy-verification.ts";
 import { movingTo } from "../../api/volume-names.ts";
+import { damageOf, moveRefusal } from "./damage.ts";
 import { awayMsOf, type CopyFacts, isReady, isServing, reportOf, unreadableBoard } from "./facts.ts";
 import { keeperLostAfterMs, planKeepers } from "./keepers.ts";
 import { answerMsMax, lostMsOf, newestCopy, promotionCandidates } from "./promotion.ts";
@@ -97,8 +99,9 @@ function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   if (plan.stage !== "choosing") return { plan: inStage({ ...plan, moveTo: undefined }, "choosing") };
   const board = newestCopy(facts, plan, boards);
   if (board === undefined) return { plan };
+  const damage = damageOf(facts, board);
   const time = formatTime(reportOf(facts, board).copy?.time ?? 0);
-  const message = `the copy on ${board} replaces the volume on ${plan.source}; it has everything up to ${time}`;
+  const message = `the copy on ${board} replaces the volume on ${plan.source}; it has everything up to ${time}${damage === undefined ? "" : `, but is damaged (${damage})`}`;
   return {
     plan: handedTo(facts, plan, board, "aside"),
     endsRequests: true,
@@ -114,9 +117,18 @@ function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   if (!isStill) return { plan: { ...planRest(facts, plan).plan, moveTo } };
   if (plan.stage !== "lastPass" || plan.moveTo !== moveTo)
     return { plan: { ...plan, moveTo, stage: "lastPass", round: plan.round + 1 } };
-  if (reportOf(facts, moveTo).copy?.round !== plan.round) return { plan };
+  const refusal = moveRefusal(facts, plan, moveTo);
+  if (refusal !== undefined)
+    return {
+      ...planRest(facts, plan),
+      endsRequests: true,
+      news: { type: "Warning", reason: "MoveRefused", message: refusal },
+    };
+  const { copy } = reportOf(facts, moveTo);
+  if (copy?.round !== plan.round || !isVerified(copy, forMove)) return { plan };
   return {
-    plan: handedTo(facts, plan, moveTo, "remove"),
+    // Files in which the two boards differ stay within reach.
+    plan: handedTo(facts, plan, moveTo, copy.sourceDamage === undefined ? "remove" : "aside"),
     endsRequests: true,
     news: { type: "Normal", reason: "Moved", message: `the volume has moved from ${plan.source} to ${moveTo}` },
   };

@@ -1,6 +1,7 @@
 /** Decides whether a copy becomes the volume, and which one. Pure. */
 import type { CopyPlan } from "../../api/rules/volumes/copy-plan.ts";
 import { ranked } from "../../api/rules/volumes/suited-boards.ts";
+import { damageOf } from "./damage.ts";
 import { awayMsOf, type CopyFacts, holdersOf, isReady, reportOf } from "./facts.ts";
 
 /** A keeper that is Ready and does not answer delays the others no longer. */
@@ -13,6 +14,10 @@ export function promotionCandidates(facts: CopyFacts, plan: CopyPlan): Candidate
   const { promoteTo, settings, boards, siblings } = facts;
   const present = holdersOf(facts, plan).filter((holder) => isReady(facts, holder));
   if (facts.copying !== undefined) return { boards: [], obstacle: `the claim is held (${facts.copying})` };
+  const damage =
+    promoteTo === undefined || promoteTo === facts.promotesDamaged ? undefined : damageOf(facts, promoteTo);
+  if (damage !== undefined)
+    return { boards: [], obstacle: `it is damaged (${damage}). To take it as it is, use --force` };
   if (promoteTo !== undefined) return { boards: present.filter((holder) => holder === promoteTo) };
   if (settings.promoteAfterMs === undefined || (lostMsOf(facts, plan) ?? 0) < settings.promoteAfterMs)
     return { boards: [] };
@@ -21,6 +26,7 @@ export function promotionCandidates(facts: CopyFacts, plan: CopyPlan): Candidate
   if (boards.get(plan.source)?.isCordoned) return { boards: [], obstacle: `${plan.source} is cordoned` };
   const tests: readonly (readonly [string, (board: string) => boolean])[] = [
     ["no board with a copy is online", () => true],
+    ["the copy is damaged", (board) => damageOf(facts, board) === undefined],
     ["the copy was stale already", (board) => !plan.behind.includes(board)],
     ["the copy's age is unknown", (board) => reportOf(facts, board).copy?.epoch !== 0],
     ["its pods would not start on the board with the copy", (board) => boards.get(board)?.runsPods === true],

@@ -1,6 +1,7 @@
 /** Renews one keeper's copy of one volume at its interval. It needs no voter. */
 import type { SendFailure } from "../../api/rules/volumes/copy-report.ts";
 import { copyEmptyAnnotation } from "../../api/rules/volumes/copy-settings.ts";
+import { verificationRequests } from "../../api/rules/volumes/copy-verification.ts";
 import { doublingMs } from "../../lib/backoff.ts";
 import { delay } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -100,10 +101,11 @@ export class CopySender {
     signal.throwIfAborted();
     const lastPass = plan.stage === "lastPass" ? plan.round : undefined;
     if (lastPass !== undefined && isUsed(name)) throw new Error("a pod still uses the volume");
+    const verify = verificationRequests(plan, this.#options.volume.verify, this.#options.keeper);
     const link = await dial(this.#options.keeper, signal).catch(unreachable);
     try {
       const greet = async () => {
-        await writeLine(link, { volume: name, epoch: plan.epoch, lastPass, nowMs: clock.nowMs() });
+        await writeLine(link, { volume: name, epoch: plan.epoch, lastPass, verify, nowMs: clock.nowMs() });
         return readLine(link, answerSchema, { clock, timeoutMs: answerMsMax });
       };
       const { message, rest } = await untilAborted(greet(), signal).catch(unreachable);

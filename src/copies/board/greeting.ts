@@ -9,6 +9,8 @@ export const offerSchema = z.object({
   epoch: z.int(),
   /** The plan's round, for the last pass of a move. */
   lastPass: z.int().optional(),
+  /** The requests for a verification that the source knows. Absent from release 0.6.0, which cannot compare. */
+  verify: z.array(z.string()).readonly().optional(),
   /** By the source's clock, which also dates the copy. */
   nowMs: z.number(),
 });

@@ -3,6 +3,7 @@ import { basename, dirname, join } from "node:path";
 import type { KeptCopy } from "../../api/rules/volumes/copy-report.ts";
 import type { CopyAge } from "../../protocol/telemetry/carriers.ts";
 import type { CopyLink, CopyState } from "../ports.ts";
+import { CopyChecks } from "./copy-checks.ts";
 import type { Offer } from "./greeting.ts";
 import type { CopyContext } from "./ports.ts";
 
@@ -10,6 +11,7 @@ import type { CopyContext } from "./ports.ts";
 export class KeptVolume {
   /** Beside the volume's directory, so that a promotion is a rename. */
   readonly place: string;
+  readonly checks: CopyChecks;
   readonly #context: CopyContext;
   #state: CopyState | undefined;
   /** The last pass of this process, also one that found no change: by the source's clock, and by the monotonic one. */
@@ -17,11 +19,12 @@ export class KeptVolume {
   /** Without a pass, a copy gets its whole time from here on before it counts as stale. */
   readonly #startedMs: number;
 
-  /** `wasStale`: as an earlier process has reported. */
-  constructor(context: CopyContext, directory: string, wasStale: boolean) {
+  /** `earlier`: what an earlier process has reported. */
+  constructor(context: CopyContext, directory: string, earlier: KeptCopy | undefined, onChange: () => void) {
     this.#context = context;
     this.place = join(dirname(directory), `.copy-${basename(directory)}`);
-    this.#startedMs = wasStale ? Number.NEGATIVE_INFINITY : context.clock.monotonicMs();
+    this.checks = new CopyChecks(context, this.place, earlier, onChange);
+    this.#startedMs = earlier?.isStale ? Number.NEGATIVE_INFINITY : context.clock.monotonicMs();
   }
 
   get isComplete(): boolean {
@@ -47,12 +50,14 @@ export class KeptVolume {
   /** `offeredMs`: when the offer has arrived, by the monotonic clock. */
   async receive(offer: Offer, offeredMs: number, link: CopyLink, signal: AbortSignal): Promise<void> {
     const { copier, clock } = this.#context;
-    const result = await copier.receive(this.place, link, signal);
+    const result = await this.checks.during(offer, (checks) => copier.receive(this.place, link, signal, checks));
     this.#state = result;
     // The pass began after the offer. Only the time between two readings of the source's clock is used.
     const afterOfferMs = Math.max(0, result.time - offer.nowMs);
-    const atMs = Math.min(offeredMs + (result.hasChanged ? afterOfferMs : 0), clock.monotonicMs());
-    this.#confirmed = { time: result.hasChanged ? result.time : offer.nowMs, atMs, lastPass: offer.lastPass };
+    // A check before the pass may have taken hours.
+    const isLater = result.hasChanged || result.findings !== undefined;
+    const atMs = Math.min(offeredMs + (isLater ? afterOfferMs : 0), clock.monotonicMs());
+    this.#confirmed = { time: isLater ? result.time : offer.nowMs, atMs, lastPass: offer.lastPass };
   }
 
   /** The time until the copy is stale; not positive if it is. */
@@ -73,7 +78,8 @@ export class KeptVolume {
     if (this.#state === undefined) return undefined;
     return {
       epoch,
-      round: this.#confirmed?.lastPass,
+      round: this.checks.isReadyForMove ? this.#confirmed?.lastPass : undefined,
+      ...this.checks.report,
       ...(this.#state.files === 0 && { isEmpty: true }),
       ...(this.freshMs(staleAfterMs) <= 0 && { isStale: true, time: this.age?.time }),
     };

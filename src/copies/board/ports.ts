@@ -15,6 +15,9 @@ export interface PlannedVolume {
   readonly plan: CopyPlan;
   /** It is being deleted, and its policy does not retain its data. */
   readonly isDeleted: boolean;
+  /** The values of `verifyAnnotation` and `promoteDamagedAnnotation`. */
+  readonly verify?: string | undefined;
+  readonly promotesDamaged?: string | undefined;
 }
 
 /** What the board must remember of a volume across a power cut. It changes with roles, never with a pass. */
@@ -51,6 +54,8 @@ export interface CopyContext {
   /** Connects to a board, which has proven its name. */
   dial(board: string, signal: AbortSignal): Promise<CopyLink>;
   holdStill<T>(claims: readonly PlannedVolume["claim"][], lastPass: () => Promise<T>): Promise<T>;
+  /** Records an event on the volume's claim. */
+  warn(volume: string, reason: string, message: string): void;
   /** Whether a pod of this board uses the volume. */
   isUsed(volume: string): boolean;
 }

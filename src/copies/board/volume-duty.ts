@@ -1,6 +1,7 @@
 /** Does this board's part in one volume's plan: sends, keeps, takes over, or puts aside. No volume waits for another. */
 import { asideName, type CopyPlan, staleAfterMs } from "../../api/rules/volumes/copy-plan.ts";
 import type { CopyReport, KeptCopy } from "../../api/rules/volumes/copy-report.ts";
+import { verificationRequests } from "../../api/rules/volumes/copy-verification.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import { type Outcome, PartLoop } from "../../lib/parts/part-loop.ts";
@@ -59,7 +60,7 @@ export class VolumeDuty {
     this.#options = options;
     this.#record = options.record;
     this.report = options.report ?? {};
-    this.kept = new KeptVolume(context, options.record.directory, options.report?.copy?.isStale === true);
+    this.kept = new KeptVolume(context, options.record.directory, options.report?.copy, () => this.#loop.wake());
     // A volume's problem shows on its claim, and does not degrade the board.
     const health = { set() {}, repaired() {} };
     const failure = { reason: "CopyFailed", message: "", remedy: "", condition: "Degraded" } as const;
@@ -100,6 +101,7 @@ export class VolumeDuty {
     this.#isInStep = false;
     this.#incoming?.ending.abort(new Error("the board is stopping"));
     await this.#loop.stop();
+    await this.kept.checks.stop();
     await Promise.all([this.#turns.run(async () => {}), ...Array.from(this.#senders.values(), (one) => one.stop())]);
   }
 
@@ -173,6 +175,7 @@ export class VolumeDuty {
     if (volume !== undefined) this.#aside = await this.#asideEpochs(volume.directory, volume.plan);
     if (isInStep && volume?.plan.dropped.includes(node)) await this.#removeCopy();
     if (mustRead) await this.#open(isKeeper);
+    await this.kept.checks.follow(volume, this.kept.isComplete);
     if (volume !== undefined && isInStep) {
       await this.#clear(volume);
       if (volume.plan.source === node && volume.plan.takeover !== undefined) await this.#takeOver(volume);
@@ -240,7 +243,8 @@ export class VolumeDuty {
 
   /** No pass is in progress, and none is accepted: the copy's time stands. */
   #freeze(plan: CopyPlan | undefined): void {
-    const copy = plan?.stage === "choosing" ? this.#copyReport(plan) : undefined;
+    const copy =
+      plan?.stage === "choosing" && this.kept.checks.isReadyForPromotion ? this.#copyReport(plan) : undefined;
     if (copy === undefined || this.#frozen?.round !== plan?.round)
       this.#frozen = copy && { ...copy, ...this.kept.age, round: plan?.round };
   }
@@ -248,6 +252,7 @@ export class VolumeDuty {
   async #removeCopy(): Promise<void> {
     if (this.#record.copy === undefined) return;
     await this.#requireDisk();
+    await this.kept.checks.stop();
     this.kept.forget();
     await this.#context.files.giveUp(this.kept.place, this.#volume?.isDeleted ? "deleted" : "dropped");
     await this.#remember({ copy: undefined });
@@ -288,7 +293,16 @@ export class VolumeDuty {
 }
 
 /** A sender lasts as long as all that it goes by. */
-function senderKey({ claim, plan }: PlannedVolume, keeper: string): string {
+function senderKey({ claim, plan, verify }: PlannedVolume, keeper: string): string {
   const { epoch, round, intervalMs, mayBeEmpty, moveTo } = plan;
-  return JSON.stringify([keeper, claim, epoch, round, intervalMs, mayBeEmpty, moveTo === keeper]);
+  return JSON.stringify([
+    keeper,
+    claim,
+    epoch,
+    round,
+    intervalMs,
+    mayBeEmpty,
+    moveTo === keeper,
+    verificationRequests(plan, verify, keeper),
+  ]);
 }

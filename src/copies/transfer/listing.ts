@@ -61,7 +61,7 @@ export function digestOf(content: Uint8Array | string): string {
 }
 
 /** In the order of their lines' bytes. A directory may come after some of its entries. */
-export function isBefore(one: Entry, other: Entry): boolean {
+export function isBefore(one: Pick<Entry, "path">, other: Pick<Entry, "path">): boolean {
   return `${one.path}//` < `${other.path}//`;
 }
 

@@ -73,9 +73,16 @@ const fromSource = [
   z.object({ type: z.literal("passEnd") }),
   z.object({ type: z.literal("commit"), record: copyRecord }),
   z.object({ type: z.literal("unchanged"), time: z.number() }),
+  /** `digest`: of the sums. `changed`: the positions of the entries that have none, because they are no longer as listed. */
+  z.object({ type: z.literal("sums"), digest, changed: z.array(count) }),
+  /** Payload: the sums of the last answer, with commas between them. */
+  z.object({ type: z.literal("eachSum") }),
 ] as const;
 
 const fromTarget = [
+  /** Before `copy`, and only if the source has offered it. About these lines of a page, or all of them. */
+  z.object({ type: z.literal("askSums"), digest, lines: z.array(count).optional() }),
+  z.object({ type: z.literal("askEachSum") }),
   z.object({ type: z.literal("copy"), copy: summary.extend({ id: digest }).optional() }),
   z.object({ type: z.literal("pages"), pages: z.array(digest) }),
   /** Payload: the hashes of one segment's blocks. */

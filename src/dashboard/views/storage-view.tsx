@@ -121,10 +121,11 @@ function Copies({ claim: { copies = [] } }: { readonly claim: ClaimState }) {
   if (copies.length === 0) return <span class="nothing">none</span>;
   return (
     <>
-      {copies.map(({ node, state, time }) => (
+      {copies.map(({ node, state, time, damage }) => (
         <span key={node} class="copy">
           <a href={hrefOf({ view: "board", node })}>{node}</a> {time !== undefined && <Ago atMs={Date.parse(time)} />}{" "}
           {state !== "Complete" && <Badge tone={state === "Stale" ? "warning" : "busy"}>{state}</Badge>}
+          {damage !== undefined && <Badge tone="warning">Damaged</Badge>}
         </span>
       ))}
     </>

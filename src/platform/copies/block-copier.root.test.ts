@@ -136,3 +136,31 @@ it("does not enter another file system, and copies from a read-only disk", async
   expect(await copy()).toMatchObject({ files: 1 });
   expect(existsSync(join(files, "other/file"))).toBe(false);
 });
+
+it("a verification repairs owners and extended attributes", async () => {
+  const { run, copy, files } = copyFixture({ clock: laterClock });
+  await run("mkdir folder; echo 1 >file; setfattr -n user.mark -v 1 folder");
+  await copy();
+  await run(`cd ${files}; chown 7:7 file; setfattr -x user.mark folder`);
+  const { findings } = await copy({ checks: { before: "content", canCompare: true } });
+  expect(findings?.repaired).toBe('"file" differs, "folder" differs');
+  expect(await run(`cd ${files}; stat -c %u file; getfattr --only-values -n user.mark folder`)).toBe("0\n1");
+});
+
+it("a verification tells on which disk a block has rotted, and keeps the good one", async () => {
+  const from = await mountDisk();
+  const to = await mountDisk();
+  const { run, copy, files } = copyFixture({ from, to, clock: laterClock });
+  await run(`${noise(20_000, "here")}; ${noise(20_000, "there")}`);
+  await copy();
+  const good = await run("cksum here there");
+  const rot = (disk: string, path: string) =>
+    run(`sync -f ${disk}; device=$(findmnt -no SOURCE ${disk}); block=$(debugfs -R "bmap ${path} 1" $device 2>/dev/null)
+      dd if=/dev/urandom of=$device bs=4096 seek=$block count=1 oflag=direct status=none`);
+  await rot(from, "volume/here");
+  await run("dd if=here iflag=nocache count=0 status=none");
+  await rot(to, "place/files/there");
+  const { findings } = await copy({ checks: { before: "content", canCompare: true } });
+  expect(findings).toEqual({ damage: undefined, repaired: '"there" differs', sourceDamage: '"here" differs' });
+  expect(await run(`cd ${files}; cksum here there`)).toBe(good);
+});

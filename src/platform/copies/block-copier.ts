@@ -2,17 +2,29 @@
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { CopyError } from "../../copies/copy-error.ts";
-import type { CopyLink, CopyResult, CopyState, SendOptions, VolumeCopier } from "../../copies/ports.ts";
+import type {
+  CheckScope,
+  CopyHealth,
+  CopyLink,
+  CopyResult,
+  CopyState,
+  PassChecks,
+  SendOptions,
+  VolumeCopier,
+} from "../../copies/ports.ts";
 import { Channel } from "../../copies/transfer/channel.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { withDiskRemedy } from "../../lib/disk-faults.ts";
 import { hasErrorCode } from "../../lib/errors.ts";
 import { KeyedMutex } from "../../lib/keyed-mutex.ts";
 import { bufferCollector } from "../host/heap-tuning.ts";
+import { type Checker, entriesInShare, healthOf, readFor, readSlowly } from "./check/check-copy.ts";
+import { readThrough } from "./check/read-through.ts";
+import { SealedListing } from "./check/sealed-listing.ts";
 import { FileCalls } from "./file-calls.ts";
 import { sendVolume } from "./source/send-volume.ts";
 import { Place } from "./target/place.ts";
-import { receiveVolume } from "./target/receive-volume.ts";
+import { receiveChecked } from "./target/receive-checked.ts";
 
 const provenSurveysMax = 256;
 
@@ -48,19 +60,13 @@ export class BlockCopier implements VolumeCopier {
     }
   }
 
-  async receive(directory: string, link: CopyLink, signal: AbortSignal): Promise<CopyResult> {
+  async receive(directory: string, link: CopyLink, signal: AbortSignal, checks: PassChecks = {}): Promise<CopyResult> {
     const channel = new Channel(link, this.#clock, signal, this.#collect);
     try {
       const result = await this.#withSettled(directory, async (place, calls) => {
         this.#receiving.add(directory);
         try {
-          const received = await receiveVolume(place, channel, calls).catch(async (thrown: unknown) => {
-            // The first failure is the one to report. The next call tries again to drop the journal.
-            await place.settle(calls).catch(() => {});
-            throw thrown;
-          });
-          await place.settle(calls);
-          return received;
+          return await receiveChecked(place, channel, checks, this.#checker(calls, channel.signal));
         } finally {
           this.#receiving.delete(directory);
         }
@@ -70,6 +76,24 @@ export class BlockCopier implements VolumeCopier {
     } catch (thrown) {
       return fail(channel, targetFailure(thrown), signal);
     }
+  }
+
+  async check(directory: string, { readMsMax, share }: CheckScope, signal: AbortSignal): Promise<CopyHealth> {
+    using calls = new FileCalls();
+    const checker = this.#checker(calls, signal);
+    const withListing = <T>(action: (listing: SealedListing) => Promise<T>) =>
+      this.#withSettled(directory, async (place) => {
+        const record = await place.read();
+        if (record === undefined) throw new CopyError("NoCopy", `${place.files} is gone`);
+        return action(new SealedListing(place, record));
+      });
+    const due = share === undefined ? [] : await withListing((listing) => entriesInShare(listing, share));
+    const suspects = await readSlowly(new Place(directory), due, this.#clock, checker);
+    return await withListing(async (listing) => {
+      if (suspects.size > 0) await readThrough(listing, { isWanted: ({ entry }) => suspects.has(entry.path) }, checker);
+      if (readMsMax !== undefined) await readFor(listing, readMsMax, this.#clock, checker);
+      return healthOf(listing, checker);
+    });
   }
 
   async open(directory: string): Promise<CopyState | undefined> {
@@ -83,6 +107,10 @@ export class BlockCopier implements VolumeCopier {
   async promote(directory: string, volume: string): Promise<CopyState | undefined> {
     const moving = this.#withSettled(directory, (place) => place.moveTo(volume));
     return stateOf(await moving.catch((thrown: unknown) => Promise.reject(targetFailure(thrown))));
+  }
+
+  #checker(calls: FileCalls, signal: AbortSignal): Checker {
+    return { calls, signal, pace: this.#collect, scratchDirectory: () => this.#prepareScratch() };
   }
 
   #withSettled<T>(directory: string, action: (place: Place, calls: FileCalls) => Promise<T>): Promise<T> {

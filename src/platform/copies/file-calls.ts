@@ -15,12 +15,12 @@ import { missingProgram, searchPath } from "../host/run-command.ts";
 const program = String.raw`
 use strict; use Config; use Errno;
 my %numbers = (
-  x86_64 => [188, 191, 194, 197, 280, 285, 259, 306, 277],
-  aarch64 => [5, 8, 11, 14, 88, 47, 33, 267, 84],
+  x86_64 => [188, 191, 194, 197, 280, 285, 259, 306, 277, 221],
+  aarch64 => [5, 8, 11, 14, 88, 47, 33, 267, 84, 223],
 );
-my ($setxattr, $getxattr, $listxattr, $removexattr, $utimensat, $fallocate, $mknodat, $syncfs, $sync_file_range) =
+my ($setxattr, $getxattr, $listxattr, $removexattr, $utimensat, $fallocate, $mknodat, $syncfs, $sync_file_range, $fadvise) =
   @{$numbers{(split /-/, $Config{archname})[0]} or die "unknown architecture $Config{archname}\n"};
-my ($cwd, $omit, $seek_data, $punch_hole, $write_and_wait) = (-100, (1 << 30) - 2, 3, 3, 7);
+my ($cwd, $omit, $seek_data, $punch_hole, $write_and_wait, $dont_need) = (-100, (1 << 30) - 2, 3, 3, 7, 4);
 my $buffer = "\0" x 65536;
 
 sub fail { die [$! + 0] }
@@ -57,6 +57,7 @@ my %calls = (
   time => \&set_time,
   data => sub { next_data(opened($_[0], 0), $_[1]) },
   settle => sub { my $file = opened($_[0], 0); next_data($file, 0); call($sync_file_range, fileno $file, 0, 0, $write_and_wait) },
+  uncache => sub { my $file = opened($_[0], 0); call($fadvise, fileno $file, 0, 0, $dont_need) },
   punch => sub { my $file = opened($_[0], 1); call($fallocate, fileno $file, $punch_hole, $_[1] + 0, $_[2] + 0) },
   node => sub { call($mknodat, $cwd, my $path = "$_[0]/$_[1]", $_[2] + 0, $_[3] + 0) },
   sync => sub { my $file = opened($_[0], 0); call($syncfs, fileno $file) },
@@ -102,6 +103,11 @@ export class FileCalls implements Disposable {
    */
   async settle(file: FileHandle): Promise<void> {
     await this.#call("settle", file);
+  }
+
+  /** The next read of the file comes from the disk. */
+  async dropCache(file: FileHandle): Promise<void> {
+    await this.#call("uncache", file);
   }
 
   async punchHole(file: FileHandle, at: number, length: number): Promise<void> {

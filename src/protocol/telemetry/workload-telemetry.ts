@@ -113,6 +113,7 @@ export const claimCopySchema = z.object({
   node: z.string().meta({ description: "The board that keeps the copy." }),
   state: z.enum(["Copying", "Complete", "Stale"]).meta({ description: "`Copying` until the first copy is complete." }),
   time: z.iso.datetime().optional().meta({ description: "The copy has everything up to this time." }),
+  damage: z.string().optional().meta({ description: "What is wrong with the copy's files, until they are repaired." }),
 });
 export type ClaimCopy = z.infer<typeof claimCopySchema>;
 

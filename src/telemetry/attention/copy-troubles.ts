@@ -9,6 +9,9 @@ import type { Trouble } from "./trouble.ts";
 /** A first copy, or a promotion, is no problem until it has taken so long. */
 const underWayMsMax = 3_600_000;
 
+/** By the reason of the claim's condition. */
+const lacks: Readonly<Record<string, string>> = { Damaged: "has a damaged copy", SourceDamaged: "has damaged files" };
+
 /** `fromMs`: the time from which it is a problem. `claims`: all of the fleet. */
 export function copyTrouble(
   claim: PersistentVolumeClaim,
@@ -34,10 +37,15 @@ export function copyTrouble(
     lastTransitionTime,
   } = findCondition(claim.status.conditions, copiedCondition) ?? {};
   if (status !== "False") return undefined;
-  const title = `The claim ${namespace}/${name} ${isLost(claim) ? "cannot reach its data" : "lacks a current copy"}`;
+  const title = `The claim ${namespace}/${name} ${isLost(claim) ? "cannot reach its data" : (lacks[reason ?? ""] ?? "lacks a current copy")}`;
   const isUnderWay = reason === "Copying" || reason === "Promoting";
   return {
-    trouble: { ...about, severity: isLost(claim) ? "critical" : "warning", title, advice: message },
+    trouble: {
+      ...about,
+      severity: isLost(claim) || reason === "SourceDamaged" ? "critical" : "warning",
+      title,
+      advice: message,
+    },
     fromMs: isUnderWay ? (parseTime(lastTransitionTime ?? "") ?? 0) + underWayMsMax : 0,
   };
 }

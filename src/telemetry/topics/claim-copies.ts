@@ -27,6 +27,11 @@ export function copiesOf(volume: PersistentVolume | undefined, view: CopiesView)
     const heard = view.ages(keeper).find((age) => age.volume === name);
     const time = heard?.time ?? copy.time;
     const ageMs = heard?.ageMs ?? (time === undefined ? undefined : Math.max(0, view.nowMs - time));
-    return { node: keeper, state: copy.isStale ? "Stale" : "Complete", ...(ageMs !== undefined && { ageMs }) };
+    return {
+      node: keeper,
+      state: copy.isStale ? "Stale" : "Complete",
+      ...(ageMs !== undefined && { ageMs }),
+      ...(copy.damage !== undefined && { damage: copy.damage }),
+    };
   });
 }

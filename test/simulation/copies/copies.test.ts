@@ -1,12 +1,12 @@
 /** Power cuts, partitions, dead cards, moves and promotions at random: one writer, and no data deleted. */
 import { expect, it } from "vitest";
-import { asideName } from "../../../src/api/rules/volumes/copy-plan.ts";
+import { asideName, type CopyPlan } from "../../../src/api/rules/volumes/copy-plan.ts";
 import { movingTo } from "../../../src/api/volume-names.ts";
 import { type Random, seededRandom } from "../../../src/lib/random.ts";
 import { repetitions } from "../../support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";
 import { CopyFleet } from "./copy-fleet.ts";
-import { directory } from "./simulated-board.ts";
+import { directory, type SimulatedBoard } from "./simulated-board.ts";
 
 const seeds = repetitions({ usual: 25, long: 2_000, variable: "BRAMBLE_COPY_SEEDS" });
 const faultSeconds = 700;
@@ -31,11 +31,22 @@ async function checkedSecond(fleet: CopyFleet): Promise<void> {
   for (const write of before.difference(fleet.lostAfterMove))
     if (!isKept(fleet, write)) throw new Error(`write ${write} was deleted`);
   const { plan, pod, boards } = fleet;
+  for (const { name, directories } of boards)
+    if (directories.get(directory)?.damage) throw new Error(`a damaged copy has become the volume on ${name}`);
   const writers = boards.filter(({ runningPod }) => runningPod !== undefined);
   if (writers.length > 1) fleet.sightings.sometimes("a board writes that the fleet has given up");
   const mayStartOnSource = plan !== undefined && plan.takeover === undefined;
   if (mayStartOnSource && writers.some(({ name, runningPod }) => runningPod === pod?.id && name !== plan.source))
     throw new Error(`a pod may start on ${plan.source} while the fleet has one running on ${pod?.board}`);
+}
+
+/** No check can find damage that comes after it: so not during a move or a promotion. */
+function damageCopy({ plan, sightings }: CopyFleet, board: SimulatedBoard, random: Random): void {
+  const content = board.directories.get(place);
+  const isAtRest = (known: CopyPlan | undefined) => (known?.moveTo ?? known?.stage ?? known?.takeover) === undefined;
+  if (content === undefined || !isAtRest(plan) || !isAtRest(board.slice.plan)) return;
+  board.directories.set(place, { ...content, damage: random.below(2) === 0 ? "hidden" : "seen" });
+  sightings.sometimes("a copy is damaged");
 }
 
 async function strike(fleet: CopyFleet, random: Random): Promise<void> {
@@ -51,6 +62,7 @@ async function strike(fleet: CopyFleet, random: Random): Promise<void> {
     () => Object.assign(fleet.asked, { promoteTo: any.name }),
     () => Object.assign(fleet.asked, { moveTo: any.name }),
     () => random.below(4) === 0 && fleet.replaceCard(board),
+    () => damageCopy(fleet, any, random),
   ];
   if (random.below(25) === 0) faults[random.below(faults.length)]?.();
   // The command of a move, which may be interrupted at any time.
@@ -119,7 +131,13 @@ it("the fleet never knows two writers, deletes no data, and comes to rest with c
   const sightings = new Sightings();
   for (let seed = 1; seed <= seeds; seed += 1)
     sightings.add(await story(seed).catch((cause) => Promise.reject(new Error(`seed ${seed} fails`, { cause }))));
-  const expected = ["Promoted", "Moved", "data put aside", "a board writes that the fleet has given up"];
+  const expected = [
+    "Promoted",
+    "Moved",
+    "a copy is damaged",
+    "data put aside",
+    "a board writes that the fleet has given up",
+  ];
   expect([...sightings.counts.keys()]).toEqual(expect.arrayContaining(expected));
   expect(sightings.counts.get("recovered")).toBeGreaterThan(seeds / 2);
 }, 1_800_000);

@@ -15,6 +15,8 @@ export const directory = "/volumes/pv";
 export interface Content {
   readonly writes: readonly number[];
   readonly time: number;
+  /** Of a copy. Only a reading of its content finds `hidden` damage. */
+  readonly damage?: "hidden" | "seen" | undefined;
 }
 
 export interface SimulatedSlice {
@@ -70,6 +72,7 @@ export class SimulatedBoard {
       files: this.#files(boot),
       copier: this.#copier(boot, ownClock),
       dial: (keeper) => this.#step(boot, () => this.#dial(keeper)),
+      warn: () => {},
       holdStill: (_, pass) => pass(),
       isUsed: () => (this.runningPod ?? this.slice.pod) !== undefined,
     });
@@ -164,13 +167,24 @@ export class SimulatedBoard {
         await next(link, signal);
         return result(content, true);
       },
-      receive: async (place, link, signal) => {
+      receive: async (place, link, signal, checks) => {
         const content: Content = JSON.parse(await next(link, signal));
-        const hasChanged = `${this.directories.get(place)?.writes}` !== `${content.writes}`;
-        if (hasChanged) await this.#write(boot, () => this.directories.set(place, content));
+        const before = this.directories.get(place);
+        const repaired =
+          checks?.before === "content" || (checks?.before && before?.damage === "seen") ? before?.damage : undefined;
+        const damage = repaired === undefined ? before?.damage : undefined;
+        const hasChanged = `${before?.writes}` !== `${content.writes}` || repaired !== undefined;
+        if (hasChanged) await this.#write(boot, () => this.directories.set(place, { ...content, damage }));
         await link.write(Buffer.from("done"));
-        return result(content, hasChanged);
+        const findings = { damage: damage === "seen" ? damage : undefined, repaired, sourceDamage: undefined };
+        return { ...result(content, hasChanged), ...((checks?.before || checks?.isLast || !before) && { findings }) };
       },
+      check: (place, { readMsMax }) =>
+        this.#step(boot, () => {
+          const content = this.directories.get(place);
+          if (content?.damage && readMsMax !== undefined) this.directories.set(place, { ...content, damage: "seen" });
+          return { damage: this.directories.get(place)?.damage === "seen" ? "seen" : undefined, lacksSums: false };
+        }),
       open: (place) =>
         this.#step(boot, () => {
           const content = this.disk === "mounted" ? this.directories.get(place) : undefined;

@@ -33,6 +33,12 @@ export function isBeforeLoadedImages({ status }: Node): boolean {
   return version !== undefined && compareVersions(version, "0.5.0") < 0;
 }
 
+/** The boards that do not check their copies of volumes. */
+export function isBeforeVerifiedCopies({ status }: Node): boolean {
+  const version = versionOfKubelet(status.nodeInfo.kubeletVersion);
+  return version !== undefined && compareVersions(version, "0.7.0") < 0;
+}
+
 const features: readonly Feature[] = [
   { name: "alerts and exports", since: "0.5.0", isUsedBy: ofKind("AlertReceiver", "TelemetryExport") },
   { name: "ManifestSources", since: "0.5.0", isUsedBy: ofKind("ManifestSource") },

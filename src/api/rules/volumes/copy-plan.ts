@@ -51,6 +51,8 @@ const copyPlanSchema = z.object({
   passedOver: names,
   /** Keepers whose copies were stale while the source still ran. Only a person promotes them. */
   behind: names,
+  /** Keepers that verify their copies, so that another one can be given up. */
+  verifying: names.optional(),
 });
 export type CopyPlan = Readonly<z.infer<typeof copyPlanSchema>>;
 

@@ -16,6 +16,13 @@ const keptCopySchema = z.object({
   time: z.number().optional(),
   /** While one is chosen, by the board's monotonic clock. Absent if the board has restarted since the last pass. */
   ageMs: z.number().optional(),
+  /** What is wrong with its files, until a pass has repaired them. */
+  damage: z.string().optional(),
+  /** Files that are damaged on the source, as the last comparison has shown. */
+  sourceDamage: z.string().optional(),
+  /** The requests for a verification that it has served (`copy-verification.ts`), and what the last one has repaired. */
+  verified: z.array(z.string()).optional(),
+  repaired: z.string().optional(),
 });
 export type KeptCopy = z.infer<typeof keptCopySchema>;
 

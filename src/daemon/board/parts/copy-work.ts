@@ -3,7 +3,12 @@ import { join } from "node:path";
 import { ownDirectory } from "../../../agent/volumes/own-directory.ts";
 import { copyPlanOf, hasUnreadablePlan } from "../../../api/rules/volumes/copy-plan.ts";
 import { copyReportsOf, copyReportsText } from "../../../api/rules/volumes/copy-report.ts";
-import { boardLabel, copyReportsAnnotation } from "../../../api/volume-names.ts";
+import {
+  boardLabel,
+  copyReportsAnnotation,
+  promoteDamagedAnnotation,
+  verifyAnnotation,
+} from "../../../api/volume-names.ts";
 import { BoardCopies } from "../../../copies/board/board-copies.ts";
 import type { PlannedVolume } from "../../../copies/board/ports.ts";
 import type { CopyLink } from "../../../copies/ports.ts";
@@ -98,6 +103,7 @@ export class CopyWork {
       copier: new BlockCopier(clock, join(board.directory.path, "copy-scratch")),
       files: copyFiles({ recordsDirectory: this.#recordsDirectory, directories: this.#context.directories }),
       dial: (keeper, signal) => this.#dial(keeper, signal),
+      warn: (volume, reason, message) => this.#warn(volume, reason, message),
       reports: own === undefined ? new Map() : copyReportsOf(own),
       onChange: () => this.#loop.wake(),
     });
@@ -107,13 +113,23 @@ export class CopyWork {
     return this.#context.desired.slice.value.view.persistentVolumes.flatMap((volume) => {
       const [plan, directory] = [copyPlanOf(volume), ownDirectory(volume, this.#volumesDirectory)];
       if (plan === undefined || directory === undefined) return [];
-      const { name, labels, deletionTimestamp } = volume.metadata;
+      const { name, labels, annotations, deletionTimestamp } = volume.metadata;
       const claim = { namespace: volume.spec.claimRef?.namespace ?? "", name: volume.spec.claimRef?.name ?? "" };
       // A command has given the volume to another board, and the leader's plan has yet to follow.
       const current = labels?.[boardLabel] === plan.source ? plan : { ...plan, stage: "held" as const };
       const isDeleted = deletionTimestamp !== undefined && volume.spec.persistentVolumeReclaimPolicy !== "Retain";
-      return [{ name, directory, claim, plan: current, isDeleted }];
+      const verify = annotations?.[verifyAnnotation];
+      const promotesDamaged = annotations?.[promoteDamagedAnnotation];
+      return [{ name, directory, claim, plan: current, isDeleted, verify, promotesDamaged }];
     });
+  }
+
+  #warn(volume: string, reason: string, message: string): void {
+    const { desired, reporter } = this.#context;
+    const found = desired.slice.value.view.persistentVolumes.find(({ metadata }) => metadata.name === volume);
+    const { namespace, name, uid } = found?.spec.claimRef ?? {};
+    if (namespace === undefined || name === undefined || uid === undefined) return;
+    reporter.events.recordOf({ kind: "PersistentVolumeClaim", namespace, name, uid }, "Warning", reason, message);
   }
 
   #addressOf(board: string): string | undefined {

@@ -1,5 +1,5 @@
 /** Lists a volume with GNU find and sort: they follow no link, need bounded memory, and leave the event loop free. */
-import { spawn } from "node:child_process";
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
@@ -35,13 +35,7 @@ export async function listVolume(
   onPage: (page: Buffer) => Promise<void>,
 ): Promise<Listed> {
   const { lines, survey } = findLines(root, signal);
-  const options = [
-    "--zero-terminated",
-    "--buffer-size=8M",
-    "--parallel=1",
-    `--temporary-directory=${scratchDirectory}`,
-  ];
-  const sort = start("sort", options, "/", signal);
+  const sort = startSort(scratchDirectory, signal);
   // If sort ends early, its own message says why.
   const feeding = pipeline(lines, sort.child.stdin).catch(() => {});
   const cutter = new PageCutter();
@@ -58,8 +52,23 @@ export async function listVolume(
   return { ...(await survey()), files: cutter.files, bytes: cutter.bytes };
 }
 
+export function startSort(scratchDirectory: string, signal: AbortSignal): Program {
+  const options = [
+    "--zero-terminated",
+    "--buffer-size=8M",
+    "--parallel=1",
+    `--temporary-directory=${scratchDirectory}`,
+  ];
+  return startProgram("sort", options, "/", signal);
+}
+
 function findLines(root: FileHandle, signal: AbortSignal) {
-  const find = start("find", [".", "-ignore_readdir_race", "-xdev", "-printf", lineFormat], placeOf(root), signal);
+  const find = startProgram(
+    "find",
+    [".", "-ignore_readdir_race", "-xdev", "-printf", lineFormat],
+    placeOf(root),
+    signal,
+  );
   const hash = createHash("sha256");
   let isRead = false;
   async function* read(): AsyncGenerator<Buffer, void, undefined> {
@@ -77,8 +86,13 @@ function findLines(root: FileHandle, signal: AbortSignal) {
   return { lines: read(), survey };
 }
 
-/** `problem` is the program's first complaint, if it fails. */
-function start(program: string, args: readonly string[], cwd: string, signal: AbortSignal) {
+interface Program {
+  readonly child: ChildProcessWithoutNullStreams;
+  /** The program's first complaint, if it fails. */
+  readonly problem: Promise<string | undefined>;
+}
+
+export function startProgram(program: string, args: readonly string[], cwd: string, signal: AbortSignal): Program {
   const child = spawn(program, args, { cwd, env: commandEnvironment(), signal });
   let stderr = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => {

@@ -46,15 +46,18 @@ export async function openListed(
   const file = stats.isFile() ? stack.use(await openToRead(placeOf(held))) : undefined;
   if (file !== undefined && settles) await calls.settle(file);
   const attributes = attributesOf(stats, await calls.extendedAttributes(held));
-  const isAsListed = async () => {
-    const { size, ctimeNs } = await held.stat({ bigint: true });
-    return Number(size) === entry.size && Math.abs(Number(ctimeNs) / 1e6 - entry.changedMs) < 0.01;
-  };
+  const isAsListed = async () => hasStamp(await held.stat({ bigint: true }), entry);
   const opened = { stats, attributes, target, isAsListed };
   if (file === undefined) return { ...opened, segments: () => [] };
   if (stats.size > smallBytesMax) return { ...opened, segments: () => readSegments(file, stats, calls) };
   const bytes = await readAt(file, Buffer.allocUnsafe(Number(stats.size)), 0);
   return { ...opened, segments: () => [{ index: 0, bytes }] };
+}
+
+/** Whether this is the listed entry, with the same size and time of change. */
+export function hasStamp(stats: BigIntStats, entry: Entry): boolean {
+  const hasSameTime = Math.abs(Number(stats.ctimeNs) / 1e6 - entry.changedMs) < 0.01;
+  return isSameEntry(stats, entry) && Number(stats.size) === entry.size && hasSameTime;
 }
 
 function isSameEntry(stats: BigIntStats, { inode, kind }: Entry): boolean {

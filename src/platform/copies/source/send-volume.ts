@@ -11,6 +11,7 @@ import type { Clock } from "../../../lib/clock.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import { FileCalls } from "../file-calls.ts";
 import { type Extent, Scratch } from "../scratch.ts";
+import { awaitCopy } from "./answer-sums.ts";
 import { type Listed, surveyVolume } from "./list-volume.ts";
 import { ListingPages } from "./listing-pages.ts";
 import { type PassResult, runPass } from "./pass.ts";
@@ -46,7 +47,7 @@ export async function sendVolume(
 ): Promise<CopyResult> {
   const { clock } = context;
   await using root = await open(directory, pathOnly | constants.O_DIRECTORY);
-  const { copy } = await channel.expect("copy");
+  const { copy } = await awaitCopy(root, channel, context.scratchDirectory);
   // Always awaited: a promise that rejects while the files are being closed would count as unhandled, and end the process.
   const end = async (state: CopyState, hasChanged: boolean, heldMs: number) => {
     if (!hasChanged) await channel.send({ type: "unchanged", time: state.time });

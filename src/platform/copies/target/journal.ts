@@ -55,11 +55,17 @@ export class Journal implements AsyncDisposable {
     this.#pages = new Set(pages);
   }
 
-  static async begin(place: Place, copy: CopyRecord | undefined, channel: Channel, calls: FileCalls): Promise<Journal> {
-    await place.beginJournal(copy === undefined);
+  /** `pages`: those that the place has; undefined if it has no complete copy. */
+  static async begin(
+    place: Place,
+    pages: readonly string[] | undefined,
+    channel: Channel,
+    calls: FileCalls,
+  ): Promise<Journal> {
+    await place.beginJournal(pages === undefined);
     await mkdir(join(place.journal, "trial-directory"));
     await writeFile(join(place.journal, "trial-file"), "");
-    return new Journal(place, channel, calls, copy?.pages ?? []);
+    return new Journal(place, channel, calls, pages ?? []);
   }
 
   /** Reads the further messages of a file from the channel. */

@@ -6,6 +6,7 @@ import type { HoldStill } from "../../../copies/ports.ts";
 import { Channel } from "../../../copies/transfer/channel.ts";
 import type { Attributes } from "../../../copies/transfer/messages.ts";
 import { type Random, seededRandom } from "../../../lib/random.ts";
+import { WrittenEntries } from "../check/seal-copy.ts";
 import { FileCalls } from "../file-calls.ts";
 import { copyFixture, laterClock, noise, overwrite } from "../testing/copy-fixture.ts";
 import { linkPair } from "../testing/loopback-copy.ts";
@@ -67,9 +68,10 @@ it("a journal of random changes leads to the same copy, wherever applying it is 
     const [near, far] = await linkPair();
     const channel = new Channel(far, laterClock, signal, () => {});
     calls.callsLeft = Number.POSITIVE_INFINITY;
+    const receiving = { copy: await place.read(), repair: undefined, written: new WrittenEntries() };
     await Promise.all([
       copier.send(volume, near, { holdStill, mayBeEmpty: true, signal }),
-      receiveVolume(place, channel, calls).then(() => channel.close({ type: "done" })),
+      receiveVolume(place, channel, calls, receiving).then(() => channel.close({ type: "done" })),
     ]);
     for (let allowed = 0; ; allowed += 1) {
       calls.callsLeft = allowed;

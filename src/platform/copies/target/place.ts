@@ -21,7 +21,7 @@ export class Place {
   readonly files: string;
   /** One more name for each file with hard links: its inode at the source. */
   readonly inodes: string;
-  /** The pages of the listing, by their digests. */
+  /** The pages of the listing, by their digests, and their seals. */
   readonly listing: string;
   /** Exists from the first change of a copy until all are applied or dropped. */
   readonly journal: string;
@@ -60,8 +60,8 @@ export class Place {
     await writeDurably(this.#nextRecord, JSON.stringify({ version: 1, passes, ...record }));
   }
 
-  /** Applies a complete journal and drops any other. Writes nothing if there is none. */
-  async settle(calls: FileCalls): Promise<void> {
+  /** Applies a complete journal and drops any other. Writes nothing if there is none. `onApplied` still finds the pages from before. */
+  async settle(calls: FileCalls, onApplied?: (record: CopyRecord) => Promise<void>): Promise<void> {
     if (!(await exists(this.journal))) return;
     const next = await readRecord(this.#nextRecord);
     if (next !== undefined) {
@@ -70,6 +70,7 @@ export class Place {
       for (let pass = 0; pass < next.passes; pass += 1) await this.#apply(pass, calls);
       await rename(this.#nextRecord, this.#record);
       await syncDirectory(this.directory);
+      await onApplied?.(next);
     }
     await this.#removeUnusedPages();
     await removeTree(this.journal);
@@ -109,7 +110,8 @@ export class Place {
   }
 
   async #removeUnusedPages(): Promise<void> {
-    const used = new Set((await readRecord(this.#record))?.pages);
+    const record = await readRecord(this.#record);
+    const used = new Set(record?.pages.flatMap((digest) => [digest, ...Object.values(sealNames(digest, record))]));
     for await (const { name } of (await opendir(this.listing).catch(unlessMissing)) ?? [])
       if (!used.has(name)) await unlink(join(this.listing, name));
   }
@@ -118,6 +120,11 @@ export class Place {
   async #clear(): Promise<void> {
     for (const path of [this.files, this.inodes, this.listing, this.#record]) await removeTree(path);
   }
+}
+
+/** The files of a page with doubts may change while its digest stays. So its seals are `dated`, and count for one copy. */
+export function sealNames(digest: string, { time }: CopyRecord): { readonly lasting: string; readonly dated: string } {
+  return { lasting: `${digest}.seals`, dated: `${digest}.seals-${time}` };
 }
 
 async function readRecord(path: string): Promise<z.infer<typeof storedRecord> | undefined> {

@@ -1,17 +1,17 @@
 /** The target's side of a copy: answers from the last complete copy, and takes changes into a journal. */
-import { constants } from "node:fs";
-import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { pathOnly, placeOf } from "../../../agent/volumes/held-path.ts";
+import { placeOf } from "../../../agent/volumes/held-path.ts";
 import { badPeer } from "../../../copies/copy-error.ts";
 import type { CopyResult, CopyState } from "../../../copies/ports.ts";
 import { hashBlocks } from "../../../copies/transfer/block-hashes.ts";
 import type { Channel } from "../../../copies/transfer/channel.ts";
 import { digestOf } from "../../../copies/transfer/listing.ts";
 import type { Content, CopyRecord } from "../../../copies/transfer/messages.ts";
+import type { RepairListing } from "../check/repair-listing.ts";
+import type { WrittenEntries } from "../check/seal-copy.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { readSegments } from "../file-segments.ts";
-import { HeldTree, openToRead, unlessMissing } from "../held-tree.ts";
+import { HeldTree, openDirectory, openToRead, unlessMissing } from "../held-tree.ts";
 import { changeTypes, Journal } from "./journal.ts";
 import type { Place } from "./place.ts";
 
@@ -26,10 +26,23 @@ const expected = [
   "unchanged",
 ] as const;
 
+export interface Receiving {
+  readonly copy: CopyRecord | undefined;
+  /** Shown to the source in place of the copy's own listing. */
+  readonly repair: RepairListing | undefined;
+  readonly written: WrittenEntries;
+}
+
 /** For a settled place. Leaves a journal, complete or not, which the caller settles. */
-export async function receiveVolume(place: Place, channel: Channel, calls: FileCalls): Promise<CopyResult> {
-  const copy = await place.read();
-  await channel.send({ type: "copy", ...(copy && { copy: summaryOf(copy) }) });
+export async function receiveVolume(
+  place: Place,
+  channel: Channel,
+  calls: FileCalls,
+  { copy, repair, written }: Receiving,
+): Promise<CopyResult> {
+  const shown = copy && repair ? { ...copy, survey: undefined, pages: repair.pages } : copy;
+  const soundPages = copy?.pages.filter((digest) => !repair?.lost.has(digest));
+  await channel.send({ type: "copy", ...(shown && { copy: summaryOf(shown) }) });
   const result = ({ time, files, bytes }: CopyState, hasChanged: boolean) => {
     return { time, files, bytes, hasChanged, sentBytes: channel.sentBytes, heldMs: 0 };
   };
@@ -37,8 +50,12 @@ export async function receiveVolume(place: Place, channel: Channel, calls: FileC
   try {
     for (;;) {
       const message = await channel.expect(...expected);
-      if (message.type === "askPages") await channel.send({ type: "pages", pages: copy?.pages ?? [] });
-      else if (message.type === "askPage") await channel.send({ type: "page" }, await readPage(place, message.digest));
+      if (message.type === "askPages") await channel.send({ type: "pages", pages: shown?.pages ?? [] });
+      else if (message.type === "askPage")
+        await channel.send(
+          { type: "page" },
+          (await repair?.read(message.digest)) ?? (await readPage(place, message.digest)),
+        );
       else if (message.type === "askHashes") {
         if (copy !== undefined) await putHashes(place, message, channel, calls);
         await channel.send({ type: "done" });
@@ -47,7 +64,8 @@ export async function receiveVolume(place: Place, channel: Channel, calls: FileC
         if (copy === undefined || journal !== undefined) throw badPeer("that nothing has changed, which is not so");
         return result({ ...copy, time: message.time }, false);
       } else {
-        journal ??= await Journal.begin(place, copy, channel, calls);
+        journal ??= await Journal.begin(place, soundPages, channel, calls);
+        if ("path" in message && message.type !== "directoryTime") written.add(message);
         if (message.type === "page") await journal.addPage(message.payload);
         else if (message.type !== "commit") await journal.add(message);
         else return await journal.commit(message.record).then(() => result(message.record, true));
@@ -70,7 +88,8 @@ async function readPage(place: Place, digest: string): Promise<Buffer | undefine
 
 /** From the file itself, so a block that has gone bad on this disk is sent again. */
 async function putHashes(place: Place, { path, inode }: Content, channel: Channel, calls: FileCalls): Promise<void> {
-  await using root = await open(inode === undefined ? place.files : place.inodes, pathOnly | constants.O_DIRECTORY);
+  await using root = await openDirectory(inode === undefined ? place.files : place.inodes);
+  if (root === undefined) return;
   await using tree = new HeldTree(root);
   await using held = await tree.open(inode ?? path);
   const stats = await held?.stat({ bigint: true });

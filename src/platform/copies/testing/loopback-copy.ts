@@ -1,7 +1,7 @@
 /** A source and a target for tests and benchmarks, joined by a TCP connection on the loopback interface. */
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
-import type { CopyLink, CopyResult, SendOptions, VolumeCopier } from "../../../copies/ports.ts";
+import type { CopyLink, CopyResult, PassChecks, SendOptions, VolumeCopier } from "../../../copies/ports.ts";
 import { assert } from "../../../lib/assert.ts";
 
 export function linkOver(socket: Socket): CopyLink {
@@ -26,6 +26,7 @@ export async function linkPair(): Promise<readonly [CopyLink, CopyLink]> {
 }
 
 export interface CopyOptions extends Partial<SendOptions> {
+  readonly checks?: PassChecks;
   /** Stands between the source and its link. */
   readonly through?: (link: CopyLink) => CopyLink;
 }
@@ -41,14 +42,16 @@ export async function tryCopy(copier: VolumeCopier, source: string, place: strin
       signal,
       ...options,
     }),
-    copier.receive(place, far, signal),
+    copier.receive(place, far, signal, options.checks),
   ]);
   return { sent, received };
 }
 
+/** The source's result, with the target's findings. */
 export async function copy(...args: Parameters<typeof tryCopy>): Promise<CopyResult> {
   const { sent, received } = await tryCopy(...args);
   if (sent.status === "rejected") throw sent.reason;
   if (received.status === "rejected") throw received.reason;
-  return sent.value;
+  const { findings } = received.value;
+  return { ...sent.value, ...(findings && { findings }) };
 }

@@ -1,0 +1,112 @@
+/** What a target records of each entry that it has written, and what a later reading of the entry means. Pure. */
+import { crc32 } from "node:zlib";
+import { digestOf, type Entry } from "./listing.ts";
+
+export interface Seal {
+  /** Of the entry's status line on the target; or what is wrong with the entry, until a pass replaces it. */
+  readonly mark: number | "differs" | "unreadable" | undefined;
+  /** Of its content and attributes. Both boards compute it in the same way. */
+  readonly sum: string | undefined;
+}
+
+/** Release 0.6.0 records nothing, and a power cut may lose the newest seals. */
+export const noSeal: Seal = { mark: undefined, sum: undefined };
+/** In place of a sum. */
+export const unreadable = "unreadable";
+
+/** An entry as it is on the target's disk now. */
+export interface Reading {
+  readonly mark: number;
+  readonly sum: string;
+  /** It shares its content with exactly the names that do so at the source. */
+  readonly isLinkedRight: boolean;
+}
+
+/** A status line is `PATH//MODE UID GID LINKS SIZE MTIME CTIME CTIME_NS`. A directory's mark covers it up to `GID`. */
+export interface Status {
+  readonly path: string;
+  readonly mark: number;
+  /** As in a listing. */
+  readonly kind: string;
+  readonly links: number;
+  readonly size: number;
+  readonly modifiedSeconds: number;
+}
+
+/** By the type bits of a mode. */
+const kinds = "?pc?d?b?f?l?s???";
+
+export function markOf(statusLine: string): number {
+  return crc32(statusLine);
+}
+
+export function statusOf(line: string): Status {
+  const pathEnd = line.indexOf("//");
+  const [mode = 0, uid, gid, links = 1, size = 0, modifiedSeconds = 0] = line
+    .slice(pathEnd + 2)
+    .split(" ")
+    .map(Number);
+  const path = line.slice(0, pathEnd);
+  const kind = kinds[mode >> 12] ?? "?";
+  const mark = markOf(kind === "d" ? `${path}//${mode} ${uid} ${gid}` : line);
+  return { path, mark, kind, links, size, modifiedSeconds };
+}
+
+/** What every file system keeps of a time: whole seconds from 1901 to 2038. */
+export function portableSeconds(seconds: number): number {
+  return Math.min(Math.max(seconds, -(2 ** 31)), 2 ** 31 - 1);
+}
+
+/** Undefined if the entry has the type and the size that the listing names. */
+export function plainDifference(entry: Entry, status: Status): string | undefined {
+  if (status.kind !== entry.kind) return "has another type";
+  return entry.kind === "f" && status.size !== entry.size ? `has ${status.size} of ${entry.size} bytes` : undefined;
+}
+
+/** Whether the entry has the listed time, and hard links only if the listing has them. */
+export function isAsListed(entry: Entry, status: Status): boolean {
+  const listedSeconds = Number.parseInt(entry.stamp.slice(entry.stamp.lastIndexOf(" ") + 1), 10);
+  const isLinkedRight = entry.kind !== "f" || entry.links > 1 === status.links > 1;
+  return isLinkedRight && portableSeconds(listedSeconds) === portableSeconds(status.modifiedSeconds);
+}
+
+export interface Verdict {
+  readonly seal: Seal;
+  /** The copy has what was sent, and the source no longer has, although no program has changed the entry. */
+  readonly isSourceDamaged?: boolean;
+}
+
+/**
+ * The seal decides which side is damaged. Without one the source counts, if it can be read: the pods use its data.
+ * `own` is undefined for a missing entry; `atSource`, if the source was not asked or has changed the entry since.
+ */
+export function judge(entry: Entry, seal: Seal, own: Reading | undefined, atSource: string | undefined): Verdict {
+  if (own === undefined) return { seal };
+  if (own.sum === unreadable) return { seal: { ...seal, mark: "unreadable" } };
+  if (!own.isLinkedRight) return { seal: { ...seal, mark: "differs" } };
+  const sound = { mark: own.mark, sum: own.sum };
+  if (own.sum === atSource) return { seal: sound };
+  if (seal.sum !== undefined && own.sum !== seal.sum) return { seal: { ...seal, mark: "differs" } };
+  const kept = seal.sum === undefined ? seal : sound;
+  if (atSource === unreadable) return { seal: kept, isSourceDamaged: true };
+  // A doubted line may stand for newer content, which the next pass brings.
+  if (atSource === undefined || entry.doubt !== undefined) return { seal: kept };
+  return seal.sum === undefined ? { seal: { mark: "differs", sum: atSource } } : { seal: kept, isSourceDamaged: true };
+}
+
+/** A digest of the rest, and a line for each entry of the page. */
+export function sealsText(seals: readonly Seal[]): string {
+  const lines = seals.map(({ mark = "", sum = "" }) => `${mark} ${sum}`).join("\n");
+  return `${digestOf(lines)}\n${lines}`;
+}
+
+/** Undefined if the text is damaged. */
+export function sealsOf(text: string): readonly Seal[] | undefined {
+  const [digest, ...lines] = text.split("\n");
+  if (digestOf(lines.join("\n")) !== digest) return undefined;
+  return lines.map((line) => {
+    const [mark, sum] = line.split(" ");
+    const isWord = mark === "differs" || mark === "unreadable";
+    return { mark: isWord ? mark : mark ? Number(mark) : undefined, sum: sum || undefined };
+  });
+}
