@@ -1,10 +1,14 @@
 /** What a ManifestSource does with its manifests, which come from a folder here. */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { isClaimObject } from "../../src/api/rules/compose/workload-data.ts";
 import { undoneAnnotation } from "../../src/api/rules/rollout/annotations.ts";
 import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
+import type { Loose } from "../../src/apiserver/testing/test-api.ts";
 import { readManifests } from "../../src/cli/objects/manifests.ts";
+import { converted } from "../../src/compose/testing/converted.ts";
 import { changeFiles, type FileChanges } from "../support/git-server.ts";
 import { configMap, mergePatch, openSourceFleet, type SourceFleet, sourcesPath } from "../support/source-fleet.ts";
 
@@ -338,5 +342,85 @@ describe("a Compose file", () => {
   it.each([join(import.meta.dirname, "../../package.json"), "../../outside.env"])("cannot read %s", async (path) => {
     const said = await save({ "compose.yaml": `services: {web: {image: web, env_file: ${path}}}` });
     expect(said).toMatch(/^InvalidManifest: compose.yaml:1: .* cannot be read \(it is outside the folder/);
+  });
+});
+
+describe("Compose projects in one source", () => {
+  const apps = "/apis/apps/v1/namespaces/default";
+  const project = (name: string, mount = "./data:/data", more = "") => ({
+    [`${name}/compose.yaml`]: `services: {${name}: {image: hello, volumes: ["${mount}"]}}\n${more}`,
+  });
+  /** The claim or path of each workload. */
+  async function places(kind = "deployments"): Promise<Record<string, string>> {
+    const { items } = (await fleet.api.get(`${apps}/${kind}`)).body;
+    const placeOf = ({ persistentVolumeClaim, hostPath }: Loose) => persistentVolumeClaim?.claimName ?? hostPath.path;
+    return Object.fromEntries(
+      items.map(({ metadata, spec }: Loose) => [metadata.name, placeOf(spec.template.spec.volumes[0])]),
+    );
+  }
+
+  it("have their own data, and keep it whichever comes, goes or is renamed", async () => {
+    expect(await save({ ...project("wiki"), ...project("photos") })).toMatch(/^Synced/);
+    const first = { wiki: "folder-data", photos: "photos-folder-data" };
+    expect(await places()).toEqual(first);
+    const { transactions } = fleet.api.store;
+    await fleet.changeLeader();
+    await fleet.round();
+    expect(fleet.api.store.transactions).toBe(transactions);
+    await save({ "wiki/compose.yaml": null, ...project("a") });
+    expect(await places()).toEqual({ a: "a-folder-data", photos: first.photos });
+    await save({ ...project("wiki"), ...project("photos", "./data:/data", "name: pictures") });
+    expect(await places()).toEqual({ ...first, a: "a-folder-data" });
+  });
+
+  it.each([
+    ["a named volume", "volumes: {data: }", "volumes: {data: }", "photos-data"],
+    ["volumes with different names", "volumes: {data: {name: a}}", "volumes: {data: {name: b}}", "photos-data"],
+    ["volumes with one name", "volumes: {data: {name: both}}", "volumes: {data: {name: both}}", "data"],
+    ["an external volume", "volumes: {data: }", "volumes: {data: {external: true}}", "data"],
+  ])("share only on purpose: %s", async (_, ofWiki, ofPhotos, photos) => {
+    await save({ ...project("wiki", "data:/data", ofWiki), ...project("photos", "data:/data", ofPhotos) });
+    expect(await fleet.round()).toMatch(/^Synced/);
+    expect(await places()).toEqual({ wiki: "data", photos });
+  });
+
+  it("have their own folders for global services", async () => {
+    const global = (name: string) => ({
+      [`${name}/compose.yaml`]: `services: {${name}: {image: a, volumes: [./data:/data], deploy: {mode: global}}}`,
+    });
+    await save({ ...global("wiki"), ...global("photos") });
+    expect(await fleet.round()).toMatch(/^Synced/);
+    const folder = "/var/lib/bramble-compose/default";
+    expect(await places("daemonsets")).toEqual({
+      wiki: `${folder}/folder-data`,
+      photos: `${folder}/photos.folder-data`,
+    });
+  });
+
+  it("keep a claim that an earlier release gave to both, and are told how to part", async () => {
+    for (const name of ["photos", "wiki"]) {
+      const { all } = converted(`name: ${name}\n${project(name)[`${name}/compose.yaml`]}`, { namespace: "default" });
+      const workload = all.find(({ kind }) => kind === "Deployment");
+      const path = `${apps}/deployments/${name}?fieldManager=bramble-source`;
+      await fleet.api.send("PATCH", path, workload, "application/apply-patch+yaml");
+      if (name === "wiki") await fleet.create(`${core}/persistentvolumeclaims`, all.find(isClaimObject));
+    }
+    expect(await save({ ...project("wiki"), ...project("photos") })).toMatch(
+      /^Refused: .* photos.compose.yaml:1: this project and the project wiki both keep their data in the claim folder-data\. To part/,
+    );
+    expect(await places()).toEqual({ wiki: "folder-data", photos: "folder-data" });
+    await save(project("photos", "./pictures:/data"));
+    expect(await fleet.round()).toMatch(/^Synced/);
+    expect(await places()).toEqual({ wiki: "folder-data", photos: "folder-pictures" });
+  });
+
+  it.each([
+    ["a service", "a/compose.yaml", "{a: {image: a}, wiki: {image: a, volumes: [./data:/d]}}", "the project wiki has"],
+    ["the name", "a/wiki/compose.yaml", "{a: {image: a, volumes: [./data:/d]}}", "another project is also called wiki"],
+  ])("are not applied if they have %s of another one", async (_, path, services, why) => {
+    await save(project("wiki"));
+    expect(await save({ [path]: `services: ${services}` })).toContain(`this project is not applied, because ${why}`);
+    expect(await places()).toEqual({ wiki: "folder-data" });
+    expect((await fleet.api.get(`${apps}/deployments/wiki`)).body.metadata.generation).toBe(1);
   });
 });

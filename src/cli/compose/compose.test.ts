@@ -77,3 +77,83 @@ it("prints the manifests that an apply makes", async () => {
   changeFiles(home, { "compose.yaml": null, "settings.yaml": out });
   expect(await bramble("diff")).toMatchObject({ code: 0, out: "" });
 });
+
+const apps = "/apis/apps/v1/namespaces";
+const claimOf = async (name: string) =>
+  (await fleet.get(`${apps}/default/deployments/${name}`)).body.spec.template.spec.volumes[0].persistentVolumeClaim
+    .claimName;
+
+it("gives each project in a namespace its own claims, and lets none replace another's service", async () => {
+  changeFiles(home, file(web));
+  await bramble("apply -n default");
+  const { code, err } = await bramble("apply -n default -p blog");
+  expect({ code, err }).toEqual({ code: 1, err: expect.stringContaining("the project shop has a service web, too") });
+  changeFiles(home, {
+    ...file("  page: {image: web, volumes: [./data:/data]}\n"),
+    "data/large": "x".repeat(1_100_000),
+  });
+  expect((await bramble("apply -n default -p blog")).err).toContain("restore -n default blog-folder-data data.tar");
+  expect(changes((await bramble("apply -n default -p blog")).out)).toEqual([]);
+  expect((await bramble("apply -n default -p diary --force-conflicts")).code).toBe(0);
+  expect([await claimOf("web"), await claimOf("page")]).toEqual(["folder-data", "blog-folder-data"]);
+});
+
+it("warns that a folder of a board has no copy and no backup", async () => {
+  changeFiles(home, file("  web: {image: web, volumes: [./data:/data, ./site:/site:ro, /run/dbus:/run/dbus]}\n"));
+  expect((await bramble("apply", "shed")).err).toContain(
+    `compose.yaml:3: the data in ${home}/data is on one board only, with no copy, and by default in no backup: list such paths in spec.hostPaths`,
+  );
+});
+
+it.each([
+  ["volumes: [db:/data]", "/data of web is now the claim db. Its data stays in the claim folder-data"],
+  ["tmpfs: /data", "/data of web is no longer kept. Its data stays in the claim folder-data"],
+])("says where the data stays when a mount changes to %s", async (mount, warning) => {
+  await bramble("apply");
+  changeFiles(home, file(`  web: {image: web, ${mount}}\n`));
+  expect((await bramble("diff")).err).toContain(warning);
+  await bramble("apply");
+  expect((await bramble("apply")).err).not.toContain("Its data stays");
+});
+
+it("says where the data of an image's VOLUME stays when its service is renamed, or gets a mount there", async () => {
+  changeFiles(home, file("  web: {image: web}\n"));
+  await bramble("apply");
+  await fleet.send("POST", "/api/v1/namespaces/shop/persistentvolumeclaims", {
+    metadata: {
+      name: "web-data-1",
+      labels: { "bramble.io/compose-project": "shop", "app.kubernetes.io/name": "web" },
+      annotations: { "bramble.io/image-volume": '{"container": "web", "path": "/data", "replica": "1"}' },
+    },
+    spec: { accessModes: ["ReadWriteOncePod"], resources: { requests: { storage: "1Mi" } } },
+  });
+  expect((await bramble("diff")).err).not.toContain("web-data-1");
+  for (const service of ["site: {image: web}", "web: {image: web, volumes: [db:/data]}"]) {
+    changeFiles(home, file(`  ${service}\n`));
+    expect((await bramble("diff")).err).toContain("Its data stays in the claim web-data-1");
+  }
+});
+
+it("does not restart a service whose data no claim has, unless it is forced to", async () => {
+  await bramble("apply");
+  const pods = "/api/v1/namespaces/shop/pods";
+  await fleet.send("POST", "/api/v1/namespaces/shop/serviceaccounts", { metadata: { name: "default" } });
+  const metadata = { name: "db-1", labels: { "app.kubernetes.io/name": "db" } };
+  const { body: pod } = await fleet.send("POST", pods, {
+    metadata,
+    spec: { containers: [{ name: "db", image: "db" }] },
+  });
+  const condition = { type: "bramble.io/ImageVolumesKept", status: "False", reason: "StartedWithoutClaims" };
+  await fleet.send("PUT", `${pods}/db-1/status`, {
+    ...pod,
+    status: { conditions: [{ ...condition, message: "it is lost" }] },
+  });
+  expect(await bramble("apply")).toMatchObject({ code: 0, err: expect.stringContaining("Warning: db: it is lost") });
+  changeFiles(home, { ".env": "PASSWORD_OF_DB=2" });
+  expect(await bramble("apply")).toMatchObject({
+    code: 1,
+    out: "",
+    err: expect.stringContaining("db would be restarted"),
+  });
+  expect((await bramble("apply --force-conflicts")).out).toContain("deployment.apps/db configured");
+});

@@ -3,8 +3,7 @@ import { loadedImageResource } from "../../api/kinds/bramble/loaded-image.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { loadedImageName } from "../../api/rules/images/pod-images.ts";
 import { ApiClient } from "../../client/api-client.ts";
-import type { Converted } from "../../compose/convert/convert-project.ts";
-import { whyDataWouldMove } from "../../compose/convert/data-place.ts";
+import { fitProject } from "../../compose/convert/fit-project.ts";
 import type { Build } from "../../compose/convert/image.ts";
 import { ComposeError } from "../../compose/notes.ts";
 import { contentVersion } from "../../lib/content-version.ts";
@@ -14,23 +13,30 @@ import type { CliActions } from "../cli-actions.ts";
 import { loadImage } from "../images/load-images.ts";
 import type { ProjectPaths } from "../objects/manifests.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
-import { type PlainObject, plainObject } from "../objects/plain-object.ts";
+import type { PlainObject } from "../objects/plain-object.ts";
 import type { ComposeFlags } from "./compose-options.ts";
+import { liveObjects } from "./live-objects.ts";
 import { printNotes, readProject } from "./read-project.ts";
+import { refuseLosingData, warnOfOlderBoards } from "./unkept-data.ts";
 
 interface ProjectFlags extends ComposeFlags {
   readonly forceConflicts: boolean;
+  readonly fieldManager: string;
   readonly selector?: string;
   /** Whether to build images. Otherwise the loaded ones count. */
   readonly builds: boolean;
 }
 
-/** Builds and loads the project's images. Returns its objects, and the flags that remove the services that have left it. */
+/**
+ * Builds and loads the project's images. Returns its objects, and the flags that remove the services that have left it.
+ * `earlier` is what the same command applies before.
+ */
 export async function prepareProject(
   session: ObjectSession,
   paths: ProjectPaths,
   flags: ProjectFlags,
   actions: CliActions,
+  earlier: readonly PlainObject[],
 ) {
   if (flags.selector !== undefined)
     throw new UsageError("-l does not select within a Compose file: give its services profiles");
@@ -40,14 +46,18 @@ export async function prepareProject(
   let converted = project.convert();
   if (flags.board !== undefined && (await client.find(nodeResource, { name: flags.board })) === undefined)
     throw new UsageError(`there is no board ${flags.board}: see \`bramble get nodes\``);
-  if (!flags.forceConflicts) await refuseMovingData(session, converted);
+  const live = await liveObjects(session, converted);
+  const surroundings = { live, earlier, isForced: flags.forceConflicts, force: "--force-conflicts" };
+  converted = fitProject(converted, surroundings);
   const versions = new Map<string, string>();
   for (const build of project.builds) {
     if (flags.builds) await buildAndLoad(session, build, flags, actions);
     const loaded = await client.find(loadedImageResource, { name: loadedImageName(build.image) });
     if (loaded !== undefined) versions.set(build.service, contentVersion(loaded.spec.platforms));
   }
-  if (versions.size > 0) converted = project.convert(versions);
+  if (versions.size > 0) converted = fitProject(project.convert(versions), surroundings);
+  await refuseLosingData(session, converted, flags);
+  await warnOfOlderBoards(session);
   printNotes(converted, session.io);
   const objects = converted.objects.map(({ object }) => object);
   return { objects, pruning: { prune: true, all: false, selector: converted.selector, isProject: true } };
@@ -64,16 +74,6 @@ export async function objectsToDelete(
     .map(({ object }) => object)
     .filter(({ kind }) => kind !== "Namespace" && kind !== "PersistentVolumeClaim")
     .toReversed();
-}
-
-async function refuseMovingData(session: ObjectSession, { objects }: Converted): Promise<void> {
-  for (const { object, at } of objects.filter((each) => each.object.kind === "Deployment")) {
-    const { name, namespace } = object.metadata;
-    const kind = session.kinds.ofObject(object.apiVersion, object.kind);
-    const { status, body } = await session.reply({ method: "GET", path: session.pathOf({ kind, name }, namespace) });
-    const why = status === 200 ? whyDataWouldMove(plainObject(body), object) : undefined;
-    if (why !== undefined) throw new ComposeError(at, `${why}, or accept the new place with --force-conflicts`);
-  }
 }
 
 async function buildAndLoad(

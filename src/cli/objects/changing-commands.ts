@@ -133,7 +133,8 @@ async function batchesOf(
   const batches: Batch[] = manifests.length > 0 ? [{ objects: manifests }] : [];
   for (const project of projects) {
     const { prepareProject } = await import("../compose/run-project.ts");
-    batches.push(await prepareProject(session, project, flags, actions));
+    const earlier = batches.flatMap(({ objects }) => objects);
+    batches.push(await prepareProject(session, project, flags, actions, earlier));
   }
   return batches;
 }

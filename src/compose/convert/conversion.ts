@@ -1,5 +1,7 @@
 /** What the steps of a conversion share: the project, its settings, and the objects so far. */
+
 import { appNameLabel, projectLabel } from "../../api/rules/compose/annotations.ts";
+import type { SharedVolume } from "../../api/rules/compose/separate-project.ts";
 import type { PlainObject } from "../../api/rules/manifests/manifest-object.ts";
 import { hashName } from "../../lib/hash-name.ts";
 import type { Project } from "../load/load-project.ts";
@@ -42,6 +44,10 @@ export class Conversion {
   readonly namespace: string;
   /** The value of `projectLabel`. It has the namespace too, because Devices are in none. */
   readonly projectKey: string;
+  /** The volumes that other projects may use, by the names of their claims. */
+  readonly shared = new Map<string, SharedVolume>();
+  /** The paths of boards that services write to, each with one of its mounts. */
+  readonly writtenPaths = new Map<string, Value>();
   readonly #objects = new Map<string, ConvertedObject & { readonly origin: string }>();
 
   constructor(project: Project, options: ConvertOptions) {

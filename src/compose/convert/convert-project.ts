@@ -1,11 +1,14 @@
 /** Converts a resolved project into manifests and notes. */
+
 import { appNameLabel, projectLabel } from "../../api/rules/compose/annotations.ts";
+import type { SharedVolume } from "../../api/rules/compose/separate-project.ts";
 import { rankOf } from "../../api/rules/manifests/plan-prune.ts";
 import type { Project } from "../load/load-project.ts";
-import type { Note } from "../notes.ts";
+import type { Note, Place } from "../notes.ts";
 import { containerOf } from "./container.ts";
 import { Conversion, type ConvertedObject, type ConvertOptions, filled, kubernetesName } from "./conversion.ts";
 import { type DraftPod, draftPods } from "./draft-pod.ts";
+import { noteWrittenPaths } from "./mounts.ts";
 import { addNames, noteNetworks, portsOf, publishPorts } from "./network.ts";
 import { placementFields, placePods } from "./placement.ts";
 import { addIngresses, isReplacedProxy } from "./traefik.ts";
@@ -14,6 +17,14 @@ import { addWorkload, refuseWaitingInCircle } from "./workload.ts";
 
 export interface Converted {
   readonly namespace: string;
+  /** The value of its objects' `projectLabel`. */
+  readonly key: string;
+  /** Where the project begins. */
+  readonly at: Place;
+  /** The volumes that other projects may use, by the names of their claims. */
+  readonly shared: ReadonlyMap<string, SharedVolume>;
+  /** The services of other profiles. */
+  readonly inactive: readonly string[];
   /** Each after those that it needs. */
   readonly objects: readonly ConvertedObject[];
   readonly notes: readonly Note[];
@@ -54,10 +65,15 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
   refuseEqualNames(pods);
   refuseWaitingInCircle(pods);
   noteNetworks(conversion);
+  noteWrittenPaths(conversion);
   noteUnreadKeys(conversion);
   const inactive = project.inactive.map(kubernetesName).filter((name) => !pods.some((pod) => pod.name === name));
   return {
     namespace,
+    key: projectKey,
+    at: project.model.at,
+    shared: conversion.shared,
+    inactive,
     objects: conversion.objects().toSorted((one, other) => rankOf(one.object) - rankOf(other.object)),
     notes: project.notes.sorted(),
     selector: `${projectLabel}=${projectKey}${inactive.length > 0 ? `,${appNameLabel} notin (${inactive.join(",")})` : ""}`,

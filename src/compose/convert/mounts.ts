@@ -1,5 +1,10 @@
 /** A service's mounts: named volumes, bind mounts and memory. */
-import { composeClaimSpec, copyAnnotation, fillAnnotation } from "../../api/rules/compose/annotations.ts";
+import {
+  composeClaimSpec,
+  copyAnnotation,
+  eachBoardFolder,
+  fillAnnotation,
+} from "../../api/rules/compose/annotations.ts";
 import { isWithin, lastName, relativePath, resolvePath } from "../project-files.ts";
 import { bytesOf } from "../units.ts";
 import type { Value } from "../value.ts";
@@ -67,6 +72,10 @@ function volumesOf(service: Value, conversion: Conversion): readonly ServiceVolu
     const other = conversion.project.services.find(({ key }) => key === name);
     if (other === undefined)
       throw from.error(`volumes_from names ${from.quoted()}, which is no service: use a named volume`);
+    conversion.note(
+      from,
+      `volumes_from brings the mounts of ${name}, but not the VOLUMEs of its image: list those under its volumes, too`,
+    );
     return volumesOf(other, conversion).map((each) => ({ ...each, isReadOnly: each.isReadOnly || mode === "ro" }));
   });
   const all = [...inherited, ...service.all("volumes").map((value) => ({ value, owner: service, isReadOnly: false }))];
@@ -110,7 +119,22 @@ function volumeMount(mount: Mount, owner: Value): Fields {
   const elsewhere = driverVolume(mount, declared);
   if (elsewhere !== undefined) return { ...elsewhere, subPath };
   const claim = external ?? kubernetesName(source ?? `${owner.key}${mountPath}`);
+  if (external !== undefined) conversion.shared.set(claim, { name: claim, isExternal: true });
   if (pod.isGlobal) return { ...onEachBoard(mount, claim), subPath };
+  if (source === undefined && pod.replicas > 1)
+    conversion.note(
+      value,
+      `all replicas share the volume at ${mountPath}, on one board: to give each its own, remove this mount and name the path as a VOLUME of the image`,
+    );
+  const written = source === undefined || external !== undefined ? undefined : declared.get("name");
+  if (written !== undefined) {
+    conversion.shared.set(claim, { name: kubernetesName(written.text()), isExternal: false });
+    if (conversion.options.namespace === undefined)
+      conversion.note(
+        written,
+        "only projects in one namespace share a volume by its name: to share it, apply them with the same -n",
+      );
+  }
   const origin = source === undefined ? `${mountPath} of ${owner.key}` : `the volume ${source}`;
   addClaim(claim, origin, declared, conversion);
   if (external !== undefined)
@@ -186,7 +210,8 @@ export function addClaim(name: string, origin: string, { at }: Value, conversion
 
 /** A claim is on one board, and a global service on all. */
 function onEachBoard({ value, mountPath, readOnly, pod, conversion }: Mount, name: string): Fields {
-  const path = `/var/lib/bramble-compose/${conversion.namespace}/${name}`;
+  const path = eachBoardFolder(conversion.namespace, name);
+  if (!readOnly) conversion.writtenPaths.set(path, value);
   conversion.note(value, `each board has its own ${mountPath}, in ${path}, which belongs to root at first`);
   return { name: pod.addVolume(name, { hostPath: { path, type: "DirectoryOrCreate" } }), mountPath, readOnly };
 }
@@ -222,6 +247,7 @@ function boardPath({ value, mountPath, readOnly, pod, conversion }: Mount, path:
   )
     conversion.note(value, `a mount does not let the container open ${path}: list it under devices`);
   if (!systemPath.test(path)) pod.dataPaths.set(path, value);
+  if (!systemPath.test(path) && !readOnly && !isEngineSocket(path)) conversion.writtenPaths.set(path, value);
   if (value.get("bind", "create_host_path")?.flag() === false)
     conversion.note(
       value,
@@ -239,6 +265,18 @@ function boardPath({ value, mountPath, readOnly, pod, conversion }: Mount, path:
         : undefined;
   const hostPath = { path, type: isEngineSocket(path) ? "Socket" : undefined };
   return { name: pod.addVolume(lastName(path) || "root", { hostPath }), mountPath, readOnly, mountPropagation };
+}
+
+/** One note for all: a project may have dozens. */
+export function noteWrittenPaths(conversion: Conversion): void {
+  const paths = [...conversion.writtenPaths.keys()];
+  const [first] = conversion.writtenPaths.values();
+  if (first === undefined) return;
+  const shown = paths.slice(0, 3).join(", ") + (paths.length > 3 ? ` and ${paths.length - 3} more` : "");
+  conversion.note(
+    first,
+    `the data in ${shown} is on one board only, with no copy, and by default in no backup: list such paths in spec.hostPaths of a BackupSchedule, or use named volumes`,
+  );
 }
 
 /** A path of a machine that is not the pod's board: files travel as a ConfigMap, and data lives in a claim. */

@@ -58,6 +58,8 @@ export function placePods(pods: readonly DraftPod[], conversion: Conversion): Re
       );
       addClaim(claim, "the board's paths", from ?? conversion.project.model, conversion);
       claims.add(claim);
+      // It is empty, and a path is the same for all projects.
+      conversion.shared.set(claim, { name: claim, isExternal: true });
       if (first !== undefined)
         conversion.note(
           first[1],

@@ -1,5 +1,4 @@
 /** Decides which claims keep the `VOLUME`s of a Compose service's image, and which pod gets which. */
-import { z } from "zod";
 import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
 import type { Deployment } from "../../api/kinds/apps/deployment.ts";
 import type { Job } from "../../api/kinds/batch/job.ts";
@@ -18,18 +17,16 @@ import {
   type ImageVolume,
   imageVolumePrefix,
   imageVolumesAnnotation,
+  type Kept,
+  keptAnnotation,
+  keptIn,
   uncoveredPaths,
 } from "../../api/rules/compose/image-volumes.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import { boardOfPod } from "../daemon-set/pod-for-board.ts";
 
-/** On a claim: the container, path and replica whose data it has, as JSON. */
-const keptAnnotation = "bramble.io/image-volume";
 /** On a pod of a service with such claims: its number, from 1. For a global service, its board. */
 const replicaAnnotation = "bramble.io/replica";
-
-const keptSchema = z.object({ container: z.string(), path: z.string(), replica: z.string() });
-type Kept = z.infer<typeof keptSchema>;
 
 export type Workload = Deployment | DaemonSet | Job;
 
@@ -60,16 +57,6 @@ export function serviceOf(workload: Workload): Service | undefined {
 
 export function modeOf({ overlaps }: Service): "claims" | "pod" {
   return overlaps ? "pod" : "claims";
-}
-
-/** Undefined for other claims. */
-export function keptIn({ metadata }: PersistentVolumeClaim): Kept | undefined {
-  const text = metadata.annotations?.[keptAnnotation];
-  try {
-    return text === undefined ? undefined : keptSchema.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
 }
 
 /** Those of `claims` that keep the service's VOLUMEs. A claim of another project with a service of that name is none. */

@@ -7,7 +7,12 @@ import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../..
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import { projectLabel } from "../../api/rules/compose/annotations.ts";
-import { awaitedVolumes, imageVolumePrefix, imageVolumesAnnotation } from "../../api/rules/compose/image-volumes.ts";
+import {
+  awaitedVolumes,
+  imageVolumePrefix,
+  imageVolumesAnnotation,
+  keptIn,
+} from "../../api/rules/compose/image-volumes.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, watch } from "../../client/define-controller.ts";
@@ -17,7 +22,7 @@ import { waitForDeletion } from "../../client/wait-for-deletion.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { releasePods } from "../job/release-pods.ts";
 import { ComposeServices } from "./compose-services.ts";
-import { keptIn, missingClaims, modeOf, type Service, serviceOf, type Workload } from "./plan.ts";
+import { missingClaims, modeOf, type Service, serviceOf, type Workload } from "./plan.ts";
 
 const deletedClaimMs = 2_000;
 

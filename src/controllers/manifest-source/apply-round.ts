@@ -35,9 +35,14 @@ interface Progress {
 
 const attemptsMax = 5;
 
-export async function applyRound(options: RoundOptions, manifests: readonly PlacedObject[]): Promise<Round> {
+/** `known`: failures that were found before. */
+export async function applyRound(
+  options: RoundOptions,
+  manifests: readonly PlacedObject[],
+  known: readonly string[] = [],
+): Promise<Round> {
   const { source, settled } = options;
-  const progress: Progress = { kept: new Map(), uids: new Set(), failures: [], undone: [] };
+  const progress: Progress = { kept: new Map(), uids: new Set(), failures: [...known], undone: [] };
   const places = new Map<string, PlacedObject>();
   for (const manifest of manifests.toSorted((one, other) => rankOf(one.object) - rankOf(other.object))) {
     await options.pause();

@@ -109,6 +109,8 @@ export interface Round {
   readonly failures: readonly string[];
   /** Workloads that stay on the version that the fleet went back to. */
   readonly undone: readonly string[];
+  /** On its Compose files, each with file and line. */
+  readonly notes?: readonly string[];
 }
 
 export interface Verdict {
@@ -117,7 +119,7 @@ export interface Verdict {
   readonly message: string;
 }
 
-export function verdictOf(shown: string, { objects, failures, undone }: Round, notes: readonly string[] = []): Verdict {
+export function verdictOf(shown: string, { objects, failures, undone, notes = [] }: Round): Verdict {
   const firstOf = ([first, ...more]: readonly string[]) =>
     oneLine(first ?? "", 700) + (more.length > 0 ? ` (and ${more.length} more: see the source's events)` : "");
   if (failures.length > 0)

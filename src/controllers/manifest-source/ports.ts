@@ -1,6 +1,8 @@
 /** What the controller of ManifestSources needs of the leader's board. */
+
 import type { ApiTransport } from "../../api/exchange.ts";
 import type { GitManifests } from "../../api/kinds/bramble/manifest-source-spec.ts";
+import type { ProjectObjects } from "../../api/rules/compose/separate-project.ts";
 import type { PlacedObject } from "../../api/rules/manifests/placed-object.ts";
 
 export interface SourcePorts {
@@ -26,14 +28,20 @@ export interface RepositoryRequest {
   readonly after: string | undefined;
 }
 
+export interface SourceProject extends Pick<ProjectObjects, "key" | "shared"> {
+  readonly objects: readonly PlacedObject[];
+  /** What has no effect, each with file and line. */
+  readonly notes: readonly string[];
+}
+
 export interface Snapshot {
   /** A commit, or a digest of a folder's manifests. */
   readonly revision: string;
   /** The repository and branch, or the board and folder. */
   readonly origin: string;
   readonly objects: readonly PlacedObject[];
-  /** What has no effect in its Compose files, each with file and line. */
-  readonly notes?: readonly string[];
+  /** Its Compose projects, whose objects are among `objects`. */
+  readonly projects?: readonly SourceProject[];
   /** Whether `after` was not found among the commit's ancestors. */
   readonly isRewritten?: boolean;
   /** Of a folder: when it last changed, by the wall clock. */

@@ -1,19 +1,28 @@
 /** One ManifestSource on the leader: reads its manifests, applies them, and writes its status. */
+
+import { daemonSetResource } from "../../api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "../../api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "../../api/kinds/apps/stateful-set.ts";
+import { jobResource } from "../../api/kinds/batch/job.ts";
 import { type ManifestSource, manifestSourceResource } from "../../api/kinds/bramble/manifest-source.ts";
 import { placeOfSource } from "../../api/kinds/bramble/manifest-source-spec.ts";
 import { eventResource } from "../../api/kinds/event.ts";
+import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
 import { secretResource } from "../../api/kinds/secret.ts";
 import { serviceAccountResource } from "../../api/kinds/service-account.ts";
+import { type PlainObject, plainObjectSchema } from "../../api/rules/manifests/manifest-object.ts";
 import { done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { type EventDetails, EventRecorder } from "../../client/event-recorder.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { delay } from "../../lib/clock.ts";
+import { KeyedMutex } from "../../lib/keyed-mutex.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { applyRound } from "./apply-round.ts";
 import { objectionTo, type Round, revisionName, statusOf, type Verdict, verdictOf, withoutConsent } from "./plan.ts";
 import { type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
+import { separateProjects } from "./separate-projects.ts";
 import { SourceObjects } from "./source-objects.ts";
 
 const suspended: Verdict = { status: "Unknown", reason: "Suspended", message: "spec.suspend is set" };
@@ -22,6 +31,8 @@ const firstRetryMs = 5_000;
 const workMsMax = 50;
 const eventsMax = 10;
 const notesMax = 20;
+/** By namespace: two sources must not both find the name of a claim free. */
+const projectRounds = new KeyedMutex();
 
 export class SourceSync {
   readonly uid: string;
@@ -69,7 +80,7 @@ export class SourceSync {
     const current = this.#current(source);
     if (current === undefined || !sameJson(current.spec, source.spec)) return done;
     const round = await this.#apply(source, snapshot, signal);
-    const verdict = verdictOf(revisionName(source, snapshot.revision), round, snapshot.notes);
+    const verdict = verdictOf(revisionName(source, snapshot.revision), round);
     return this.#report(source, verdict, { snapshot, round }, signal);
   }
 
@@ -118,7 +129,28 @@ export class SourceSync {
         pausedMs = clock.monotonicMs();
       },
     };
-    return applyRound(options, snapshot.objects);
+    if (snapshot.projects === undefined) return applyRound(options, snapshot.objects);
+    return projectRounds.run(namespace, async () => {
+      const live = await this.#claimsAndWorkloads(namespace, signal);
+      const isOwnSource = (key: string) => key === objectKey(source) || (key !== "" && !options.sourceAt(key));
+      const { objects, failures, notes, warnings } = separateProjects(snapshot, { name: namespace, live, isOwnSource });
+      for (const message of warnings.slice(0, notesMax))
+        this.#record(source, { type: "Warning", reason: "ComposeNote", message });
+      return { ...(await applyRound(options, objects, failures)), notes };
+    });
+  }
+
+  /** With the leader's rights, because a source's account need not be allowed to list. No cache, which may lag. */
+  async #claimsAndWorkloads(namespace: string, signal: AbortSignal): Promise<readonly PlainObject[]> {
+    const { client } = this.#context;
+    const lists = await Promise.all([
+      client.list(persistentVolumeClaimResource, { namespace }, signal),
+      client.list(deploymentResource, { namespace }, signal),
+      client.list(daemonSetResource, { namespace }, signal),
+      client.list(statefulSetResource, { namespace }, signal),
+      client.list(jobResource, { namespace }, signal),
+    ]);
+    return lists.flatMap(({ items }) => items.map((item) => plainObjectSchema.parse(item)));
   }
 
   async #report(
@@ -143,7 +175,7 @@ export class SourceSync {
       const { failures = [], undone = [] } = applied?.round ?? {};
       const further = (failures.length > 0 ? failures : undone).slice(1, eventsMax);
       for (const text of [message, ...further]) this.#record(source, { type, reason, message: text });
-      for (const note of applied?.snapshot.notes?.slice(0, notesMax) ?? [])
+      for (const note of applied?.round.notes?.slice(0, notesMax) ?? [])
         this.#record(source, { type: "Warning", reason: "ComposeNote", message: note });
     }
     if (verdict === suspended) return done;

@@ -2,10 +2,11 @@
 import "../interpreted-schemas.ts";
 import { z } from "zod";
 import { projectKinds } from "../../api/rules/compose/is-compose.ts";
+import { workloadKinds } from "../../api/rules/compose/workload-data.ts";
 import { type PlainObject, plainObjectSchema } from "../../api/rules/manifests/manifest-object.ts";
 import { planPrune, sourceAnnotation } from "../../api/rules/manifests/plan-prune.ts";
 import { convertProject } from "../../compose/convert/convert-project.ts";
-import { whyDataWouldMove } from "../../compose/convert/data-place.ts";
+import { fitProject } from "../../compose/convert/fit-project.ts";
 import { loadProject } from "../../compose/load/load-project.ts";
 import { ComposeError, type Note, noteText } from "../../compose/notes.ts";
 import { filesInMemory } from "../../compose/project-files.ts";
@@ -31,16 +32,18 @@ const forbidden = 403;
 const folder = "/.project";
 const file = "compose.yaml";
 
+const faultOf = (note: Note) =>
+  note.file === file ? { line: note.line, message: note.text } : { line: 1, message: noteText(note) };
+
 /** `beside`: other files of its folder, such as `.env`, by their names. Throws `ManifestError`. */
-export function convertPasted(
+export async function convertPasted(
+  api: KubeApi,
   text: string,
   beside: ReadonlyMap<string, Uint8Array>,
   defaultName: string,
-): PastedProject {
+): Promise<PastedProject> {
   const contents = [...beside, [file, new TextEncoder().encode(text)] as const];
   const files = filesInMemory(new Map(contents.map(([name, bytes]) => [`${folder}/${name}`, bytes])));
-  const faultOf = (note: Note) =>
-    note.file === file ? { line: note.line, message: note.text } : { line: 1, message: noteText(note) };
   try {
     // Projects without a name would all be the same one, and each would remove the services of the last.
     const project = loadProject({ files, paths: [`${folder}/${file}`], workingFolder: folder, defaultName });
@@ -49,7 +52,11 @@ export function convertPasted(
         "The project needs a name of its own: add a line such as `name: home`, or type one as the default namespace.",
         1,
       );
-    const { objects, notes, namespace, selector } = convertProject(project, {});
+    const converted = convertProject(project, {});
+    const { namespace, selector } = converted;
+    const found = await listObjects(api, new Map([["PersistentVolumeClaim", "v1"], ...workloadKinds]), namespace, {});
+    const live = found.map((each) => each.live);
+    const { objects, notes } = fitProject(converted, { live, earlier: [], isForced: false, force: undefined });
     const manifests = objects.map(({ object, at }) => {
       const line = at.file === file ? at.line : 1;
       const { apiVersion, kind, metadata } = object;
@@ -68,17 +75,24 @@ export function convertPasted(
 
 const listSchema = z.object({ items: z.array(plainObjectSchema.partial({ apiVersion: true, kind: true })) });
 
-/** The project's objects in the fleet. Kinds that the user may not list are passed over. */
-export async function liveObjects(
+/** The project's objects in the fleet. */
+export function liveObjects(api: KubeApi, { namespace, selector }: PastedProject): Promise<readonly LiveObject[]> {
+  return listObjects(api, projectKinds, namespace, { labelSelector: selector });
+}
+
+/** Kinds that the user may not list are passed over. */
+async function listObjects(
   api: KubeApi,
-  { namespace, selector }: PastedProject,
+  versions: ReadonlyMap<string, string>,
+  namespace: string,
+  query: Readonly<Record<string, string>>,
 ): Promise<readonly LiveObject[]> {
   const kinds = new ServedKinds(api);
-  const lists = [...projectKinds].map(async ([kind, apiVersion]) => {
+  const lists = [...versions].map(async ([kind, apiVersion]) => {
     const path = (await kinds.pathOf(apiVersion, kind, namespace, ""))?.slice(0, -1);
     if (path === undefined) return [];
     try {
-      const { body } = await api.ask({ method: "GET", path, query: { labelSelector: selector } });
+      const { body } = await api.ask({ method: "GET", path, query });
       return listSchema
         .parse(body)
         .items.map((item) => ({ live: { ...item, apiVersion, kind }, path: `${path}/${item.metadata.name}` }));
@@ -92,15 +106,6 @@ export async function liveObjects(
 
 const manifestOf = ({ manifests }: PastedProject, { kind, metadata }: PlainObject) =>
   manifests.find((each) => each.kind === kind && each.name === metadata.name);
-
-/** Throws `ManifestError` for a project that was applied on a board, with its folders in place. */
-export function refuseMovingData(project: PastedProject, objects: readonly LiveObject[]): void {
-  for (const { live } of objects) {
-    const manifest = manifestOf(project, live);
-    const why = manifest && whyDataWouldMove(live, plainObjectSchema.parse(manifest.body));
-    if (manifest && why) throw new ManifestError(why, manifest.line);
-  }
-}
 
 /** Deletes the objects of services that have left the file, but no claim. Returns them. */
 export async function removeLeft(

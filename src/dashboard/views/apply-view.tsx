@@ -73,10 +73,14 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
       const [{ readManifests }, { Applier }, , { isComposeFile }] = await library();
       const isCompose = edited === undefined && isComposeFile("", new TextEncoder().encode(text.value));
       const compose = isCompose ? await import("../link/compose-project.ts") : undefined;
-      const project = compose?.convertPasted(text.value, beside.value, namespace.value.trim() || "default");
+      const project = await compose?.convertPasted(
+        value.api,
+        text.value,
+        beside.value,
+        namespace.value.trim() || "default",
+      );
       notes.value = project?.notes ?? [];
       const live = (project && (await compose?.liveObjects(value.api, project))) ?? [];
-      if (project !== undefined) compose?.refuseMovingData(project, live);
       const manifests = project?.manifests ?? readManifests(text.value);
       const options = {
         ...{ namespace: namespace.value.trim() || "default", isDryRun, isForced },

@@ -1,7 +1,7 @@
 /** Annotations for what Compose files can say and Kubernetes cannot. Any manifest may use them. */
 import { ownValue } from "../../../lib/own-value.ts";
 
-interface Annotated {
+export interface Annotated {
   readonly annotations?: Readonly<Record<string, string>> | undefined;
 }
 
@@ -13,6 +13,11 @@ export const projectLabel = "bramble.io/compose-project";
 
 /** Claims have no limit here, and the size only has to fit on the smallest card. */
 export const composeClaimSpec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "100Mi" } } };
+
+/** Where each board has the volume `name` of a global service. */
+export function eachBoardFolder(namespace: string, name: string): string {
+  return `/var/lib/bramble-compose/${namespace}/${name}`;
+}
 
 /** On a pod: `db=healthy,migrate=completed`. It gets no board before these pods of its namespace are that far. */
 export const startsAfterAnnotation = "bramble.io/starts-after";

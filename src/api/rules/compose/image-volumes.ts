@@ -2,10 +2,12 @@
  * What the leader and a board tell each other about the `VOLUME`s of a Compose service's image (docs/design/compose.md).
  * All of it is on pods and claims, and nothing in a template, so it starts no rollout.
  */
+
 import { z } from "zod";
 import { oneLine } from "../../../lib/one-line.ts";
 import type { Container } from "../../kinds/container.ts";
 import type { Pod } from "../../kinds/pod.ts";
+import type { Annotated } from "./annotations.ts";
 
 /**
  * On a pod, from the leader. With `claims`, a container's first start waits until each VOLUME has a mount. With `pod`, the
@@ -20,6 +22,22 @@ export const needsClaimsReason = "ImageVolumesNeedClaims";
 export const imageVolumesKeptCondition = "bramble.io/ImageVolumesKept";
 /** The reason of that condition if the next pod gets claims. */
 export const startedWithoutClaims = "StartedWithoutClaims";
+
+/** On a claim: the container, path and replica whose data it has, as JSON. */
+export const keptAnnotation = "bramble.io/image-volume";
+
+const keptSchema = z.object({ container: z.string(), path: z.string(), replica: z.string() });
+export type Kept = z.infer<typeof keptSchema>;
+
+/** Undefined for other claims. */
+export function keptIn({ metadata }: { readonly metadata: Annotated }): Kept | undefined {
+  const text = metadata.annotations?.[keptAnnotation];
+  try {
+    return text === undefined ? undefined : keptSchema.parse(JSON.parse(text));
+  } catch {
+    return undefined;
+  }
+}
 
 /** An image with more gets claims for the first ones. */
 export const imageVolumesMax = 16;

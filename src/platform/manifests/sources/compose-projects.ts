@@ -1,13 +1,12 @@
 /** Converts the Compose files of a source. It reads only the files that they name, and none outside the source. */
 import { posix } from "node:path";
 import { composeFileNames, hasManifestKeys, isComposeFile } from "../../../api/rules/compose/is-compose.ts";
-import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
 import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
 import { type Converted, convertProject } from "../../../compose/convert/convert-project.ts";
 import { loadProject } from "../../../compose/load/load-project.ts";
 import { ComposeError, noteText } from "../../../compose/notes.ts";
 import { isWithin, type ProjectFiles } from "../../../compose/project-files.ts";
-import { SourceError } from "../../../controllers/manifest-source/ports.ts";
+import { SourceError, type SourceProject } from "../../../controllers/manifest-source/ports.ts";
 import {
   checkSizes,
   type FileTree,
@@ -38,8 +37,7 @@ export async function withProjects(
   );
   const folders = usual.map(posix.dirname);
   const isOfProject = (path: string) => folders.some((folder) => isWithin(folder, path));
-  const objects: PlacedObject[] = [];
-  const notes: string[] = [];
+  const projects: SourceProject[] = [];
   // Outer ones first: they may include the others.
   for (const path of [
     ...usual.toSorted((one, other) => one.length - other.length),
@@ -50,13 +48,16 @@ export async function withProjects(
       const defaultName = posix.dirname(path) === root ? namespace : undefined;
       return convertProject(loadProject({ files, paths: [path], workingFolder: root, defaultName }), { namespace });
     });
-    notes.push(...converted.notes.map(noteText));
-    for (const { object, at } of converted.objects)
-      objects.push({ object, name: object.metadata.name ?? "", placeOf: () => `${at.file}:${at.line}` });
+    const objects = converted.objects.map(({ object, at }) => ({
+      object,
+      name: object.metadata.name ?? "",
+      placeOf: () => `${at.file}:${at.line}`,
+    }));
+    projects.push({ key: converted.key, shared: converted.shared, objects, notes: converted.notes.map(noteText) });
   }
   const isManifest = ({ path, bytes }: ManifestFile) =>
     !lazy.used.has(`${root}/${path}`) && (hasManifestKeys(bytes) || !isOfProject(`${root}/${path}`));
-  return { files: files.filter(isManifest), converted: { objects, notes } };
+  return { files: files.filter(isManifest), projects };
 }
 
 /** The converter reads synchronously. So it runs again with the files that it has missed, until it misses none. */

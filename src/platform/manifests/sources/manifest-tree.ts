@@ -2,9 +2,8 @@
 
 import { posix } from "node:path";
 import { isManifestName } from "../../../api/rules/manifests/manifest-object.ts";
-import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
 import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
-import { SourceError } from "../../../controllers/manifest-source/ports.ts";
+import { SourceError, type SourceProject } from "../../../controllers/manifest-source/ports.ts";
 
 export type EntryType = "file" | "folder" | "link" | "submodule" | "other";
 
@@ -24,8 +23,8 @@ export interface FileTree {
 export interface SourceContent {
   /** The manifests. */
   readonly files: readonly ManifestFile[];
-  /** Of the Compose files. Each note has its file and line. */
-  readonly converted?: { readonly objects: readonly PlacedObject[]; readonly notes: readonly string[] };
+  /** Of the Compose files. */
+  readonly projects?: readonly SourceProject[];
 }
 
 export const limits = {

@@ -64,7 +64,8 @@ async function contentOf(root: string, name: string, namespace: string): Promise
   };
   const content = await sourceContent(tree, ".", namespace);
   // These also depend on which files there are.
-  for (const { object } of content.converted?.objects ?? []) hash.update(JSON.stringify(object));
+  for (const { object } of content.projects?.flatMap(({ objects }) => objects) ?? [])
+    hash.update(JSON.stringify(object));
   return { ...content, digest: hash.digest("hex"), changedMs };
 }
 

@@ -122,8 +122,8 @@ function lasting(thrown: unknown): SourceError {
   return thrown;
 }
 
-async function parse({ files, converted }: SourceContent): Promise<Pick<Snapshot, "objects" | "notes">> {
-  const objects: PlacedObject[] = [...(converted?.objects ?? [])];
+async function parse({ files, projects }: SourceContent): Promise<Pick<Snapshot, "objects" | "projects">> {
+  const objects: PlacedObject[] = projects?.flatMap((project) => project.objects) ?? [];
   const tooMany = () => tooLarge(`there are more than ${limits.objects} objects`);
   if (objects.length > limits.objects) throw tooMany();
   try {
@@ -138,5 +138,5 @@ async function parse({ files, converted }: SourceContent): Promise<Pick<Snapshot
   } catch (thrown) {
     throw thrown instanceof UsageError ? new SourceError("InvalidManifest", thrown.message) : thrown;
   }
-  return { objects, ...(converted && { notes: converted.notes }) };
+  return { objects, ...(projects && { projects }) };
 }
