@@ -109,6 +109,7 @@ export class BoardImages {
       const waitMs = remainingMs(
         {
           ...{ isWhole, isCopy, isUploaded: uses.uploaded.has(digest), idleMs: uses.idleMs(digest) },
+          isUnknown: catalogue.get(digest) === undefined,
           isNeeded: this.#keptBlobs.has(digest) || uses.isHeld(digest),
           isAwaited: !isCopy && !isInEngine,
           isCached: hasCrossed && isInEngine,

@@ -4,8 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { containerPlaces, mountSubPath } from "../../agent/volumes/sub-path.ts";
+import { UsageError } from "../../lib/errors.ts";
 import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
 import { removeData } from "./remove-data.ts";
+import { uninstallBramble } from "./uninstall.ts";
 
 /** A directory of the board's owner that a pod uses, mounted below the data directory. */
 let directory: string;
@@ -28,6 +30,13 @@ const photo = () => readFile(join(directory, "owners/photos/one"), "utf8");
 
 it("removes a board's data, and nothing of what its pods had mounted from elsewhere", async () => {
   await removeData({ dataDir, keepsData: false }, boardMounts);
+  expect(await readdir(directory)).toEqual(["owners"]);
+  expect(await photo()).toBe("irreplaceable");
+});
+
+it("purges a board that has left its fleet and kept its pods, and nothing of what they have mounted", async () => {
+  const run = () => Promise.reject(new UsageError("this machine has no such program"));
+  await uninstallBramble({ dataDir, purge: true }, () => {}, { root: join(directory, "root"), run });
   expect(await readdir(directory)).toEqual(["owners"]);
   expect(await photo()).toBe("irreplaceable");
 });

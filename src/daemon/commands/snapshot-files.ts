@@ -1,4 +1,5 @@
 /** Saves snapshots as files and verifies them completely before they get their final name. */
+import { existsSync } from "node:fs";
 import { open, readFile, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { z } from "zod";
@@ -55,7 +56,17 @@ const keysSchema = z.object({ keys: z.string().optional() });
 async function saveKeys(transport: ApiTransport, path: string): Promise<void> {
   const reply = await transport.request({ method: "GET", path: encryptionKeysPath });
   const { keys } = keysSchema.parse(successBody(reply));
-  if (keys !== undefined) await writeDurably(path, keys);
+  if (keys !== undefined) await replaceKeys(path, keys);
+}
+
+/** Other keys at `path` move to `<path>.<number>`: their snapshot may have been taken to another place, as is advised. */
+export async function replaceKeys(path: string, keys: string): Promise<void> {
+  if (existsSync(path) && (await readFile(path, "utf8")) !== keys) {
+    let number = 1;
+    while (existsSync(`${path}.${number}`)) number += 1;
+    await rename(path, `${path}.${number}`);
+  }
+  await writeDurably(path, keys);
 }
 
 /** Undefined for a snapshot of a fleet that had none. Throws `UsageError` where the file is there and is none. */

@@ -61,6 +61,16 @@ describe("uninstalling", () => {
     expect(asked).toEqual([]);
   });
 
+  it("purges no directory that has only somebody else's files", async () => {
+    for (const path of ["home/pi/photos/one", "usr/local/bin/bramble"]) place(path);
+    const purging = uninstallBramble({ dataDir: join(root, "home/pi"), purge: true }, () => {}, {
+      root,
+      ...machine([]),
+    });
+    await expect(purging).rejects.toThrow("none of bramble's");
+    expect(["home/pi/photos/one", "usr/local/bin/bramble"].every((path) => existsSync(join(root, path)))).toBe(true);
+  });
+
   it("stops the service first, and purges the package where there is one", async () => {
     mkdirSync(join(root, "run/systemd/system"), { recursive: true });
     const { asked, run } = machine(["systemctl", "dpkg-query", "dpkg"]);

@@ -1,12 +1,17 @@
 /** `bramble uninstall`: removes the service, then pods and networks, then the program. */
+
 import { existsSync } from "node:fs";
-import { rm, rmdir } from "node:fs/promises";
+import { readdir, rm, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { UninstallOptions } from "../../cli/cli-actions.ts";
+import { defaultDataDir } from "../../cli/shared-options.ts";
+import { UsageError } from "../../lib/errors.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { type RunCommand, runCommand, succeeds } from "../../platform/host/run-command.ts";
+import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
 import { removePodmanService } from "../../platform/podman/podman-service.ts";
 import { programDirectory } from "../../platform/upgrade/program-directory.ts";
+import { removeData } from "./remove-data.ts";
 import { resetBoard } from "./reset.ts";
 
 /** Where `install.sh` puts them on a system without dpkg, and the configuration and upgrades on every one. */
@@ -25,6 +30,9 @@ const placed = {
 /** Services of other packages that do not start on a board of bramble, as it runs these programs itself. */
 const keptOff = ["unbound", "unbound-resolvconf", "haproxy"];
 
+/** A data directory that was ever used has one of these. */
+const ownNames = ["identity.json", "pki", "raft", "state", "slice", "pods", "alone", "native", "clock.json"];
+
 /** `progress` hears of each step before it is taken. Throws `UsageError` where the board's pods cannot be removed. */
 export async function uninstallBramble(
   { dataDir, purge }: UninstallOptions,
@@ -32,6 +40,7 @@ export async function uninstallBramble(
   { root = "/", run = runCommand }: { readonly root?: string; readonly run?: RunCommand } = {},
 ): Promise<void> {
   const path = (name: keyof typeof placed) => join(root, placed[name]);
+  if (purge) await requireOwnDirectory(dataDir);
   if (existsSync(join(root, "run/systemd/system")) && (await succeeds(run, ["systemctl", "cat", "bramble.service"]))) {
     progress("stopping the service");
     await run(["systemctl", "disable", "--now", "bramble.service"]);
@@ -49,7 +58,8 @@ export async function uninstallBramble(
       progress("removing the board's static pods and networks");
       await resetBoard({ dataDir: alone });
     }
-    if (purge) await rm(dataDir, { recursive: true, force: true });
+    // Pods that `leave --keep-pods` has left still have their owner's directories mounted there.
+    if (purge && existsSync(dataDir)) await removeData({ dataDir, keepsData: false }, boardMounts);
   }
   await removePodmanService({ root, run });
   if (await succeeds(run, ["dpkg-query", "--status", "bramble"])) {
@@ -67,6 +77,16 @@ export async function uninstallBramble(
   if (existsSync(join(root, "run/systemd/system"))) await run(["systemctl", "daemon-reload"]);
   // Another's files may be in it, and then it stays.
   if (purge) await rmdir(dataDir).catch(() => {});
+}
+
+/** A mistyped `--data-dir` has no identity, just like the directory of a board that has left its fleet. */
+async function requireOwnDirectory(dataDir: string): Promise<void> {
+  if (dataDir === defaultDataDir || !existsSync(dataDir)) return;
+  const names = (await readdir(dataDir)).filter((name) => name !== "lost+found");
+  if (names.length === 0 || names.some((name) => ownNames.includes(name))) return;
+  throw new UsageError(
+    `${dataDir} has files, but none of bramble's, so nothing was removed: correct --data-dir, or leave out --purge`,
+  );
 }
 
 /** Nobody needs the service now, so it is disabled, and its owner can enable it. The package does the same. */

@@ -3,13 +3,14 @@
 import { readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { makeDirectories } from "../../agent/volumes/make-path.ts";
+import { hasErrorCode } from "../../lib/errors.ts";
 import { syncDirectory } from "../../platform/host/write-durably.ts";
 
 const parts = ["state", "raft"] as const;
 
 /**
- * Moves log and state of the voter to `quarantine/<time>/` and returns that path; only the latest is kept. Returns
- * undefined where there was no log to keep.
+ * Moves log and state of the voter to `quarantine/<time>/` and returns that path. The first and the latest such
+ * directory are kept. Returns undefined where there was no log to keep, and rejects if that cannot be told.
  */
 export async function quarantine(dataDir: string, nowMs: number): Promise<string | undefined> {
   if (!(await holdsLog(join(dataDir, "raft")))) {
@@ -17,8 +18,12 @@ export async function quarantine(dataDir: string, nowMs: number): Promise<string
     return undefined;
   }
   const all = join(dataDir, "quarantine");
-  const place = join(all, new Date(nowMs).toISOString().replaceAll(":", "-"));
-  await rm(all, { recursive: true, force: true });
+  await makeDirectories(all, 0o700);
+  const earlier = (await readdir(all)).sort();
+  let name = new Date(nowMs).toISOString().replaceAll(":", "-");
+  // A board without a clock starts at the same time again and again.
+  while (earlier.includes(name)) name += "+";
+  const place = join(all, name);
   await makeDirectories(place, 0o700);
   // The log last: while it is there, the next start does the same again.
   for (const part of parts) {
@@ -26,11 +31,16 @@ export async function quarantine(dataDir: string, nowMs: number): Promise<string
       if (error.code !== "ENOENT") throw error;
     });
   }
-  await syncDirectory(dataDir);
+  for (const directory of [place, all, dataDir]) await syncDirectory(directory);
+  // The first may be all that is left of a fleet, and the later ones only the remains of attempts to restore it.
+  for (const between of earlier.slice(1)) await rm(join(all, between), { recursive: true, force: true });
   return place;
 }
 
 async function holdsLog(directory: string): Promise<boolean> {
-  const names = await readdir(directory).catch(() => []);
+  const names = await readdir(directory).catch((thrown: unknown) => {
+    if (hasErrorCode(thrown, "ENOENT")) return [];
+    throw thrown;
+  });
   return names.some((name) => name.endsWith(".segment"));
 }

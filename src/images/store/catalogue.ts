@@ -32,7 +32,7 @@ export class Catalogue {
     this.#path = path;
   }
 
-  /** Without its catalogue, a board gives away only the images that it keeps, and removes other blobs. */
+  /** Without its catalogue, a board gives away only the images that it keeps, and removes other blobs once a voter confirms these. */
   async load(log: Logger): Promise<void> {
     try {
       const { blobs } = catalogueSchema.parse(JSON.parse(await readFile(this.#path, "utf8")));

@@ -6,6 +6,8 @@ export interface BlobFacts {
   readonly isNeeded: boolean;
   /** It was once part of such a copy. */
   readonly isCopy: boolean;
+  /** The catalogue lacks it, so it may be part of a copy. */
+  readonly isUnknown: boolean;
   /** A person has sent it, and no LoadedImage has named it yet. */
   readonly isUploaded: boolean;
   /** It has come for an image that is not in the engine: not yet, or no longer. */
@@ -32,7 +34,7 @@ const unfinishedMs = 24 * 3_600_000;
 /** The time until the blob is removed: 0 for now, and infinite while it stays. */
 export function remainingMs(blob: BlobFacts, { isAsked, isInStep, isDiskShort }: BoardFacts): number {
   const after = (limitMs: number) => Math.max(0, limitMs - blob.idleMs);
-  if (blob.isNeeded || (blob.isCopy && !isInStep)) return Number.POSITIVE_INFINITY;
+  if (blob.isNeeded || ((blob.isCopy || blob.isUnknown) && !isInStep)) return Number.POSITIVE_INFINITY;
   if (!blob.isWhole || blob.isUploaded || blob.isAwaited) return after(isDiskShort ? recentMs : unfinishedMs);
   if (blob.isCopy) return after(recentMs);
   if (!isAsked || isDiskShort) return 0;

@@ -1,5 +1,7 @@
 /** `bramble image load` and the keepers, without the voter in between. */
+
 import { mkdtempSync, rmSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
@@ -130,6 +132,16 @@ it("a keeper at another site copies all architectures, and its copy stays when t
   await keeper.images.keep([]);
   expect(await keeper.images.sweep({ ...short, isInStep: false })).toMatchObject({ isEmpty: false });
   expect(await keeper.images.sweep(short)).toMatchObject({ isEmpty: true });
+});
+
+it("a keeper without its catalogue removes no blob before a voter says what it keeps", async () => {
+  const sent = await load(await ociArchive(await makeImage([base], ["amd64"])));
+  await board.images.keep([{ ...sent.index, holders: [board.name] }]);
+  await rm(join(board.directory, "catalogue.json"), { force: true });
+  const { images } = await site.add(board.directory);
+  const alone = { isAsked: false, isInStep: false, isDiskShort: true };
+  expect(await images.sweep(alone)).toEqual({ isEmpty: false, nextMs: Number.POSITIVE_INFINITY });
+  expect((await images.sweep({ ...alone, isInStep: true })).nextMs).toBeLessThan(Number.POSITIVE_INFINITY);
 });
 
 it("a keeper says why it has no copy", async () => {
