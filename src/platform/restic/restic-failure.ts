@@ -91,6 +91,7 @@ export function resticFailure(end: ResticEnd, repository: Repository, scratch: s
       "CapExceeded",
       `${at} has reached a limit of its account (${quote(cap)}): raise the cap at the provider, or wait for the next day`,
     );
+  if (command === "forget" && denied?.startsWith("Remove(<snapshot")) return deletionRefused(denied, repository);
   if (denied !== undefined)
     return new BackupError(
       "AccessDenied",

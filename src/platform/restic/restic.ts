@@ -1,6 +1,6 @@
 /** Runs restic on one repository, within limits that suit a small board. */
 import { spawn } from "node:child_process";
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { totalmem } from "node:os";
 import { join } from "node:path";
 import { BackupError, type Repository } from "../../protocol/backup-jobs.ts";
@@ -62,6 +62,8 @@ export class Restic implements AsyncDisposable {
     if (repository.address.startsWith("sftp:") && !isInstalled("ssh")) await installProgram("ssh", "openssh-client");
     const restic = new Restic(repository, await makeScratch(user), signal, cache);
     try {
+      // restic 0.14 does not create it for a check, and then fetches each listing of a directory by itself.
+      await mkdir(restic.#cache, { recursive: true });
       for (const [path, text] of Object.entries(restic.#access.files)) await writeFile(path, text, { mode: 0o600 });
       return restic;
     } catch (thrown) {
