@@ -4,7 +4,7 @@ import { request } from "node:https";
 import { createRequire } from "node:module";
 import type { AxeResults } from "axe-core";
 import type { Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { makeDeployment } from "../../src/client/testing/objects.ts";
 import { samplePod, sampleStatus, sampleWorkload } from "../../src/dashboard/testing/sample-messages.ts";
 import { actingTests } from "./acting-tests.ts";
@@ -403,6 +403,18 @@ describe("once signed in, the page", () => {
     await claim.getByText("Stale").waitFor();
     expect(await claim.locator(".copy").allInnerTexts()).toEqual(["pi-2 3 min ago", "pi-3 45 min ago Stale"]);
     expect(await claim.locator(".cell-backup").allInnerTexts()).toEqual(["5 h ago"]);
+  });
+
+  it("shows the boards' trash, with the command that restores a claim", async () => {
+    const origin = { namespace: "shop", claim: "<b>orders</b>" };
+    const trash = [{ id: "0a1b2c3d", name: "pvc-1", origin, bytes: 5e6, reason: "deleted", keepMs: 604_800_000 }];
+    const annotations = { "bramble.io/volumes": JSON.stringify({ trash }) };
+    await fixture.create("/api/v1/nodes", { metadata: { name: "attic", annotations } });
+    onTestFinished(async () => void (await fixture.https.fleet.send("DELETE", "/api/v1/nodes/attic")));
+    await go("#/storage");
+    const entry = page.locator(".trash li");
+    await entry.getByText("bramble volume trash restore 0a1b2c3d").waitFor();
+    expect(await entry.innerText()).toMatch(/^shop\/<b>orders<\/b> on attic, .*its volume was deleted.*Kept for 7d/s);
   });
 
   it("can be used with the keyboard alone", async () => {

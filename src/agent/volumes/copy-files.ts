@@ -3,6 +3,7 @@
  * when its source has changed, and the file that it replaces stays beside it as `.NAME.before`.
  */
 import { createHash } from "node:crypto";
+// biome-ignore lint/style/noRestrictedImports: removes only its own records, and a file that was still arriving
 import { type FileHandle, open, readdir, readFile, readlink, rename, rm, stat, symlink } from "node:fs/promises";
 import { basename, dirname, join, relative } from "node:path";
 import { hasErrorCode, messageOf } from "../../lib/errors.ts";

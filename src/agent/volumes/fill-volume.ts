@@ -1,4 +1,5 @@
 /** Gives an empty volume the files that an image has at its mount's path, with their owners, as Docker does. */
+// biome-ignore lint/style/noRestrictedImports: removes only an image's files, beside the volume
 import { chmod, chown, link, lstat, open, readdir, rename, rm, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { hasErrorCode, messageOf } from "../../lib/errors.ts";

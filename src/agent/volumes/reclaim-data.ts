@@ -29,8 +29,9 @@ export async function reclaimData(volume: PersistentVolume, room: PersistentVolu
     }
     const mounted = await mounts.mountBelow(path);
     if (mounted !== undefined) throw new Error(`${mounted} is mounted in the volume: unmount it first`);
-    if (isRemoved) await calls.removeTree(path);
-    else for (const name of await readdir(path)) await calls.removeTree(join(path, name));
+    const doomed = isRemoved ? [path] : (await readdir(path)).map((name) => join(path, name));
+    // biome-ignore lint/nursery/noJsRestrictedProperties: a person has chosen the policy, and the path has no trash beside it
+    for (const each of doomed) await calls.removeTree(each);
   } finally {
     await mounts.unmountBelow(aside);
     // Not recursively: what is still mounted must stay.

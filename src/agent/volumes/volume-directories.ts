@@ -1,6 +1,6 @@
 /**
  * The one way to create, replace and give up the directory of a volume. A directory is created once, each change of it is
- * durable, and nothing is removed here: it goes to the trash (`docs/design/trash.md`).
+ * durable, and none is removed: it goes to the trash (`docs/design/trash.md`).
  */
 import { rename, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
@@ -148,7 +148,8 @@ export class VolumeDirectories {
   /** Empties the trash as far as `bytes` need it on the disk of `path`. Returns why they do not fit, if they do not. */
   async makeSpace(path: string, bytes: number): Promise<string | undefined> {
     const { device } = await this.calls.space(path);
-    await this.trash.removeWhile(device, (space) => lacksReserve(space, bytes), bytes);
+    // The collector reports what cannot be removed.
+    await this.trash.removeWhile(device, (space) => lacksReserve(space, bytes), bytes).catch(() => {});
     const { freeBytes } = await this.calls.space(path);
     if (freeBytes >= bytes) return undefined;
     return `the volume needs ${megabytes(bytes)} MB, and this board has ${megabytes(freeBytes)} MB free: free some space`;

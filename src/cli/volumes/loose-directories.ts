@@ -1,6 +1,8 @@
 /** The directories in the boards' trash, and the stray ones, as the commands list and find them. */
 import { nodeResource } from "../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
+import { boardLabel, localVolumeFinalizer } from "../../api/volume-names.ts";
 import { shortDuration } from "../../api/printing.ts";
 import { straysOf } from "../../api/rules/volumes/stray-directories.ts";
 import {
@@ -16,12 +18,14 @@ import { UsageError } from "../../lib/errors.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { textTable } from "../output.ts";
-import { isReady, list } from "./volume-requests.ts";
+import { askEveryMs, isReady, list } from "./volume-requests.ts";
 
 export type OnBoard<T extends LooseDirectory = LooseDirectory> = T & {
   readonly board: string;
   readonly isOnline: boolean;
 };
+
+const trashingMsMax = 20_000;
 
 export async function readTrash(session: ObjectSession): Promise<OnBoard<Trashed>[]> {
   const trash = await readFromBoards(session, (report) => report.trash);
@@ -48,6 +52,27 @@ async function readFromBoards<T extends LooseDirectory>(
       session.io.err(`Warning: ${board} has ${report.unlisted} more directories, which appear as others are removed\n`);
     return listOf(report).map((directory) => ({ ...directory, board, isOnline: isReady(node) }));
   });
+}
+
+/** A claim that was deleted a moment ago is in the trash once its volume has gone. A board that is offline keeps that. */
+export async function untilTrashed(session: ObjectSession, claim: string, namespace: string): Promise<void> {
+  const deadlineMs = session.io.nowMs() + trashingMsMax;
+  const claims = await list(session, persistentVolumeClaimResource, { fieldSelector: `metadata.name=${claim}` });
+  const isLeaving = ({ metadata, spec }: PersistentVolume) =>
+    spec.claimRef?.name === claim &&
+    spec.claimRef.namespace === namespace &&
+    spec.persistentVolumeReclaimPolicy === "Delete" &&
+    metadata.finalizers?.includes(localVolumeFinalizer) === true &&
+    !claims.some(({ metadata: { uid } }) => uid === spec.claimRef?.uid);
+  for (;;) {
+    const board = (await list(session, persistentVolumeResource)).find(isLeaving)?.metadata.labels?.[boardLabel];
+    if (board === undefined) return;
+    if (session.io.nowMs() > deadlineMs)
+      throw new UsageError(
+        `${board} has not put ${claim} into its trash yet: start that board, or restore a copy by its ID from \`bramble volume trash list\``,
+      );
+    await session.io.pause(askEveryMs);
+  }
 }
 
 /**

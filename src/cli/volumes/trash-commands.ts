@@ -6,7 +6,7 @@ import { type StartEmptyFlags, startEmpty } from "./begin-volume.ts";
 import { type ClaimFlags, claimDirectory } from "./claim-directory.ts";
 import type { Copy } from "./copy-volume.ts";
 import { discardStray, type EmptyFlags, emptyTrash } from "./discard-directories.ts";
-import { findInTrash, findStray, readStrays, readTrash, straysTable, trashTable } from "./loose-directories.ts";
+import { findInTrash, findStray, readStrays, readTrash, straysTable, trashTable, untilTrashed } from "./loose-directories.ts";
 import { forceText } from "./without-pods.ts";
 
 export function addTrashCommands(volume: Command, open: Open, copyOf: (flags: Flags) => Copy): void {
@@ -22,7 +22,9 @@ export function addTrashCommands(volume: Command, open: Open, copyOf: (flags: Fl
     .argument("<claim>", "its name, or an ID from the list")
     .action(async (name: string, flags: Flags & ClaimFlags) => {
       const session = await open(flags);
-      const entry = findInTrash(await readTrash(session), name, session.namespace ?? "default");
+      const namespace = session.namespace ?? "default";
+      await untilTrashed(session, name, namespace);
+      const entry = findInTrash(await readTrash(session), name, namespace);
       await claimDirectory(session, entry, flags, copyOf(flags));
     });
   onlyNamespace(trash.command("empty").description("remove data from the trash for good"))

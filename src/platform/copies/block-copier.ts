@@ -1,4 +1,5 @@
 /** The `VolumeCopier` that sends changed blocks through a journal (`docs/design/volume-copies.md`). */
+// biome-ignore lint/style/noRestrictedImports: removes only scratch files
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { CopyError } from "../../copies/copy-error.ts";
@@ -23,7 +24,7 @@ import { readThrough } from "./check/read-through.ts";
 import { SealedListing } from "./check/sealed-listing.ts";
 import { FileCalls } from "./file-calls.ts";
 import { sendVolume } from "./source/send-volume.ts";
-import { Place } from "./target/place.ts";
+import { type MakeSpace, Place } from "./target/place.ts";
 import { receiveChecked } from "./target/receive-checked.ts";
 
 const provenSurveysMax = 256;
@@ -32,6 +33,7 @@ const provenSurveysMax = 256;
 export class BlockCopier implements VolumeCopier {
   readonly #clock: Clock;
   readonly #scratchDirectory: string;
+  readonly #makeSpace: MakeSpace | undefined;
   #scratchClearing: Promise<void> | undefined;
   readonly #provenSurveys = new Map<string, string>();
   readonly #collect = bufferCollector();
@@ -39,7 +41,8 @@ export class BlockCopier implements VolumeCopier {
   readonly #receiving = new Set<string>();
 
   /** `scratchDirectory` is this copier's own, on a disk. Only large volumes and large changes need it. */
-  constructor(clock: Clock, scratchDirectory: string) {
+  constructor(clock: Clock, scratchDirectory: string, makeSpace?: MakeSpace) {
+    this.#makeSpace = makeSpace;
     this.#clock = clock;
     this.#scratchDirectory = scratchDirectory;
   }
@@ -116,7 +119,7 @@ export class BlockCopier implements VolumeCopier {
   #withSettled<T>(directory: string, action: (place: Place, calls: FileCalls) => Promise<T>): Promise<T> {
     return this.#places.run(directory, async () => {
       using calls = new FileCalls();
-      const place = new Place(directory);
+      const place = new Place(directory, this.#makeSpace);
       await place.settle(calls);
       return await action(place, calls);
     });

@@ -10,6 +10,7 @@ import type { ApiObject } from "../../meta/object-meta.ts";
 import { wantsRollout } from "../rollout/annotations.ts";
 import { baseNameOf, restartAnnotation } from "../values/variant.ts";
 import { copiedClassName, copiesAnnotation } from "../volumes/copy-settings.ts";
+import { trashTimeOf } from "../volumes/trash-time.ts";
 import { compareVersions, versionOfKubelet } from "./versions.ts";
 
 export interface Feature {
@@ -82,6 +83,12 @@ const features: readonly Feature[] = [
       isClaim(object) &&
       (object.spec.storageClassName === copiedClassName ||
         object.metadata.annotations?.[copiesAnnotation] !== undefined),
+  },
+  {
+    name: "times in the trash",
+    since: "0.7.0",
+    onOlderBoards: "they remove deleted volumes at once",
+    isUsedBy: (object) => object.kind === "StorageClass" && trashTimeOf(object) !== undefined,
   },
 ];
 

@@ -100,7 +100,9 @@ export class CopyWork {
     assert(agent !== undefined, "the pods start before the copies");
     return BoardCopies.open({
       ...{ node, clock, log: log.with({ room: "copies" }), holdStill: agent.holdStill, isUsed: agent.isVolumeUsed },
-      copier: new BlockCopier(clock, join(board.directory.path, "copy-scratch")),
+      copier: new BlockCopier(clock, join(board.directory.path, "copy-scratch"), (path, bytes) =>
+        this.#context.directories.makeSpace(path, bytes),
+      ),
       files: copyFiles({ recordsDirectory: this.#recordsDirectory, directories: this.#context.directories }),
       dial: (keeper, signal) => this.#dial(keeper, signal),
       warn: (volume, reason, message) => this.#warn(volume, reason, message),

@@ -1,6 +1,7 @@
 /** Connects the room `upgrade` to this board's slice, slots, blobs and health table. */
 
 import { existsSync } from "node:fs";
+// biome-ignore lint/style/noRestrictedImports: removes only an unpacked release
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { isPodReady } from "../../../api/kinds/pod-state.ts";

@@ -191,6 +191,7 @@ export class Journal implements AsyncDisposable {
 
   async #requireSpace(): Promise<void> {
     this.#uncheckedBytes = 0;
+    await this.#place.makeSpace?.(this.#place.journal, this.#needed.bytes);
     const { bsize, blocks, bavail, files, ffree } = await statfs(this.#place.journal);
     const spareBytes = Math.min(spare.share * blocks * bsize, spare.bytesMax);
     // Btrfs counts no inodes.

@@ -6,6 +6,7 @@ import { makeDirectories } from "../../../agent/volumes/make-path.ts";
 import { CopyError } from "../../../copies/copy-error.ts";
 import { type CopyRecord, copyRecord } from "../../../copies/transfer/messages.ts";
 import { runLongCommand } from "../../host/run-command.ts";
+// biome-ignore lint/style/noRestrictedImports: removes only journals, and what is left of a copy that is incomplete or promoted
 import { removeTree } from "../../host/volumes/remove-tree.ts";
 import { syncDirectory, writeDurably } from "../../host/write-durably.ts";
 import type { FileCalls } from "../file-calls.ts";
@@ -14,6 +15,9 @@ import { applyPass } from "./apply-pass.ts";
 
 /** `passes` is the number of files in the journal that led to this copy. */
 const storedRecord = copyRecord.extend({ version: z.literal(1), passes: z.int() });
+
+/** Frees space for `bytes` on the disk of `path`, as far as the board can. */
+export type MakeSpace = (path: string, bytes: number) => Promise<unknown>;
 
 export class Place {
   readonly directory: string;
@@ -25,11 +29,13 @@ export class Place {
   readonly listing: string;
   /** Exists from the first change of a copy until all are applied or dropped. */
   readonly journal: string;
+  readonly makeSpace: MakeSpace | undefined;
   readonly #record: string;
   /** Once this exists, the journal is complete and will be applied. */
   readonly #nextRecord: string;
 
-  constructor(directory: string) {
+  constructor(directory: string, makeSpace?: MakeSpace) {
+    this.makeSpace = makeSpace;
     this.directory = directory;
     this.files = join(directory, "files");
     this.inodes = join(directory, "inodes");
