@@ -169,6 +169,28 @@ it("a drain takes the claim along, and loses nothing", async () => {
   await kubectl(`uncordon ${board}`);
 }, 300_000);
 
+it("a damaged copy is repaired: by itself, on request, and before a move", async () => {
+  await inPod("for name in 1 2 3; do head -c 50000 /dev/urandom > /data/photo-$name; done");
+  await noteAndCopy("photos");
+  const photosOn = (board: string) => lab.on(board)(["sh", "-ec", `cd ${volumesOn(board)}/${volume}; cksum photo-*`]);
+  const photos = await photosOn(await boardOfVolume());
+  const keeper = otherThan(await boardOfVolume());
+  const inCopy = (script: string) =>
+    lab.on(keeper)(["sh", "-ec", `cd ${volumesOn(keeper)}/.copy-${volume}/files; ${script}`]);
+  // Only a line without a doubt keeps an ordinary pass from reading the file.
+  await until("the photos are old", 30_000, async () => (await inCopy("find photo-3 -newermt '-3 seconds'")) === "");
+  await noteAndCopy("old photos");
+  await inCopy("rm photo-1");
+  await until("the claim has an event", 90_000, async () =>
+    (await kubectl("get events --field-selector reason=CopyRepaired")).includes('"photo-1" is missing'),
+  );
+  expect(await bramble("volume verify notes")).toBe(`The copy on ${keeper} is sound.\n`);
+  await inCopy("rm photo-1; : >photo-2; dd if=/dev/zero of=photo-3 bs=4096 seek=3 count=1 conv=notrunc status=none");
+  await bramble(`volume move notes --to ${keeper}`);
+  await answersOn(keeper, 60_000);
+  expect(await photosOn(keeper)).toBe(photos);
+}, 300_000);
+
 it("a volume that has lost its directory does not begin empty, and a person promotes the copy", async () => {
   await kubectl("annotate pvc notes --overwrite bramble.io/promote-after=never");
   await noteAndCopy("fourth");
@@ -178,7 +200,10 @@ it("a volume that has lost its directory does not begin empty, and a person prom
   await hasReason("DataMissing");
   await expect(bramble("volume promote notes")).rejects.toThrow("confirm with --yes");
   expect(await writersOn(board)).toEqual([]);
-  expect(await bramble("volume promote notes --yes")).toMatch(/has everything up to .*\nLost with/);
+  await lab.on(otherThan(board))(["rm", `${volumesOn(otherThan(board))}/.copy-${volume}/files/board`]);
+  await expect(bramble("volume promote notes --yes")).rejects.toThrow('is damaged ("board" is missing)');
+  expect(await bramble("volume status")).toContain("damaged");
+  expect(await bramble("volume promote notes --yes --force")).toMatch(/has everything up to .*\nLost with/);
   await answersOn(otherThan(board), 60_000);
   expect(await inPod("cat /data/note")).toBe("fourth\n");
 }, 300_000);

@@ -20,7 +20,7 @@ export function sourceDamageText(facts: CopyFacts, plan: CopyPlan, claim: string
   const [keeper] = betterThanSource(facts, plan);
   if (keeper === undefined) return undefined;
   const damage = reportOf(facts, keeper).copy?.sourceDamage;
-  return `the disk of ${plan.source} has damaged the volume (${damage}). To go on with the copy on ${keeper}: bramble volume move ${claim} --to ${keeper}`;
+  return `the disk of ${plan.source} has damaged the volume (${damage}). To go on with the copy on ${keeper}: bramble volume move ${claim} --to ${keeper}. If you have replaced these files: bramble volume verify ${claim}`;
 }
 
 /** Why the volume must not move to that board. */

@@ -155,10 +155,10 @@ it("a verification tells on which disk a block has rotted, and keeps the good on
   await copy();
   const good = await run("cksum here there");
   const rot = (disk: string, path: string) =>
-    run(`sync -f ${disk}; device=$(findmnt -no SOURCE ${disk}); block=$(debugfs -R "bmap ${path} 1" $device 2>/dev/null)
-      dd if=/dev/urandom of=$device bs=4096 seek=$block count=1 oflag=direct status=none`);
+    run(`cd /; umount ${disk}; block=$(debugfs -R "bmap ${path} 1" ${disk}.img 2>/dev/null)
+      dd if=/dev/urandom of=${disk}.img bs=4096 seek=$block count=1 conv=notrunc status=none
+      mount -o loop ${disk}.img ${disk}`);
   await rot(from, "volume/here");
-  await run("dd if=here iflag=nocache count=0 status=none");
   await rot(to, "place/files/there");
   const { findings } = await copy({ checks: { before: "content", canCompare: true } });
   expect(findings).toEqual({ damage: undefined, repaired: '"there" differs', sourceDamage: '"here" differs' });

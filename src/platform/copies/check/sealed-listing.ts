@@ -51,8 +51,10 @@ export class SealedListing {
     if (text === sealsText((await this.seals(digest)) ?? page.map(() => noSeal))) return;
     const { lasting, dated } = sealNames(digest, this.record);
     const name = page.some(({ entry }) => entry.doubt !== undefined) ? dated : lasting;
-    await writeFile(join(this.place.listing, name), text, {
-      flush: seals.some(({ mark }) => typeof mark === "string"),
+    const hasDamage = seals.some(({ mark }) => typeof mark === "string");
+    await writeFile(join(this.place.listing, name), text, { flush: hasDamage }).catch((thrown: unknown) => {
+      // A sound copy on a full or read-only disk is still sound.
+      if (hasDamage) throw thrown;
     });
   }
 

@@ -90,6 +90,6 @@ it("a journal of random changes leads to the same copy, wherever applying it is 
   await copy({ mayBeEmpty: true });
   expect(
     [place.inodes, place.listing].map((path) => readdirSync(path).length),
-    "nothing is left",
-  ).toEqual([0, 1]);
+    "only the last page and its seals are left",
+  ).toEqual([0, 2]);
 });

@@ -66,7 +66,10 @@ export class Place {
     await writeDurably(this.#nextRecord, JSON.stringify({ version: 1, passes, ...record }));
   }
 
-  /** Applies a complete journal and drops any other. Writes nothing if there is none. `onApplied` still finds the pages from before. */
+  /**
+   * Applies a complete journal and drops any other. Writes nothing if there is none. `onApplied` still finds the pages
+   * from before.
+   */
   async settle(calls: FileCalls, onApplied?: (record: CopyRecord) => Promise<void>): Promise<void> {
     if (!(await exists(this.journal))) return;
     const next = await readRecord(this.#nextRecord);
