@@ -71,6 +71,11 @@ export interface CopyHealth {
 export interface SendOptions {
   /** Called up to three times, and not at all if nothing has changed. */
   readonly holdStill: HoldStill;
+  /**
+   * For a volume that is sent together with others. Waits until each of their passes has asked, and tells whether all have
+   * voted true. So a volume without changes takes part in the pause that another one needs.
+   */
+  readonly all?: ((vote: boolean) => Promise<boolean>) | undefined;
   /** The copy fails if one last pass takes longer. 20 s unless given. */
   readonly holdMsMax?: number;
   /** Whether a source without files may replace a copy that has some. */
@@ -78,16 +83,22 @@ export interface SendOptions {
   readonly signal: AbortSignal;
 }
 
+/**
+ * For a copy that counts only together with others. Called with the time that the copy will have, once a power cut could no
+ * longer prevent that. If it rejects, the copy stays as it was. `signal` aborts when the link fails.
+ */
+export type Agree = (time: number, signal: AbortSignal) => Promise<void>;
+
 /** Failures are `CopyError`s with a reason and a message for people. The last complete copy stays. */
 export interface VolumeCopier {
   /** Closes the link, as `receive` does. */
   send(source: string, link: CopyLink, options: SendOptions): Promise<CopyResult>;
   /** `place` is a directory that belongs to this one copy. */
-  receive(place: string, link: CopyLink, signal: AbortSignal, checks?: PassChecks): Promise<CopyResult>;
+  receive(place: string, link: CopyLink, signal: AbortSignal, checks?: PassChecks, agree?: Agree): Promise<CopyResult>;
   /** Compares the copy's files with what was recorded of them. Damage that it finds is found again until it is repaired. */
   check(place: string, scope: CheckScope, signal: AbortSignal): Promise<CopyHealth>;
-  /** Finishes or drops what a power cut has left. Undefined if there is no complete copy. */
-  open(place: string): Promise<CopyState | undefined>;
+  /** Finishes or drops what a power cut has left. Undefined if there is no complete copy. `agreedTime`: see `Agree`. */
+  open(place: string, agreedTime?: number): Promise<CopyState | undefined>;
   /**
    * Renames the complete copy's files to `directory`, which is missing or empty and on the same file system, and removes
    * `place`. May be repeated: undefined if `place` is gone and `directory` exists.

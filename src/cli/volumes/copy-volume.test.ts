@@ -181,3 +181,42 @@ it("a restore on another board says that the lost one puts its data aside", asyn
   const { out, err } = await withClaims("volume restore notes notes.tar --to b2");
   expect([out, err]).toEqual([expect.stringContaining("If b1 returns, it puts its data aside"), ""]);
 });
+
+/** The claim `logs` is on b1 too, and one pod uses both. */
+async function addSibling(): Promise<void> {
+  const storage = { accessModes: ["ReadWriteOnce"], storageClassName: "local" };
+  const claimRef = { namespace: "default", name: "logs" };
+  await fleet.send("POST", volumes, {
+    metadata: { name: "pv-logs", labels: { "bramble.io/board": "b1" } },
+    spec: { ...storage, capacity: { storage: "1Gi" }, local: { path: "/logs" }, claimRef, ...onBoard("b1") },
+  });
+  const spec = { ...storage, volumeName: "pv-logs", resources: { requests: { storage: "1Gi" } } };
+  await fleet.send("POST", claims, { metadata: { name: "logs" }, spec });
+  const owner = { apiVersion: "apps/v1", kind: "ReplicaSet", name: "notes", uid: "u", controller: true };
+  const used = ["notes", "logs"].map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
+  await fleet.send("POST", "/api/v1/namespaces/default/pods", {
+    metadata: { name: "app", ownerReferences: [owner] },
+    spec: { volumes: used, containers: [{ name: "a", image: "a" }] },
+  });
+}
+
+const boardsOfBoth = async () => [
+  await boardOfVolume(),
+  (await fleet.get(`${volumes}/pv-logs`)).body.metadata.labels["bramble.io/board"],
+];
+
+it("the claims of one pod move together, with one stop", async () => {
+  await addSibling();
+  const { code, err } = await move(0);
+  expect([code, await boardsOfBoth(), err.match(/stopped/g)?.length]).toEqual([0, ["b2", "b2"], 1]);
+});
+
+it("neither claim of a pod moves if the second one fails", async () => {
+  await addSibling();
+  let count = 0;
+  const { code, copies } = await move(0, () => {
+    if (++count === 2) throw new Error("the disk is full");
+  });
+  expect([code, await boardsOfBoth(), await isHeld()]).toEqual([1, ["b1", "b1"], undefined]);
+  expect(copies.at(-1)).toEqual({ volume: "pv", remove: "b2" });
+});

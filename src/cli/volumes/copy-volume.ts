@@ -11,6 +11,7 @@ import { ApiClient } from "../../client/api-client.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { CliActions, VolumeCopyRequest } from "../cli-actions.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
+import type { BoundClaim } from "./claim-siblings.ts";
 import {
   annotate,
   askEveryMs,
@@ -22,28 +23,55 @@ import {
   read,
   requireReadablePlan,
 } from "./volume-requests.ts";
-import { type VolumeFlags, withoutPods } from "./without-pods.ts";
+import { type VolumeFlags, withoutPods, withoutPodsOfAll } from "./without-pods.ts";
 
 /** Copies data, and prints how far it is. */
 export type Copy = (request: VolumeCopyRequest, signal: AbortSignal) => ReturnType<CliActions["copyVolume"]>;
 
 const bindingMsMax = 60_000;
 
-/** For boards that cannot copy to each other: the whole volume goes through a voter, while its pods are stopped. */
-export async function moveAsArchive(
+/**
+ * For boards that cannot copy to each other: the whole volumes go through a voter, while their pods are stopped. None
+ * changes its board before all have arrived.
+ */
+export async function moveAsArchives(
   session: ObjectSession,
-  { claim, volume }: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume },
+  bound: readonly BoundClaim[],
   move: VolumeFlags & { readonly from: string; readonly to: string },
   copy: Copy,
 ): Promise<void> {
   const { from, to } = move;
-  const { name } = volume.metadata;
-  await withoutPods(session, claim, { why: movingTo(to), board: to }, move, async (signal) => {
-    await copy({ volume: name, from, to }, signal);
-    await requireHeld(session, claim);
-    await insist(session, () => assign(session, volume, to));
+  const claims = bound.map(({ claim }) => claim);
+  const volumes = bound.map(({ volume }) => volume);
+  await withoutPodsOfAll(session, claims, { why: movingTo(to), board: to }, move, async (signal) => {
+    const arrived: string[] = [];
+    try {
+      for (const { metadata } of volumes) {
+        await copy({ volume: metadata.name, from, to }, signal);
+        arrived.push(metadata.name);
+      }
+      for (const claim of claims) await requireHeld(session, claim);
+    } catch (thrown) {
+      for (const name of arrived) await removeOldCopy(session, name, to, copy);
+      throw thrown;
+    }
+    await assignAll(session, volumes, move);
   });
-  await removeOldCopy(session, name, from, copy);
+  for (const { metadata } of volumes) await removeOldCopy(session, metadata.name, from, copy);
+}
+
+/** After a failure, the volumes that have changed their board go back. */
+async function assignAll(
+  session: ObjectSession,
+  volumes: readonly PersistentVolume[],
+  { from, to }: { readonly from: string; readonly to: string },
+): Promise<void> {
+  for (const [index, volume] of volumes.entries()) {
+    await insist(session, () => assign(session, volume, to)).catch(async (thrown: unknown) => {
+      for (const moved of volumes.slice(0, index)) await insist(session, () => assign(session, moved, from));
+      throw thrown;
+    });
+  }
 }
 
 export async function saveVolume(

@@ -4,24 +4,19 @@
  */
 
 import { nodeResource } from "../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
+import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import { isBeforeVerifiedCopies } from "../../api/rules/upgrade/release-features.ts";
 import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../../api/rules/volumes/copy-report.ts";
 import { forMove, isVerified } from "../../api/rules/volumes/copy-verification.ts";
-import { copyingAnnotation, moveToAnnotation, movingTo } from "../../api/volume-names.ts";
+import { copyingAnnotation, moveToAnnotation, moveWithAnnotation, movingTo } from "../../api/volume-names.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
-import { type Copy, claimCalled, moveAsArchive, requireReady, volumeOf } from "./copy-volume.ts";
-import { askEveryMs, insist, isReady, read, reportOn, request, requireReadablePlan } from "./volume-requests.ts";
-import { podsOf, release, requireMovable, type VolumeFlags, withoutPods } from "./without-pods.ts";
-
-export interface BoundClaim {
-  readonly claim: PersistentVolumeClaim;
-  readonly volume: PersistentVolume;
-}
+import { type BoundClaim, namesOf, siblingsOf } from "./claim-siblings.ts";
+import { type Copy, claimCalled, moveAsArchives, requireReady, volumeOf } from "./copy-volume.ts";
+import { askEveryMs, insist, isReady, list, read, reportOn, request, requireReadablePlan } from "./volume-requests.ts";
+import { podsOf, release, requireMovable, type VolumeFlags, withoutPodsOfAll } from "./without-pods.ts";
 
 export interface Move extends VolumeFlags {
   readonly from: string;
@@ -50,18 +45,23 @@ export async function moveVolume(
   const claim = await claimCalled(session, name);
   const { to } = flags;
   await requireReady(session, to);
-  const { volume, board: from } = await volumeOf(session, claim);
-  if (from === to) {
+  const own = { claim, ...(await volumeOf(session, claim)) };
+  const group = [own, ...(await siblingsOf(session, claim))];
+  for (const { claim: arrived } of group.filter(({ board }) => board === to)) {
     // An earlier command was killed after the volume had moved.
-    if (claim.metadata.annotations?.[copyingAnnotation] === movingTo(to)) await release(session, claim);
-    session.io.out(`The volume of ${name} is on ${to} already.\n`);
-    return;
+    if (arrived.metadata.annotations?.[copyingAnnotation] === movingTo(to)) await release(session, arrived);
   }
-  await requireReady(session, from);
-  await moveClaims(session, [{ claim, volume }], { ...flags, from }, copy);
+  if (own.board === to) session.io.out(`The volume of ${name} is on ${to} already.\n`);
+  else await requireReady(session, own.board);
+  const online = (await list(session, nodeResource)).filter(isReady).map(({ metadata }) => metadata.name);
+  const moving = group.filter(({ board }) => board !== to && (board === own.board || online.includes(board)));
+  const others = moving.filter((one) => one !== own);
+  if (others.length > 0) session.io.err(`also moving ${namesOf(others)}, which the same pods use\n`);
+  for (const [from, claims] of Map.groupBy(moving, ({ board }) => board))
+    await moveClaims(session, claims, { ...flags, from }, copy);
 }
 
-/** A claim for which anything goes wrong stays where it is, and its pods start again. */
+/** For claims of the same pods. If anything goes wrong, all stay where they are, and the pods start again. */
 export function moveClaims(
   session: ObjectSession,
   claims: readonly BoundClaim[],
@@ -70,61 +70,70 @@ export function moveClaims(
 ): Promise<void> {
   const reason = { why: movingTo(move.to), board: move.to };
   return session.io.interruptible(async (signal) => {
-    const withdraw = ({ volume }: BoundClaim) => request(session, volume, { [moveToAnnotation]: null });
+    const held = claims.map(({ claim }) => claim);
     for (const { volume } of claims) requireReadablePlan(volume);
-    for (const { claim } of claims) for (const pod of await podsOf(session, claim)) requireMovable(pod, reason, move);
-    const ahead = new Set<BoundClaim>();
+    for (const pod of await podsOf(session, ...held)) requireMovable(pod, reason, move);
+    let isAsked = move.archive !== true;
+    const withdraw = async () => {
+      for (const { volume } of isAsked ? claims : [])
+        await request(session, volume, { [moveToAnnotation]: null, [moveWithAnnotation]: null });
+      isAsked = false;
+    };
+    // The requests end before the claims are released, so that no late step of the leader meets a running pod.
+    const lastPass = async () => {
+      try {
+        await awaitLastPass(session, claims, move, signal);
+      } finally {
+        await withdraw();
+      }
+    };
     try {
-      for (const each of move.archive ? [] : claims) {
-        ahead.add(each);
-        if (await copyAhead(session, each, move, signal)) continue;
-        await withdraw(each);
-        ahead.delete(each);
-      }
+      // An earlier command was killed. Nothing of a group is copied while one of its claims is held.
+      for (const claim of move.archive ? [] : held)
+        if (claim.metadata.annotations?.[copyingAnnotation]?.startsWith(movingTo(""))) await release(session, claim);
+      const isAhead = move.archive !== true && (await copyAhead(session, claims, move, signal));
+      if (!isAhead) await withdraw();
       if (move.stopPods !== undefined) await untilAborted(move.stopPods(), signal);
-      for (const each of claims) {
-        // The request ends before the claim is released, so that no late step of the leader meets a running pod.
-        const lastPass = async () => {
-          try {
-            await awaitLastPass(session, each, move, signal);
-          } finally {
-            await withdraw(each);
-          }
-        };
-        if (ahead.has(each)) await withoutPods(session, each.claim, reason, move, lastPass);
-        else await moveAsArchive(session, each, move, copy);
-        ahead.delete(each);
-        session.io.out(`The volume of ${each.claim.metadata.name} has moved from ${move.from} to ${move.to}.\n`);
-      }
+      if (isAhead) await withoutPodsOfAll(session, held, reason, move, lastPass);
+      else await moveAsArchives(session, claims, move, copy);
     } finally {
-      for (const each of ahead) await withdraw(each);
+      await withdraw();
     }
+    for (const { metadata } of held)
+      session.io.out(`The volume of ${metadata.name} has moved from ${move.from} to ${move.to}.\n`);
   });
 }
 
-/** Resolves when `to` has a current and verified copy; with false if the fleet cannot make one this way. */
-async function copyAhead(session: ObjectSession, bound: BoundClaim, move: Move, signal: AbortSignal): Promise<boolean> {
+/** Resolves when `to` has current and verified copies; with false if the fleet cannot make them this way. */
+async function copyAhead(
+  session: ObjectSession,
+  claims: readonly BoundClaim[],
+  move: Move,
+  signal: AbortSignal,
+): Promise<boolean> {
   const { io } = session;
-  const { name } = bound.claim.metadata;
-  // An earlier command was killed. Nothing is copied while the claim is held.
-  if (bound.claim.metadata.annotations?.[copyingAnnotation]?.startsWith(movingTo("")))
-    await release(session, bound.claim);
   if (isBeforeVerifiedCopies(await read(session, nodeResource, move.to))) {
     io.err(`${move.to} has an earlier release, which cannot verify a copy: the pods stop for the whole copy\n`);
     return false;
   }
-  await endEarlierMove(session, bound, move, signal);
-  await request(session, bound.volume, { [moveToAnnotation]: move.to });
-  io.err(`copying ${name} to ${move.to} and verifying it, while its pods run\n`);
+  for (const each of claims) await endEarlierMove(session, each, move, signal);
+  const moveWith = claims.length > 1 ? claims.map(({ claim }) => claim.metadata.name).join() : null;
+  for (const { claim, volume } of claims) {
+    await request(session, volume, { [moveToAnnotation]: move.to, [moveWithAnnotation]: moveWith });
+    io.err(`copying ${claim.metadata.name} to ${move.to} and verifying it, while its pods run\n`);
+  }
   const dueMs = io.nowMs() + answerMsMax;
+  const isAnswered = ({ plan, source, target }: MoveState) =>
+    plan?.moveTo === move.to && source !== undefined && target !== undefined;
+  const isCopied = ({ plan, target }: MoveState) =>
+    target?.copy?.epoch === plan?.epoch && !target?.copy?.isStale && isVerified(target?.copy, forMove);
   let hasBegun = false;
-  return watchMove(session, bound, move, signal, ({ plan, source, target }) => {
-    if (plan?.stage === "held" && io.nowMs() > dueMs)
-      throw new UsageError(`another command holds ${name}: wait, or remove its annotation ${copyingAnnotation}`);
-    const isAnswered = plan?.moveTo === move.to && source !== undefined && target !== undefined;
-    hasBegun ||= isAnswered;
-    if (isAnswered && target.copy?.epoch === plan.epoch && !target.copy.isStale && isVerified(target.copy, forMove))
-      return true;
+  return watchMove(session, claims, move, signal, (states) => {
+    const held = states.find(({ plan }) => plan?.stage === "held");
+    if (held !== undefined && io.nowMs() > dueMs)
+      throw new UsageError(`another command holds ${held.claim}: wait, or remove its annotation ${copyingAnnotation}`);
+    hasBegun ||= states.every(isAnswered);
+    if (states.every(isAnswered) && states.every(isCopied)) return true;
     if (hasBegun || io.nowMs() <= dueMs) return undefined;
     io.err("the boards do not answer, as with an earlier release: the pods stop for the whole copy\n");
     return false;
@@ -148,50 +157,62 @@ async function endEarlierMove(
   }
 }
 
-function awaitLastPass(session: ObjectSession, bound: BoundClaim, move: Move, signal: AbortSignal): Promise<true> {
+async function awaitLastPass(
+  session: ObjectSession,
+  claims: readonly BoundClaim[],
+  move: Move,
+  signal: AbortSignal,
+): Promise<void> {
   const dueMs = session.io.nowMs() + lastPassDueMs;
-  return watchMove(session, bound, move, signal, ({ plan }) => {
-    if (plan?.source === move.to) return plan.takeover === undefined || undefined;
-    if (plan?.stage === "lastPass" || session.io.nowMs() <= dueMs) return undefined;
-    throw new UsageError(`${bound.claim.metadata.name} is still in use, or another command has released it: try again`);
+  await watchMove(session, claims, move, signal, (states) => {
+    const used = states.find(({ plan }) => plan?.source !== move.to && plan?.stage !== "lastPass");
+    if (used !== undefined && session.io.nowMs() > dueMs)
+      throw new UsageError(`${used.claim} is still in use, or another command has released it: try again`);
+    return states.every(({ plan }) => plan?.source === move.to && plan.takeover === undefined) || undefined;
   });
 }
 
 type MoveState = Awaited<ReturnType<typeof readMove>>;
 
-/** Asks until `judge` has an answer. */
+/** Asks until `judge` has an answer, or one of the claims an obstacle. */
 async function watchMove<T>(
   session: ObjectSession,
-  bound: BoundClaim,
+  claims: readonly BoundClaim[],
   move: Move,
   signal: AbortSignal,
-  judge: (state: MoveState) => T | undefined,
+  judge: (states: readonly MoveState[]) => T | undefined,
 ): Promise<T> {
   const { io } = session;
-  let soundMs = io.nowMs();
+  const damagedSinceMs = new Map<string, number>();
+  const lastingDamage = ({ claim, target }: MoveState) => {
+    const { damage, verified } = target?.copy ?? {};
+    if (damage === undefined || !verified?.includes(forMove) || !damagedSinceMs.has(claim))
+      damagedSinceMs.set(claim, io.nowMs());
+    const isLasting = io.nowMs() - (damagedSinceMs.get(claim) ?? 0) > repairMsMax;
+    return isLasting ? `its copy on ${move.to} stays damaged (${damage}): check that board's disk` : undefined;
+  };
   for (;;) {
-    const state = await insist(session, () => readMove(session, bound.volume.metadata.name, move));
-    const answer = judge(state);
+    const states = await insist(session, () => Promise.all(claims.map((each) => readMove(session, each, move))));
+    const answer = judge(states);
     if (answer !== undefined) return answer;
     const isLate = io.nowMs() > (move.deadlineMs ?? Number.POSITIVE_INFINITY);
-    const { damage, verified } = state.target?.copy ?? {};
-    if (damage === undefined || !verified?.includes(forMove)) soundMs = io.nowMs();
-    const lasting =
-      io.nowMs() - soundMs > repairMsMax
-        ? `its copy on ${move.to} stays damaged (${damage}): check that board's disk`
-        : undefined;
-    const obstacle = isLate ? "the time is up" : (state.obstacle ?? lasting);
-    // Once the volume has changed hands, the leader completes or undoes that.
-    if (obstacle !== undefined && state.plan?.source !== move.to)
-      throw new UsageError(`${bound.claim.metadata.name} stays on ${move.from}: ${obstacle}`);
-    if (obstacle !== undefined && (isLate || !state.isTargetReady))
-      throw new UsageError(`${move.to} has not finished taking ${bound.claim.metadata.name} over: ${obstacle}`);
+    for (const state of states) {
+      const obstacle = isLate ? "the time is up" : (state.obstacle ?? lastingDamage(state));
+      if (obstacle === undefined) continue;
+      // Once a volume has changed hands, the leader completes or undoes that for all.
+      const isTakenAlong = states.some(({ plan }) => plan?.takeover?.along?.includes(state.claim));
+      if (state.plan?.source !== move.to && !isTakenAlong)
+        throw new UsageError(`${state.claim} stays on ${move.from}: ${obstacle}`);
+      if (isLate || !state.isTargetReady)
+        throw new UsageError(`${move.to} has not finished taking ${state.claim} over: ${obstacle}`);
+    }
     signal.throwIfAborted();
     await io.pause(askEveryMs);
   }
 }
 
-async function readMove(session: ObjectSession, name: string, { from, to }: Move) {
+async function readMove(session: ObjectSession, bound: BoundClaim, { from, to }: Move) {
+  const { name } = bound.volume.metadata;
   const volume = await read(session, persistentVolumeResource, name);
   const nodes = [await read(session, nodeResource, from), await read(session, nodeResource, to)];
   const [source, target] = nodes.map((node) => copyReportsOf(node).get(name));
@@ -202,5 +223,12 @@ async function readMove(session: ObjectSession, name: string, { from, to }: Move
   const unreadable = nodes.find((node) => hasUnreadableReport(node, name));
   const unknown = unreadable && unreadableReportText(unreadable.metadata.name);
   const obstacle = away === undefined ? (unknown ?? failure ?? ended) : `board ${away} is not connected`;
-  return { plan: copyPlanOf(volume), source, target, obstacle, isTargetReady: away !== to };
+  return {
+    claim: bound.claim.metadata.name,
+    plan: copyPlanOf(volume),
+    source,
+    target,
+    obstacle,
+    isTargetReady: away !== to,
+  };
 }

@@ -2,7 +2,7 @@
 
 import { ApiError } from "../../api/api-error.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { storageClassResource } from "../../api/kinds/storage/storage-class.ts";
@@ -15,8 +15,9 @@ import { boardLabel } from "../../api/volume-names.ts";
 import { Interruption, messageOf, UsageError } from "../../lib/errors.ts";
 import type { CliContext, FleetConnection } from "../cli-actions.ts";
 import { ObjectSession } from "../objects/object-session.ts";
+import { type BoundClaim, siblingsOf } from "./claim-siblings.ts";
 import type { Copy } from "./copy-volume.ts";
-import { type BoundClaim, moveClaims } from "./move-claims.ts";
+import { moveClaims } from "./move-claims.ts";
 import { isReady, list, read } from "./volume-requests.ts";
 import { podsOf } from "./without-pods.ts";
 
@@ -92,28 +93,21 @@ async function groupsOn(session: ObjectSession, board: string): Promise<readonly
     session.io.err(`Warning: claims stay on ${board}: ${thrown.message}\n`);
     return [];
   });
-  let groups: readonly Group[] = [];
+  const groups: Group[] = [];
+  const isTaken = ({ metadata }: PersistentVolume) =>
+    groups.some(({ claims }) => claims.some(({ volume }) => volume.metadata.name === metadata.name));
   for (const volume of volumes.filter(({ status }) => status.phase === "Bound")) {
+    if (isTaken(volume)) continue;
     const { name = "", namespace } = volume.spec.claimRef ?? {};
     const claim = await read(session, persistentVolumeClaimResource, name, namespace);
     if (volumeOfClaim(claim, (named) => (named === volume.metadata.name ? volume : undefined)) === undefined) continue;
     // The claim of an ephemeral volume ends with its pod.
     if (claim.metadata.deletionTimestamp !== undefined || controllerOf(claim)?.kind === "Pod") continue;
-    const pods = await podsOf(session, claim);
-    const sharesPod = (group: Group) => group.pods.some((one) => pods.some((other) => isSame(one, other)));
-    const joined = [...groups.filter(sharesPod), { claims: [{ claim, volume }], pods }];
-    const all = joined.flatMap((group) => group.pods);
-    const together = {
-      claims: joined.flatMap(({ claims }) => claims),
-      pods: all.filter((pod, index) => all.findIndex((other) => isSame(pod, other)) === index),
-    };
-    groups = [...groups.filter((group) => !sharesPod(group)), together];
+    const siblings = (await siblingsOf(session, claim)).filter((one) => one.board === board && !isTaken(one.volume));
+    const claims = [{ claim, volume }, ...siblings.filter((one) => one.claim.metadata.deletionTimestamp === undefined)];
+    groups.push({ claims, pods: await podsOf(session, ...claims.map((one) => one.claim)) });
   }
   return groups;
-}
-
-function isSame(one: Pod, other: Pod): boolean {
-  return one.metadata.uid === other.metadata.uid;
 }
 
 /** A board that has copies already needs only their last changes. */

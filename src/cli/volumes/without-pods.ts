@@ -33,23 +33,38 @@ interface Reason {
  * Stops the pods that use the claim while `action` runs, also if it fails or is interrupted. Controllers start them
  * again afterwards.
  */
-export async function withoutPods<T>(
+export function withoutPods<T>(
   session: ObjectSession,
   claim: PersistentVolumeClaim,
   reason: Reason,
   flags: VolumeFlags,
   action: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
+  return withoutPodsOfAll(session, [claim], reason, flags, action);
+}
+
+/** The same for several claims of one namespace, with one stop of each pod. */
+export async function withoutPodsOfAll<T>(
+  session: ObjectSession,
+  claims: readonly PersistentVolumeClaim[],
+  reason: Reason,
+  flags: VolumeFlags,
+  action: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
   return session.io.interruptible(async (signal) => {
-    const pods = await podsOf(session, claim);
+    const pods = await podsOf(session, ...claims);
     for (const pod of pods) requireMovable(pod, reason, flags);
     const away = await Promise.all(pods.map((pod) => isOnAbsentBoard(session, pod, flags)));
-    await annotate(session, claim, { [copyingAnnotation]: reason.why });
+    const held: PersistentVolumeClaim[] = [];
     try {
+      for (const claim of claims) {
+        await annotate(session, claim, { [copyingAnnotation]: reason.why });
+        held.push(claim);
+      }
       await Promise.all(pods.map((pod, index) => stopPod(session, pod, away[index] === true, signal)));
       return await patiently(session, signal, () => action(signal));
     } finally {
-      if (reason.outlasts !== true) await release(session, claim);
+      if (reason.outlasts !== true) for (const claim of held) await release(session, claim);
     }
   });
 }
@@ -64,13 +79,17 @@ export async function release(session: ObjectSession, claim: PersistentVolumeCla
   });
 }
 
-export async function podsOf(session: ObjectSession, { metadata }: PersistentVolumeClaim): Promise<readonly Pod[]> {
-  const path = `/api/v1/namespaces/${metadata.namespace}/pods`;
+/** The pods that use any of the claims, which are of one namespace. */
+export async function podsOf(
+  session: ObjectSession,
+  ...claims: readonly PersistentVolumeClaim[]
+): Promise<readonly Pod[]> {
+  const path = `/api/v1/namespaces/${claims[0]?.metadata.namespace}/pods`;
   const { items } = plainList(await session.ask({ method: "GET", path }));
   return items
     .map((item) => podResource.schema.parse(item))
     .filter((pod) => !isPodFinished(pod))
-    .filter((pod) => claimsOfPod(pod).some(({ name }) => name === metadata.name));
+    .filter((pod) => claimsOfPod(pod).some(({ name }) => claims.some(({ metadata }) => metadata.name === name)));
 }
 
 /** Throws `UsageError` for a pod that would not start again. */

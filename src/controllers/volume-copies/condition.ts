@@ -8,6 +8,7 @@ import { copiesAnnotation, copyBoardsAnnotation } from "../../api/rules/volumes/
 import { remedyWithoutCopy } from "../../api/rules/volumes/lost-data.ts";
 import { damageOf, sourceDamageText } from "./damage.ts";
 import { type CopyFacts, failureOf, holdersOf, isReady, reportOf, unreadableBoard } from "./facts.ts";
+import { boardBeforeGroups, claimNames, copiedSiblings, hasPlan, isOneMoment, siblingsKeptOn } from "./group.ts";
 import { promotionCandidates } from "./promotion.ts";
 
 export interface CopyCondition {
@@ -33,7 +34,7 @@ export function unreadableReport(facts: CopyFacts): CopyCondition | undefined {
 }
 
 export function copyCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition {
-  return unreadableReport(facts) ?? ofSource(facts, plan, claim) ?? ofKeepers(facts, plan);
+  return unreadableReport(facts) ?? ofSource(facts, plan, claim) ?? withSiblings(facts, plan, ofKeepers(facts, plan));
 }
 
 function ofSource(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition | undefined {
@@ -62,6 +63,38 @@ function withoutCopyText(facts: CopyFacts, { source, keepers }: CopyPlan, claim:
     return `${hindered} may have a copy, but cannot read it: ${reportOf(facts, hindered).problem}. Then: bramble volume promote ${claim.name} -n ${claim.namespace}`;
   const aside = facts.asides?.find(({ board }) => isReady(facts, board));
   return `no board has a copy. ${remedyWithoutCopy(claim, aside, isReady(facts, source))}`;
+}
+
+/** Adds what the other claims of its pods mean for the claim's own copies. */
+function withSiblings(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): CopyCondition {
+  const adding = (text: string) => ({ ...own, message: `${own.message}; ${text}` });
+  const copied = copiedSiblings(facts);
+  const together = `it is copied together with ${claimNames(copied)}`;
+  if (own.reason === "Stale" && copied.length > 0) return adding(`${together}, and waits while one of them cannot be`);
+  if (own.status === "False" || facts.siblings.length === 0) return own;
+  const elsewhere = facts.siblings.find(({ board }) => board !== plan.source);
+  if (elsewhere !== undefined)
+    return lacking(
+      "Apart",
+      `${elsewhere.claim}, a claim of the same pods, is on ${elsewhere.board}, so they cannot run: bring both to one board with bramble volume move`,
+    );
+  const uncopied = facts.siblings.filter(({ settings }) => settings.copies === 0);
+  if (uncopied.length > 0) {
+    const text = `its pods also need ${claimNames(uncopied)}, without copies, and cannot go on with this copy alone: add ${copiesAnnotation}=1 there`;
+    return facts.settings.promoteAfterMs === undefined ? adding(text) : lacking("Apart", text);
+  }
+  if (plan.keepers.some((keeper) => isOneMoment([facts, ...copied], keeper))) return adding(together);
+  const isShared = (keeper: string) => copied.every((one) => !hasPlan(one) || one.plan.keepers.includes(keeper));
+  const shared = plan.keepers.find(isShared);
+  if (shared === undefined)
+    return lacking(
+      "Apart",
+      `no board keeps the copies of this claim and of ${claimNames(copied)}, which the same pods use: give all the same ${copyBoardsAnnotation}, and see their conditions`,
+    );
+  const earlier = siblingsKeptOn(facts, shared).length === copied.length ? boardBeforeGroups(facts, shared) : undefined;
+  if (earlier !== undefined)
+    return adding(`the copies of ${claimNames(copied)} are from other moments, until ${earlier} has release 0.7.0`);
+  return lacking("Copying", `the copy on ${shared} is not yet from one moment with those of ${claimNames(copied)}`);
 }
 
 function ofKeepers(facts: CopyFacts, plan: CopyPlan): CopyCondition {

@@ -23,6 +23,8 @@ function decide({ b, c, awayMs, plan, asked }: Scene) {
   const nobody = { dropped: [], former: [], passedOver: [], behind: [] };
   const timing = { intervalMs: 300_000, mayBeEmpty: false };
   const facts: CopyFacts = {
+    volume: "pv",
+    claim: "data",
     board: "a",
     plan: { ...nobody, ...timing, source: "a", epoch: 1, round: 1, wasCopied: true, keepers: ["b", "c"], ...plan },
     settings: { ...timing, copies: 2, promoteAfterMs: 60_000, boards: [] },

@@ -16,15 +16,10 @@ export interface CopyBoard {
   readonly isUnreadable?: boolean;
 }
 
-/** Another volume of the same pods. They can run only where all their volumes are. */
-export interface Sibling {
-  readonly board: string;
-  readonly keepers: readonly string[];
-  /** The boards to which it would go by itself. */
-  readonly follows: readonly string[];
-}
-
 export interface CopyFacts {
+  readonly volume: string;
+  /** Its name; empty for a volume without one. */
+  readonly claim: string;
   /** The board that the volume's label names. */
   readonly board: string;
   readonly plan: CopyPlan | undefined;
@@ -38,6 +33,8 @@ export interface CopyFacts {
   readonly copying: string | undefined;
   /** What a person has asked for. */
   readonly moveTo: string | undefined;
+  /** The claims that move only together. */
+  readonly moveWith?: readonly string[] | undefined;
   readonly promoteTo: string | undefined;
   /** The board whose copy the person takes although it is damaged. */
   readonly promotesDamaged?: string | undefined;
@@ -47,7 +44,8 @@ export interface CopyFacts {
   readonly suited: readonly string[];
   /** The boards with pods that may use the claim. */
   readonly usedOn: readonly string[];
-  readonly siblings: readonly Sibling[];
+  /** The other volumes of the same pods, which can run only where all are. Their own `siblings` are empty. */
+  readonly siblings: readonly CopyFacts[];
   /** Since this leader first saw the plan's round, or the directory's loss. */
   readonly roundMs: number;
 }

@@ -8,6 +8,7 @@ import { isPodFinished } from "../../api/kinds/pod-state.ts";
 import type { StorageClass } from "../../api/kinds/storage/storage-class.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
 import { claimsOfPod } from "../../api/pod-claims.ts";
+import { siblingNames } from "../../api/rules/volumes/claim-groups.ts";
 import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport } from "../../api/rules/volumes/copy-report.ts";
 import { type CopySettings, copySettingsOf, noCopies } from "../../api/rules/volumes/copy-settings.ts";
@@ -19,10 +20,11 @@ import {
   boardLabel,
   copyingAnnotation,
   moveToAnnotation,
+  moveWithAnnotation,
   promoteDamagedAnnotation,
   promoteToAnnotation,
 } from "../../api/volume-names.ts";
-import type { CopyBoard, CopyFacts, Sibling } from "./facts.ts";
+import type { CopyBoard, CopyFacts } from "./facts.ts";
 
 export interface FleetObjects {
   /** By name, so that every leader chooses the same. */
@@ -31,14 +33,15 @@ export interface FleetObjects {
   readonly classes: readonly StorageClass[];
   readonly awayMs: ReadonlyMap<string, number>;
   claim(namespace: string, name: string): PersistentVolumeClaim | undefined;
+  /** See `CopyFacts.roundMs`. */
+  roundMs(volume: PersistentVolume): number;
 }
 
 export interface ClaimedVolume {
   readonly volume: PersistentVolume;
   readonly claim: PersistentVolumeClaim | undefined;
-  /** Those that name the claim, and for which `mayWrite` holds. */
+  /** Those of the claim's namespace for which `mayWrite` holds. */
   readonly pods: readonly Pod[];
-  readonly roundMs: number;
 }
 
 /** A pod that was deleted by force may stay for a finalizer, but the fleet has given it up. */
@@ -46,7 +49,29 @@ export function mayWrite(pod: Pod): boolean {
   return !isPodFinished(pod) && pod.metadata.deletionGracePeriodSeconds !== 0;
 }
 
-export function gatherFacts({ volume, claim, pods, roundMs }: ClaimedVolume, fleet: FleetObjects): CopyFacts {
+export function gatherFacts(claimed: ClaimedVolume, fleet: FleetObjects): CopyFacts {
+  const own = factsOf(claimed, fleet);
+  const namespace = claimed.claim?.metadata.namespace;
+  if (namespace === undefined) return own;
+  const { pods } = claimed;
+  const volumeOf = (name: string) =>
+    volumeOfClaim(fleet.claim(namespace, name), (named) =>
+      fleet.volumes.find(({ metadata }) => metadata.name === named),
+    );
+  // The pods of a group stop one after the other while it changes its board.
+  const changing = [...(own.moveWith ?? []), ...(own.plan?.takeover?.along ?? [])];
+  const names = new Set([...siblingNames({ namespace, name: own.claim }, pods, volumeOf), ...changing]);
+  names.delete(own.claim);
+  const siblings = [...names].sort().flatMap((name) => {
+    const volume = volumeOf(name);
+    if (volume?.metadata.labels?.[boardLabel] === undefined) return [];
+    return factsOf({ volume, claim: fleet.claim(namespace, name), pods }, fleet);
+  });
+  return { ...own, siblings };
+}
+
+function factsOf({ volume, claim, pods: neighbours }: ClaimedVolume, fleet: FleetObjects): CopyFacts {
+  const pods = neighbours.filter((pod) => claimsOfPod(pod).some((used) => used.name === claim?.metadata.name));
   const { name, labels, annotations, deletionTimestamp } = volume.metadata;
   const storageClass = storageClassNamed(volume.spec.storageClassName ?? "", fleet.classes);
   const settings = settingsOf(volume, claim, fleet.classes);
@@ -59,12 +84,18 @@ export function gatherFacts({ volume, claim, pods, roundMs }: ClaimedVolume, fle
     isUnreadable: hasUnreadableReport(node, name),
   });
   return {
-    ...{ settings, roundMs, plan: copyPlanOf(volume), board: labels?.[boardLabel] ?? "" },
+    volume: name,
+    claim: claim?.metadata.name ?? "",
+    board: labels?.[boardLabel] ?? "",
+    plan: copyPlanOf(volume),
+    settings,
+    roundMs: fleet.roundMs(volume),
     isDeleted: deletionTimestamp !== undefined && volume.status.phase !== "Bound",
     isRetained: volume.spec.persistentVolumeReclaimPolicy === "Retain",
     asides: asideClaimsOf(volume, fleet.volumes),
     copying: claim?.metadata.annotations?.[copyingAnnotation],
     moveTo: annotations?.[moveToAnnotation],
+    moveWith: annotations?.[moveWithAnnotation]?.split(","),
     promoteTo: annotations?.[promoteToAnnotation],
     promotesDamaged: annotations?.[promoteDamagedAnnotation],
     boards: new Map(fleet.nodes.map((node) => [node.metadata.name, boardOf(node)])),
@@ -72,9 +103,7 @@ export function gatherFacts({ volume, claim, pods, roundMs }: ClaimedVolume, fle
       .filter((node) => !isMetered(node) || settings.boards.includes(node.metadata.name))
       .map(({ metadata }) => metadata.name),
     usedOn: pods.flatMap(({ spec }) => spec.nodeName ?? []),
-    siblings: [...new Set(pods.flatMap(claimsOfPod).flatMap((used) => (used.isEphemeral ? [] : used.name)))]
-      .filter((other) => other !== claim?.metadata.name)
-      .flatMap((other) => siblingOf(fleet.claim(claim?.metadata.namespace ?? "", other), fleet) ?? []),
+    siblings: [],
   };
 }
 
@@ -95,20 +124,4 @@ export function settingsOf(
   const storageClass = storageClassNamed(storageClassName, classes);
   const isClassMissing = storageClass === undefined && storageClassName !== "";
   return copySettingsOf(claim, storageClass, isClassMissing ? { ...present, boards: [], ...plan?.asked } : noCopies);
-}
-
-function siblingOf(claim: PersistentVolumeClaim | undefined, fleet: FleetObjects): Sibling | undefined {
-  const volume = volumeOfClaim(claim, (name) => fleet.volumes.find(({ metadata }) => metadata.name === name));
-  const board = volume?.metadata.labels?.[boardLabel];
-  if (claim === undefined || volume === undefined || board === undefined) return undefined;
-  const { keepers = [], behind = [] } = copyPlanOf(volume) ?? {};
-  const { promoteAfterMs } = settingsOf(volume, claim, fleet.classes);
-  const follows = fleet.nodes
-    .filter((node) => {
-      const copy = copyReportsOf(node).get(volume.metadata.name)?.copy;
-      return promoteAfterMs !== undefined && copy !== undefined && copy.damage === undefined;
-    })
-    .map(({ metadata }) => metadata.name)
-    .filter((holder) => keepers.includes(holder) && !behind.includes(holder));
-  return { board, keepers, follows };
 }

@@ -4,6 +4,7 @@ import { forReplacement, isVerified } from "../../api/rules/volumes/copy-verific
 import { ranked } from "../../api/rules/volumes/suited-boards.ts";
 import { betterThanSource } from "./damage.ts";
 import { awayMsOf, type CopyFacts, failureOf, isReady, isServing, reportOf } from "./facts.ts";
+import { copiedSiblings, hasPlan, isOneMoment } from "./group.ts";
 
 /** Longer than a reboot: a new copy wears a card. */
 export const keeperLostAfterMs = 300_000;
@@ -31,7 +32,7 @@ export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
     plan.keepers.filter((keeper) => hasFailed(facts, plan, keeper)),
   );
   const chosen = isServing(facts, plan)
-    ? choose(facts, { ...plan, passedOver }, holders)
+    ? choose(facts, { ...plan, passedOver })
     : plan.keepers.filter((keeper) => settings.copies > 0 && boards.has(keeper));
   const outOfReach = withFiles.filter((board) => reportOf(facts, board).isOutOfReach === true);
   const spared = [...holders, ...outOfReach].filter((holder) => !isReplaced(facts, plan, holder, chosen));
@@ -54,26 +55,36 @@ export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
   };
 }
 
-function choose(facts: CopyFacts, plan: CopyPlan, holders: readonly string[]): readonly string[] {
-  const { settings, suited, siblings, boards } = facts;
-  const candidates = [...new Set([...suited, ...plan.keepers, ...holders])].filter(
+/** The volumes of a group rank the boards by the same facts, so they come to the same ones. */
+function choose(facts: CopyFacts, plan: CopyPlan): readonly string[] {
+  const own = { ...facts, plan };
+  const members = [own, ...copiedSiblings(facts)];
+  const [first] = members.toSorted((one, other) => (one.claim < other.claim ? -1 : 1));
+  const count = (test: (member: CopyFacts) => boolean | undefined) => members.filter(test).length;
+  const better = betterThanSource(facts, plan);
+  const best = ranked(candidatesOf(own), (board) => [
+    count((member) => member.plan?.passedOver.includes(board)),
+    // Only while there is another choice does it matter that the pods could not follow.
+    count(({ suited, boards }) => suited.some((other) => boards.get(other)?.runsPods) && !boards.get(board)?.runsPods),
+    -count((member) => candidatesOf(member).includes(board)),
+    -count((member) => reportOf(member, board).copy !== undefined),
+    !better.includes(board),
+    board === plan.moveTo,
+    -count((member) => member.plan?.keepers.includes(board)),
+    first?.plan?.keepers.includes(board) !== true,
+  ]);
+  return best.slice(0, facts.settings.copies);
+}
+
+function candidatesOf(facts: CopyFacts): readonly string[] {
+  const { settings, suited, plan, boards } = facts;
+  const holders = [...boards.keys()].filter((board) => reportOf(facts, board).copy !== undefined).sort();
+  return [...new Set([...suited, ...(plan?.keepers ?? []), ...holders])].filter(
     (board) =>
-      board !== plan.source &&
+      board !== (plan?.source ?? facts.board) &&
       (awayMsOf(facts, board) ?? 0) < keeperLostAfterMs &&
       (settings.boards.length === 0 || settings.boards.includes(board)),
   );
-  const better = betterThanSource(facts, plan);
-  const best = ranked(candidates, (board) => [
-    plan.passedOver.includes(board),
-    // Only while there is another choice does it matter that the pods could not follow.
-    suited.some((other) => boards.get(other)?.runsPods) && boards.get(board)?.runsPods !== true,
-    !holders.includes(board),
-    !better.includes(board),
-    board === plan.moveTo,
-    !plan.keepers.includes(board),
-    -siblings.filter(({ keepers }) => keepers.includes(board)).length,
-  ]);
-  return best.slice(0, settings.copies);
 }
 
 /** A copy that was current a moment ago is not given up for one failure. */
@@ -98,6 +109,8 @@ function isReplaced(facts: CopyFacts, plan: CopyPlan, holder: string, chosen: re
   // After the fleet was restored from a snapshot, a copy may be newer than the volume.
   if ((copy?.epoch ?? 0) > plan.epoch) return false;
   if (betterThanSource(facts, plan).includes(holder)) return false;
+  const hasMoment = (board: string) => isOneMoment([facts, ...copiedSiblings(facts)], board);
+  if (hasMoment(holder) && !chosen.some(hasMoment)) return false;
   // A board that has been told to remove its copy may have done so: no new verification would save it.
   const isProven = (board: string) =>
     plan.dropped.includes(holder) || isVerified(reportOf(facts, board).copy, forReplacement);
@@ -117,7 +130,9 @@ function hasShownData({ boards }: CopyFacts, { source }: CopyPlan): boolean {
 /** While the source is away all copies become stale, which says nothing about what they lack. */
 function isBehind(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
   const was = plan.behind.includes(keeper);
-  if (!isServing(facts, plan)) return was;
+  // A group is not copied while one of its volumes is missing.
+  const siblings = copiedSiblings(facts).filter(hasPlan);
+  if (!isServing(facts, plan) || siblings.some((sibling) => !isServing(sibling, sibling.plan))) return was;
   const isLate = reportOf(facts, keeper).copy?.isStale === true || (awayMsOf(facts, keeper) ?? 0) >= staleAfterMs(plan);
   return isLate || (was && !isCurrent(facts, plan, keeper));
 }

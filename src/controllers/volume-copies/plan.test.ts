@@ -13,6 +13,8 @@ type Texts = Readonly<Record<string, string>>;
 
 interface Board {
   readonly report?: CopyReport;
+  /** Of the second claim. */
+  readonly logs?: CopyReport;
   readonly awayMs?: number;
   readonly disk?: string;
   readonly labels?: Texts;
@@ -28,6 +30,7 @@ interface Scene {
   readonly pod?: Readonly<Record<string, unknown>>;
   /** The pod has a second claim with this plan. */
   readonly sibling?: Partial<CopyPlan>;
+  readonly siblingAnnotations?: Texts;
   readonly label?: string;
   readonly isClassMissing?: boolean;
   /** The volume is being deleted, with this policy. */
@@ -40,8 +43,16 @@ const holds = (copy: Partial<NonNullable<CopyReport["copy"]>> = {}): Board => ({
   report: { isKept: true, copy: { epoch: 1, ...copy } },
 });
 
-function nodeOf([name, { report, awayMs, disk = "30Gi", labels = {}, annotations, spec }]: [string, Board]): Node {
-  const reports = copyReportsText(new Map([["pv-data", report ?? {}]]));
+function nodeOf([name, { report, logs, awayMs, disk = "30Gi", labels = {}, annotations, spec }]: [
+  string,
+  Board,
+]): Node {
+  const reports = copyReportsText(
+    new Map([
+      ["pv-data", report ?? {}],
+      ["pv-logs", logs ?? {}],
+    ]),
+  );
   return makeNode(name, {
     metadata: { labels, annotations: { [copyReportsAnnotation]: reports, ...annotations } },
     ...(spec && { spec }),
@@ -69,9 +80,20 @@ function objectsOf(name: string, plan: Partial<CopyPlan> | undefined, annotation
   };
 }
 
-function decide({ boards, plan, annotations, pod, sibling, label, isClassMissing, deleted, asideOn }: Scene) {
+function decide({
+  boards,
+  plan,
+  annotations,
+  pod,
+  sibling,
+  siblingAnnotations,
+  label,
+  isClassMissing,
+  deleted,
+  asideOn,
+}: Scene) {
   const own = objectsOf("data", plan, annotations, label);
-  const all = [own, ...(sibling ? [objectsOf("logs", sibling)] : [])];
+  const all = [own, ...(sibling ? [objectsOf("logs", sibling, siblingAnnotations)] : [])];
   const volumes = all.map(({ claim: { metadata } }) => ({
     name: metadata.name,
     persistentVolumeClaim: { claimName: metadata.name },
@@ -89,7 +111,7 @@ function decide({ boards, plan, annotations, pod, sibling, label, isClassMissing
   const asides = asideOn === undefined ? [] : [objectsOf(`data-aside-${asideOn}-2`, undefined, {}, asideOn)];
   const storageClass = makeStorageClass("local-copied", { metadata: { name: "local-copied", annotations: oneCopy } });
   const facts = gatherFacts(
-    { ...own, ...released, pods: [user], roundMs: 0 },
+    { ...own, ...released, pods: [user] },
     {
       nodes: Object.entries(boards).map(nodeOf),
       volumes: [...all, ...asides].map(({ volume }) => volume),
@@ -97,6 +119,7 @@ function decide({ boards, plan, annotations, pod, sibling, label, isClassMissing
       awayMs: new Map(
         Object.entries(boards).flatMap(([name, { awayMs }]) => (awayMs ? [[name, awayMs] as const] : [])),
       ),
+      roundMs: () => 0,
       claim: (_, name) => all.find(({ claim }) => claim.metadata.name === name)?.claim,
     },
   );
@@ -244,6 +267,46 @@ describe("after the loss of its board, a claim with promote-after", () => {
     expect(condition?.message).toMatch(
       new RegExp(`^a is offline; b has a copy; .* because ${why}.*promote data -n default$`),
     );
+  });
+});
+
+describe("two claims of one pod", () => {
+  const annotations = { "bramble.io/promote-after": "1m" };
+  const kept = (...sameMoment: string[]) => ({ format: 2, isKept: true, copy: { epoch: 1 }, sameMoment });
+  const a = { report: { format: 2 }, logs: { format: 2 } };
+  const together = { report: kept("pv-logs"), logs: kept("pv-data") };
+  const apart = { report: kept(), logs: kept() };
+  const scene = { plan: { keepers: ["b"] }, sibling: { keepers: ["b"] }, annotations, siblingAnnotations: annotations };
+
+  it("are copied at the shorter interval, and together once the keeper has a first copy", () => {
+    const siblingAnnotations = { "bramble.io/copy-interval": "30s" };
+    const first = decide({ ...scene, siblingAnnotations, boards: { a, b: {} } });
+    expect(first).toMatchObject({ intervalMs: 30_000, group: { claims: ["logs"], keepers: [] } });
+    const second = decide({ ...scene, boards: { a, b: apart } });
+    expect(second).toMatchObject({ group: { keepers: ["b"] }, condition: { reason: "Copying" } });
+    expect(decide({ ...scene, boards: { a, b: together } }).condition?.reason).toBe("Copied");
+  });
+
+  it("come to the same keeper, which both may use", () => {
+    const boards = { a, b: { report: kept() }, c: { logs: kept() } };
+    const split = { boards, plan: { keepers: ["b"] }, sibling: { keepers: ["c"] } };
+    expect(decide(split).keepers, "the first claim keeps its board").toEqual(["b"]);
+    expect(decide({ ...split, siblingAnnotations: { "bramble.io/copy-boards": "c" } }).keepers).toEqual(["b", "c"]);
+  });
+
+  it("are promoted by themselves only if their copies show one moment, or boards of 0.6.0 cannot tell", () => {
+    const lost = { ...a, awayMs: 60_000 };
+    expect(decide({ ...scene, boards: { a: lost, b: together } }).stage).toBe("choosing");
+    const { stage, condition } = decide({ ...scene, boards: { a: lost, b: apart } });
+    expect([stage, condition?.message]).toEqual([undefined, expect.stringContaining("are from different moments")]);
+    expect(decide({ ...scene, boards: { a: { awayMs: 60_000 }, b: apart } }).stage).toBe("choosing");
+  });
+
+  it("name the one that has no copies", () => {
+    const alone = { ...scene, boards: { a, b: apart }, siblingAnnotations: { "bramble.io/copies": "0" } };
+    const message = expect.stringContaining("its pods also need logs, without copies");
+    expect(decide(alone).condition).toMatchObject({ status: "False", reason: "Apart", message });
+    expect(decide({ ...alone, annotations: {} }).condition).toMatchObject({ status: "True", message });
   });
 });
 

@@ -23,6 +23,7 @@ import {
   boardLabel,
   localVolumeFinalizer,
   moveToAnnotation,
+  moveWithAnnotation,
   promoteToAnnotation,
 } from "../../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
@@ -52,6 +53,11 @@ export function volumeCopiesController(context: ControllerContext): Controller {
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
   const podsByClaim = pods.cache.indexBy(byClaimKey);
+  const claimUsers = pods.cache.indexBy((pod) => (byClaimKey(pod).length > 0 ? [pod.metadata.namespace ?? ""] : []));
+  /** By the keys of the other claims of their groups. */
+  const bySibling = volumes.cache.indexBy((volume) =>
+    (copyPlanOf(volume)?.group?.claims ?? []).map((name) => `${volume.spec.claimRef?.namespace}/${name}`),
+  );
   const planned = volumes.cache.indexBy((volume) => (copyPlanOf(volume) === undefined ? [] : [""]));
   const recorder = new EventRecorder(client, eventResource, "volume-copies", context);
   const claimStatus = new StatusWriter(client, persistentVolumeClaimResource, claims);
@@ -80,7 +86,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
       return tell(claim, wantsCopies ? unsupported : undefined, undefined, signal);
 
     const users = claim === undefined ? [] : podsByClaim.get(objectKey(claim)).filter(mayWrite);
-    const facts = gatherFacts({ volume, claim, pods: users, roundMs: roundMsOf(volume) }, fleetObjects());
+    const facts = gatherFacts({ volume, claim, pods: claimUsers.get(namespace).filter(mayWrite) }, fleetObjects());
     const decision = planCopies(facts);
     if (decision === undefined) {
       const unreadable = unreadableReport(facts);
@@ -125,6 +131,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
       classes: Array.from(classes.cache.values()),
       awayMs: away.awayMs(clock.monotonicMs()),
       claim: (namespace, name) => claims.cache.get(`${namespace}/${name}`),
+      roundMs: roundMsOf,
     };
   }
 
@@ -152,7 +159,9 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     // No finalizer can be added to an object that is being deleted.
     const needs = boardsOfPlan(plan).some((board) => facts.boards.has(board)) && (has || !deletionTimestamp);
     if (text === annotations?.[copyPlanAnnotation] && has === needs && !endsRequests) return false;
-    const requests = endsRequests ? { [moveToAnnotation]: null, [promoteToAnnotation]: null } : {};
+    const requests = endsRequests
+      ? { [moveToAnnotation]: null, [moveWithAnnotation]: null, [promoteToAnnotation]: null }
+      : {};
     const patch = {
       metadata: {
         ...{ uid, resourceVersion, labels: { [boardLabel]: plan.source } },
@@ -202,6 +211,10 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     for: persistentVolumeResource,
     watches: [
       watch(claims, ({ object }) => volumesConcerning(object)),
+      watch(claims, ({ key }) => bySibling.get(key).map(objectKey)),
+      watch(volumes, ({ object: { spec } }) =>
+        bySibling.get(`${spec.claimRef?.namespace}/${spec.claimRef?.name}`).map(objectKey),
+      ),
       watch(classes, () => Array.from(volumes.cache.values(), objectKey)),
       watch(nodes, () => planned.get("").map(objectKey)),
       watch(pods, ({ object }) => byClaimKey(object).flatMap((key) => claims.cache.get(key)?.spec.volumeName ?? [])),

@@ -2,16 +2,15 @@
 import { unreadablePlanText } from "../../api/rules/volumes/copy-plan.ts";
 import { type CopyReport, copyReportFormat } from "../../api/rules/volumes/copy-report.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { Semaphore } from "../../lib/semaphore.ts";
 import type { CopyAge } from "../../protocol/telemetry/carriers.ts";
 import type { CopyLink } from "../ports.ts";
+import { CopySenders } from "./copy-senders.ts";
 import { offerSchema, readLine, writeLine } from "./greeting.ts";
+import { Moments } from "./moments.ts";
 import { hasDuty, refusalOf } from "./plan.ts";
 import type { CopyContext, PlannedVolume, VolumeRecord } from "./ports.ts";
 import { VolumeDuty } from "./volume-duty.ts";
 
-/** A first copy of hours leaves room for the others. */
-const passesAtOnce = 2;
 const offerMsMax = 15_000;
 
 export interface BoardCopiesOptions extends CopyContext {
@@ -24,17 +23,20 @@ export interface BoardCopiesOptions extends CopyContext {
 export class BoardCopies {
   readonly #options: BoardCopiesOptions;
   readonly #duties = new Map<string, VolumeDuty>();
-  readonly #passes = new Semaphore(passesAtOnce);
+  readonly #senders: CopySenders;
+  readonly #moments: Moments;
   #damaged: readonly string[] = [];
   #unreadable: readonly string[] = [];
 
-  private constructor(options: BoardCopiesOptions) {
+  private constructor(options: BoardCopiesOptions, moments: Moments) {
+    this.#moments = moments;
+    this.#senders = new CopySenders(options, (volume) => this.#duties.get(volume)?.wake());
     this.#options = options;
   }
 
   /** Does nothing until the first `update`. */
   static async open(options: BoardCopiesOptions): Promise<BoardCopies> {
-    const copies = new BoardCopies(options);
+    const copies = new BoardCopies(options, new Moments(options.files, await options.files.readMoments()));
     await copies.readRecords();
     return copies;
   }
@@ -56,6 +58,7 @@ export class BoardCopies {
   update(volumes: readonly PlannedVolume[], isInStep: boolean, unreadable: readonly string[] = []): void {
     const byName = new Map(volumes.map((volume) => [volume.name, volume]));
     this.#unreadable = unreadable;
+    this.#senders.follow(volumes);
     for (const { name, directory, plan } of volumes.filter((volume) => !this.#damaged.includes(volume.name)))
       if (!this.#duties.has(name) && hasDuty(plan, this.#options.node)) this.#add(name, { directory }, undefined);
     for (const [name, duty] of this.#duties) {
@@ -83,7 +86,10 @@ export class BoardCopies {
     const reports = new Map<string, CopyReport>();
     const add = (name: string, report: CopyReport) =>
       reports.set(name, { ...reports.get(name), ...report, format: copyReportFormat });
-    for (const [name, { report }] of this.#duties) if (report !== undefined) add(name, report);
+    for (const [name, { report }] of this.#duties) {
+      const sameMoment = this.#moments.sharedWith(name);
+      if (report !== undefined) add(name, { ...report, ...(sameMoment.length > 0 && { sameMoment }) });
+    }
     for (const name of this.#unreadable) add(name, { problem: unreadablePlanText(name) });
     for (const name of this.#damaged)
       add(name, { problem: `its record copies/${name}.json is damaged: delete that file in its data directory` });
@@ -100,11 +106,14 @@ export class BoardCopies {
   }
 
   async stop(): Promise<void> {
-    await Promise.all(Array.from(this.#duties.values(), (duty) => duty.stop()));
+    await Promise.all([this.#senders.stop(), ...Array.from(this.#duties.values(), (duty) => duty.stop())]);
   }
 
   #add(name: string, record: VolumeRecord, report: CopyReport | undefined): void {
     const { onChange } = this.#options;
-    this.#duties.set(name, new VolumeDuty(this.#options, { name, record, report, onChange, passes: this.#passes }));
+    this.#duties.set(
+      name,
+      new VolumeDuty(this.#options, { name, record, report, onChange, senders: this.#senders, moments: this.#moments }),
+    );
   }
 }

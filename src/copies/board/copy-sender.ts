@@ -1,4 +1,4 @@
-/** Renews one keeper's copy of one volume at its interval. It needs no voter. */
+/** Renews one keeper's copies of one volume, or of a group's volumes, at their interval. It needs no voter. */
 import type { SendFailure } from "../../api/rules/volumes/copy-report.ts";
 import { copyEmptyAnnotation } from "../../api/rules/volumes/copy-settings.ts";
 import { verificationRequests } from "../../api/rules/volumes/copy-verification.ts";
@@ -9,8 +9,11 @@ import { oneLine } from "../../lib/one-line.ts";
 import type { Semaphore } from "../../lib/semaphore.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import { CopyError, type CopyFailure } from "../copy-error.ts";
-import { answerSchema, readLine, writeLine } from "./greeting.ts";
+import type { HoldStill, SendOptions } from "../ports.ts";
+import { answerSchema, type Offer, readLine, writeLine } from "./greeting.ts";
+import { JointPass } from "./joint-pass.ts";
 import type { CopyContext, PlannedVolume } from "./ports.ts";
+import type { Shipment } from "./shipments.ts";
 
 /** The keeper may first have to finish the journal of an earlier pass. */
 const answerMsMax = 120_000;
@@ -21,16 +24,17 @@ const lastPassEveryMs = 5_000;
 const keepersFaults: readonly CopyFailure[] = ["TargetFull", "TargetFailed", "LinkLost", "BadPeer"];
 
 export interface SenderOptions {
-  readonly volume: PlannedVolume;
-  readonly keeper: string;
+  readonly shipment: Shipment;
+  /** The end of earlier senders of these volumes. */
+  readonly after: Promise<unknown>;
   /** Limits the passes that read the board's disks at the same time. */
   readonly passes: Semaphore;
-  readonly onChange: () => void;
+  readonly onChange: (volume: string) => void;
 }
 
 export class CopySender {
-  /** The first cause of a failure that lasts. Later texts may differ in figures, and each would be a write. */
-  failure: SendFailure | undefined;
+  /** By volume, the first cause of a failure that lasts. Later texts may differ in figures, and each would be a write. */
+  readonly failures = new Map<string, SendFailure>();
   readonly #context: CopyContext;
   readonly #options: SenderOptions;
   readonly #stopping = new AbortController();
@@ -44,6 +48,10 @@ export class CopySender {
     });
   }
 
+  sends(volume: string): boolean {
+    return this.#options.shipment.volumes.some(({ name }) => name === volume);
+  }
+
   /** Resolves when the pods run on, and the link is closed. */
   stop(): Promise<void> {
     this.#stopping.abort(new Error("the volume's plan has changed, or the board is stopping"));
@@ -52,10 +60,14 @@ export class CopySender {
 
   async #run(): Promise<void> {
     const { clock } = this.#context;
-    const { volume, keeper, passes } = this.#options;
+    const { shipment, passes, after } = this.#options;
     const { signal } = this.#stopping;
-    const isMove = volume.plan.moveTo === keeper;
-    const everyMs = volume.plan.stage === "lastPass" ? lastPassEveryMs : volume.plan.intervalMs;
+    const plans = shipment.volumes.map(({ plan }) => plan);
+    const isMove = plans.some(({ moveTo }) => moveTo === shipment.keeper);
+    const everyMs = Math.min(
+      ...plans.map(({ stage, intervalMs }) => (stage === "lastPass" ? lastPassEveryMs : intervalMs)),
+    );
+    await after;
     let failing: { readonly sinceMs: number; readonly count: number } | undefined;
     let reason: string | undefined;
     for (;;) {
@@ -66,11 +78,12 @@ export class CopySender {
         this.#note(undefined);
       } catch (thrown) {
         signal.throwIfAborted();
+        if (!(thrown instanceof PassError)) throw thrown;
         failing = { sinceMs: failing?.sinceMs ?? startMs, count: (failing?.count ?? 0) + 1 };
-        const next = thrown instanceof CopyError ? thrown.reason : "";
+        const next = thrown.cause instanceof CopyError ? thrown.cause.reason : "";
         if (clock.monotonicMs() - failing.sinceMs >= (isMove ? quietMs.move : quietMs.copy) && next !== reason) {
           reason = next;
-          this.#note(failureOf(keeper, thrown));
+          this.#note(thrown);
         }
       }
       // A pass that takes longer than the interval must not keep the disk busy all the time.
@@ -94,35 +107,67 @@ export class CopySender {
     }
   }
 
+  /** The first volume that fails ends the passes of all. Rejects with a `PassError`. */
   async #pass(): Promise<void> {
-    const { clock, copier, dial, holdStill, isUsed } = this.#context;
-    const { name, directory, claim, plan } = this.#options.volume;
-    const { signal } = this.#stopping;
+    const { clock, holdStill } = this.#context;
+    const { volumes } = this.#options.shipment;
+    const failing = new AbortController();
+    const signal = AbortSignal.any([this.#stopping.signal, failing.signal]);
+    const claims = volumes.map(({ claim }) => claim);
+    const hold: HoldStill = (pass) => holdStill(claims, pass);
+    const joint = volumes.length > 1 ? new JointPass(volumes.length, hold, signal) : undefined;
+    const group = joint && { id: `${volumes[0]?.name} ${clock.nowMs()} ${clock.monotonicMs()}`, size: volumes.length };
+    const options = { signal, holdStill: joint?.holdStill ?? hold, all: joint?.all };
+    const send = (volume: PlannedVolume) =>
+      this.#send(volume, group, options).catch((cause: unknown) => failing.abort(new PassError(volume, cause)));
+    await Promise.all(volumes.map(send));
+    failing.signal.throwIfAborted();
+  }
+
+  async #send(volume: PlannedVolume, group: Offer["group"], options: Omit<SendOptions, "mayBeEmpty">): Promise<void> {
+    const { clock, copier, dial, isUsed } = this.#context;
+    const { name, directory, plan } = volume;
+    const { keeper } = this.#options.shipment;
+    const { signal } = options;
     signal.throwIfAborted();
     const lastPass = plan.stage === "lastPass" ? plan.round : undefined;
     if (lastPass !== undefined && isUsed(name)) throw new Error("a pod still uses the volume");
-    const verify = verificationRequests(plan, this.#options.volume.verify, this.#options.keeper);
-    const link = await dial(this.#options.keeper, signal).catch(unreachable);
+    const verify = verificationRequests(plan, volume.verify, keeper);
+    const link = await dial(keeper, signal).catch(unreachable);
     try {
       const greet = async () => {
-        await writeLine(link, { volume: name, epoch: plan.epoch, lastPass, verify, nowMs: clock.nowMs() });
+        await writeLine(link, { volume: name, epoch: plan.epoch, lastPass, verify, group, nowMs: clock.nowMs() });
         return readLine(link, answerSchema, { clock, timeoutMs: answerMsMax });
       };
       const { message, rest } = await untilAborted(greet(), signal).catch(unreachable);
       if (message.refusal !== undefined) throw new CopyError("TargetFailed", message.refusal);
-      const { mayBeEmpty } = plan;
-      await copier.send(directory, rest, { mayBeEmpty, signal, holdStill: (pass) => holdStill([claim], pass) });
+      await copier.send(directory, rest, { ...options, mayBeEmpty: plan.mayBeEmpty });
     } finally {
       link.close();
     }
   }
 
-  #note(failure: SendFailure | undefined): void {
-    if (failure === this.failure) return;
-    this.failure = failure;
-    const { volume, onChange } = this.#options;
-    if (failure !== undefined) this.#context.log.warn("cannot copy a volume", { volume: volume.name, ...failure });
-    onChange();
+  #note(error: PassError | undefined): void {
+    if (error === undefined && this.failures.size === 0) return;
+    const { shipment, onChange } = this.#options;
+    this.failures.clear();
+    if (error !== undefined) {
+      const failure = failureOf(shipment.keeper, error.cause);
+      const message = `it is copied together with ${error.volume.claim.name}, which fails: ${failure.message}`;
+      for (const volume of shipment.volumes)
+        this.failures.set(volume.name, volume === error.volume ? failure : { ...failure, message });
+      this.#context.log.warn("cannot copy a volume", { volume: error.volume.name, ...failure });
+    }
+    for (const { name } of shipment.volumes) onChange(name);
+  }
+}
+
+class PassError extends Error {
+  readonly volume: PlannedVolume;
+
+  constructor(volume: PlannedVolume, cause: unknown) {
+    super(`the pass of ${volume.name} has failed`, { cause });
+    this.volume = volume;
   }
 }
 

@@ -11,6 +11,8 @@ export const offerSchema = z.object({
   lastPass: z.int().optional(),
   /** The requests for a verification that the source knows. Absent from release 0.6.0, which cannot compare. */
   verify: z.array(z.string()).readonly().optional(),
+  /** The same for all `size` volumes of one pass. The keeper takes all of them or none; one of release 0.6.0 ignores it. */
+  group: z.object({ id: z.string(), size: z.int() }).optional(),
   /** By the source's clock, which also dates the copy. */
   nowMs: z.number(),
 });

@@ -2,10 +2,20 @@
 import { basename, dirname, join } from "node:path";
 import type { KeptCopy } from "../../api/rules/volumes/copy-report.ts";
 import type { CopyAge } from "../../protocol/telemetry/carriers.ts";
-import type { CopyLink, CopyState } from "../ports.ts";
+import type { Agree, CopyLink, CopyState } from "../ports.ts";
 import { CopyChecks } from "./copy-checks.ts";
 import type { Offer } from "./greeting.ts";
+import type { Moments } from "./moments.ts";
 import type { CopyContext } from "./ports.ts";
+
+export interface KeptOptions {
+  readonly name: string;
+  readonly directory: string;
+  /** What an earlier process has reported. */
+  readonly earlier: KeptCopy | undefined;
+  readonly moments: Moments;
+  readonly onChange: () => void;
+}
 
 /** Its methods that return promises must not overlap. */
 export class KeptVolume {
@@ -13,14 +23,17 @@ export class KeptVolume {
   readonly place: string;
   readonly checks: CopyChecks;
   readonly #context: CopyContext;
+  readonly #name: string;
+  readonly #moments: Moments;
   #state: CopyState | undefined;
   /** The last pass of this process, also one that found no change: by the source's clock, and by the monotonic one. */
   #confirmed: { readonly time: number; readonly atMs: number; readonly lastPass: number | undefined } | undefined;
   /** Without a pass, a copy gets its whole time from here on before it counts as stale. */
   readonly #startedMs: number;
 
-  /** `earlier`: what an earlier process has reported. */
-  constructor(context: CopyContext, directory: string, earlier: KeptCopy | undefined, onChange: () => void) {
+  constructor(context: CopyContext, { name, directory, earlier, moments, onChange }: KeptOptions) {
+    this.#name = name;
+    this.#moments = moments;
     this.#context = context;
     this.place = join(dirname(directory), `.copy-${basename(directory)}`);
     this.checks = new CopyChecks(context, this.place, earlier, onChange);
@@ -34,23 +47,28 @@ export class KeptVolume {
   /** Reads what the disk has. */
   async open(): Promise<void> {
     try {
-      this.#state = await this.#context.copier.open(this.place);
+      this.#state = await this.#context.copier.open(this.place, this.#moments.timeOf(this.#name));
     } catch (thrown) {
       this.forget();
       throw thrown;
     }
+    this.#moments.note(this.#name, this.#state?.time);
     if (this.#state === undefined) this.forget();
   }
 
   forget(): void {
     this.#state = undefined;
     this.#confirmed = undefined;
+    this.#moments.note(this.#name, undefined);
   }
 
   /** `offeredMs`: when the offer has arrived, by the monotonic clock. */
   async receive(offer: Offer, offeredMs: number, link: CopyLink, signal: AbortSignal): Promise<void> {
     const { copier, clock } = this.#context;
-    const result = await this.checks.during(offer, (checks) => copier.receive(this.place, link, signal, checks));
+    const { group } = offer;
+    const agree: Agree | undefined = group && ((time, lost) => this.#moments.agree(group, this.#name, time, lost));
+    const result = await this.checks.during(offer, (checks) => copier.receive(this.place, link, signal, checks, agree));
+    if (result.hasChanged) this.#moments.note(this.#name, result.time);
     this.#state = result;
     // The pass began after the offer. Only the time between two readings of the source's clock is used.
     const afterOfferMs = Math.max(0, result.time - offer.nowMs);

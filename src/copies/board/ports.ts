@@ -32,11 +32,18 @@ export const volumeRecordSchema = z.object({
 });
 export type VolumeRecord = Readonly<z.infer<typeof volumeRecordSchema>>;
 
+/** Copies that show one moment: the time of each, by the name of its volume. */
+export type Moment = Readonly<Record<string, number>>;
+export const momentsSchema = z.array(z.record(z.string(), z.number()));
+
 /** Each change is durable once it resolves. */
 export interface CopyFiles {
   /** By the names of the volumes. Undefined for a record that is damaged, or from a later release. */
   readRecords(): Promise<ReadonlyMap<string, VolumeRecord | undefined>>;
   writeRecord(volume: string, record: VolumeRecord | undefined): Promise<void>;
+  /** Empty if they cannot be read: no copies then count as one moment, until the next pass. */
+  readMoments(): Promise<readonly Moment[]>;
+  writeMoments(moments: readonly Moment[]): Promise<void>;
   /** Rejects if the disk for a volume's directory is missing. */
   requireDisk(directory: string): Promise<void>;
   isThere(path: string): Promise<boolean>;

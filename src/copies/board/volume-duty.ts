@@ -1,17 +1,17 @@
-/** Does this board's part in one volume's plan: sends, keeps, takes over, or puts aside. No volume waits for another. */
+/** Does this board's part in one volume's plan: sends, keeps, takes over, or puts aside. */
 import { asideName, type CopyPlan, staleAfterMs } from "../../api/rules/volumes/copy-plan.ts";
 import type { CopyReport, KeptCopy } from "../../api/rules/volumes/copy-report.ts";
-import { verificationRequests } from "../../api/rules/volumes/copy-verification.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import { type Outcome, PartLoop } from "../../lib/parts/part-loop.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { Semaphore } from "../../lib/semaphore.ts";
 import type { CopyLink } from "../ports.ts";
-import { CopySender } from "./copy-sender.ts";
+import type { CopySenders } from "./copy-senders.ts";
 import { type Offer, writeLine } from "./greeting.ts";
 import { KeptVolume } from "./kept-volume.ts";
-import { dueEntries, hasDuty, type Presence, presenceOf, receiversOf, refusalOf } from "./plan.ts";
+import type { Moments } from "./moments.ts";
+import { dueEntries, hasDuty, type Presence, presenceOf, refusalOf } from "./plan.ts";
 import type { CopyContext, PlannedVolume, VolumeRecord } from "./ports.ts";
 
 /** A volume's directory appears with its first pod. */
@@ -25,7 +25,8 @@ export interface DutyOptions {
   readonly record: VolumeRecord;
   /** What an earlier process has reported. It stands until the disk has been read. */
   readonly report: CopyReport | undefined;
-  readonly passes: Semaphore;
+  readonly senders: CopySenders;
+  readonly moments: Moments;
   readonly onChange: () => void;
 }
 
@@ -40,7 +41,6 @@ export class VolumeDuty {
   readonly #loop: PartLoop;
   /** For all that touches the copy or the record. */
   readonly #turns = new Semaphore(1);
-  readonly #senders = new Map<string, CopySender>();
   #record: VolumeRecord;
   #volume: PlannedVolume | undefined;
   #isInStep = false;
@@ -60,7 +60,13 @@ export class VolumeDuty {
     this.#options = options;
     this.#record = options.record;
     this.report = options.report ?? {};
-    this.kept = new KeptVolume(context, options.record.directory, options.report?.copy, () => this.#loop.wake());
+    this.kept = new KeptVolume(context, {
+      name: options.name,
+      directory: options.record.directory,
+      earlier: options.report?.copy,
+      moments: options.moments,
+      onChange: () => this.wake(),
+    });
     // A volume's problem shows on its claim, and does not degrade the board.
     const health = { set() {}, repaired() {} };
     const failure = { reason: "CopyFailed", message: "", remedy: "", condition: "Degraded" } as const;
@@ -76,6 +82,10 @@ export class VolumeDuty {
     this.#isInStep = isInStep;
     const refusal = this.#incoming && this.#refusal(this.#incoming.from, this.#incoming.epoch);
     if (refusal !== undefined) this.#incoming?.ending.abort(new Error(refusal));
+    this.#loop.wake();
+  }
+
+  wake(): void {
     this.#loop.wake();
   }
 
@@ -102,7 +112,7 @@ export class VolumeDuty {
     this.#incoming?.ending.abort(new Error("the board is stopping"));
     await this.#loop.stop();
     await this.kept.checks.stop();
-    await Promise.all([this.#turns.run(async () => {}), ...Array.from(this.#senders.values(), (one) => one.stop())]);
+    await this.#turns.run(async () => {});
   }
 
   #refusal(name: string, epoch: number): string | undefined {
@@ -143,25 +153,15 @@ export class VolumeDuty {
     }
   }
 
-  /** Starts and stops senders. Returns when to look at the volume's directory again. */
+  /** Looks for the volume's directory on behalf of the senders. Returns when to look again. */
   async #send(volume: PlannedVolume | undefined): Promise<number | undefined> {
     const { node, files } = this.#context;
     const isSource = volume?.plan.source === node && volume.plan.takeover === undefined && !volume.isDeleted;
     const isThere = isSource && (await files.isThere(volume.directory));
     // A restore replaces the directory in two steps.
     if (!isSource || volume.plan.stage !== "held") this.#presence = isSource ? presenceOf(volume.plan, isThere) : {};
-    const wanted = new Map(isThere ? receiversOf(volume.plan, node).map((to) => [senderKey(volume, to), to]) : []);
-    for (const [key, sender] of this.#senders) {
-      if (wanted.has(key)) continue;
-      await sender.stop();
-      this.#senders.delete(key);
-    }
+    await this.#options.senders.notePresence(this.#options.name, isThere);
     if (!isSource || !hasDuty(volume.plan, node)) return undefined;
-    const { passes } = this.#options;
-    const onChange = () => this.#loop.wake();
-    for (const [key, keeper] of wanted)
-      if (!this.#senders.has(key))
-        this.#senders.set(key, new CopySender(this.#context, { volume, keeper, passes, onChange }));
     if (!isThere && volume.plan.moveTo !== undefined) throw new Error("it has no data of the volume");
     return isThere ? volume.plan.intervalMs : directoryEveryMs;
   }
@@ -237,6 +237,7 @@ export class VolumeDuty {
     await this.#remember({ taking: epoch });
     await this.#context.copier.promote(this.kept.place, directory);
     this.kept.forget();
+    await this.#options.moments.forget(this.#options.name);
     await this.#remember({ copy: undefined });
     this.#took = epoch;
   }
@@ -255,6 +256,7 @@ export class VolumeDuty {
     await this.kept.checks.stop();
     this.kept.forget();
     await this.#context.files.giveUp(this.kept.place, this.#volume?.isDeleted ? "deleted" : "dropped");
+    await this.#options.moments.forget(this.#options.name);
     await this.#remember({ copy: undefined });
   }
 
@@ -276,7 +278,7 @@ export class VolumeDuty {
 
   #publish(volume: PlannedVolume | undefined, problem: string | undefined): void {
     const { copy, cleared } = this.#record;
-    const failures = Array.from(this.#senders.values()).flatMap(({ failure }) => failure ?? []);
+    const failures = this.#options.senders.failuresOf(this.#options.name);
     const isOver = this.#isInStep && copy === undefined && !(volume && hasDuty(volume.plan, this.#context.node));
     const report = {
       ...(this.#aside !== undefined && { cleared }),
@@ -290,19 +292,4 @@ export class VolumeDuty {
     this.report = isOver && problem === undefined ? undefined : report;
     this.#options.onChange();
   }
-}
-
-/** A sender lasts as long as all that it goes by. */
-function senderKey({ claim, plan, verify }: PlannedVolume, keeper: string): string {
-  const { epoch, round, intervalMs, mayBeEmpty, moveTo } = plan;
-  return JSON.stringify([
-    keeper,
-    claim,
-    epoch,
-    round,
-    intervalMs,
-    mayBeEmpty,
-    moveTo === keeper,
-    verificationRequests(plan, verify, keeper),
-  ]);
 }

@@ -4,6 +4,7 @@ import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { CopyError } from "../../copies/copy-error.ts";
 import type {
+  Agree,
   CheckScope,
   CopyHealth,
   CopyLink,
@@ -63,13 +64,19 @@ export class BlockCopier implements VolumeCopier {
     }
   }
 
-  async receive(directory: string, link: CopyLink, signal: AbortSignal, checks: PassChecks = {}): Promise<CopyResult> {
+  async receive(
+    directory: string,
+    link: CopyLink,
+    signal: AbortSignal,
+    checks: PassChecks = {},
+    agree?: Agree,
+  ): Promise<CopyResult> {
     const channel = new Channel(link, this.#clock, signal, this.#collect);
     try {
       const result = await this.#withSettled(directory, async (place, calls) => {
         this.#receiving.add(directory);
         try {
-          return await receiveChecked(place, channel, checks, this.#checker(calls, channel.signal));
+          return await receiveChecked(place, channel, checks, this.#checker(calls, channel.signal), agree);
         } finally {
           this.#receiving.delete(directory);
         }
@@ -99,11 +106,11 @@ export class BlockCopier implements VolumeCopier {
     });
   }
 
-  async open(directory: string): Promise<CopyState | undefined> {
+  async open(directory: string, agreedTime?: number): Promise<CopyState | undefined> {
     // A copy that arrives may take hours, and has settled the place.
     const reading = this.#receiving.has(directory)
       ? new Place(directory).read()
-      : this.#withSettled(directory, (place) => place.read());
+      : this.#withSettled(directory, (place) => place.read(), agreedTime);
     return stateOf(await reading.catch((thrown: unknown) => Promise.reject(targetFailure(thrown))));
   }
 
@@ -116,10 +123,15 @@ export class BlockCopier implements VolumeCopier {
     return { calls, signal, pace: this.#collect, scratchDirectory: () => this.#prepareScratch() };
   }
 
-  #withSettled<T>(directory: string, action: (place: Place, calls: FileCalls) => Promise<T>): Promise<T> {
+  #withSettled<T>(
+    directory: string,
+    action: (place: Place, calls: FileCalls) => Promise<T>,
+    agreedTime?: number,
+  ): Promise<T> {
     return this.#places.run(directory, async () => {
       using calls = new FileCalls();
       const place = new Place(directory, this.#makeSpace);
+      if (agreedTime !== undefined) await place.commitPrepared(agreedTime);
       await place.settle(calls);
       return await action(place, calls);
     });

@@ -4,11 +4,13 @@ import { dirname, join } from "node:path";
 import { makeDirectories } from "../../agent/volumes/make-path.ts";
 import { isThere } from "../../agent/volumes/own-directory.ts";
 import type { VolumeDirectories } from "../../agent/volumes/volume-directories.ts";
-import { type CopyFiles, volumeRecordSchema } from "../../copies/board/ports.ts";
+import { type CopyFiles, momentsSchema, volumeRecordSchema } from "../../copies/board/ports.ts";
 import { jsonOf } from "../../lib/json-of.ts";
 import { syncDirectory, writeDurably } from "../host/write-durably.ts";
 
 const suffix = ".json";
+/** Without the suffix, so that it is no record of a volume. */
+const momentsName = "moments";
 
 export interface CopyFilesOptions {
   /** `<data directory>/copies`. */
@@ -17,6 +19,12 @@ export interface CopyFilesOptions {
 }
 
 export function copyFiles({ recordsDirectory, directories }: CopyFilesOptions): CopyFiles {
+  const writeJson = async (name: string, value: unknown) => {
+    const path = join(recordsDirectory, name);
+    if (value === undefined) return (await isThere(path)) ? unlink(path) : undefined;
+    if (await makeDirectories(recordsDirectory, 0o700)) await syncDirectory(dirname(recordsDirectory));
+    await writeDurably(path, JSON.stringify(value));
+  };
   return {
     async readRecords() {
       const names = (await isThere(recordsDirectory)) ? await readdir(recordsDirectory) : [];
@@ -26,12 +34,12 @@ export function copyFiles({ recordsDirectory, directories }: CopyFilesOptions): 
       };
       return new Map(await Promise.all(names.filter((name) => name.endsWith(suffix)).map(read)));
     },
-    async writeRecord(volume, record) {
-      const path = join(recordsDirectory, volume + suffix);
-      if (record === undefined) return (await isThere(path)) ? unlink(path) : undefined;
-      if (await makeDirectories(recordsDirectory, 0o700)) await syncDirectory(dirname(recordsDirectory));
-      await writeDurably(path, JSON.stringify(record));
+    writeRecord: (volume, record) => writeJson(volume + suffix, record),
+    async readMoments() {
+      const text = await readFile(join(recordsDirectory, momentsName), "utf8").catch(() => "");
+      return momentsSchema.safeParse(jsonOf(text)).data ?? [];
     },
+    writeMoments: (moments) => writeJson(momentsName, moments.length === 0 ? undefined : moments),
     requireDisk: (directory) => directories.disks.require(dirname(directory)),
     isThere,
     async rename(from, to) {

@@ -122,7 +122,7 @@ async function story(seed: number): Promise<Sightings> {
 
   fleet.asked = { isDeleted: true };
   await run(30);
-  expect(fleet.boards.filter(({ directories, record }) => directories.has(place) || record)).toEqual([]);
+  expect(fleet.boards.filter(({ directories, records }) => directories.has(place) || records.size > 0)).toEqual([]);
   fleet.sightings.sometimes("recovered");
   return fleet.sightings;
 }

@@ -162,6 +162,8 @@ export class CopyFleet {
     const { copying, moveTo, promoteTo, isDeleted = false } = this.asked;
     return {
       ...{ copying, moveTo, promoteTo, isDeleted, board: this.source, plan: this.plan, settings: this.#settings },
+      volume: volumeName,
+      claim: "data",
       boards: new Map(this.boards.map(boardOf)),
       suited: this.boards
         .map(({ name }) => name)

@@ -1,9 +1,9 @@
 /** A board with the real code for copies, on a disk in memory. A directory is the list of the writes that it has. */
 import type { CopyPlan } from "../../../src/api/rules/volumes/copy-plan.ts";
 import { BoardCopies, type BoardCopiesOptions } from "../../../src/copies/board/board-copies.ts";
-import type { CopyFiles, VolumeRecord } from "../../../src/copies/board/ports.ts";
+import type { CopyFiles, Moment, VolumeRecord } from "../../../src/copies/board/ports.ts";
 import { CopyError } from "../../../src/copies/copy-error.ts";
-import type { CopyLink, CopyState, VolumeCopier } from "../../../src/copies/ports.ts";
+import type { Agree, CopyLink, CopyState, VolumeCopier } from "../../../src/copies/ports.ts";
 import { type Clock, delay } from "../../../src/lib/clock.ts";
 import { silentLogger } from "../../../src/lib/logger.ts";
 import type { Random } from "../../../src/lib/random.ts";
@@ -44,10 +44,13 @@ export class SimulatedBoard {
   /** The power fails right after one of the next writes to the disk. */
   isDoomed = false;
   diskWrites = 0;
-  record: VolumeRecord | undefined;
+  readonly records = new Map<string, VolumeRecord>();
   isRecordDamaged = false;
   /** `bare`: the disk is not mounted, but its mount point is the directory of the volumes. */
   disk: "mounted" | "missing" | "bare" = "mounted";
+  #moments: readonly Moment[] = [];
+  /** By place, the journals that wait for those of other volumes. */
+  readonly #prepared = new Map<string, Content>();
   readonly #world: BoardWorld;
   readonly #links = new Set<CopyLink>();
   #boot = 0;
@@ -94,7 +97,9 @@ export class SimulatedBoard {
   replaceCard(): void {
     this.losePower();
     this.directories.clear();
-    this.record = undefined;
+    this.records.clear();
+    this.#prepared.clear();
+    this.#moments = [];
     this.slice = { plan: undefined, isDeleted: false, pod: undefined };
   }
 
@@ -131,10 +136,14 @@ export class SimulatedBoard {
 
   #files(boot: number): CopyFiles {
     return {
-      readRecords: async () => new Map(this.record && [[volumeName, this.isRecordDamaged ? undefined : this.record]]),
-      writeRecord: async (_, record) => {
-        if (record !== this.record) await this.#write(boot, () => (this.record = record));
+      readRecords: async () =>
+        new Map(Array.from(this.records, ([name, record]) => [name, this.isRecordDamaged ? undefined : record])),
+      writeRecord: async (name, record) => {
+        if (record === this.records.get(name)) return;
+        await this.#write(boot, () => (record ? this.records.set(name, record) : this.records.delete(name)));
       },
+      readMoments: async () => this.#moments,
+      writeMoments: (moments) => this.#write(boot, () => (this.#moments = moments)),
       requireDisk: async () => {
         if (this.disk === "missing") throw new Error("/volumes does not exist: mount the disk");
       },
@@ -157,9 +166,15 @@ export class SimulatedBoard {
       if (chunk.done) throw new CopyError("LinkLost", "the link was lost");
       return Buffer.from(chunk.value).toString();
     };
+    const agreeOn = (time: number, agree: Agree, link: CopyLink, signal: AbortSignal) => {
+      const lost = new AbortController();
+      next(link, signal).catch((thrown: unknown) => lost.abort(thrown));
+      return agree(time, lost.signal);
+    };
     return {
-      send: async (source, link, { signal }) => {
-        const writes = await this.#step(boot, () => this.directories.get(source)?.writes);
+      send: async (source, link, { signal, holdStill, all }) => {
+        if (all !== undefined) await delay(clock, this.#world.random.below(2_000), signal);
+        const writes = await holdStill(() => this.#step(boot, () => this.directories.get(source)?.writes));
         if (writes === undefined) throw new CopyError("SourceFailed", "no such directory");
         const content = { writes, time: clock.nowMs() };
         await delay(clock, this.#world.random.below(4_000), signal);
@@ -167,13 +182,18 @@ export class SimulatedBoard {
         await next(link, signal);
         return result(content, true);
       },
-      receive: async (place, link, signal, checks) => {
+      receive: async (place, link, signal, checks, agree) => {
         const content: Content = JSON.parse(await next(link, signal));
         const before = this.directories.get(place);
         const repaired =
           checks?.before === "content" || (checks?.before && before?.damage === "seen") ? before?.damage : undefined;
         const damage = repaired === undefined ? before?.damage : undefined;
         const hasChanged = `${before?.writes}` !== `${content.writes}` || repaired !== undefined;
+        if (agree !== undefined) {
+          if (hasChanged) await this.#write(boot, () => this.#prepared.set(place, { ...content, damage }));
+          const time = hasChanged ? content.time : (before?.time ?? 0);
+          await agreeOn(time, agree, link, signal).finally(() => this.#step(boot, () => {}));
+        }
         if (hasChanged) await this.#write(boot, () => this.directories.set(place, { ...content, damage }));
         await link.write(Buffer.from("done"));
         const findings = { damage: damage === "seen" ? damage : undefined, repaired, sourceDamage: undefined };
@@ -185,8 +205,12 @@ export class SimulatedBoard {
           if (content?.damage && readMsMax !== undefined) this.directories.set(place, { ...content, damage: "seen" });
           return { damage: this.directories.get(place)?.damage === "seen" ? "seen" : undefined, lacksSums: false };
         }),
-      open: (place) =>
+      open: (place, agreedTime) =>
         this.#step(boot, () => {
+          const prepared = this.#prepared.get(place);
+          const isDue = prepared?.time === agreedTime && this.directories.get(place)?.time !== agreedTime;
+          if (prepared !== undefined && isDue) this.directories.set(place, prepared);
+          this.#prepared.delete(place);
           const content = this.disk === "mounted" ? this.directories.get(place) : undefined;
           return content && stateOf(content);
         }),

@@ -46,7 +46,7 @@ it("a damaged record stays and is reported, and the copy is found without it", a
   await run(60);
   expect(fleet.condition?.message).toContain("b may have a copy, but cannot read it: its record copies/pv.json");
   expect(keeper.diskWrites).toBe(diskWrites);
-  keeper.record = undefined;
+  keeper.records.clear();
   await keeper.copies?.readRecords();
   await run(20);
   expect(fleet.condition?.message).toContain("b has a copy");

@@ -37,8 +37,13 @@ const copyPlanSchema = z.object({
   former: z.array(formerSchema).readonly(),
   /** There has been a copy, so the volume must not begin empty. */
   wasCopied: z.boolean(),
-  /** Until `source` has made the volume of its copy. `from` still has the data from before. */
-  takeover: z.object({ from: z.string().optional() }).optional(),
+  /**
+   * Until `source` has made the volume of its copy. `from` still has the data from before. The claims `along` change to
+   * the same board, or none does.
+   */
+  takeover: z.object({ from: z.string().optional(), along: names.optional() }).optional(),
+  /** The other claims of the same pods, and the keepers to which this volume is sent together with theirs. */
+  group: z.object({ claims: names, keepers: names }).optional(),
   /**
    * `held`: a command replaces or reads the data, and nothing is copied. `lastPass`: the pods have stopped for a move.
    * `choosing`: the keepers take nothing more, and tell how old their copies are.

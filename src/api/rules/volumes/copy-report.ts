@@ -43,6 +43,8 @@ const copyReportSchema = z.object({
   /** The board has files of a copy, complete or not. */
   isKept: z.boolean().optional(),
   copy: keptCopySchema.optional(),
+  /** The other volumes whose copies on this board show the same moment. */
+  sameMoment: z.array(z.string()).readonly().optional(),
   /** The disk with these files is missing, so they may be a complete copy. `problem` names the disk. */
   isOutOfReach: z.boolean().optional(),
   /** The epoch for which its copy has become the volume. */
@@ -89,6 +91,14 @@ export function hasUnreadableReport(node: Node, volume: string): boolean {
 
 export function unreadableReportText(board: string): string {
   return `the annotation ${copyReportsAnnotation} of the Node ${board} is damaged or from a later release, so the volume and its copies stay as they are. Upgrade all boards to the same release, or run systemctl restart bramble on ${board}`;
+}
+
+/** `reports`: one keeper's, by the names of the volumes. */
+export function showOneMoment(reports: ReadonlyMap<string, CopyReport | undefined>): boolean {
+  const volumes = [...reports.keys()];
+  return volumes.every((one) =>
+    volumes.every((other) => one === other || reports.get(one)?.sameMoment?.includes(other)),
+  );
 }
 
 export function copyReportsText(reports: ReadonlyMap<string, CopyReport>): string {

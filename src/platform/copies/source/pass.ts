@@ -35,6 +35,7 @@ export async function runPass(source: Source, before: readonly string[], options
   await options.writer.put({ type: "passEnd" });
   await options.writer.flush();
   const { hasChanged, changing } = sender;
+  source.hasSentChanges ||= hasChanged;
   const hasDoubts = pages.some((digest, index) => digest !== fresh[index]);
   const isComplete = !sender.hasLeftOut && changing === undefined && listed.problem === undefined;
   const tookMs = clock.monotonicMs() - startMs;

@@ -56,12 +56,14 @@ export async function sendVolume(
     return { time, files, bytes, hasChanged, sentBytes: channel.sentBytes, heldMs };
   };
 
+  const all = (vote: boolean) =>
+    options.all ? untilAborted(options.all(vote), channel.signal) : Promise.resolve(vote);
+
   const proven = copy && (context.provenSurveys.get(copy.id) ?? copy.survey);
-  if (copy !== undefined && proven !== undefined) {
-    const time = clock.nowMs();
-    const { digest, problem } = await surveyVolume(root, channel.signal);
-    if (digest === proven && problem === undefined) return await end({ ...copy, time }, false, 0);
-  }
+  const surveyTime = clock.nowMs();
+  const survey = proven === undefined ? undefined : await surveyVolume(root, channel.signal);
+  const isAsProven = survey !== undefined && survey.digest === proven && survey.problem === undefined;
+  if ((await all(isAsProven)) && copy !== undefined) return await end({ ...copy, time: surveyTime }, false, 0);
 
   const scratchDirectory = await context.scratchDirectory();
   const hasReliableTimes = typesWithReliableTimes.has((await statfs(placeOf(root))).type);
@@ -69,16 +71,32 @@ export async function sendVolume(
   await using pages = new ListingPages(channel, scratchDirectory);
   await using hashes = new SentHashes(scratchDirectory);
   const check = (listed: Listed) => requireFiles(listed, options.mayBeEmpty ? 0 : (copy?.files ?? 0));
-  const source = { root, hasReliableTimes, channel, pages, hashes, calls, clock, scratchDirectory, check };
+  const source = {
+    root,
+    hasReliableTimes,
+    channel,
+    pages,
+    hashes,
+    calls,
+    clock,
+    scratchDirectory,
+    check,
+    hasSentChanges: false,
+  };
   await channel.send({ type: "askPages" });
   const atTarget = (await channel.expect("pages")).pages;
 
   const first = await runPass(source, atTarget, channel);
-  if (copy !== undefined && !first.hasChanged && first.isComplete) {
-    if (!first.hasDoubts) context.provenSurveys.set(copy.id, first.digest);
-    return await end(first, false, 0);
-  }
-  const { last, heldMs } = await finishPasses(source, first, options);
+  const isSame = copy !== undefined && !first.hasChanged && first.isComplete;
+  if (isSame && !first.hasDoubts) context.provenSurveys.set(copy.id, first.digest);
+  const votedMs = clock.monotonicMs();
+  if (await all(isSame)) return await end(first, false, 0);
+  // What has changed while another volume was sent must not wait for the pause.
+  const hasWaited = options.all !== undefined && clock.monotonicMs() - votedMs > shortPassMs;
+  const latest = hasWaited ? await runPass(source, first.pages, channel) : first;
+  const { last, heldMs } = await finishPasses(source, latest, options, all);
+  // Only another volume of the group has changed.
+  if (isSame && !source.hasSentChanges) return await end(last, false, heldMs);
   const known = new Set(atTarget);
   for (const digest of last.pages)
     if (!known.has(digest)) await channel.writer.put({ type: "page" }, await pages.read(digest));
@@ -89,20 +107,28 @@ export async function sendVolume(
 }
 
 /** Runs passes until one has seen the volume as it was at one moment. */
-async function finishPasses(source: Source, first: PassResult, options: SendOptions) {
+async function finishPasses(
+  source: Source,
+  first: PassResult,
+  options: SendOptions,
+  all: (vote: boolean) => Promise<boolean>,
+) {
   const { holdStill, holdMsMax = usualHoldMsMax } = options;
   let pass = first;
   let heldMs = 0;
   for (let hold = 1; hold <= holdsMax; hold += 1) {
     pass = await catchUp(source, hold === 1 ? pass : await runPass(source, pass.pages, source.channel));
-    if (pass.isComplete && !pass.hasChanged && pass.listingMs > longListingMs) return { last: pass, heldMs };
+    // The volumes of a group may have been still at different times.
+    const wasStill = options.all === undefined && pass.isComplete && !pass.hasChanged;
+    if (wasStill && pass.listingMs > longListingMs) return { last: pass, heldMs };
     // A pause that cannot be enough would only harm the pods.
     if (pass.listingMs > holdMsMax) throw holdTooLong(holdMsMax, pass);
     const limits = { holdMsMax, wholeBytesMax: hold < holdsMax ? wholeBytesMax : Infinity };
     const held = await runHeldPass(source, pass, holdStill, limits);
     pass = held.pass;
     heldMs += held.heldMs;
-    if (pass.isComplete) return { last: pass, heldMs };
+    if (!pass.isComplete && hold === holdsMax) break;
+    if (await all(pass.isComplete)) return { last: pass, heldMs };
   }
   if (pass.changing === undefined) throw cannotList(pass);
   const remedy = "Stop the program outside the volume's pods that writes to it";

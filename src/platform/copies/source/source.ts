@@ -9,6 +9,8 @@ import type { SentHashes } from "./sent-hashes.ts";
 
 /** What the passes of one copy share. */
 export interface Source {
+  /** In any pass of this copy. */
+  hasSentChanges: boolean;
   readonly root: FileHandle;
   /** Whether the file system changes a settled file's times with every write. */
   readonly hasReliableTimes: boolean;

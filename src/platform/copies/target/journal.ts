@@ -98,12 +98,12 @@ export class Journal implements AsyncDisposable {
     this.#passes += 1;
   }
 
-  async commit(record: CopyRecord): Promise<void> {
+  async commit(record: CopyRecord, agreement?: () => Promise<void>): Promise<void> {
     if (!record.pages.every((digest) => this.#pages.has(digest))) throw badPeer("an incomplete list of files");
     await this.endPass();
     await this.#staging.finish();
     await this.#requireSpace();
-    await this.#place.commit(record, this.#passes, this.#calls);
+    await this.#place.commit(record, this.#passes, this.#calls, agreement);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

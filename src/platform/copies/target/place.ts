@@ -33,6 +33,8 @@ export class Place {
   readonly #record: string;
   /** Once this exists, the journal is complete and will be applied. */
   readonly #nextRecord: string;
+  /** The same, while the journal waits for those of other volumes. */
+  readonly #preparedRecord: string;
 
   constructor(directory: string, makeSpace?: MakeSpace) {
     this.makeSpace = makeSpace;
@@ -43,6 +45,7 @@ export class Place {
     this.journal = join(directory, "journal");
     this.#record = join(directory, "copy.json");
     this.#nextRecord = join(this.journal, "copy.json");
+    this.#preparedRecord = join(this.journal, "prepared.json");
   }
 
   passFile(pass: number): string {
@@ -61,9 +64,19 @@ export class Place {
     for (const path of [this.journal, this.files, this.inodes, this.listing]) await makeDirectories(path, 0o700);
   }
 
-  async commit(record: CopyRecord, passes: number, calls: FileCalls): Promise<void> {
+  /** With `agreement`, the journal counts only once that has resolved. */
+  async commit(record: CopyRecord, passes: number, calls: FileCalls, agreement?: () => Promise<void>): Promise<void> {
     await this.#sync(calls);
-    await writeDurably(this.#nextRecord, JSON.stringify({ version: 1, passes, ...record }));
+    const text = JSON.stringify({ version: 1, passes, ...record });
+    if (agreement === undefined) return writeDurably(this.#nextRecord, text);
+    await writeDurably(this.#preparedRecord, text);
+    await agreement();
+    await this.commitPrepared(record.time);
+  }
+
+  /** Marks a journal that waits as complete, if it leads to the copy of that time. `settle` makes that durable. */
+  async commitPrepared(time: number): Promise<void> {
+    if ((await readRecord(this.#preparedRecord))?.time === time) await rename(this.#preparedRecord, this.#nextRecord);
   }
 
   /**

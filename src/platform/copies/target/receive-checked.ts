@@ -1,5 +1,5 @@
 /** Receives one copy, with the checks before it, the repair within it, and the seals after it. */
-import type { CopyResult, PassChecks } from "../../../copies/ports.ts";
+import type { Agree, CopyResult, PassChecks } from "../../../copies/ports.ts";
 import type { Channel } from "../../../copies/transfer/channel.ts";
 import { type Checker, healthOf } from "../check/check-copy.ts";
 import { Findings } from "../check/findings.ts";
@@ -20,6 +20,7 @@ export async function receiveChecked(
   channel: Channel,
   checks: PassChecks,
   checker: Checker,
+  agree?: Agree,
 ): Promise<CopyResult> {
   const { calls, signal } = checker;
   const copy = await place.read();
@@ -32,7 +33,7 @@ export async function receiveChecked(
   // The pods have stopped, so this runs while the source lists its volume. The files change only after the commit.
   const isGlanceDue = before !== undefined && checks.isLast === true && checks.before === undefined;
   const glancing = isGlanceDue ? glanceAt(before, signal).catch(() => undefined) : undefined;
-  const result = await receiveVolume(place, channel, calls, { copy, repair, written }).catch(
+  const result = await receiveVolume(place, channel, calls, { copy, repair, written, agree }).catch(
     async (thrown: unknown) => {
       // The first failure is the one to report. The next call tries again to drop the journal.
       await place.settle(calls).catch(() => {});

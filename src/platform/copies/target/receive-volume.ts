@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { placeOf } from "../../../agent/volumes/held-path.ts";
 import { badPeer } from "../../../copies/copy-error.ts";
-import type { CopyResult, CopyState } from "../../../copies/ports.ts";
+import type { Agree, CopyResult, CopyState } from "../../../copies/ports.ts";
 import { hashBlocks } from "../../../copies/transfer/block-hashes.ts";
 import type { Channel } from "../../../copies/transfer/channel.ts";
 import { digestOf } from "../../../copies/transfer/listing.ts";
@@ -31,6 +31,7 @@ export interface Receiving {
   /** Shown to the source in place of the copy's own listing. */
   readonly repair: RepairListing | undefined;
   readonly written: WrittenEntries;
+  readonly agree?: Agree | undefined;
 }
 
 /** For a settled place. Leaves a journal, complete or not, which the caller settles. */
@@ -38,7 +39,7 @@ export async function receiveVolume(
   place: Place,
   channel: Channel,
   calls: FileCalls,
-  { copy, repair, written }: Receiving,
+  { copy, repair, written, agree }: Receiving,
 ): Promise<CopyResult> {
   const shown = copy && repair ? { ...copy, survey: undefined, pages: repair.pages } : copy;
   const soundPages = copy?.pages.filter((digest) => !repair?.lost.has(digest));
@@ -62,13 +63,17 @@ export async function receiveVolume(
       } else if (message.type === "passEnd") await journal?.endPass();
       else if (message.type === "unchanged") {
         if (copy === undefined || journal !== undefined) throw badPeer("that nothing has changed, which is not so");
+        await agree?.(copy.time, channel.signal);
         return result({ ...copy, time: message.time }, false);
       } else {
         journal ??= await Journal.begin(place, soundPages, channel, calls);
         if ("path" in message && message.type !== "directoryTime") written.add(message);
         if (message.type === "page") await journal.addPage(message.payload);
         else if (message.type !== "commit") await journal.add(message);
-        else return await journal.commit(message.record).then(() => result(message.record, true));
+        else {
+          await journal.commit(message.record, agree && (() => agree(message.record.time, channel.signal)));
+          return result(message.record, true);
+        }
       }
     }
   } finally {
