@@ -35,9 +35,11 @@ beforeAll(async () => {
   const repository = join(labDirectory(name), "usb", "backups");
   mkdirSync(join(repository, ".."));
   await lab.kubectl("create secret generic backups -n kube-system --from-literal=password=rehearsal".split(" "));
-  const spec = { repository, board: "b1", secretName: "backups", keep: { last: 20 } };
+  const spec = { repository, board: "b1", secretName: "backups", allowSystemDisk: true, keep: { last: 20 } };
   const schedule = { apiVersion: "bramble.io/v1", kind: "BackupSchedule", metadata: { name: "nightly" }, spec };
   await lab.kubectl(["apply", "-f", "-"], JSON.stringify(schedule));
+  // A story takes a command that fails for a refusal, so this one must be seen to work.
+  expect(await stage.bramble("backup now")).toMatchObject({ isOk: true });
 }, 600_000);
 afterAll(() => removeLab(name));
 

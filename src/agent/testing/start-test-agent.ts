@@ -11,6 +11,7 @@ import { type BoardContext, type BoardContextOptions, openBoardContext } from ".
 import type { NameResolution } from "../pod/pod-files.ts";
 import { type Agent, type AgentOptions, startAgent } from "../start-agent.ts";
 import { testDirectories } from "../volumes/testing/test-directories.ts";
+import type { VolumeDirectories } from "../volumes/volume-directories.ts";
 import { SimulatedDevices } from "./simulated-devices.ts";
 
 type Needed = "node" | "facts" | "link" | "sliceStore" | "clock" | "dataDir" | "runtime" | "mounts";
@@ -19,6 +20,7 @@ export type TestAgentOptions = Pick<AllOptions, Needed> & Partial<AllOptions>;
 
 export interface TestAgent extends Agent {
   readonly context: BoardContext;
+  readonly directories: VolumeDirectories;
   readonly nameResolution: Latest<NameResolution>;
 }
 
@@ -32,13 +34,14 @@ export async function startTestAgent(
   prepare(context);
   const directories = testDirectories(join(options.dataDir, "volumes"), {
     clock: options.clock,
-    calls: { ...boardDiskCalls, requireAnswer: (path) => options.mounts.requireAnswer(path) },
+    calls: { ...boardDiskCalls, use: options.directoryUse, requireAnswer: (path) => options.mounts.requireAnswer(path) },
     volumes: () => context.desired.slice.value.view.persistentVolumes,
   });
   const agent = await startAgent(context, { ...options, directories });
   return {
     ...agent,
     context,
+    directories,
     nameResolution: options.nameResolution,
     async [Symbol.asyncDispose]() {
       context[Symbol.dispose]();

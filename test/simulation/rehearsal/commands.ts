@@ -218,8 +218,11 @@ async function adopt(user: User, notes: Notes): Promise<void> {
   });
 }
 
-/** The first words of a table's rows that name the application, and perhaps one claim. */
-export function idsIn(table: string, app: Application, claimName = ""): readonly string[] {
-  const pattern = new RegExp(`\\s${app.name}(/|\\s+)${claimName && `${claimName}\\s`}`);
-  return table.split("\n").flatMap((row) => (pattern.test(row) ? row.split(/\s+/, 1) : []));
+/** The IDs in a table of the trash or of strays that may be the application's. Without `claimName`, those of unknown claims too. */
+export function idsIn(table: string, app: Application, claimName?: string): readonly string[] {
+  return table.split("\n").flatMap((row) => {
+    const [id = "", namespace, name] = row.split(/\s+/);
+    const fits = claimName === undefined ? namespace === app.name || namespace === "-" : namespace === app.name && name === claimName;
+    return fits ? [id] : [];
+  });
 }

@@ -14,7 +14,52 @@ interface KnownFault {
   readonly story: RegExp;
 }
 
-export const knownFaults: Readonly<Record<string, KnownFault>> = {};
+export const knownFaults: Readonly<Record<string, KnownFault>> = {
+  // A volume without copies whose directory is missing begins again, empty.
+  "empty-start": {
+    story: /starts on b\d with an empty volume/,
+    substitutions: [
+      {
+        file: "src/api/rules/volumes/volume-creation.ts",
+        from: "volume.metadata.annotations?.[createdAnnotation] !== undefined || ",
+        to: "",
+      },
+      {
+        file: "src/agent/volumes/volume-directories.ts",
+        from: ' || own !== undefined || marker === "unreadable" ?',
+        to: " ?",
+      },
+    ],
+  },
+  // Deleting a PersistentVolume gives up its data and its copies, whatever its policy.
+  "retain-ignored": {
+    story: /policy Retain.*kubectl delete pv /s,
+    substitutions: [
+      { file: "src/agent/volumes/reclaim.ts", from: 'volume.spec.persistentVolumeReclaimPolicy !== "Retain"', to: "true" },
+      {
+        file: "src/controllers/volume-copies/gather-facts.ts",
+        from: 'volume.spec.persistentVolumeReclaimPolicy === "Retain"',
+        to: "false",
+      },
+    ],
+  },
+  // A missing StorageClass means no copies, and the last copy goes although the volume's board no longer has the data.
+  "last-copy-dropped": {
+    story: /(is gone|dies).*(delete storageclass|copies=0).* lost: no command/s,
+    substitutions: [
+      {
+        file: "src/controllers/volume-copies/gather-facts.ts",
+        from: 'storageClass === undefined && storageClassName !== ""',
+        to: "false",
+      },
+      {
+        file: "src/controllers/volume-copies/keepers.ts",
+        from: "  if (chosen.includes(holder) || ",
+        to: "  if (settings.copies === 0 && isReady(facts, plan.source) && !chosen.includes(holder)) return true;\n  if (chosen.includes(holder) || ",
+      },
+    ],
+  },
+};
 
 /** Throws if the source no longer has the text to replace, exactly once. */
 export function substitutionsOf(fault: string): readonly Substitution[] {

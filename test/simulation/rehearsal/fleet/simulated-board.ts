@@ -1,4 +1,4 @@
-/** A board of a rehearsal: the real agent and the real part for copies, with a card and an SSD in real directories. */
+/** A board of a rehearsal: the real agent and the real parts for volumes and copies, with a card and an SSD in real directories. */
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { startTestAgent } from "../../../../src/agent/testing/start-test-agent.ts";
@@ -7,6 +7,7 @@ import type { Environment } from "../../../../src/client/controller.ts";
 import type { CopyLink } from "../../../../src/copies/ports.ts";
 import { type BoardPartContext, newFindings } from "../../../../src/daemon/board/board-part.ts";
 import { startCopies } from "../../../../src/daemon/board/parts/copies.ts";
+import { startVolumes } from "../../../../src/daemon/board/parts/volumes.ts";
 import { linkPair } from "../../copies/simulated-board.ts";
 import type { Observation } from "../stage.ts";
 import { ApplicationEngine } from "./application-engine.ts";
@@ -120,8 +121,10 @@ export class SimulatedBoard implements Machine {
     found.pods.send(agent);
     const credentials = { current: {}, onChange: () => () => {} };
     const board = { directory: { path: this.card }, credentials, telemetry: { metered: false } };
-    // The part needs no more of a board than this.
-    await startCopies({ ...agent.context, board, found } as unknown as BoardPartContext);
+    // These parts need no more of a board than this.
+    const context = { ...agent.context, directories: agent.directories, board, found } as unknown as BoardPartContext;
+    startVolumes(context);
+    await startCopies(context);
     agent.context.desired.partsHaveStarted();
     if (!boot.hasPower) return;
     this.#cable = cable;

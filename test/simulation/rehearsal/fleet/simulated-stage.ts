@@ -1,5 +1,7 @@
 /** Three boards and a voter in one process and in virtual time, as the stage of one story. */
+import crypto from "node:crypto";
 import { rmSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import type { ApiReply, ApiRequest } from "../../../../src/api/exchange.ts";
 import { brambleCommand, connectionTo } from "../../../../src/cli/testing/bramble-command.ts";
@@ -12,7 +14,7 @@ import { podWithClaims } from "../manifests.ts";
 import type { Ambush, Answer, Observation, Stage, Times } from "../stage.ts";
 import { Boot } from "./boot.ts";
 import { SimulatedBoard, type World } from "./simulated-board.ts";
-import { SimulatedVoter } from "./simulated-voter.ts";
+import { newUid, SimulatedVoter } from "./simulated-voter.ts";
 import { Timeline } from "./timeline.ts";
 
 const beginningMs = Date.UTC(2026, 2, 14, 9);
@@ -60,6 +62,9 @@ export class SimulatedStage implements Stage, Disposable {
       after: (delayMs, action) => timeline.after(delayMs, action),
     };
     const environment = { clock, random: seededRandom(seed), log: logWith(clock) };
+    // Commands and boards make names of these, and names decide the order of things.
+    crypto.randomUUID = () => newUid(environment.random);
+    syncBuiltinESMExports();
     const stage = new SimulatedStage(directory, timeline, environment, await SimulatedVoter.start(environment));
     await stage.create("/api/v1/namespaces", { apiVersion: "v1", kind: "Namespace", metadata: { name: "default" } });
     for (const board of stage.#boards.values()) board.powerOn();

@@ -1,4 +1,5 @@
 /** The fleet's side of a rehearsal: the real API, controllers, scheduler, slices and overview, on a store in memory. */
+import type { UUID } from "node:crypto";
 import type { ApiReply, ApiTransport } from "../../../../src/api/exchange.ts";
 import { runtimeTimeZone } from "../../../../src/api/rules/cron-job/time-zone.ts";
 import { createApiServer } from "../../../../src/apiserver/api-server.ts";
@@ -19,6 +20,7 @@ import { podGcController } from "../../../../src/controllers/pod-gc/reconcile.ts
 import { garbageCollectorController } from "../../../../src/controllers/garbage-collector/reconcile.ts";
 import { namespaceController } from "../../../../src/controllers/namespace/reconcile.ts";
 import { serviceAccountController } from "../../../../src/controllers/service-account/reconcile.ts";
+import { volumeDataController } from "../../../../src/controllers/volume-data/reconcile.ts";
 import { claimsController } from "../../../../src/controllers/volumes/claims-reconcile.ts";
 import { volumesController } from "../../../../src/controllers/volumes/volumes-reconcile.ts";
 import { volumeCopiesController } from "../../../../src/controllers/volume-copies/reconcile.ts";
@@ -116,12 +118,14 @@ export class SimulatedVoter {
       claimsController(context),
       volumesController(context),
       volumeCopiesController(context),
+      volumeDataController(context),
       schedulerController(context),
     ];
     void runControllers(context, controllers, signal);
   }
 }
 
-function newUid(random: Random): string {
-  return "xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx".replaceAll("x", () => random.below(16).toString(16));
+export function newUid(random: Random): UUID {
+  const digits = (length: number) => Array.from({ length }, () => random.below(16).toString(16)).join("");
+  return `${digits(8)}-${digits(4)}-4${digits(3)}-8${digits(3)}-${digits(12)}`;
 }
