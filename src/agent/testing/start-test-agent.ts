@@ -34,7 +34,11 @@ export async function startTestAgent(
   prepare(context);
   const directories = testDirectories(join(options.dataDir, "volumes"), {
     clock: options.clock,
-    calls: { ...boardDiskCalls, use: options.directoryUse, requireAnswer: (path) => options.mounts.requireAnswer(path) },
+    calls: {
+      ...boardDiskCalls,
+      use: options.directoryUse,
+      requireAnswer: (path) => options.mounts.requireAnswer(path),
+    },
     volumes: () => context.desired.slice.value.view.persistentVolumes,
   });
   const agent = await startAgent(context, { ...options, directories });

@@ -222,7 +222,10 @@ async function adopt(user: User, notes: Notes): Promise<void> {
 export function idsIn(table: string, app: Application, claimName?: string): readonly string[] {
   return table.split("\n").flatMap((row) => {
     const [id = "", namespace, name] = row.split(/\s+/);
-    const fits = claimName === undefined ? namespace === app.name || namespace === "-" : namespace === app.name && name === claimName;
+    const fits =
+      claimName === undefined
+        ? namespace === app.name || namespace === "-"
+        : namespace === app.name && name === claimName;
     return fits ? [id] : [];
   });
 }

@@ -15,6 +15,23 @@ interface KnownFault {
 }
 
 export const knownFaults: Readonly<Record<string, KnownFault>> = {
+  // Nothing compares a copy with its volume, so a move makes a damaged one the volume.
+  "damaged-move": {
+    story: /A file in the copy.*has moved.*with damaged data/s,
+    substitutions: [
+      {
+        file: "src/copies/board/copy-checks.ts",
+        from: 'before: isFull ? "content" : needsStatus ? "status" : undefined, canCompare,',
+        to: "canCompare: false,",
+      },
+      {
+        file: "src/copies/board/copy-checks.ts",
+        from: "if (result.findings === undefined) return result;",
+        to: "this.#verified = requests; return result;",
+      },
+      { file: "src/copies/board/copy-checks.ts", from: "this.#noteDamage(health.damage);", to: "" },
+    ],
+  },
   // A volume without copies whose directory is missing begins again, empty.
   "empty-start": {
     story: /starts on b\d with an empty volume/,
@@ -35,7 +52,11 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
   "retain-ignored": {
     story: /policy Retain.*kubectl delete pv /s,
     substitutions: [
-      { file: "src/agent/volumes/reclaim.ts", from: 'volume.spec.persistentVolumeReclaimPolicy !== "Retain"', to: "true" },
+      {
+        file: "src/agent/volumes/reclaim.ts",
+        from: 'volume.spec.persistentVolumeReclaimPolicy !== "Retain"',
+        to: "true",
+      },
       {
         file: "src/controllers/volume-copies/gather-facts.ts",
         from: 'volume.spec.persistentVolumeReclaimPolicy === "Retain"',

@@ -15,7 +15,7 @@ const remedies: readonly Remedy[] = [
     fromTable(user, notes, "volume trash list", (id) => `volume trash restore ${id} --as ${newName()}`),
   (user, notes, newName) => fromTable(user, notes, "volume strays", (id) => `volume adopt ${id} --as ${newName()}`),
   claimReleased,
-  (user, notes) => promote(user, notes, false),
+  promoteCopies,
   restoreBackups,
 ];
 
@@ -28,24 +28,25 @@ export async function recover(user: User): Promise<void> {
     const owed = () => oracle.owed(stage.nowMs() - stage.times.trashMs).filter(({ namespace }) => namespace === name);
     const restart = () => user.type("kubectl", `delete pods --all -n ${name} --wait=false`);
     const isRunning = notes.isDeployed && (await user.awaitStart(name, restart));
-    const read = new Set(isRunning ? notes.app.claims : []);
+    const tried = new Set(isRunning ? notes.app.claims : []);
     let count = 0;
     for (const remedy of remedies) {
       if (owed().length === 0) break;
       await ensureNamespace(user, name);
       await remedy(user, notes, () => `found-${++count}`);
-      // A claim that has got other data is worth another look.
-      if (remedy === restoreBackups) read.clear();
-      for (const claimName of (await user.claimsIn(name)).keys())
-        if (!read.has(claimName) && owed().length > 0 && (await look(user, name, claimName))) read.add(claimName);
+      // These give other data to the claims that exist.
+      if (remedy === promoteCopies || (remedy === restoreBackups && stage.hasBackups)) tried.clear();
+      for (const claimName of (await user.claimsIn(name)).keys()) {
+        if (!tried.has(claimName) && owed().length > 0) await look(user, name, claimName);
+        tried.add(claimName);
+      }
     }
     if (owed().length > 0)
       throw new Violation("lost", `Of ${name}, ${namesOf(owed())} lost: no command brings that back.`);
   }
 }
 
-/** False if no pod starts with the claim. */
-async function look(user: User, namespace: string, claimName: string): Promise<boolean> {
+async function look(user: User, namespace: string, claimName: string): Promise<void> {
   const { stage } = user;
   const name = `read-${claimName}-${user.story.length}`;
   const spec = stage.podSpec(namespace, [claimName], true);
@@ -59,7 +60,6 @@ async function look(user: User, namespace: string, claimName: string): Promise<b
   if (hasRead()) user.sightings.sometimes(claimName.includes("-aside-") ? "data put aside is read" : "a claim is read");
   else user.remark("The pod does not start.");
   await user.watch();
-  return hasRead();
 }
 
 async function fromTable(user: User, { app }: Notes, listing: string, lineFor: (id: string) => string): Promise<void> {
@@ -90,6 +90,10 @@ async function claimReleased(user: User, { app }: Notes, newName: () => string):
     // Its own board may have lost it, while a copy has it.
     await user.type("bramble", `volume promote ${name} -n ${app.name} --yes`);
   }
+}
+
+function promoteCopies(user: User, notes: Notes): Promise<void> {
+  return promote(user, notes, false);
 }
 
 async function restoreBackups(user: User, { app, home }: Notes): Promise<void> {

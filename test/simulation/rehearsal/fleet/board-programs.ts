@@ -1,5 +1,5 @@
 /**
- * The programs that boards start. Starting a process costs more than a whole pass of a small copy, so one real Perl serves
+ * The programs that boards start. Starting a process costs more than a whole pass of a small copy, so real Perls stay and serve
  * all boards, and the commonest calls of find, sort and rm are answered here. Any other program really runs, at once.
  */
 import childProcess from "node:child_process";
@@ -21,7 +21,22 @@ interface Result {
 const listing = String.raw`. -ignore_readdir_race -xdev -printf %P//%y %i %n %s %C@ %T@\0`;
 const readers = ["sort", "xargs"];
 
-/** `directory` is for two FIFOs. Call `syncBuiltinESMExports` afterwards. */
+/** Runs one program after the other. A request has its text and arguments, and the answer its output and error, in hex. */
+const perlRunner = String.raw`
+$| = 1;
+while (my $line = <STDIN>) {
+  (my $program, local @ARGV) = map { pack "H*", $_ } split " ", $line;
+  open my $output, ">", \(my $printed = "");
+  select $output;
+  eval $program;
+  select STDOUT;
+  print unpack("H*", $printed), " ", unpack("H*", $@), "\n";
+}`;
+
+/** Answers a line with a line. */
+type PerlServer = (request: string) => string;
+
+/** `directory` is for FIFOs. Call `syncBuiltinESMExports` afterwards. */
 export function serveBoardPrograms(directory: string): void {
   // Node compresses in other threads, while virtual time would go on.
   for (const name of ["zstdCompress", "zstdDecompress"] as const)
@@ -29,16 +44,32 @@ export function serveBoardPrograms(directory: string): void {
       const now = () => Reflect.apply(zlib[`${name}Sync`], zlib, [bytes, { ...Object(options), chunkSize: 1_024 }]);
       callbackify(() => boot.call(false, now))(done as () => void);
     });
-  let perl: ((request: string) => string) | undefined;
+  const servers = new Map<string, PerlServer>();
+  const serverOf = (args: readonly string[]) => {
+    const key = args.join();
+    const server = servers.get(key) ?? startPerl(join(directory, `perl-${servers.size}`), args);
+    servers.set(key, server);
+    return server;
+  };
+  const runPerl = (words: readonly string[]): Result => {
+    const answer = serverOf(["-e", perlRunner])(
+      `${words.map((word) => Buffer.from(word).toString("hex")).join(" ")}\n`,
+    );
+    const [stdout = Buffer.alloc(0), stderr = Buffer.alloc(0)] = answer
+      .split(" ")
+      .map((hex) => Buffer.from(hex, "hex"));
+    return { status: stderr.length === 0 ? 0 : 255, stdout, stderr };
+  };
   forBoards(childProcess, "spawn", (boot, [file, given, options]) => {
     const program = String(file);
     const args = (given as string[]).map((arg) => boot.machine.locate(arg));
-    if (program !== "perl") return runOnce(boot, program, args, Object(options));
-    perl ??= Boot.outside(() => startPerl(directory, args));
-    const ask = perl;
+    const { cwd, env }: childProcess.SpawnOptions = Object(options);
+    const place = cwd === undefined ? undefined : boot.machine.locate(String(cwd));
+    if (program !== "perl") return runOnce(boot, program, (input) => execute(program, args, input, place, env));
+    if (!args.join().includes("<STDIN>")) return runOnce(boot, program, () => runPerl(args.slice(1)));
     const child = newChild((chunk) => {
       for (const request of chunk.toString().split(/(?<=\n)/))
-        void boot.call(false, () => ask(request)).then((answer) => child.stdout.push(answer));
+        void boot.call(false, () => serverOf(args)(request)).then((answer) => child.stdout.push(answer));
     });
     return child;
   });
@@ -57,12 +88,11 @@ function newChild(onInput: (chunk: Buffer) => void) {
   });
 }
 
-function runOnce(boot: Boot, program: string, args: readonly string[], { cwd, env }: childProcess.SpawnOptions) {
+function runOnce(boot: Boot, program: string, action: (input: Buffer) => Result) {
   const input: Buffer[] = [];
   const child = newChild((chunk) => input.push(chunk));
   const run = async () => {
-    const place = cwd === undefined ? undefined : boot.machine.locate(String(cwd));
-    const result = await boot.call(program === "rm", () => execute(program, args, Buffer.concat(input), place, env));
+    const result = await boot.call(program === "rm", () => action(Buffer.concat(input)));
     for (const name of ["stdout", "stderr"] as const) {
       if (result[name].length > 0) child[name].push(result[name]);
       child[name].push(null);
@@ -111,9 +141,9 @@ function list(root: string, path: string): string {
 }
 
 /** It ends with this process, which holds the other ends of its FIFOs. */
-function startPerl(directory: string, args: readonly string[]): (request: string) => string {
-  const requests = join(directory, "perl-requests");
-  const answers = join(directory, "perl-answers");
+function startPerl(path: string, args: readonly string[]): PerlServer {
+  const requests = `${path}-requests`;
+  const answers = `${path}-answers`;
   childProcess.execFileSync("mkfifo", [requests, answers]);
   const redirected = ["-c", 'in=$1 out=$2; shift 2; exec perl "$@" <"$in" >"$out"', "sh", requests, answers, ...args];
   childProcess.spawn("sh", redirected, { stdio: ["ignore", "ignore", "inherit"] }).unref();
@@ -122,6 +152,12 @@ function startPerl(directory: string, args: readonly string[]): (request: string
   const buffer = Buffer.alloc(65_536);
   return (request) => {
     fs.writeSync(toPerl, request);
-    return buffer.toString("utf8", 0, fs.readSync(fromPerl, buffer));
+    let answer = "";
+    while (!answer.endsWith("\n")) {
+      const length = fs.readSync(fromPerl, buffer);
+      if (length === 0) throw new Error("perl has ended");
+      answer += buffer.toString("utf8", 0, length);
+    }
+    return answer;
   };
 }
