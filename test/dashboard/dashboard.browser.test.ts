@@ -414,7 +414,7 @@ describe("once signed in, the page", () => {
     await go("#/storage");
     const entry = page.locator(".trash li");
     await entry.getByText("bramble volume trash restore 0a1b2c3d").waitFor();
-    expect(await entry.innerText()).toMatch(/^shop\/<b>orders<\/b> on attic, .*its volume was deleted.*Kept for 7d/s);
+    expect(await entry.textContent()).toMatch(/^shop\/<b>orders<\/b> on attic, .*its volume was deleted.*Kept for 7d/s);
   });
 
   it("can be used with the keyboard alone", async () => {

@@ -27,7 +27,10 @@ let lab: Lab;
 
 const kubectl = (line: string, object?: object) => lab.kubectl(line.split(" "), object && JSON.stringify(object));
 const bramble = (line: string) => runLongCommand([brambleProgram, ...line.split(" "), "--kubeconfig", lab.kubeconfig]);
-const status = () => bramble("status").catch(({ stdout }) => String(stdout));
+const status = () =>
+  lab
+    .on("b1")([brambleProgram, "status"])
+    .catch(({ stdout }) => String(stdout));
 const inPod = (app: string, script: string) =>
   lab.kubectl(["exec", "-n", app, "deployment/app", "--", "sh", "-c", script]);
 const hasNote = (app: string, note: string) => expect.poll(() => inPod(app, "cat /data/note"), patiently).toBe(note);
@@ -95,7 +98,9 @@ it("a claim that went with its namespace comes back whole, also after a power cu
   await expect.poll(() => kubectl("get pv -o name"), patiently).toBe("");
   await lab.kill(board);
   await lab.start(board);
-  await expect.poll(() => bramble("volume trash restore data -n shop"), patiently).toContain(`has its data, on ${board}`);
+  await expect
+    .poll(() => bramble("volume trash restore data -n shop"), patiently)
+    .toContain(`has its data, on ${board}`);
   expect(JSON.parse(await kubectl("get pvc data -n shop -o json")).metadata).toMatchObject(helm);
   await deploy("shop");
   await hasNote("shop", "orders");
@@ -206,7 +211,8 @@ it("a trash that is larger than the free space is restored, and makes way for a 
   await kubectl("delete namespace films --timeout=120s");
   await deployWithNote("camera", "busy", "ssd");
   expect(await bramble("volume trash list -n films")).toContain("its volume was deleted");
-  await inPod("camera", "set -e; for n in $(seq 50); do dd if=/dev/zero of=/data/$n bs=500k count=1; sleep 1; done");
-  expect(await bramble("volume trash list -n films")).toBe("The trash is empty.\n");
-  expect(await kubectl("get events")).toContain("TrashEmptiedEarly");
+  await inPod("camera", "dd if=/dev/zero of=/data/first bs=1M count=20");
+  await expect.poll(() => bramble("volume trash list -n films"), patiently).toBe("The trash is empty.\n");
+  await inPod("camera", "dd if=/dev/zero of=/data/second bs=1M count=30");
+  await expect.poll(() => kubectl("get events"), patiently).toContain("TrashEmptiedEarly");
 });

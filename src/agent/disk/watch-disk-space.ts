@@ -98,7 +98,11 @@ export async function makeSpace(
   signal: AbortSignal,
   { bytes, keepsLogs = false }: SpaceRequest = {},
 ): Promise<DiskSpace> {
-  const room = await removeImages(withLessRoom(options, bytes ?? 0), signal, bytes !== undefined, keepsLogs);
+  const imageSpace = async () => {
+    const space = await options.runtime.imageSpace();
+    return { ...space, freeBytes: space.freeBytes - (bytes ?? 0) };
+  };
+  const room = await removeImages({ ...options, imageSpace }, signal, bytes !== undefined, keepsLogs);
   return (await emptyTrash(options, room, options.marks, bytes)) ? options.runtime.imageSpace() : room;
 }
 
@@ -116,41 +120,36 @@ async function emptyTrash(
   return true;
 }
 
+interface RemovalOptions extends DiskSpaceOptions {
+  /** The disk as it will be when the request's bytes are on it. */
+  readonly imageSpace: () => Promise<DiskSpace>;
+}
+
 async function removeImages(
-  options: DiskSpaceOptions,
+  options: RemovalOptions,
   signal: AbortSignal,
   isUrgent: boolean,
   keepsLogs: boolean,
 ): Promise<DiskSpace> {
-  const { runtime, marks } = options;
-  const room = await runtime.imageSpace();
+  const { marks } = options;
+  const room = await options.imageSpace();
   if (!needsSpace(room, isUrgent, marks)) return room;
   await options.dropCachedBlobs?.();
   const after = await removeUnused(
     options,
-    options.dropCachedBlobs ? await runtime.imageSpace() : room,
+    options.dropCachedBlobs ? await options.imageSpace() : room,
     signal,
     isUrgent,
   );
   if (!needsSpace(after, true, marks)) return after;
   const hadEnded = await removeEnded(options, signal, keepsLogs ? logMsMin : 0);
   if (!keepsLogs) await options.dropKeptLogs?.();
-  if (!hadEnded) return keepsLogs ? after : runtime.imageSpace();
-  return removeUnused(options, await runtime.imageSpace(), signal, isUrgent);
-}
-
-/** The disk as it will be when `bytes` more are on it. */
-function withLessRoom(options: DiskSpaceOptions, bytes: number): DiskSpaceOptions {
-  const { runtime } = options;
-  const imageSpace = async () => {
-    const space = await runtime.imageSpace();
-    return { ...space, freeBytes: space.freeBytes - bytes };
-  };
-  return bytes === 0 ? options : { ...options, runtime: { ...runtime, imageSpace } };
+  if (!hadEnded) return keepsLogs ? after : options.imageSpace();
+  return removeUnused(options, await options.imageSpace(), signal, isUrgent);
 }
 
 async function removeUnused(
-  options: DiskSpaceOptions,
+  options: RemovalOptions,
   before: DiskSpace,
   signal: AbortSignal,
   isUrgent: boolean,
@@ -173,7 +172,7 @@ async function removeUnused(
     if (signal.aborted || !needsSpace(room, wantsMargin, marks)) break;
     await runtime.removeImage(image);
     onRemoved?.();
-    room = await runtime.imageSpace();
+    room = await options.imageSpace();
     log.info("removed an unused image because the disk is filling up", { image: image.names[0] ?? image.id });
   }
   return room;

@@ -2,7 +2,6 @@
 import { nodeResource } from "../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
-import { boardLabel, localVolumeFinalizer } from "../../api/volume-names.ts";
 import { shortDuration } from "../../api/printing.ts";
 import { straysOf } from "../../api/rules/volumes/stray-directories.ts";
 import {
@@ -13,6 +12,7 @@ import {
   type VolumeReport,
   volumeReportOf,
 } from "../../api/rules/volumes/volume-report.ts";
+import { boardLabel, localVolumeFinalizer } from "../../api/volume-names.ts";
 import { byteText } from "../../lib/byte-text.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { oneLine } from "../../lib/one-line.ts";

@@ -6,7 +6,15 @@ import { type StartEmptyFlags, startEmpty } from "./begin-volume.ts";
 import { type ClaimFlags, claimDirectory } from "./claim-directory.ts";
 import type { Copy } from "./copy-volume.ts";
 import { discardStray, type EmptyFlags, emptyTrash } from "./discard-directories.ts";
-import { findInTrash, findStray, readStrays, readTrash, straysTable, trashTable, untilTrashed } from "./loose-directories.ts";
+import {
+  findInTrash,
+  findStray,
+  readStrays,
+  readTrash,
+  straysTable,
+  trashTable,
+  untilTrashed,
+} from "./loose-directories.ts";
 import { forceText } from "./without-pods.ts";
 
 export function addTrashCommands(volume: Command, open: Open, copyOf: (flags: Flags) => Copy): void {

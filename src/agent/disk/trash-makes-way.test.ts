@@ -1,0 +1,88 @@
+/** The trash causes no disk pressure, no refused pull and no eviction. A disk has 1,000 bytes; each image and claim takes 100. */
+import { globSync } from "node:fs";
+import { mkdir, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import { silentLogger } from "../../lib/logger.ts";
+import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
+import { boardDiskCalls } from "../../platform/host/volumes/board-disk-calls.ts";
+import { pressurePart } from "../pressure/relieve-pressure.ts";
+import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
+import { testDirectories } from "../volumes/testing/test-directories.ts";
+import type { Trash } from "../volumes/trash/trash.ts";
+import { type DiskSpaceOptions, diskSpacePart, makeSpace } from "./watch-disk-space.ts";
+
+const { signal } = new AbortController();
+let disk: string;
+let otherBytes: number;
+let trash: Trash;
+let options: DiskSpaceOptions;
+
+beforeEach(async () => {
+  disk = await mkdtemp(join(tmpdir(), "bramble-trash-"));
+  otherBytes = 0;
+  const clock = new VirtualClock();
+  const trashBytes = () => 100 * globSync(".trash/*-*", { cwd: disk }).length;
+  const runtime = new SimulatedRuntime({
+    clock,
+    images: ["unused:1"],
+    disk: { sizeBytes: 1_000, otherBytes: () => otherBytes + trashBytes(), imageBytes: () => 100 },
+  });
+  clock.advance(3_600_000);
+  const calls = { ...boardDiskCalls, space: () => runtime.imageSpace(), use: async () => ({ bytes: 100, inodes: 1 }) };
+  const directories = testDirectories(disk, { calls });
+  trash = directories.trash;
+  for (const name of ["first", "second", "third"]) {
+    await mkdir(join(disk, name));
+    await directories.giveUp(join(disk, name), "deleted");
+  }
+  for (const entry of trash.entries) await trash.measure(entry);
+  options = {
+    runtime,
+    clock,
+    trash,
+    log: silentLogger,
+    dataSpace: undefined,
+    neededImages: () => [],
+    isPressed: () => false,
+  };
+});
+afterEach(() => rm(disk, { recursive: true }));
+
+const inTrash = () => trash.entries.map(({ note }) => note.name);
+
+it("a disk that fills up loses unused images first, then the oldest trash, and is under no pressure", async () => {
+  const faults = async () => (await diskSpacePart(options).reconcile(undefined, signal))?.faults;
+  otherBytes = 500;
+  expect(await faults()).toEqual([]);
+  expect(await options.runtime.images()).toEqual([]);
+  expect(inTrash()).toEqual(["third", "second", "first"]);
+  otherBytes = 600;
+  expect(await faults()).toEqual([]);
+  expect(inTrash()).toEqual(["third", "second"]);
+});
+
+it("a pull gets the space of the trash, unless that is not enough", async () => {
+  await makeSpace(options, signal, { bytes: 1_001 });
+  expect(inTrash()).toHaveLength(3);
+  expect((await makeSpace(options, signal, { bytes: 700 })).freeBytes).toBe(900);
+  expect(inTrash()).toEqual(["third"]);
+});
+
+it("the trash goes before a pod would, also with a threshold above that for images", async () => {
+  const part = pressurePart({
+    ...options,
+    thresholds: { ...defaultUpkeep.evictionHard, "imagefs.available": "75%" },
+    health: { set() {}, repaired() {} },
+    boardCapacity: undefined,
+    volumesOf: boardDiskCalls.use,
+    freeDisk: async () => {},
+    pods: () => new Map(),
+    evict() {},
+    onCalm() {},
+  });
+  expect((await part.reconcile(undefined, signal))?.faults).toEqual([]);
+  expect(inTrash()).toEqual(["third"]);
+});
