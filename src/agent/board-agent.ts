@@ -33,7 +33,7 @@ import type { ServicePublisher } from "./services/service-publisher.ts";
 import type { SliceView } from "./slice/slice-view.ts";
 import { type MirrorPods, withStaticPods } from "./static-pods/mirror-pods.ts";
 import type { StaticPods } from "./static-pods/static-pods.ts";
-import type { ClaimHolds, HeldClaim } from "./volumes/claim-holds.ts";
+import type { ClaimHolds, HeldData } from "./volumes/claim-holds.ts";
 import { VolumeReclaimer } from "./volumes/reclaim.ts";
 
 /** Catches changes that the engine's events missed. */
@@ -168,7 +168,7 @@ export class BoardAgent {
   }
 
   /** See `Agent.holdStill`. */
-  async holdStill<T>(claims: readonly HeldClaim[], lastPass: () => Promise<T>): Promise<T> {
+  async holdStill<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
     if (!this.#adopted || this.#ended) throw new Error("the board's containers are not known at the moment");
     return (await this.#openHolds()).hold(claims, lastPass);
   }

@@ -43,7 +43,7 @@ import { StaticPods } from "./static-pods/static-pods.ts";
 import { openStreams, type StreamPorts } from "./streams/open-streams.ts";
 import { PodTokens } from "./tokens/pod-tokens.ts";
 import { TokenRequester } from "./tokens/token-requester.ts";
-import type { HeldClaim } from "./volumes/claim-holds.ts";
+import type { HeldData } from "./volumes/claim-holds.ts";
 import { PausedContainers } from "./volumes/paused-containers.ts";
 import type { VolumeDirectories } from "./volumes/volume-directories.ts";
 
@@ -104,11 +104,11 @@ export interface Agent extends AsyncDisposable {
   /** See `EngineStop`. */
   endPodsBeforeEngine(): Promise<void>;
   /**
-   * Runs `lastPass` while no container writes to any of the claims: after each pod's hooks, with all writers in one pause.
-   * They go on afterwards, whatever happens. Rejects if a hook fails, if a writer has started meanwhile, or after a pause
-   * of 60 s, without waiting for `lastPass`: what that has read counts only if this resolves.
+   * Runs `lastPass` while no container writes to any of the claims or paths: after each pod's hooks, with all writers in
+   * one pause. They go on afterwards, whatever happens. Rejects if a hook fails, if a writer has started meanwhile, or after
+   * a pause of 60 s, without waiting for `lastPass`: what that has read counts only if this resolves.
    */
-  holdStill<T>(claims: readonly HeldClaim[], lastPass: () => Promise<T>): Promise<T>;
+  holdStill<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T>;
   /** Whether a pod of the board uses the PersistentVolume, also one that is still ending. */
   isVolumeUsed(volume: string): boolean;
 }

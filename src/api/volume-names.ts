@@ -40,6 +40,9 @@ export const promoteDamagedAnnotation = "bramble.io/promote-damaged";
 /** On PersistentVolumes, by `bramble volume verify`: with each new value, the keepers compare their copies with the volume. */
 export const verifyAnnotation = "bramble.io/verify";
 
+/** On claims, by `bramble volume start-empty`: when the claim has begun anew. Backups of its former data then stay. */
+export const startedEmptyAnnotation = "bramble.io/started-empty";
+
 /** On the claim of data that was put aside: the claim whose data it was. */
 export const asideOfAnnotation = "bramble.io/aside-of";
 

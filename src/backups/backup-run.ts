@@ -1,20 +1,27 @@
-/** One run of a schedule: the claims, then the fleet's state, then the care of the repository. */
+/** One run of a schedule: the claims and paths, then the fleet's state, then the care of the repository. */
 
 import {
-  type BackedUpClaim,
+  type BackedUpSource,
   type BackupSchedule,
   backedUpCondition,
   placeOfRepository,
   readableCondition,
+  releasedBackupsAnnotation,
 } from "../api/kinds/bramble/backup-schedule.ts";
+import type { Node } from "../api/kinds/node.ts";
 import type { PersistentVolume } from "../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../api/kinds/pod.ts";
 import { findCondition, withCondition } from "../api/meta/condition.ts";
 import { formatTime } from "../api/meta/time.ts";
 import { isChosen } from "../api/rules/backup/claim-backup.ts";
+import { chosenRootOf, parsePathKey } from "../api/rules/backup/host-paths.ts";
+import { pathRestoreOf } from "../api/rules/backup/path-restore.ts";
 import { restoreFailureAnnotation, restoreRequestOf } from "../api/rules/backup/restoring.ts";
+import { type Entries, entriesOf, listsOf, sourceText } from "../api/rules/backup/source-entries.ts";
 import type { TimeZone } from "../api/rules/cron-job/time-zone.ts";
-import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
+import { isBeforeGroupBackups } from "../api/rules/upgrade/release-features.ts";
+import { copyEmptyAnnotation } from "../api/rules/volumes/copy-settings.ts";
 import type { ApiClient } from "../client/api-client.ts";
 import { type ObjectCache, objectKey } from "../client/object-cache.ts";
 import type { Clock } from "../lib/clock.ts";
@@ -22,6 +29,7 @@ import {
   type Backup,
   type BackupOwner,
   backupsOf,
+  type ClaimInBackup,
   claimAsOf,
   claimTags,
   isOwnedBy,
@@ -30,11 +38,15 @@ import {
   unreadableText,
 } from "../protocol/backup-catalogue.ts";
 import { BackupError, type SnapshotLabels } from "../protocol/backup-jobs.ts";
-import { claimsFailedReason, isCheckDue, isFailure, isRetried, notPrunedReason, type Scope } from "./plan.ts";
+import { doubtText, placeAmong } from "./backup-times.ts";
+import { formerBackupsOf } from "./former-data.ts";
+import { isCheckDue, isRetried, notPrunedReason, type Scope } from "./plan.ts";
 import type { BackupPorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
 import { snapshotsToForget } from "./retention.ts";
-import { saveClaim } from "./save-claim.ts";
+import { failedSources, successText } from "./run-messages.ts";
+import { type SaveOutcome, saveGroup } from "./save-claim.ts";
+import { claimSources, groupsToSave, type Source } from "./sources.ts";
 
 type Status = BackupSchedule["status"];
 
@@ -44,6 +56,10 @@ export interface RunContext {
   readonly ports: BackupPorts;
   readonly claims: ObjectCache<PersistentVolumeClaim>;
   readonly volumes: ObjectCache<PersistentVolume>;
+  readonly pods: ObjectCache<Pod>;
+  readonly nodes: ObjectCache<Node>;
+  /** The schedule as it is now. */
+  readonly current: () => BackupSchedule | undefined;
   readonly timeZone: TimeZone;
   /** Shows the status on the schedule while the run goes on. */
   readonly report: (status: Status) => Promise<void>;
@@ -59,6 +75,8 @@ export class BackupRun {
   readonly #owner: BackupOwner;
   readonly #startMs: number;
   #status: Status;
+  /** Why the times of some backups are doubted. */
+  #doubt: string | undefined;
 
   constructor(context: RunContext, schedule: BackupSchedule, scope: Scope, startMs: number) {
     const { fleet, authority } = context.ports;
@@ -81,10 +99,11 @@ export class BackupRun {
       if (unsaved !== undefined && unsaved.reason !== "DiskFull") throw unsaved;
       if (isCheckDue(this.#schedule, this.#scope, this.#startMs)) await this.#check(session);
       const unpruned = await failureOf(() => this.#forget(session));
-      const problem = unsaved ?? this.#failedClaims() ?? (unpruned && notPruned(unpruned));
+      const problem = unsaved ?? failedSources(entriesOf(this.#status)) ?? (unpruned && notPruned(unpruned));
       if (problem !== undefined) throw problem;
     });
-    this.#setCondition(backedUpCondition, failure, "Saved", successText(this.#status.claims ?? []));
+    const success = [successText(entriesOf(this.#status)), this.#doubt ?? []].flat().join("; ");
+    this.#setCondition(backedUpCondition, failure, "Saved", success);
     return { ...this.#status, running: undefined };
   }
 
@@ -106,19 +125,27 @@ export class BackupRun {
   }
 
   async #save(session: RepositorySession, earlier: readonly Backup[]): Promise<void> {
-    const known = new Map(this.#status.claims?.map((entry) => [objectKey({ metadata: entry }), entry]));
-    const [entries, saved]: [BackedUpClaim[], SavedClaim[]] = [[], []];
-    for (const key of this.#chosenClaims().map(objectKey).sort()) {
-      const isDue = this.#scope === "all" || isRetried(known.get(key)?.reason);
-      const outcome = isDue ? await this.#saveClaim(session, key, earlier) : undefined;
-      const entry = isDue ? outcome?.entry : known.get(key);
-      if (entry !== undefined) entries.push(entry);
-      if (outcome?.saved !== undefined) saved.push(outcome.saved);
+    const known = entriesOf(this.#status);
+    const entries = new Map<string, BackedUpSource>();
+    const saved: SavedClaim[] = [];
+    const groups: string[][] = [];
+    for (const group of this.#groups()) {
+      const keys = group.map(({ key }) => key);
+      const isDue = this.#scope === "all" || keys.some((key) => isRetried(known.get(key)?.reason));
+      const outcomes = isDue ? await this.#saveGroup(session, group, earlier, known) : undefined;
+      for (const key of keys) {
+        const outcome = outcomes?.get(key);
+        const entry =
+          outcome === undefined ? known.get(key) : this.#entryOf(outcome, lastOf(earlier, key), known.get(key));
+        if (entry !== undefined) entries.set(key, entry);
+        if (outcome !== undefined && !(outcome instanceof BackupError)) saved.push(outcome.saved);
+      }
+      if (isDue && keys.length > 1) groups.push(keys);
     }
     if (this.#scope === "all" || saved.length > 0) {
       await this.#step("saving the fleet's state");
       const { parts, keys } = await this.#context.ports.takeState();
-      const labels = this.#labels(stateTags(this.#owner, saved));
+      const labels = this.#labels(stateTags(this.#owner, saved, { groups, ...placeAmong(earlier, this.#startMs) }));
       const { snapshot } = await session.use(session.keeper, { type: "saveState", labels, keys }, parts);
       this.#status = {
         ...this.#status,
@@ -126,25 +153,49 @@ export class BackupRun {
         ...(this.#scope === "all" && { lastBackupTime: formatTime(this.#startMs) }),
       };
     }
-    this.#status = { ...this.#status, claims: entries };
+    this.#status = { ...this.#status, ...listsOf(entries) };
   }
 
-  /** Undefined for a claim that has never had data. */
-  async #saveClaim(session: RepositorySession, key: string, earlier: readonly Backup[]) {
-    const { claims, volumes } = this.#context;
-    // As it is now: the run may have begun hours ago.
-    const claim = claims.get(key);
-    if (claim === undefined || (claim.spec.volumeName === undefined && restoreRequestOf(claim) === undefined))
-      return undefined;
-    await this.#step(`saving the claim ${key}`);
-    return saveClaim(session, {
-      claim,
-      volume: volumeOfClaim(claim, (name) => volumes.get(name)),
-      last: claimAsOf(earlier, earlier[0]?.id ?? "", key),
-      before: this.#status.claims?.find((entry) => objectKey({ metadata: entry }) === key),
-      labels: this.#labels(claimTags(this.#owner, key)),
-      pauseMsMax: this.#schedule.spec.maxPauseSeconds * 1_000,
+  /** Each group's claims are as they are when its turn comes: the run may have begun hours ago. */
+  *#groups(): Iterable<Source[]> {
+    const { claims, volumes, pods } = this.#context;
+    const volumeNamed = (name: string) => volumes.get(name);
+    const objects = { claims: Array.from(claims.values()), volumeNamed, pods: Array.from(pods.values()) };
+    for (const planned of groupsToSave(this.#schedule.spec, objects)) {
+      const present = planned.flatMap((source): Source[] => {
+        if (source.type === "path") return [source];
+        const claim = claims.get(source.key);
+        return claim === undefined ? [] : claimSources(claim, volumeNamed);
+      });
+      yield* Map.groupBy(present, ({ board }) => board).values();
+    }
+  }
+
+  async #saveGroup(session: RepositorySession, group: readonly Source[], earlier: readonly Backup[], known: Entries) {
+    const { spec, metadata } = this.#schedule;
+    await this.#step(`saving ${group.map(({ key }) => sourceText(key)).join(", ")}`);
+    const node = this.#context.nodes.get(group[0]?.board ?? "");
+    const isOlderBoard = node !== undefined && isBeforeGroupBackups(node);
+    const members = group.map((source) => {
+      const last = lastOf(earlier, source.key)?.saved;
+      // The status still tells of a backup that cannot be read at the moment.
+      const hadFiles = (last?.files ?? known.get(source.key)?.bytes ?? 0) > 0;
+      return { source, parent: last?.snapshot, hadFiles, labels: this.#labels(claimTags(this.#owner, source.key)) };
     });
+    // Repeated runs would otherwise pause the pods each hour, and fill the history of the other members.
+    const failed = members.filter(({ source }) => isRetried(known.get(source.key)?.reason));
+    const needsAll = this.#scope === "rest" && failed.length < members.length;
+    const due = needsAll && isOlderBoard ? failed : members;
+    const allowsEmptyPaths = metadata.annotations?.[copyEmptyAnnotation] === "true";
+    return saveGroup(session, { spec, members: due, needsAll, isOlderBoard, allowsEmptyPaths });
+  }
+
+  #entryOf(outcome: SaveOutcome, last: ClaimInBackup | undefined, known: BackedUpSource | undefined): BackedUpSource {
+    const { formerBackups } = known ?? {};
+    if (!(outcome instanceof BackupError))
+      return { time: formatTime(this.#startMs), bytes: outcome.saved.bytes, pausedMs: outcome.pausedMs, formerBackups };
+    const before = last && { time: formatTime(last.backup.timeMs), bytes: last.saved.bytes };
+    return { ...before, reason: outcome.reason, message: outcome.message, formerBackups };
   }
 
   async #check(session: RepositorySession): Promise<void> {
@@ -166,35 +217,57 @@ export class BackupRun {
       return request === undefined ? [] : [{ ...request, claim: objectKey(claim), isUnderWay }];
     });
     // The old backups may be the intact ones, and a restore that is under way takes no lock.
-    if (this.#isDamaged() || waiting.some(({ isUnderWay }) => isUnderWay)) return;
+    const restoresPaths = pathRestoreOf(this.#context.current() ?? this.#schedule) !== undefined;
+    if (this.#isDamaged() || restoresPaths || waiting.some(({ isUnderWay }) => isUnderWay)) return;
     const present = await session.list(listMsMax);
     const unreadable = unreadableText(present);
     if (unreadable !== undefined) throw new BackupError("SnapshotUnreadable", unreadable);
+    const own = backupsOf(present.snapshots).filter(isOwnedBy(this.#owner));
+    const nowMs = clock.nowMs();
+    this.#doubt = doubtText(own, nowMs);
     const snapshots = snapshotsToForget(present, {
-      ...{ owner: this.#owner, keep: this.#schedule.spec.keep, nowMs: clock.nowMs(), timeZone },
-      ...{ claims: this.#chosenClaims().map(objectKey), awaited: waiting },
+      owner: this.#owner,
+      keep: this.#schedule.spec.keep,
+      claims: this.#chosenKeys(own),
+      pinned: this.#pinFormerData(own),
+      awaited: waiting,
+      nowMs,
+      timeZone,
     });
     if (snapshots.length === 0) return;
     await this.#step("removing old backups");
     await session.tend({ type: "forget", snapshots });
   }
 
-  #failedClaims(): BackupError | undefined {
-    const [first, ...others] = this.#status.claims?.filter(({ reason }) => isFailure(reason)) ?? [];
-    if (first === undefined) return undefined;
-    const more = others.length === 0 ? "" : ` (status.claims has ${others.length} more)`;
-    return new BackupError(
-      claimsFailedReason,
-      `the claim ${first.namespace}/${first.name} was not saved${more}: ${first.message}`,
-    );
+  /** Returns the IDs of the backups that stay for the sake of former data, and shows them in the status. */
+  #pinFormerData(own: readonly Backup[]): string[] {
+    const released = this.#schedule.metadata.annotations?.[releasedBackupsAnnotation]?.split(",") ?? [];
+    const entries = new Map(entriesOf(this.#status));
+    // Also of claims that do not exist: one may have been deleted in order to restore it.
+    const pinned = keysIn(own).flatMap((key) => {
+      const former = formerBackupsOf(own, key, this.#context.claims.get(key));
+      const ids = former.map(({ id }) => id).filter((id) => !released.includes(id));
+      const entry = entries.get(key);
+      if (entry !== undefined) entries.set(key, { ...entry, formerBackups: ids.length === 0 ? undefined : ids });
+      return ids;
+    });
+    this.#status = { ...this.#status, ...listsOf(entries) };
+    return pinned;
   }
 
   #isDamaged(): boolean {
     return findCondition(this.#status.conditions, readableCondition)?.reason === "CheckFailed";
   }
 
-  #chosenClaims(): PersistentVolumeClaim[] {
-    return Array.from(this.#context.claims.values()).filter((claim) => isChosen(this.#schedule.spec, claim));
+  /** Also claims without a volume, and paths that no pod uses at the moment: their board may be away. */
+  #chosenKeys(own: readonly Backup[]): string[] {
+    const { spec } = this.#schedule;
+    const claims = Array.from(this.#context.claims.values()).filter((claim) => isChosen(spec, claim));
+    const paths = keysIn(own).filter((key) => {
+      const place = parsePathKey(key);
+      return place !== undefined && chosenRootOf(spec, place) !== undefined;
+    });
+    return [...claims.map(objectKey), ...paths];
   }
 
   #labels(tags: string[]): SnapshotLabels {
@@ -229,12 +302,10 @@ function notPruned({ message }: BackupError): BackupError {
   return new BackupError(notPrunedReason, `the backup was made, but old ones were not removed: ${message}`);
 }
 
-function successText(claims: readonly BackedUpClaim[]): string {
-  const left = claims.filter(({ reason }) => reason !== undefined);
-  const count = claims.length - left.length;
-  const text = `the fleet's state and ${count} ${count === 1 ? "claim" : "claims"} are saved`;
-  const [first] = left;
-  if (first === undefined) return text;
-  const more = left.length > 1 ? ` and ${left.length - 1} more are` : " is";
-  return `${text}; ${first.namespace}/${first.name}${more} not: ${first.message}`;
+function lastOf(own: readonly Backup[], key: string): ClaimInBackup | undefined {
+  return claimAsOf(own, own[0]?.id ?? "", key);
+}
+
+function keysIn(backups: readonly Backup[]): string[] {
+  return Array.from(new Set(backups.flatMap(({ claims }) => claims.map(({ claim }) => claim))));
 }

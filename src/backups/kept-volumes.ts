@@ -8,6 +8,7 @@ import { restoreFailureAnnotation } from "../api/rules/backup/restoring.ts";
 import { type CopyPlan, copyPlanAnnotation, copyPlanOf } from "../api/rules/volumes/copy-plan.ts";
 import { boardsToReclaim } from "../api/rules/volumes/reclaiming.ts";
 import {
+  beginWithAnnotation,
   boardLabel,
   copyingAnnotation,
   createdAnnotation,
@@ -24,7 +25,7 @@ export function keptVolume(volume: PersistentVolume): PersistentVolume | undefin
   if (metadata.labels?.[boardLabel] === undefined) return undefined;
   const plan = copyPlanOf(volume);
   const annotations = {
-    ...without(metadata.annotations, [moveToAnnotation, promoteToAnnotation]),
+    ...without(metadata.annotations, [moveToAnnotation, promoteToAnnotation, beginWithAnnotation]),
     // It may have got data since, and that may have moved away: a missing directory is no new one.
     [createdAnnotation]: "true",
     ...(plan !== undefined && { [copyPlanAnnotation]: JSON.stringify(withoutRemovals(plan)) }),

@@ -37,6 +37,7 @@ const objects = {
 };
 const fleet: NewFleet = {
   backup: { id: "0000000a", timeMs: 0, fleet: "home", authority: "ca", schedule: "nightly", claims: [] },
+  backups: [],
   ...{ node: "new", repository: "/mnt/new", allowSystemDisk: false, keptBoards: ["kept"], isCopy: false },
 };
 

@@ -16,13 +16,15 @@ import type { ApiObject } from "../api/meta/object-meta.ts";
 import { controllerOf } from "../api/meta/owner.ts";
 import { formatTime } from "../api/meta/time.ts";
 import { isPassingClaim } from "../api/rules/backup/claim-backup.ts";
+import { restorePathsAnnotation } from "../api/rules/backup/path-restore.ts";
+import { listsOf } from "../api/rules/backup/source-entries.ts";
 import { waitingClaim } from "../api/rules/backup/waiting-claim.ts";
 import { copyPlanOf } from "../api/rules/volumes/copy-plan.ts";
 import { copyReportsOf } from "../api/rules/volumes/copy-report.ts";
 import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../api/volume-names.ts";
-import { objectKey, parseObjectKey } from "../client/object-cache.ts";
-import type { Backup } from "../protocol/backup-catalogue.ts";
+import { objectKey } from "../client/object-cache.ts";
+import { type Backup, momentAsOf } from "../protocol/backup-catalogue.ts";
 import { keptClaim, keptVolume } from "./kept-volumes.ts";
 
 export interface RestoredObjects {
@@ -35,6 +37,8 @@ export interface RestoredObjects {
 
 export interface NewFleet {
   readonly backup: Backup;
+  /** All that the repository has, newest first. */
+  readonly backups: readonly Backup[];
   /** The board of the only voter. */
   readonly node: string;
   /** Where the repository is now. */
@@ -82,12 +86,14 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
   );
   const kept = objects.volumes.filter((volume) => !volumes.includes(volume));
   const waiting = claimsOn(volumes).filter((claim) => !isPassingClaim(claim));
+  const momentOf = (claim: PersistentVolumeClaim) =>
+    (momentAsOf(fleet.backups, backup.id, objectKey(claim)) ?? backup).id;
   return {
     put: [
       ...pods
         .filter(isAlone)
         .map((pod) => ({ ...pod, spec: { ...pod.spec, nodeName: undefined }, status: { phase: "Pending" } })),
-      ...waiting.map((claim) => waitingClaim(claim, { schedule: backup.schedule, backup: backup.id })),
+      ...waiting.map((claim) => waitingClaim(claim, { schedule: backup.schedule, backup: momentOf(claim) })),
       ...kept.flatMap((volume) => keptVolume(volume) ?? []),
       ...claimsOn(kept).flatMap((claim) => keptClaim(claim) ?? []),
       ...objects.schedules.map((schedule) => restoredSchedule(schedule, fleet)),
@@ -104,7 +110,8 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
 function hasBetterCopy(node: Node, volume: PersistentVolume, { claims }: Backup): boolean {
   const plan = copyPlanOf(volume);
   const copy = copyReportsOf(node).get(volume.metadata.name)?.copy;
-  if (copy === undefined || plan?.keepers.includes(node.metadata.name) !== true) return false;
+  if (copy === undefined || copy.damage !== undefined || plan?.keepers.includes(node.metadata.name) !== true)
+    return false;
   if (copy.epoch === plan.epoch && copy.isStale !== true && copy.isEmpty !== true) return true;
   const { namespace, name } = volume.spec.claimRef ?? {};
   return copy.isEmpty !== true && !claims.some(({ claim }) => claim === `${namespace}/${name}`);
@@ -114,7 +121,10 @@ function hasBetterCopy(node: Node, volume: PersistentVolume, { claims }: Backup)
 function restoredSchedule(schedule: BackupSchedule, fleet: NewFleet): BackupSchedule {
   const { backup, node, repository, isCopy } = fleet;
   const spec = { ...schedule.spec, ...(isCopy && { suspend: true }) };
-  if (schedule.metadata.name !== backup.schedule) return { ...schedule, spec };
+  // A restore that was under way would replace newer data.
+  const { [restorePathsAnnotation]: _request, ...annotations } = schedule.metadata.annotations ?? {};
+  const metadata = { ...schedule.metadata, annotations };
+  if (metadata.name !== backup.schedule) return { ...schedule, metadata, spec };
   const isOnDisk = repository.startsWith("/");
   const board = isOnDisk ? node : undefined;
   const allowSystemDisk = isOnDisk && fleet.allowSystemDisk ? true : undefined;
@@ -122,11 +132,12 @@ function restoredSchedule(schedule: BackupSchedule, fleet: NewFleet): BackupSche
   const [time, message] = [formatTime(backup.timeMs), `the fleet was restored from the backup ${backup.id}`];
   return {
     ...schedule,
+    metadata,
     spec: { ...spec, repository, board, allowSystemDisk },
     status: {
       ...{ observedGeneration, request: schedule.metadata.annotations?.[backupNowAnnotation] },
       ...{ repository: placeOfRepository({ repository, board }), lastBackup: backup.id, lastBackupTime: time },
-      claims: backup.claims.map(({ claim, bytes }) => ({ namespace: "", ...parseObjectKey(claim), time, bytes })),
+      ...listsOf(new Map(backup.claims.map(({ claim, bytes }) => [claim, { time, bytes }]))),
       conditions: [{ type: backedUpCondition, status: "True", reason: "Restored", message, lastTransitionTime: time }],
     },
   };

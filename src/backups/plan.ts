@@ -51,7 +51,8 @@ export function planRun(
   if (condition?.status === "True") return undefined;
   if (condition?.reason === notPrunedReason) return "rest";
   if (condition?.reason !== claimsFailedReason) return "all";
-  return status.claims?.some(({ reason }) => isRetried(reason)) === true ? "rest" : undefined;
+  const sources = [...(status.claims ?? []), ...(status.hostPaths ?? [])];
+  return sources.some(({ reason }) => isRetried(reason)) ? "rest" : undefined;
 }
 
 export function isFailure(reason: string | undefined): boolean {

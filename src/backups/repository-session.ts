@@ -52,7 +52,7 @@ export class RepositorySession implements Disposable {
   }
 
   /** Runs a job on any board. A repository on a disk is reached through its keeper, which lets nothing be removed. */
-  async use<Type extends "saveClaim" | "restoreClaim" | "saveState">(
+  async use<Type extends "saveClaim" | "saveGroup" | "restoreClaim" | "restorePaths" | "saveState">(
     node: string,
     order: Order<Type>,
     input: readonly Uint8Array[] = [],

@@ -64,8 +64,7 @@ async function restore(
   if (unreadable !== undefined) throw new BackupError("SnapshotUnreadable", unreadable);
   if (found === undefined) throw missing(`neither the backup ${order.backup} nor an earlier one has ${claim}`);
   const { snapshot, bytes } = found.saved;
-  // As a number that people can read: 20260102030405.
-  const aside = Number(formatTime(order.nowMs).replaceAll(/\D/g, ""));
+  const aside = asideNumber(order.nowMs);
   const { hadData } = await session.use(board, {
     type: "restoreClaim",
     volume: metadata.name,
@@ -77,4 +76,9 @@ async function restore(
   const text = `its volume on ${board} has the data of ${formatTime(found.backup.timeMs)}, from the backup ${found.backup.id}`;
   if (!hadData) return text;
   return `${text}; its former data is in ${await ports.keepAside(client, order.volume, { board, epoch: aside, fate: "aside" }, signal)}`;
+}
+
+/** The time as a number that people can read: 20260102030405. */
+export function asideNumber(nowMs: number): number {
+  return Number(formatTime(nowMs).replaceAll(/\D/g, ""));
 }

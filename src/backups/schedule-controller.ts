@@ -10,6 +10,7 @@ import { eventResource } from "../api/kinds/event.ts";
 import { type Node, nodeResource } from "../api/kinds/node.ts";
 import { persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../api/kinds/persistent-volume-claim.ts";
+import { podResource } from "../api/kinds/pod.ts";
 import { secretResource } from "../api/kinds/secret.ts";
 import { findCondition, isConditionTrue, withCondition } from "../api/meta/condition.ts";
 import { formatTime } from "../api/meta/time.ts";
@@ -28,11 +29,15 @@ type Status = BackupSchedule["status"];
 const recheck: Outcome = { kind: "after", delayMs: 10_000 };
 /** A board that has just started may need this long to learn the time. */
 const clockMsMax = 120_000;
+/** A clock that shows an earlier time has been reset, even if it was certain before. */
+const earliestMs = Date.UTC(2020, 0, 1);
 
 export function backupScheduleController(context: ControllerContext, ports: BackupPorts): Controller {
   const { client, informers, clock } = context;
   const schedules = informers.for(backupScheduleResource);
   const [claims, volumes] = [informers.for(persistentVolumeClaimResource), informers.for(persistentVolumeResource)];
+  const pods = informers.for(podResource);
+  const nodes = informers.for(nodeResource);
   const recorder = new EventRecorder(client, eventResource, "backup-controller", context);
   const failures = new Map<string, Failures>();
   const runs = new Cancellations();
@@ -42,7 +47,8 @@ export function backupScheduleController(context: ControllerContext, ports: Back
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
     const schedule = schedules.cache.get(name);
     if (schedule === undefined) return done;
-    const nowMs = ports.timeMs();
+    const shownMs = ports.timeMs();
+    const nowMs = shownMs !== undefined && shownMs >= earliestMs ? shownMs : undefined;
     const scope = nowMs === undefined ? undefined : planRun(schedule, failures.get(name), nowMs, zoneOf(schedule));
     if (nowMs !== undefined && scope !== undefined)
       await runs.run(name, signal, (ended) => run(schedule, scope, nowMs, ended));
@@ -61,8 +67,17 @@ export function backupScheduleController(context: ControllerContext, ports: Back
     const { name, generation, annotations } = schedule.metadata;
     const { BackupRun } = await import("./backup-run.ts");
     const report = (status: Status) => write(schedule, status, signal);
-    const caches = { claims: claims.cache, volumes: volumes.cache };
-    const runContext = { ...caches, client, clock, ports, timeZone: zoneOf(schedule), report, signal };
+    const caches = { claims: claims.cache, volumes: volumes.cache, pods: pods.cache, nodes: nodes.cache };
+    const runContext = {
+      ...caches,
+      client,
+      clock,
+      ports,
+      timeZone: zoneOf(schedule),
+      report,
+      signal,
+      current: () => schedules.cache.get(name),
+    };
     // Before the run: a change that comes during it, and may mend it, clears the count.
     failures.set(name, { count: (failures.get(name)?.count ?? 0) + 1, lastMs: nowMs });
     const status = await new BackupRun(runContext, schedule, scope, nowMs).run();
@@ -114,7 +129,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
       watch(informers.for(secretResource), ({ object: { metadata } }) =>
         metadata.namespace === destinationNamespace ? retried(({ spec }) => spec.secretName === metadata.name) : [],
       ),
-      watch(informers.for(nodeResource), (change) =>
+      watch(nodes, (change) =>
         change.type === "updated" && !isReady(change.old) && isReady(change.object) ? retried(waitsForBoard) : [],
       ),
     ],
@@ -127,7 +142,9 @@ function isReady({ status }: Node): boolean {
 }
 
 function waitsForBoard({ status }: BackupSchedule): boolean {
-  return [...(status.conditions ?? []), ...(status.claims ?? [])].some(({ reason }) => reason === "BoardAway");
+  return [...(status.conditions ?? []), ...(status.claims ?? []), ...(status.hostPaths ?? [])].some(
+    ({ reason }) => reason === "BoardAway",
+  );
 }
 
 function withoutClock(status: Status, nowMs: number): Status {

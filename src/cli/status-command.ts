@@ -10,7 +10,7 @@ import type { Overview } from "../protocol/telemetry/overview.ts";
 import { verdictText } from "../protocol/telemetry/verdict.ts";
 import type { CliActions, CliContext, OwnNode } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
-import { claimsTable } from "./volumes/claim-losses.ts";
+import { lossesTable } from "./volumes/claim-losses.ts";
 
 export interface StatusFlags {
   readonly dataDir: string;
@@ -69,7 +69,9 @@ async function readStatus(
 
 const problemsMax = 20;
 
-function overviewText({ applications, attention, upgrade, claims = [] }: Overview): string {
+function overviewText(overview: Overview): string {
+  const { applications, attention, upgrade } = overview;
+  const losses = lossesTable(overview);
   const rows = applications.map(({ namespace, resource, name, verdict, ready, desired, addresses: [address = ""] }) => [
     ...[namespace, `${resource.replace(/s$/, "")}/${name}`, resource.endsWith("jobs") ? "-" : `${ready}/${desired}`],
     ...[oneLine(verdictText(verdict)), oneLine(address)],
@@ -85,7 +87,7 @@ function overviewText({ applications, attention, upgrade, claims = [] }: Overvie
       ? `\nUpgrade to ${oneLine(upgrade.version)}: ${upgrade.phase}, ${upgrade.done} of ${upgrade.total} boards done\n`
       : "",
     rows.length === 0 ? "" : `\n${textTable([["NAMESPACE", "APPLICATION", "READY", "VERDICT", "ADDRESS"], ...rows])}`,
-    claims.length === 0 ? "" : `\n${claimsTable(claims)}`,
+    losses === undefined ? "" : `\n${losses}`,
     problems.length === 0 ? "" : `\n${problems.join("")}${more}`,
   ].join("");
 }

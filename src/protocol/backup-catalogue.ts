@@ -30,11 +30,13 @@ export function unreadableText({ unreadable = [] }: Pick<SnapshotList, "unreadab
 }
 
 const savedClaimSchema = z.object({
-  /** `<namespace>/<name>` */
+  /** `<namespace>/<name>`, or for a path of a board `<board>:<path>`. */
   claim: z.string(),
   snapshot: z.string(),
   files: z.number(),
   bytes: z.number(),
+  /** Differs between backups that do not continue the same data. */
+  origin: z.string().optional(),
 });
 export type SavedClaim = z.infer<typeof savedClaimSchema>;
 
@@ -46,6 +48,12 @@ const backupSchema = z.object({
   authority: z.string(),
   schedule: z.string(),
   claims: z.array(savedClaimSchema),
+  /** The claims and paths that pods used together, also those that could not be saved. 0.6.0 recorded none. */
+  groups: z.array(z.array(z.string())).optional(),
+  /** Stands in for `timeMs` in the order of backups, if the clock was behind the time of an earlier backup. */
+  orderMs: z.number().optional(),
+  /** By the clock, the backup before it was very old. */
+  isAfterLeap: z.boolean().optional(),
 });
 export type Backup = z.infer<typeof backupSchema>;
 export type BackupOwner = Pick<Backup, "fleet" | "authority" | "schedule">;
@@ -61,32 +69,85 @@ export function ownerTag({ fleet, authority, schedule }: BackupOwner): string {
 }
 
 export function claimTags(owner: BackupOwner, claim: string): string[] {
-  return [ownerTag(owner), `claim=${claim}`];
+  return [ownerTag(owner), `claim=${escaped(claim)}`];
 }
 
-export function stateTags(owner: BackupOwner, claims: readonly SavedClaim[]): string[] {
-  const held = claims.map(({ claim, snapshot, files, bytes }) => `holds=${claim}:${snapshot}:${files}:${bytes}`);
-  return [ownerTag(owner), "state", ...held];
+/** 0.6.0 ignores all tags but `holds`. Paths are among those, so that it does not remove their snapshots. */
+export function stateTags(
+  owner: BackupOwner,
+  claims: readonly SavedClaim[],
+  { groups = [], orderMs, isAfterLeap }: Pick<Backup, "groups" | "orderMs" | "isAfterLeap"> = {},
+): string[] {
+  return [
+    ownerTag(owner),
+    "state",
+    ...claims.map(({ claim, snapshot, files, bytes }) => `holds=${escaped(claim)}:${snapshot}:${files}:${bytes}`),
+    ...claims.flatMap(({ snapshot, origin }) => (origin === undefined ? [] : [`origin=${snapshot}:${origin}`])),
+    ...groups.map((group) => `together=${group.map(escaped).join("+")}`),
+    ...(orderMs === undefined ? [] : [`order=${orderMs}`]),
+    ...(isAfterLeap === true ? ["leap"] : []),
+  ];
+}
+
+/** restic splits a tag at commas. */
+function escaped(key: string): string {
+  return key.replaceAll(/[%,+\s]/g, encodeURIComponent);
+}
+
+function unescaped(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
 }
 
 /** Newest first. Claims whose snapshots somebody has removed are left out. */
 export function backupsOf(snapshots: readonly ResticSnapshot[]): Backup[] {
   const present = new Set(snapshots.map(({ id }) => shortId(id)));
-  const backups = snapshots.flatMap(({ id, time, tags }) => {
+  const backups = snapshots.flatMap(({ id, time, tags }): Backup[] => {
     const matches = (pattern: RegExp) => (tags ?? []).map((tag) => pattern.exec(tag)).filter((found) => found !== null);
     const [, fleet, authority = "", schedule = ""] = matches(/^bramble=(.+)\/(.+)\/(.+)$/)[0] ?? [];
     if (fleet === undefined || tags?.includes("state") !== true) return [];
+    const origins = new Map(matches(/^origin=(\w+):(\w+)$/).map(([, snapshot, origin]) => [snapshot, origin]));
     const claims = matches(/^holds=(.+):(\w+):(\d+):(\d+)$/)
       .map(([, claim = "", snapshot = "", files, bytes]) => ({
-        claim,
+        claim: unescaped(claim),
         snapshot,
         files: Number(files),
         bytes: Number(bytes),
+        origin: origins.get(snapshot),
       }))
       .filter(({ snapshot }) => present.has(snapshot));
-    return { id: shortId(id), timeMs: Date.parse(time), fleet, authority, schedule, claims };
+    const groups = matches(/^together=(.+)$/).map(([, keys = ""]) => keys.split("+").map(unescaped));
+    const [, order] = matches(/^order=(\d+)$/)[0] ?? [];
+    const backup = { id: shortId(id), timeMs: Date.parse(time), fleet, authority, schedule, claims, groups };
+    return [
+      {
+        ...backup,
+        ...(order !== undefined && { orderMs: Number(order) }),
+        ...(tags.includes("leap") && { isAfterLeap: true }),
+      },
+    ];
   });
-  return backups.sort((one, other) => other.timeMs - one.timeMs);
+  return backups.sort((one, other) => orderOf(other) - orderOf(one));
+}
+
+export function orderOf({ orderMs, timeMs }: Backup): number {
+  return orderMs ?? timeMs;
+}
+
+export function savedIn({ claims }: Backup, key: string): SavedClaim | undefined {
+  return claims.find(({ claim }) => claim === key);
+}
+
+export function holdsAll(backup: Backup, keys: readonly string[]): boolean {
+  return keys.every((key) => savedIn(backup, key) !== undefined);
+}
+
+/** The claims and paths that belong together with `key` in this backup, which is one of them. */
+export function groupIn({ groups = [] }: Backup, key: string): readonly string[] {
+  return groups.find((group) => group.includes(key)) ?? [key];
 }
 
 export function isOwnedBy(owner: BackupOwner): (backup: Backup) => boolean {
@@ -111,15 +172,28 @@ export interface ClaimInBackup {
   readonly saved: SavedClaim;
 }
 
+/** The backup `id`, and those of its schedule before it. */
+export function backupsUpTo(backups: readonly Backup[], id: string): Backup[] {
+  const chosen = backups.find((backup) => backup.id === id);
+  return chosen === undefined ? [] : backups.slice(backups.indexOf(chosen)).filter(isOwnedBy(chosen));
+}
+
 /** The data of a claim as of the backup `id`: from that one, or the last one of its schedule before it that has the claim. */
 export function claimAsOf(backups: readonly Backup[], id: string, claim: string): ClaimInBackup | undefined {
-  const chosen = backups.find((backup) => backup.id === id);
-  if (chosen === undefined) return undefined;
-  for (const backup of backups.slice(backups.indexOf(chosen)).filter(isOwnedBy(chosen))) {
-    const saved = backup.claims.find((each) => each.claim === claim);
+  for (const backup of backupsUpTo(backups, id)) {
+    const saved = savedIn(backup, claim);
     if (saved !== undefined) return { backup, saved };
   }
   return undefined;
+}
+
+/** The last backup up to `id` that has the claim with all of its group, or else the last one that has the claim. */
+export function momentAsOf(backups: readonly Backup[], id: string, claim: string): Backup | undefined {
+  const history = backupsUpTo(backups, id);
+  // Each member must arrive at the same group, also one that the newest backups lack.
+  const newest = history.find((backup) => groupIn(backup, claim).length > 1 || savedIn(backup, claim) !== undefined);
+  const group = newest === undefined ? [claim] : groupIn(newest, claim);
+  return history.find((backup) => holdsAll(backup, group)) ?? claimAsOf(backups, id, claim)?.backup;
 }
 
 /** POST: the administrator asks for the backups in the repository of a schedule. */

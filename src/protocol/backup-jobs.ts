@@ -38,6 +38,23 @@ const volume = { volume: z.string(), path: z.string() };
 const labels = z.object({ host: z.string(), timeMs: z.number(), tags: z.array(z.string()) });
 export type SnapshotLabels = z.infer<typeof labels>;
 
+const claim = z.object({ namespace: z.string(), name: z.string() });
+/** A path of the board, and the entry of `spec.hostPaths` that has it. */
+const chosenPath = { path: z.string(), root: z.string() };
+const saving = {
+  labels,
+  /** The last snapshot, or null if there is none. If this is absent, restic searches for it. */
+  parent: snapshot.nullish(),
+  mayBeEmpty: z.boolean(),
+};
+
+const groupMemberSchema = z.discriminatedUnion("type", [
+  z.object({ type: z.literal("claim"), claim, ...volume, ...saving }),
+  /** `claim`: pods reach the path through it. */
+  z.object({ type: z.literal("path"), ...chosenPath, claim: claim.optional(), ...saving }),
+]);
+export type GroupMember = z.infer<typeof groupMemberSchema>;
+
 export const backupJobSchema = z.discriminatedUnion("type", [
   /** Removes stale locks and lists the snapshots. */
   z.object({ type: z.literal("open"), repository, mayCreate: z.boolean() }),
@@ -45,16 +62,22 @@ export const backupJobSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("list"), repository, timeoutMs: z.number(), mayBePartial: z.boolean().optional() }),
   /** Lets other boards read the repository on this board's disk, and add to it, until the stream ends. */
   z.object({ type: z.literal("serve"), repository }),
+  z.object({ type: z.literal("saveClaim"), repository, ...saving, claim, ...volume, pauseMsMax: z.number() }),
+  /** In one pause, each as a snapshot of its own. With `needsAll`, the job ends at the first member that fails. Since 0.7.0. */
   z.object({
-    type: z.literal("saveClaim"),
+    type: z.literal("saveGroup"),
     repository,
-    labels,
-    claim: z.object({ namespace: z.string(), name: z.string() }),
-    ...volume,
-    /** The claim's last snapshot, or null if it has none. If this is absent, restic searches for it. */
-    parent: snapshot.nullish(),
-    mayBeEmpty: z.boolean(),
+    members: z.array(groupMemberSchema),
+    needsAll: z.boolean(),
     pauseMsMax: z.number(),
+  }),
+  /** The present data of each path is put aside, under a name with that number. Since 0.7.0. */
+  z.object({
+    type: z.literal("restorePaths"),
+    repository,
+    /** `isUsed`: a pod mounts the path, or something in it. The leader restarts such pods afterwards. */
+    paths: z.array(z.object({ ...chosenPath, snapshot, bytes: z.number(), isUsed: z.boolean() })),
+    aside: z.int(),
   }),
   /** The volume's present data is put aside, under a name with that number (`asideName`). */
   z.object({ type: z.literal("restoreClaim"), repository, snapshot, ...volume, bytes: z.number(), aside: z.int() }),
@@ -67,11 +90,22 @@ export const backupJobSchema = z.discriminatedUnion("type", [
 export type BackupJob = z.infer<typeof backupJobSchema>;
 export type JobOf<Type extends BackupJob["type"]> = Extract<BackupJob, { readonly type: Type }>;
 
+const taken = { snapshot, files: z.number(), bytes: z.number() };
+const failure = z.object({ type: z.literal("failed"), reason: z.string(), message: z.string() });
+const memberOutcome = z.discriminatedUnion("type", [
+  z.object({ type: z.literal("saved"), ...taken, origin: z.string().optional() }),
+  failure,
+  /** For the sake of another member. */
+  z.object({ type: z.literal("leftOut") }),
+]);
+
 export const jobResultSchemas = {
   open: snapshotListSchema,
   list: snapshotListSchema,
   serve: z.object({ address: z.string() }),
-  saveClaim: z.object({ snapshot, files: z.number(), bytes: z.number(), pausedMs: z.number() }),
+  saveClaim: z.object({ ...taken, pausedMs: z.number() }),
+  saveGroup: z.object({ members: z.array(memberOutcome), pausedMs: z.number() }),
+  restorePaths: z.object({ asides: z.array(z.string()) }),
   restoreClaim: z.object({ hadData: z.boolean() }),
   saveState: z.object({ snapshot }),
   readState: z.object({ keys: z.string().optional() }),
@@ -82,7 +116,7 @@ export type JobResult<Type extends BackupJob["type"]> = z.infer<(typeof jobResul
 
 export const jobOutcomeSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("done"), result: z.unknown() }),
-  z.object({ type: z.literal("failed"), reason: z.string(), message: z.string() }),
+  failure,
 ]);
 export type JobOutcome = z.infer<typeof jobOutcomeSchema>;
 

@@ -11,10 +11,11 @@ import { configMapResource } from "../api/kinds/config-map.ts";
 import { nodeResource } from "../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../api/kinds/pod.ts";
+import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { storageClassResource } from "../api/kinds/storage/storage-class.ts";
 import { formatTime } from "../api/meta/time.ts";
-import { backupTimeOf } from "../api/rules/backup/claim-backup.ts";
+import { backupTimeOf, pathBackupTimeOf } from "../api/rules/backup/claim-backup.ts";
+import { writtenPathsOf } from "../api/rules/backup/host-paths.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { upgradeName } from "../api/rules/upgrade/orders.ts";
 import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
@@ -31,7 +32,7 @@ import {
   type TelemetryTopic,
   telemetryTopic,
 } from "../protocol/telemetry/topics.ts";
-import type { ClaimTelemetry } from "../protocol/telemetry/workload-telemetry.ts";
+import type { ClaimTelemetry, PodTelemetry } from "../protocol/telemetry/workload-telemetry.ts";
 import { Applications } from "./applications.ts";
 import type { Attentions } from "./attention/attention-watch.ts";
 import type { TroubleView } from "./attention/plan.ts";
@@ -164,7 +165,7 @@ export class FleetTopics {
           return this.#nodePayload(topic.node, topic.what, view);
         case "pod": {
           const pod = informers.pods.cache.get(objectKey({ metadata: topic }));
-          return json(pod && podTelemetry(pod, this.#boards.telemetry(pod.spec.nodeName ?? "")?.downloads));
+          return json(pod && this.#pod(pod));
         }
         case "claim": {
           const claim = informers.claims.cache.get(objectKey({ metadata: topic }));
@@ -204,11 +205,7 @@ export class FleetTopics {
     const { volumes, storageClasses } = this.informers;
     const volume = this.#volumeOf(claim);
     const nowMs = this.#options.clock.nowMs();
-    const backupTime = backupTimeOf(
-      claim,
-      volume?.metadata.labels?.[boardLabel],
-      this.informers.backups.cache.values(),
-    );
+    const backupTime = this.backupTimeOf(claim);
     const copies = this.copiesOf(volume).map(({ ageMs, ...copy }) => ({
       ...copy,
       ...(ageMs !== undefined && { time: formatTime(nowMs - ageMs) }),
@@ -218,6 +215,20 @@ export class FleetTopics {
       ...(copies.length > 0 && { copies }),
       ...(backupTime !== undefined && { backupTime }),
     };
+  }
+
+  backupTimeOf(claim: PersistentVolumeClaim): string | undefined {
+    const { pods, backups } = this.informers;
+    return backupTimeOf(claim, this.#volumeOf(claim), pods.cache.values(), Array.from(backups.cache.values()));
+  }
+
+  #pod(pod: Pod): PodTelemetry {
+    const hostPaths = writtenPathsOf(pod).map((written) => ({
+      path: written.path,
+      backupTime: pathBackupTimeOf(written, Array.from(this.informers.backups.cache.values())),
+    }));
+    const downloads = this.#boards.telemetry(pod.spec.nodeName ?? "")?.downloads;
+    return { ...podTelemetry(pod, downloads), ...(hostPaths.length > 0 && { hostPaths }) };
   }
 
   copiesOf(volume: PersistentVolume | undefined): readonly AgedCopy[] {

@@ -1,11 +1,12 @@
 /** The answer to `bramble status`: the same verdicts and problems as in the topics, computed on request. */
 
 import { parseTime } from "../api/meta/time.ts";
-import { backupTimeOf } from "../api/rules/backup/claim-backup.ts";
+import { pathBackupTimeOf } from "../api/rules/backup/claim-backup.ts";
+import { handMadePathsOf, pathKey, writtenPathsOf } from "../api/rules/backup/host-paths.ts";
 import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../api/volume-names.ts";
 import { objectKey } from "../client/object-cache.ts";
-import type { ClaimOverview, Overview } from "../protocol/telemetry/overview.ts";
+import type { ClaimOverview, Overview, PathOverview } from "../protocol/telemetry/overview.ts";
 import { byVerdict } from "../protocol/telemetry/verdict.ts";
 import type { Attentions } from "./attention/attention-watch.ts";
 import { planAttention } from "./attention/plan.ts";
@@ -36,25 +37,47 @@ export function overviewOf(topics: FleetTopics, known: Attentions, board: string
     attention: attention.filter(isOwn),
     upgrade: topics.upgrade(),
     claims: claimsOf(topics, view).filter(isOwn),
+    paths: pathsOf(topics, view).filter(isOwn),
   };
 }
 
-function claimsOf(topics: FleetTopics, { presence, nowMs }: FleetView): ClaimOverview[] {
-  const { claims, volumes, backups } = topics.informers;
-  const isOnline = (node: string) => presence(node).state !== "offline";
-  const offlineMs = (node: string) => Math.max(0, nowMs - (parseTime(presence(node).since ?? "") ?? nowMs));
+function claimsOf(topics: FleetTopics, view: FleetView): ClaimOverview[] {
+  const { claims, volumes, pods } = topics.informers;
+  const isOnline = (node: string) => view.presence(node).state !== "offline";
   return Array.from(claims.cache.values())
     .sort((one, other) => objectKey(one).localeCompare(objectKey(other)))
     .flatMap((claim) => {
       const { metadata } = claim;
       const volume = volumeOfClaim(claim, (name) => volumes.cache.get(name));
       if ((volume?.spec.local ?? volume?.spec.hostPath) === undefined) return [];
-      const node = volume?.metadata.labels?.[boardLabel];
+      const [handMade, ...more] = volume === undefined ? [] : handMadePathsOf(volume, pods.cache.values());
+      const node = volume?.metadata.labels?.[boardLabel] ?? (more.length === 0 ? handMade?.board : undefined);
       const copies = topics.copiesOf(volume).map((copy) => ({ ...copy, isOnline: isOnline(copy.node) }));
-      const backupMs = parseTime(backupTimeOf(claim, node, backups.cache.values()) ?? "");
-      const backup = backupMs !== undefined && { backupAgeMs: Math.max(0, nowMs - backupMs) };
-      return [
-        { ...place(metadata), node, copies, ...backup, ...(node && !isOnline(node) && { offlineMs: offlineMs(node) }) },
-      ];
+      return [{ ...place(metadata), node, copies, ...agesOf(node, topics.backupTimeOf(claim), view) }];
     });
+}
+
+function pathsOf({ informers: { pods, backups } }: FleetTopics, view: FleetView): PathOverview[] {
+  const schedules = Array.from(backups.cache.values());
+  const paths = new Map<string, PathOverview>();
+  for (const pod of pods.cache.values()) {
+    for (const written of writtenPathsOf(pod)) {
+      const { board: node, path } = written;
+      const namespaces = new Set([...(paths.get(pathKey(written))?.namespaces ?? []), pod.metadata.namespace ?? ""]);
+      const ages = agesOf(node, pathBackupTimeOf(written, schedules), view);
+      paths.set(pathKey(written), { namespaces: Array.from(namespaces).sort(), path, node, ...ages });
+    }
+  }
+  return Array.from(paths.values()).sort(
+    (one, other) => one.path.localeCompare(other.path) || one.node.localeCompare(other.node),
+  );
+}
+
+function agesOf(node: string | undefined, backupTime: string | undefined, { presence, nowMs }: FleetView) {
+  const ageOf = (time: string | undefined) => Math.max(0, nowMs - (parseTime(time ?? "") ?? nowMs));
+  const { state, since } = node === undefined ? {} : presence(node);
+  return {
+    ...(backupTime !== undefined && { backupAgeMs: ageOf(backupTime) }),
+    ...(state === "offline" && { offlineMs: ageOf(since) }),
+  };
 }

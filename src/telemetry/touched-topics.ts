@@ -1,6 +1,7 @@
 /** Which topics a change of an object concerns. */
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import { controllerOf } from "../api/meta/owner.ts";
+import { writtenPathsOf } from "../api/rules/backup/host-paths.ts";
 import { podOwner } from "../api/rules/pod-owner.ts";
 import type { Change, Informer } from "../client/informer.ts";
 import type { TelemetryTopic } from "../protocol/telemetry/topics.ts";
@@ -23,9 +24,14 @@ export function followObjects(topics: FleetTopics, touch: (touched: Iterable<Tel
     if (owner !== undefined) yield { about: "workload", ...place(pod.metadata), ...owner };
   });
   follow(informers.claims, ({ metadata }) => [{ about: "claim", ...place(metadata) }]);
-  follow(informers.backups, ({ status: { claims = [] } }) =>
-    claims.map((claim) => ({ about: "claim", ...place(claim) })),
-  );
+  follow(informers.backups, function* ({ status: { claims = [], hostPaths = [] } }) {
+    for (const claim of claims) yield { about: "claim", ...place(claim) };
+    if (hostPaths.length === 0) return;
+    // The volume of a claim may be such a path.
+    for (const { metadata } of informers.claims.cache.values()) yield { about: "claim", ...place(metadata) };
+    for (const pod of informers.pods.cache.values())
+      if (writtenPathsOf(pod).length > 0) yield { about: "pod", ...place(pod.metadata) };
+  });
   follow(informers.storageClasses, function* () {
     for (const { metadata } of informers.claims.cache.values()) yield { about: "claim", ...place(metadata) };
   });

@@ -110,6 +110,55 @@ it("tells of a missing Secret, and saves as soon as that is there", async () => 
   expect(await bramble("backup list")).toMatch(/^BACKUP .*\n\w{8} .* test-backup +nightly .* shop\/data-ledger-0\n$/);
 }, 120_000);
 
+it("brings the claims and the hostPath of one pod back from one moment", async () => {
+  const path = join(home, "app", "data");
+  const places = ["db", "files", "folder"];
+  // It writes each number to the three places in order, and at each start tells how far apart they are.
+  const script = `
+    n=$(tail -n1 /db/n); echo $((\${n:-0} - $(tail -n1 /folder/n || echo 0))) $((\${n:-0} - $(tail -n1 /files/n || echo 0))) >/tmp/apart
+    trap exit TERM; while :; do n=$((n + 1)); for place in ${places.join(" ")}; do echo $n >>/$place/n; done; sleep 0.05; done`;
+  const volumeMounts = places.map((place) => ({ name: place, mountPath: `/${place}` }));
+  const claims = ["db", "files"].map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
+  const template = {
+    metadata: { labels: { app: "trio" } },
+    spec: {
+      volumes: [...claims, { name: "folder", hostPath: { path } }],
+      containers: [{ name: "trio", image: "bramble/hello:1", command: ["sh", "-c", script], volumeMounts }],
+    },
+  };
+  await kubectl("create namespace trio");
+  for (const claim of claims) {
+    const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "10Mi" } } };
+    await kubectl("apply -n trio -f -", {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name: claim.name },
+      spec,
+    });
+  }
+  const spec = { selector: { matchLabels: { app: "trio" } }, template };
+  await kubectl("apply -n trio -f -", { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "trio" }, spec });
+  const inTrio = (line: string) => lab.kubectl(["exec", "-n", "trio", "trio-0", "--", "sh", "-c", line]);
+  const note = (text: string) => inTrio(`for place in ${places.join(" ")}; do echo ${text} >/$place/note; done`);
+  await expect.poll(() => note("saved"), patiently).toBe("");
+  expect(await bramble("volume status")).toMatch(new RegExp(`trio +${path} +b2 +none +none +everything`));
+
+  await kubectl(`patch backupschedule nightly --type merge -p {"spec":{"hostPaths":["${home}/app"]}}`);
+  await expect.poll(state, patiently).toContain("the fleet's state, 3 claims and 1 path are saved");
+  expect(await bramble("volume status")).toMatch(new RegExp(`trio +${path} +b2 +none +\\w+ old +the changes of`));
+  await note("later");
+  expect(await bramble("backup restore claim db -n trio")).toContain(`the former data is in ${path}.aside-`);
+  await expect
+    .poll(() => inTrio("cat /db/note /files/note /folder/note /tmp/apart"), patiently)
+    .toMatch(/^(saved\n){3}[01] [01]\n$/);
+  expect(await runCommand(["sh", "-c", `cat ${path}.aside-*/note`])).toBe("later\n");
+
+  await note("latest");
+  await bramble(`backup restore path ${path} --board b2 --only`);
+  await expect.poll(() => inTrio("cat /db/note /folder/note"), patiently).toBe("latest\nsaved\n");
+  await runLongCommand([brambleProgram, "delete", "namespace", "trio", "--kubeconfig", lab.kubeconfig]);
+}, 400_000);
+
 it("keeps the last good backup of a claim that has come up empty, and restores it", async () => {
   await inPod("echo changed >/data/note");
   await kubectl("scale statefulset ledger -n shop --replicas=0");

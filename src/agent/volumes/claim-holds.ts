@@ -4,7 +4,10 @@
  */
 import type { Pod } from "../../api/kinds/pod.ts";
 import { containersOf } from "../../api/kinds/pod-state.ts";
-import { claimOfVolume, claimsOfPod } from "../../api/pod-claims.ts";
+import type { Volume } from "../../api/kinds/volume.ts";
+import { claimOfVolume } from "../../api/pod-claims.ts";
+import { isWithin, writtenPathOf } from "../../api/rules/backup/host-paths.ts";
+import type { ClaimName } from "../../api/rules/volumes/claim-groups.ts";
 import { copyHooksOf } from "../../api/rules/volumes/copy-hooks.ts";
 import { afterCopyAnnotation, beforeCopyAnnotation } from "../../api/volume-names.ts";
 import { delay } from "../../lib/clock.ts";
@@ -20,10 +23,8 @@ import type { RuntimeContainer } from "../ports.ts";
 const pauseMsMax = 60_000;
 const resumeAgainMs = 1_000;
 
-export interface HeldClaim {
-  readonly namespace: string;
-  readonly name: string;
-}
+/** A claim, or a path of the board. */
+export type HeldData = ClaimName | { readonly hostPath: string };
 
 type HoldContext = Pick<AgentContext, "runtime" | "clock" | "events" | "paused">;
 
@@ -41,7 +42,7 @@ export class ClaimHolds {
   }
 
   /** See `Agent.holdStill`. */
-  hold<T>(claims: readonly HeldClaim[], lastPass: () => Promise<T>): Promise<T> {
+  hold<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
     return this.#turns.run(async () => {
       this.#ending.signal.throwIfAborted();
       await using undo = new AsyncDisposableStack();
@@ -68,7 +69,7 @@ export class ClaimHolds {
     await this.#turns.run(async () => {});
   }
 
-  async #whilePaused<T>(claims: readonly HeldClaim[], lastPass: () => Promise<T>): Promise<T> {
+  async #whilePaused<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
     const { runtime, clock, paused } = this.#context;
     const before = await this.#writersOf(claims);
     const running = before.filter(({ state }) => state === "running");
@@ -105,15 +106,15 @@ export class ClaimHolds {
     }
   }
 
-  #podsOf(claims: readonly HeldClaim[]): readonly Pod[] {
-    return this.#pods().filter((pod) => claimsOfPod(pod).some(({ name }) => isAmong(claims, pod, name)));
+  #podsOf(claims: readonly HeldData[]): readonly Pod[] {
+    return this.#pods().filter((pod) => pod.spec.volumes?.some((volume) => isAmong(claims, pod, volume)));
   }
 
   async #containersOf({ metadata: { uid = "" } }: Pod): Promise<readonly PodContainer[]> {
     return observePod(uid, await this.#context.runtime.list(`${label.uid}=${uid}`)).containers;
   }
 
-  async #writersOf(claims: readonly HeldClaim[]): Promise<readonly PodContainer[]> {
+  async #writersOf(claims: readonly HeldData[]): Promise<readonly PodContainer[]> {
     const ofPod = async (pod: Pod) => {
       const names = writingContainers(pod, claims);
       return names.length === 0 ? [] : (await this.#containersOf(pod)).filter(({ name }) => names.includes(name));
@@ -149,16 +150,21 @@ export class ClaimHolds {
   }
 }
 
-function isAmong(claims: readonly HeldClaim[], pod: Pod, claimName: string): boolean {
-  return claims.some(({ namespace, name }) => namespace === pod.metadata.namespace && name === claimName);
+function isAmong(held: readonly HeldData[], pod: Pod, volume: Volume): boolean {
+  const claim = claimOfVolume(pod, volume);
+  const path = writtenPathOf(pod, volume);
+  return held.some((each) =>
+    "hostPath" in each
+      ? path !== undefined && (isWithin(path, each.hostPath) || isWithin(each.hostPath, path))
+      : each.namespace === pod.metadata.namespace && each.name === claim?.name,
+  );
 }
 
 /** The names of the containers that may write to one of the claims. */
-function writingContainers(pod: Pod, claims: readonly HeldClaim[]): readonly string[] {
-  const volumes = (pod.spec.volumes ?? []).filter((volume) => {
-    const used = claimOfVolume(pod, volume);
-    return used !== undefined && !used.readOnly && isAmong(claims, pod, used.name);
-  });
+function writingContainers(pod: Pod, claims: readonly HeldData[]): readonly string[] {
+  const volumes = (pod.spec.volumes ?? []).filter(
+    (volume) => claimOfVolume(pod, volume)?.readOnly !== true && isAmong(claims, pod, volume),
+  );
   return containersOf(pod)
     .filter(({ volumeMounts = [] }) =>
       volumeMounts.some((mount) => mount.readOnly !== true && volumes.some(({ name }) => name === mount.name)),

@@ -4,6 +4,7 @@ import {
   BackupError,
   type BackupJob,
   backupJobSchema,
+  type GroupMember,
   type JobOutcome,
   jobLine,
   type SnapshotLabels,
@@ -14,8 +15,10 @@ export class SimulatedBoards implements BoardStreams {
   snapshots: ResticSnapshot[] = [];
   /** The IDs of snapshots that cannot be loaded. */
   unreadable: string[] = [];
-  /** The number of files in each volume, by its name. */
+  /** The number of files in each volume, by its name, and in each path. */
   readonly files = new Map<string, number>();
+  /** Of the directories at paths. */
+  readonly origins = new Map<string, string>();
   readonly away = new Set<string>();
   /** The reasons for which jobs fail. */
   readonly failures = new Map<BackupJob["type"], string>();
@@ -57,12 +60,20 @@ export class SimulatedBoards implements BoardStreams {
       case "serve":
         return { address: "rest:http://10.42.0.1:1/" };
       case "saveClaim": {
-        const files = this.files.get(job.volume) ?? 0;
-        // The first pass leaves a snapshot in any case.
-        this.#add(job.labels, files);
-        if (files === 0 && !job.mayBeEmpty) return new BackupError("VolumeEmpty", "its volume has no files");
-        return { snapshot: this.#add(job.labels, files), files, bytes: files * 1_000, pausedMs: 1 };
+        const outcome = this.#save({ ...job, type: "claim" });
+        return outcome.type === "failed"
+          ? new BackupError(outcome.reason, outcome.message)
+          : { ...outcome, pausedMs: 1 };
       }
+      case "saveGroup": {
+        const members = job.members.map((member) => this.#save(member));
+        const isRefused = job.needsAll && members.some(({ type }) => type === "failed");
+        const leftOut = members.map((member) => (member.type === "failed" ? member : { type: "leftOut" }));
+        return isRefused ? { members: leftOut, pausedMs: 0 } : { members, pausedMs: 1 };
+      }
+      case "restorePaths":
+        for (const { path, snapshot } of job.paths) this.files.set(path, this.#filesOfSnapshots.get(snapshot) ?? -1);
+        return { asides: job.paths.map(({ path }) => `${path}.aside-${job.aside}`) };
       case "saveState":
         return { snapshot: this.#add(job.labels, 0) };
       case "restoreClaim":
@@ -74,6 +85,17 @@ export class SimulatedBoards implements BoardStreams {
       default:
         return {};
     }
+  }
+
+  #save(member: GroupMember) {
+    const name = member.type === "claim" ? member.volume : member.path;
+    const files = this.files.get(name) ?? 0;
+    // The first pass leaves a snapshot in any case.
+    this.#add(member.labels, files);
+    if (files === 0 && !member.mayBeEmpty)
+      return { type: "failed" as const, reason: "VolumeEmpty", message: "its volume has no files" };
+    const snapshot = this.#add(member.labels, files);
+    return { type: "saved" as const, snapshot, files, bytes: files * 1_000, origin: this.origins.get(name) };
   }
 
   #add({ timeMs, tags }: SnapshotLabels, files: number): string {

@@ -9,8 +9,8 @@ import { nameValue } from "../option-values.ts";
 import { type OutputFormat, outputValue } from "../output.ts";
 import { administratorOptions, type BoardFlags, boardOf, boardOptions, startLine } from "../shared-options.ts";
 import { backupsText, restoredFleetText } from "./backup-texts.ts";
-import { type ClaimFlags, restoreClaim, restoreNamespace } from "./restore-objects.ts";
-import { backUpNow, listBackups, scheduleCalled, warnedOfGaps } from "./schedule-requests.ts";
+import { type ClaimFlags, restoreClaim, restoreNamespace, restorePath } from "./restore-objects.ts";
+import { backUpNow, listBackups, releaseBackup, scheduleCalled, warnedOfGaps } from "./schedule-requests.ts";
 
 type ScheduleFlags = PlaceFlags & { readonly schedule?: string };
 type ListFlags = ScheduleFlags & Partial<RepositoryOptions> & { readonly output: OutputFormat };
@@ -40,13 +40,33 @@ export function addBackupCommands(program: Command, actions: CliActions, io: Cli
       io.out(flags.output === "json" ? `${JSON.stringify(backups, undefined, 2)}\n` : backupsText(backups));
     });
 
-  const restore = backup.command("restore").description("bring back a claim, a namespace or the whole fleet");
+  administratorOptions(
+    backup.command("release").description("give up a backup that stays because a claim or path has begun anew"),
+  )
+    .argument("<backup>")
+    .addOption(scheduleOption())
+    .action(async (id: string, flags: ScheduleFlags) => releaseBackup(await open(flags), id, flags.schedule));
+
+  const restore = backup.command("restore").description("bring back a claim, a path, a namespace or the whole fleet");
   restoreOptions(
     namespacedCommand(restore.command("claim").description("bring back a claim's data; its present data is put aside")),
   )
     .argument("<claim>")
     .option("--to <board>", "the board that gets the data, if the claim's own is lost, or it has none")
+    .addOption(onlyOption())
     .action(async (claim: string, flags: PlaceFlags & ClaimFlags) => restoreClaim(await open(flags), claim, flags));
+  restoreOptions(
+    administratorOptions(
+      restore.command("path").description("bring back a path of a board; its present data is put aside"),
+    ),
+  )
+    .argument("<path>")
+    .requiredOption("--board <board>", "the board that had the path", nameValue("--board"))
+    .option("--to <board>", "another board that gets the data")
+    .addOption(onlyOption())
+    .action(async (path: string, flags: PlaceFlags & ClaimFlags & { board: string }) =>
+      restorePath(await open(flags), path, flags),
+    );
   restoreOptions(
     administratorOptions(
       restore
@@ -85,6 +105,7 @@ export function addBackupCommands(program: Command, actions: CliActions, io: Cli
 }
 
 const scheduleOption = () => new Option("--schedule <name>", "the BackupSchedule, if there are several");
+const onlyOption = () => new Option("--only", "leave the claims and paths that pods use together with it as they are");
 const backupOption = () => new Option("--backup <id>", "as `bramble backup list` shows it; by default the newest");
 const repositoryOption = (description: string) =>
   new Option("--repository <address>", description).argParser(repositoryValue);

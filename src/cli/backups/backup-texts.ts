@@ -1,5 +1,6 @@
 /** What `bramble backup` prints. */
 import { formatTime } from "../../api/meta/time.ts";
+import { parsePathKey } from "../../api/rules/backup/host-paths.ts";
 import { copyingAnnotation } from "../../api/volume-names.ts";
 import { byteText } from "../../lib/byte-text.ts";
 import { oneLine } from "../../lib/one-line.ts";
@@ -33,6 +34,9 @@ export function restoredFleetText(
       ? `in no backup; to use it empty, remove its annotation ${copyingAnnotation}`
       : `data of ${formatTime(timeMs)}`,
   ]);
+  const paths = backup.claims
+    .map(({ claim }) => claim)
+    .filter((key) => lostBoards.includes(parsePathKey(key)?.board ?? ""));
   const lines = [
     `The fleet ${fleet} is restored from the backup ${backup.id} of ${formatTime(backup.timeMs)}; ${node} at ${address} is its only voter.\n`,
     lostBoards.length > 0 &&
@@ -42,7 +46,9 @@ export function restoredFleetText(
     copied.length > 0 &&
       `These claims have a copy on a board that is kept, for \`bramble volume promote\`: ${copied.join(", ")}.\n`,
     byHand.length > 0 &&
-      `Volumes that were created by hand are in no backup. Put their data back first: ${byHand.join(", ")}.\n`,
+      `Volumes that were created by hand get no data by themselves. Put it back first: ${byHand.join(", ")}.\n`,
+    paths.length > 0 &&
+      `These paths of lost boards stay empty until you run \`bramble backup restore path PATH --board BOARD\`: ${paths.join(", ")}.\n`,
     isCordoned && `When the other boards have joined, run \`bramble uncordon ${node}\`.\n`,
     `Its administrator's kubeconfig is ${kubeconfig}.\nStart it with:\n\n    ${startLine}\n`,
   ];

@@ -1,6 +1,7 @@
-/** Has the leader replace the data of one claim by that of a backup, and waits for it. */
+/** Has the leader replace the data of claims by that of a backup, and waits for it. */
 
 import { nodeResource } from "../../api/kinds/node.ts";
+import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
 import {
   type RestoreRequest,
@@ -15,7 +16,7 @@ import { UsageError } from "../../lib/errors.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { assign, readVolumeOf, requireReady } from "../volumes/copy-volume.ts";
 import { annotate, askEveryMs, insist, isReady, read, requireReadablePlan } from "../volumes/volume-requests.ts";
-import { type VolumeFlags, withoutPods } from "../volumes/without-pods.ts";
+import { podsOf, release, requireMovable, type VolumeFlags, withoutPods } from "../volumes/without-pods.ts";
 
 export interface ReplaceFlags extends VolumeFlags {
   /** The board for a claim that has none, or a lost one. */
@@ -25,42 +26,115 @@ export interface ReplaceFlags extends VolumeFlags {
 /** A claim whose pod exists gets its volume within this time. */
 const bindingMsMax = 5_000;
 
-/** Throws `UsageError`. After a failure, pods go on with the present data, or wait if that is lost. */
+/** The value of `copyingAnnotation` until the pods of all claims have stopped, and the paths are back. */
+const preparing = "preparing a restore";
+const noOutcome = { [restoredAnnotation]: null, [restoreFailureAnnotation]: null };
+
+export interface ClaimRequest {
+  readonly claim: PersistentVolumeClaim;
+  readonly request: RestoreRequest;
+}
+
+interface Replacement extends ClaimRequest {
+  /** The board that gets the data; undefined for a claim without a volume. */
+  readonly to?: string;
+  /** Its board is lost. */
+  readonly lostVolume?: PersistentVolume;
+  /** It has no data that its pods could go on with. */
+  readonly mustWait: boolean;
+}
+
+/**
+ * Restores claims that belong together. `others` brings back the rest of their group while their pods are stopped. Throws
+ * `UsageError`. If nothing was restored, pods go on with the present data, or wait if that is lost. If only a part was,
+ * they wait for the rest, which the leader goes on trying.
+ */
 export async function replaceData(
   session: ObjectSession,
-  claim: PersistentVolumeClaim,
-  request: RestoreRequest,
+  claims: readonly ClaimRequest[],
   flags: ReplaceFlags,
+  others?: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const { name } = claim.metadata;
-  const why = restoringText(request);
-  const outcomes = { [restoredAnnotation]: null, [restoreFailureAnnotation]: null };
-  if (claim.spec.volumeName === undefined) {
-    await annotate(session, claim, { ...outcomes, [copyingAnnotation]: why });
-    return awaitData(session, claim, flags);
+  const all: Replacement[] = [];
+  for (const each of claims) all.push(await replacementOf(session, each, flags));
+  const isAlone = all.length === 1 && others === undefined;
+  const held = new Set<Replacement>();
+  let mayBeMixed = false;
+
+  async function holdFrom(index: number): Promise<void> {
+    const each = all[index];
+    if (each === undefined) return session.io.interruptible(restore);
+    if (each.to === undefined) return holdFrom(index + 1);
+    const why = isAlone ? restoringText(each.request) : preparing;
+    await annotate(session, each.claim, noOutcome);
+    held.add(each);
+    return withoutPods(session, each.claim, { why, board: each.to, outlasts: true }, flags, () => holdFrom(index + 1));
   }
+
+  async function restore(signal: AbortSignal): Promise<void> {
+    await others?.(signal);
+    mayBeMixed = !isAlone;
+    for (const { claim, request, to, lostVolume } of all) {
+      if (lostVolume !== undefined && to !== undefined) await insist(session, () => assign(session, lostVolume, to));
+      // An attempt on a lost board may have failed meanwhile.
+      if (!isAlone || to === undefined || lostVolume !== undefined)
+        await insist(session, () =>
+          annotate(session, claim, { ...noOutcome, [copyingAnnotation]: restoringText(request) }),
+        );
+    }
+    const ends = await Promise.allSettled(
+      all.map(({ claim, to }) =>
+        to === undefined ? awaitData(session, claim, flags) : untilRestored(session, claim, signal),
+      ),
+    );
+    const failures = ends.filter((end) => end.status === "rejected").map(({ reason }): unknown => reason);
+    if (failures.length === all.length && others === undefined && !signal.aborted) mayBeMixed = false;
+    if (failures.length === 0) return;
+    if (mayBeMixed)
+      session.io.err(
+        `Warning: the pods wait until all of their data is back, and the leader goes on trying. To start them all the same, remove the annotation ${copyingAnnotation} from their claims\n`,
+      );
+    throw failures[0];
+  }
+
+  try {
+    await holdFrom(0);
+  } catch (thrown) {
+    for (const { claim, mustWait } of mayBeMixed ? [] : held) {
+      if (!mustWait) await release(session, claim);
+    }
+    throw thrown;
+  }
+  for (const { claim, to } of all) {
+    if (flags.to !== undefined && to !== undefined && flags.to !== to)
+      session.io.err(
+        `Warning: ${claim.metadata.name} stays on ${to}, which is connected: see \`bramble volume move\`\n`,
+      );
+  }
+}
+
+/** Changes nothing. Throws `UsageError`. */
+async function replacementOf(session: ObjectSession, wanted: ClaimRequest, flags: ReplaceFlags): Promise<Replacement> {
+  const { claim } = wanted;
+  const { name } = claim.metadata;
+  if (claim.spec.volumeName === undefined) return { ...wanted, mustWait: true };
   const volume = await readVolumeOf(session, claim);
+  requireReadablePlan(volume);
   const board = volume.metadata.labels?.[boardLabel];
   if (board === undefined)
     throw new UsageError(`the volume of ${name} was created by hand: delete the claim, then run this again`);
-  requireReadablePlan(volume);
   const isLost = !(await isConnected(session, board));
   const to = isLost ? flags.to : board;
   if (to === undefined)
     throw new UsageError(`board ${board}, which has ${name}, is not connected: start it, or name another with --to`);
   await requireReady(session, to);
-  await annotate(session, claim, outcomes);
-  const mustWait = isLost || restoreRequestOf(claim) !== undefined;
-  await withoutPods(session, claim, { why, board: to, outlasts: mustWait }, flags, async (signal) => {
-    if (isLost) {
-      await insist(session, () => assign(session, volume, to));
-      // An attempt on the lost board has failed meanwhile.
-      await annotate(session, claim, outcomes);
-    }
-    await untilRestored(session, claim, signal);
-  });
-  if (flags.to !== undefined && flags.to !== to)
-    session.io.err(`Warning: ${name} stays on ${to}, which is connected: see \`bramble volume move\`\n`);
+  for (const pod of await podsOf(session, claim)) requireMovable(pod, { why: preparing, board: to }, flags);
+  return {
+    ...wanted,
+    to,
+    ...(isLost && { lostVolume: volume }),
+    mustWait: isLost || restoreRequestOf(claim) !== undefined,
+  };
 }
 
 /** For a claim that waits for its data already, and may have no volume. */
@@ -99,7 +173,7 @@ async function untilRestored(
   }
 }
 
-async function isConnected(session: ObjectSession, name: string): Promise<boolean> {
+export async function isConnected(session: ObjectSession, name: string): Promise<boolean> {
   const node = await new ApiClient(session.api).find(nodeResource, { name });
   return node !== undefined && isReady(node);
 }

@@ -1,10 +1,12 @@
-/** Finds a BackupSchedule, lists its backups and starts one. */
+/** Finds a BackupSchedule, lists its backups, starts one and releases one. */
 import {
   type BackupSchedule,
   backupNowAnnotation,
   backupScheduleResource,
   decidingCondition,
+  releasedBackupsAnnotation,
 } from "../../api/kinds/bramble/backup-schedule.ts";
+import { entriesOf } from "../../api/rules/backup/source-entries.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { UsageError } from "../../lib/errors.ts";
 import {
@@ -17,6 +19,9 @@ import {
 import type { CliContext } from "../cli-actions.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { askEveryMs, insist, patch, read } from "../volumes/volume-requests.ts";
+
+/** Older ones are long gone from the repository. */
+const releasedMax = 100;
 
 /** Without a name, the only one. */
 export async function scheduleCalled(session: ObjectSession, name: string | undefined): Promise<BackupSchedule> {
@@ -71,4 +76,22 @@ export async function backUpNow(session: ObjectSession, scheduleName: string | u
     said = running;
     await io.pause(askEveryMs);
   }
+}
+
+/** Lets the schedule's rules remove a backup that stays for the sake of former data. Throws `UsageError`. */
+export async function releaseBackup(
+  session: ObjectSession,
+  id: string,
+  scheduleName: string | undefined,
+): Promise<void> {
+  const { metadata, status } = await scheduleCalled(session, scheduleName);
+  const pinned = Array.from(entriesOf(status).values()).flatMap(({ formerBackups = [] }) => formerBackups);
+  if (!pinned.includes(id))
+    throw new UsageError(
+      `the backup ${id} does not stay for the sake of former data: see formerBackups in \`bramble get backupschedule ${metadata.name} -o yaml\``,
+    );
+  const earlier = metadata.annotations?.[releasedBackupsAnnotation]?.split(",") ?? [];
+  const annotations = { [releasedBackupsAnnotation]: [...earlier, id].slice(-releasedMax).join() };
+  await patch(session, backupScheduleResource, metadata, { metadata: { annotations } });
+  session.io.out(`The backup ${id} goes with the next run, unless spec.keep keeps it.\n`);
 }

@@ -4,11 +4,16 @@ import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds
 import { findCondition } from "../../api/meta/condition.ts";
 import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
 import { volumeReportOf } from "../../api/rules/volumes/volume-report.ts";
-import { beginWithAnnotation, dataMissingCondition, emptyStartPrefix } from "../../api/volume-names.ts";
+import {
+  beginWithAnnotation,
+  dataMissingCondition,
+  emptyStartPrefix,
+  startedEmptyAnnotation,
+} from "../../api/volume-names.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { assign, claimCalled, requireReady, volumeOf } from "./copy-volume.ts";
-import { askEveryMs, insist, read, reportOn, request } from "./volume-requests.ts";
+import { annotate, askEveryMs, insist, read, reportOn, request } from "./volume-requests.ts";
 import { podsOf } from "./without-pods.ts";
 
 const beginMsMax = 180_000;
@@ -36,6 +41,7 @@ export async function startEmpty(session: ObjectSession, name: string, flags: St
       );
   const to = flags.to ?? board;
   await requireReady(session, to);
+  await annotate(session, claim, { [startedEmptyAnnotation]: new Date(io.nowMs()).toISOString() });
   const id = `${emptyStartPrefix}${io.random.below(2 ** 30).toString(16)}`;
   await io.interruptible((signal) => beginWith(session, volume, { board: to, id }, signal));
   io.out(`The volume of ${name} on ${to} is empty, and its pods start.\n`);

@@ -1,15 +1,27 @@
-/** Answers for each claim: what is lost when its board dies? */
+/** Answers for each claim and each writable hostPath: what is lost when its board dies? */
 import { shortDuration } from "../../api/printing.ts";
-import { type ClaimOverview, overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
+import { oneLine } from "../../lib/one-line.ts";
+import { type ClaimOverview, type Overview, overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { textTable } from "../output.ts";
 
-export async function readClaims(session: ObjectSession): Promise<readonly ClaimOverview[]> {
-  return overviewSchema.parse(await session.ask({ method: "GET", path: overviewPath })).claims ?? [];
+export async function readOverview(session: ObjectSession): Promise<Overview> {
+  return overviewSchema.parse(await session.ask({ method: "GET", path: overviewPath }));
 }
 
-export function claimsTable(claims: readonly ClaimOverview[]): string {
-  const rows = claims.map((claim) => [
+export async function readClaims(session: ObjectSession): Promise<readonly ClaimOverview[]> {
+  return (await readOverview(session)).claims ?? [];
+}
+
+/** Undefined if no data is on a board. */
+export function lossesTable({ claims = [], paths = [] }: Pick<Overview, "claims" | "paths">): string | undefined {
+  const ofPaths = paths.map(({ namespaces, path, ...rest }) => ({
+    ...rest,
+    namespace: namespaces.join(),
+    name: oneLine(path),
+    copies: [],
+  }));
+  const rows = [...claims, ...ofPaths].map((claim) => [
     claim.namespace,
     claim.name,
     boardText(claim),
@@ -17,7 +29,9 @@ export function claimsTable(claims: readonly ClaimOverview[]): string {
     claim.backupAgeMs === undefined ? "none" : `${shortDuration(claim.backupAgeMs)} old`,
     lossText(claim),
   ]);
-  return textTable([["NAMESPACE", "CLAIM", "BOARD", "COPIES", "BACKUP", "LOST WITH THE BOARD"], ...rows]);
+  if (rows.length === 0) return undefined;
+  const name = paths.length === 0 ? "CLAIM" : "CLAIM OR PATH";
+  return textTable([["NAMESPACE", name, "BOARD", "COPIES", "BACKUP", "LOST WITH THE BOARD"], ...rows]);
 }
 
 /** The complete copies: sound ones before damaged ones, and then the newest one first. */

@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import type { AdministratorFiles, CliActions, CliContext, VolumeCopyRequest } from "../cli-actions.ts";
 import { type Flags, namespacedCommand, type Open } from "../objects/object-options.ts";
 import { administratorOptions } from "../shared-options.ts";
-import { claimsTable, readClaims } from "./claim-losses.ts";
+import { lossesTable, readOverview } from "./claim-losses.ts";
 import { type Copy, restoreVolume, saveVolume } from "./copy-volume.ts";
 import { type Move, moveVolume } from "./move-claims.ts";
 import { type PromoteFlags, promoteCopy } from "./promote-copy.ts";
@@ -19,10 +19,11 @@ export function addVolumeCommands(program: Command, actions: CliActions, io: Cli
     .command("volume")
     .description("move, save and restore the data of PersistentVolumeClaims, and use their copies");
   administratorOptions(
-    volume.command("status").description("show each claim's copies, and what is lost with its board"),
+    volume
+      .command("status")
+      .description("show the copies and backups of claims and hostPaths, and what is lost with their boards"),
   ).action(async (flags: Flags) => {
-    const claims = await readClaims(await open(flags));
-    io.out(claims.length === 0 ? "No claim has a volume on a board.\n" : claimsTable(claims));
+    io.out(lossesTable(await readOverview(await open(flags))) ?? "No claim has a volume on a board.\n");
   });
   namespacedCommand(volume.command("verify").description("compare a claim's copies with its volume, and repair them"))
     .argument("<claim>")

@@ -32,13 +32,22 @@ export async function saveClaim(
   job: JobOf<"saveClaim">,
   volumes: BackupVolumes,
 ): Promise<JobResult<"saveClaim">> {
+  const directory = await existingDirectoryOf(job, volumes);
+  return saveVolume(restic, directory, { ...job, holdStill: (lastPass) => volumes.holdStill([job.claim], lastPass) });
+}
+
+/** Throws `BackupError`. */
+export async function existingDirectoryOf(
+  job: Pick<JobOf<"saveClaim">, "claim" | "volume" | "path">,
+  volumes: BackupVolumes,
+): Promise<string> {
   const directory = await directoryOf(job, volumes);
   if (!(await isThere(directory)))
     throw new BackupError(
       "VolumeMissing",
-      `its board has no directory ${directory}: start its pod if it is new, or else restore it`,
+      `its board has no directory ${directory}: start its pod if it is new, or else run \`bramble backup restore claim ${job.claim.name} -n ${job.claim.namespace}\``,
     );
-  return saveVolume(restic, directory, { ...job, holdStill: (lastPass) => volumes.holdStill([job.claim], lastPass) });
+  return directory;
 }
 
 /** The volume is unchanged until all of the data is on the disk. Its former data is put aside. Throws `BackupError`. */

@@ -26,6 +26,7 @@ import {
   readJobLine,
 } from "../../protocol/backup-jobs.ts";
 import type { BoardStream } from "../../protocol/board-stream.ts";
+import { restorePaths, saveGroup } from "./backup-groups.ts";
 import { type BackupVolumes, restoreClaim, saveClaim } from "./backup-volumes.ts";
 import type { BoardPartContext } from "./board-part.ts";
 
@@ -101,7 +102,7 @@ async function carryOut(
     return { address: served.use(await serveRepository(repository.address, host)).address };
   }
   // The jobs that tend the repository must see its files, and not those of a cache.
-  using cache = job.type === "saveClaim" || job.type === "saveState" ? await board.cache.use() : undefined;
+  using cache = job.type.startsWith("save") ? await board.cache.use() : undefined;
   await using restic = await Restic.open(repository, board.id, signal, cache?.path);
   switch (job.type) {
     case "open":
@@ -114,6 +115,10 @@ async function carryOut(
     }
     case "saveClaim":
       return await saveClaim(restic, job, board);
+    case "saveGroup":
+      return await saveGroup(restic, job, board);
+    case "restorePaths":
+      return await restorePaths(restic, job, board, signal);
     case "restoreClaim":
       return await restoreClaim(restic, job, board, signal);
     case "saveState":

@@ -24,7 +24,7 @@ import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { fetchState } from "../../platform/restic/fleet-state.ts";
 import { isOnSystemDisk } from "../../platform/restic/repository-disk.ts";
 import { listSnapshots } from "../../platform/restic/repository-work.ts";
-import { backupsOf, chooseBackup, claimAsOf, unreadableText } from "../../protocol/backup-catalogue.ts";
+import { backupsOf, chooseBackup, momentAsOf, unreadableText } from "../../protocol/backup-catalogue.ts";
 import type { Repository } from "../../protocol/backup-jobs.ts";
 import type { Mutation, StoreReader } from "../../store/types.ts";
 import { openRepository } from "./open-repository.ts";
@@ -58,7 +58,7 @@ export async function restoreFleetFromBackup(
       );
       if (stranger !== undefined)
         throw new UsageError(`--keep-board ${stranger} is no other board of the backup: correct the name`);
-      changes = planLostBoards(objects, { backup, node, repository, allowSystemDisk, keptBoards, isCopy });
+      changes = planLostBoards(objects, { backup, backups, node, repository, allowSystemDisk, keptBoards, isCopy });
       const { secretName = "" } =
         objects.schedules.find(({ metadata }) => metadata.name === backup.schedule)?.spec ?? {};
       const own = options.cordon ? [cordonedNode(node, backup.timeMs)] : [];
@@ -77,7 +77,7 @@ export async function restoreFleetFromBackup(
   });
   assert(changes !== undefined, "a restored state has been amended");
   const { lostBoards, waiting, copied, byHand } = changes;
-  const claims = waiting.map((claim) => ({ claim, timeMs: claimAsOf(backups, backup.id, claim)?.backup.timeMs }));
+  const claims = waiting.map((claim) => ({ claim, timeMs: momentAsOf(backups, backup.id, claim)?.timeMs }));
   return { ...restored, backup, lostBoards, claims, copied, byHand };
 }
 

@@ -8,6 +8,7 @@ import { ensureServiceAccountKey } from "../../apiserver/authentication/service-
 import { ensureBootstrapObjects, ensureServiceRange } from "../../apiserver/bootstrap-objects.ts";
 import type { Keyring } from "../../apiserver/encryption/keyring.ts";
 import { ensurePrimary } from "../../apiserver/encryption/primary-key.ts";
+import { pathRestoreController } from "../../backups/path-restore-controller.ts";
 import type { BackupPorts } from "../../backups/ports.ts";
 import { claimRestoreController } from "../../backups/restore-controller.ts";
 import { backupScheduleController } from "../../backups/schedule-controller.ts";
@@ -121,6 +122,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
     manifestSourceController(context, manifestSourcePorts(board, apiServer, term)),
     backupScheduleController(context, options.backups),
     claimRestoreController(context, options.backups),
+    pathRestoreController(context, options.backups),
     upgradeController(context, upgradePorts(board, options.replicated)),
     schedulerController(context, lookUpImage),
   ];

@@ -11,6 +11,7 @@ import { counted, formatBytes } from "../state/format-values.ts";
 import { shareOf } from "../state/metric-history.ts";
 import type { Tone } from "../state/tone.ts";
 import { attention, boards, claims, hidden, moment } from "../store.ts";
+import { HostPaths } from "./host-paths.tsx";
 import { StorageTrash } from "./storage-trash.tsx";
 
 const phaseTones: Readonly<Record<ClaimState["phase"], Tone>> = { Bound: "good", Pending: "busy", Lost: "bad" };
@@ -27,6 +28,7 @@ export function StorageView() {
         {all.length === 0 ? <Nothing>There are no persistent volume claims.</Nothing> : <Claims claims={all} />}
       </section>
       {!hidden.value.has("nodes") && <StorageTrash />}
+      <HostPaths />
       {!hidden.value.has("nodes") && (
         <section class="card" aria-labelledby="disks">
           <h2 id="disks">Disk usage</h2>

@@ -16,12 +16,12 @@ export async function requireRepositoryDisk(repository: Repository, dataDirector
   if ((await deviceOf(dirname(path))) === undefined)
     throw new BackupError(
       "DiskMissing",
-      `${dirname(path)} does not exist for ${place}: mount the disk, or create the directory on it`,
+      `${dirname(path)} does not exist for ${place}: mount the disk, or create the directory on it, then run \`bramble backup now\``,
     );
   if (allowSystemDisk || !(await isOnSystemDisk(path, dataDirectory))) return;
   throw new BackupError(
     "DiskMissing",
-    `${place} is on the board's own disk: mount the disk for the backups, or set spec.allowSystemDisk if this is intended`,
+    `${place} is on the board's own disk: mount the disk for the backups and run \`bramble backup now\`, or set spec.allowSystemDisk if this is intended`,
   );
 }
 

@@ -14,7 +14,7 @@ import { fetchVolume } from "./fetch-volume.ts";
 import { requireRepositoryDisk } from "./repository-disk.ts";
 import { checkRepository, forgetSnapshots, listSnapshots, openRepository } from "./repository-work.ts";
 import { Restic } from "./restic.ts";
-import { saveVolume } from "./save-volume.ts";
+import { saveVolume, saveVolumes } from "./save-volume.ts";
 import { serveRepository } from "./serve-repository.ts";
 
 const home = mkdtempSync(join(tmpdir(), "bramble-restic-test-"));
@@ -74,6 +74,27 @@ it("restores a volume as it was while its writers were held, with owners, links 
   const restored = await fetchVolume(await served(), saved.snapshot, volume("incoming", {}));
   expect(readFileSync(join(restored, "db"), "utf8")).toBe("last pass!");
   expect(listing(restored)).toBe(held);
+});
+
+it("saves a volume and a file in one pause, and leaves only an empty volume out", async () => {
+  const files = volume("pvc-files", { 1: "" });
+  const index = join(volume("app", { index: "1" }), "index");
+  const sources = [files, volume("pvc-none", {}), index].map((directory) => ({ ...request, directory }));
+  let holds = 0;
+  const holdStill: HoldStill = (lastPass) => {
+    holds += 1;
+    sh(`touch ${files}/2; printf 2 >${index}`);
+    return lastPass().finally(() => sh(`touch ${files}/3; printf 3 >${index}`));
+  };
+  const restic = await served();
+  const { outcomes } = await saveVolumes(restic, sources, { ...request, holdStill, needsAll: false });
+  const [first, , last] = sources
+    .map((source) => outcomes.get(source))
+    .map((each) => (each && "snapshot" in each ? each.snapshot : ""));
+  expect([holds, sources[1] && outcomes.get(sources[1])]).toMatchObject([1, { reason: "VolumeEmpty" }]);
+  expect(sh("ls", await fetchVolume(restic, first ?? "", volume("files-back", {})))).toBe("1\n2\n");
+  const file = await fetchVolume(restic, last ?? "", volume("index-back", {}), { mayBeFile: true });
+  expect(readFileSync(file, "utf8")).toBe("2");
 });
 
 it("names a wrong password", async () => {

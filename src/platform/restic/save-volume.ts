@@ -1,12 +1,16 @@
 /**
- * Saves a directory that is being written to. The first pass runs beside the writers. If anything has changed meanwhile, a
- * second pass reads the changed files while the writers are held still. The result is what a power cut would have left.
+ * Saves directories that are being written to. The first passes run beside the writers. If anything has changed meanwhile,
+ * second passes read the changed files while the writers are held still, once for all. The result is what a power cut would
+ * have left.
  */
+import { randomUUID } from "node:crypto";
 import { constants } from "node:fs";
 import { open, utimes, writeFile } from "node:fs/promises";
+import { totalmem } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { HoldStill } from "../../copies/ports.ts";
+import { assert } from "../../lib/assert.ts";
 import { hasErrorCode, messageOf } from "../../lib/errors.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import { BackupError, type JobOf, type JobResult } from "../../protocol/backup-jobs.ts";
@@ -19,54 +23,144 @@ import { parentOptions, type TakenSnapshot, takeSnapshot } from "./take-snapshot
 const marginMs = 2_000;
 const gateCheckMs = 20;
 
-type Request = Pick<JobOf<"saveClaim">, "labels" | "parent" | "mayBeEmpty" | "pauseMsMax"> & {
+/** A restic that waits for the pause keeps about 70 MB. Further ones start within the pause. */
+const waitingMax = Math.max(1, Math.floor(totalmem() / (256 * 1024 * 1024)));
+
+interface SavedVolume extends Pick<JobOf<"saveClaim">, "labels" | "parent" | "mayBeEmpty"> {
+  /** Or a single file. */
+  readonly directory: string;
+}
+
+interface Pause {
+  readonly pauseMsMax: number;
   readonly holdStill: HoldStill;
-};
-type Pass = (options: readonly string[], run: ResticRun) => Promise<TakenSnapshot>;
+}
+
+type Taken = Omit<TakenSnapshot, "isComplete">;
+
+/** A volume after its first pass. */
+interface Begun {
+  readonly first: TakenSnapshot;
+  readonly needsSecond: () => Promise<boolean>;
+  readonly mark: () => Promise<unknown>;
+  readonly second: (options: readonly string[], signal?: AbortSignal) => Promise<TakenSnapshot>;
+}
 
 /** Throws `BackupError`. */
-export async function saveVolume(restic: Restic, directory: string, request: Request): Promise<JobResult<"saveClaim">> {
+export async function saveVolume(
+  restic: Restic,
+  directory: string,
+  request: Omit<SavedVolume, "directory"> & Pause,
+): Promise<JobResult<"saveClaim">> {
+  const { outcomes, pausedMs } = await saveVolumes(restic, [{ ...request, directory }], { ...request, needsAll: true });
+  const [outcome] = outcomes.values();
+  assert(outcome !== undefined, "a single volume waits for no other");
+  if (outcome instanceof BackupError) throw outcome;
+  return { ...outcome, pausedMs };
+}
+
+/**
+ * A volume whose first pass fails has that failure as its outcome. With `needsAll`, the others then have none. Throws
+ * `BackupError` if the pause fails.
+ */
+export async function saveVolumes<Volume extends SavedVolume>(
+  restic: Restic,
+  volumes: readonly Volume[],
+  request: Pause & { readonly needsAll: boolean },
+): Promise<{ outcomes: Map<Volume, Taken | BackupError>; pausedMs: number }> {
+  const outcomes = new Map<Volume, Taken | BackupError>();
+  const begun = new Map<Volume, Begun>();
+  for (const volume of volumes) {
+    try {
+      begun.set(volume, await firstPass(restic, volume));
+    } catch (thrown) {
+      if (!(thrown instanceof BackupError)) throw thrown;
+      outcomes.set(volume, thrown);
+      if (request.needsAll) return { outcomes, pausedMs: 0 };
+    }
+  }
+  const { seconds, pausedMs } = await secondPasses(restic, Array.from(begun.values()), request);
+  for (const [volume, each] of begun) {
+    const { snapshot, files, bytes } = seconds.get(each) ?? each.first;
+    outcomes.set(volume, { snapshot, files, bytes });
+  }
+  return { outcomes, pausedMs };
+}
+
+async function firstPass(restic: Restic, { directory, labels, parent, mayBeEmpty }: SavedVolume): Promise<Begun> {
   const place = { cwd: dirname(directory), behind: confinedTo(directory) };
-  const pass: Pass = async (options, run) => {
+  const pass = async (options: readonly string[], run: ResticRun) => {
     const args = ["--one-file-system", ...options, "--", basename(directory)];
-    const taken = await takeSnapshot(restic, request.labels, args, { ...place, ...run });
-    if (taken.files > 0 || request.mayBeEmpty) return taken;
+    const taken = await takeSnapshot(restic, labels, args, { ...place, ...run });
+    if (taken.files > 0 || mayBeEmpty) return taken;
     throw new BackupError("VolumeEmpty", "its volume has no files, but its last backup has");
   };
   const changes = await watchChanges(directory, restic.scratch);
   // Files that vanish while they are read are no failure of this pass.
-  const first = await pass(parentOptions(request.parent), { tolerates: incompleteStatus });
-  if (request.pauseMsMax === 0)
-    return { ...(first.isComplete ? first : await pass(parentOptions(first.snapshot), {})), pausedMs: 0 };
-  if (first.isComplete && !(await changes.exist())) return { ...first, pausedMs: 0 };
+  const first = await pass(parentOptions(parent), { tolerates: incompleteStatus });
+  return {
+    first,
+    needsSecond: async () => !first.isComplete || (await changes.exist()),
+    mark: changes.mark,
+    second: (options, signal) => pass([...parentOptions(first.snapshot), ...options], { ...(signal && { signal }) }),
+  };
+}
 
-  const gate = join(restic.scratch, "gate");
-  await runCommand(["mkfifo", gate]);
+async function secondPasses(restic: Restic, all: readonly Begun[], request: Pause) {
+  const seconds = new Map<Begun, TakenSnapshot>();
+  if (request.pauseMsMax === 0) {
+    for (const each of all) if (!each.first.isComplete) seconds.set(each, await each.second([]));
+    return { seconds, pausedMs: 0 };
+  }
+  // After all first passes: volumes that have not changed by now have their snapshots of one moment.
+  const changed: Begun[] = [];
+  for (const each of all) if (await each.needsSecond()) changed.push(each);
+  if (changed.length === 0) return { seconds, pausedMs: 0 };
+
   const ending = new AbortController();
-  // restic waits for the end of its list of exclusions. By then it has derived its key and locked the repository, which
-  // takes seconds on a board and need not be part of the pause.
-  const second = pass([...parentOptions(first.snapshot), `--exclude-file=${gate}`], { signal: ending.signal });
+  const running: Promise<unknown>[] = [];
+  const start = (each: Begun, options: readonly string[]) => {
+    const pass = each.second(options, ending.signal);
+    running.push(pass.catch(() => {}));
+    return pass;
+  };
+  const gates = new AsyncDisposableStack();
   try {
-    await using opened = await openGate(gate, second);
-    return await heldPass(request, async () => {
-      await changes.mark();
-      await opened.close();
-      return second;
+    const waiting = new Map<Begun, () => Promise<TakenSnapshot>>();
+    for (const each of changed.slice(0, waitingMax)) {
+      const gate = join(restic.scratch, `gate-${randomUUID()}`);
+      await runCommand(["mkfifo", gate]);
+      // restic waits for the end of its list of exclusions. By then it has derived its key and locked the repository, which
+      // takes seconds on a board and need not be part of the pause.
+      const pass = start(each, [`--exclude-file=${gate}`]);
+      const opened = gates.use(await openGate(gate, pass));
+      waiting.set(each, () => opened.close().then(() => pass));
+    }
+    const pausedMs = await heldPass(request, async () => {
+      for (const each of all) {
+        if (!changed.includes(each) && !(await each.needsSecond())) continue;
+        await each.mark();
+        seconds.set(each, await (waiting.get(each)?.() ?? start(each, [])));
+      }
     });
+    return { seconds, pausedMs };
   } finally {
     ending.abort(new Error("the pass is over"));
-    await second.catch(() => {});
+    await gates.disposeAsync();
+    await Promise.all(running);
   }
 }
 
-async function heldPass({ holdStill, pauseMsMax }: Request, pass: () => Promise<TakenSnapshot>) {
+/** Returns the length of the pause. */
+async function heldPass({ holdStill, pauseMsMax }: Pause, pass: () => Promise<void>): Promise<number> {
   try {
     return await holdStill(async () => {
-      const [startMs, late] = [performance.now(), AbortSignal.timeout(pauseMsMax)];
-      const taken = await untilAborted(pass(), late).catch((thrown: unknown) => {
+      const startMs = performance.now();
+      const late = AbortSignal.timeout(pauseMsMax);
+      await untilAborted(pass(), late).catch((thrown: unknown) => {
         throw late.aborted ? pauseTooLong(pauseMsMax) : thrown;
       });
-      return { ...taken, pausedMs: Math.round(performance.now() - startMs) };
+      return Math.round(performance.now() - startMs);
     });
   } catch (thrown) {
     if (thrown instanceof BackupError) throw thrown;
@@ -98,7 +192,7 @@ async function openGate(gate: string, restic: Promise<unknown>) {
  * file whose time has changed since then may change again unseen: `mark` makes restic read it in any case.
  */
 async function watchChanges(directory: string, scratch: string) {
-  const [reference, since] = [join(scratch, "since"), new Date(Date.now() - marginMs)];
+  const [reference, since] = [join(scratch, `since-${randomUUID()}`), new Date(Date.now() - marginMs)];
   await writeFile(reference, "");
   await utimes(reference, since, since);
   await runLongCommand(["sync", "--file-system", directory]);

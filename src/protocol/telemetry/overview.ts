@@ -22,6 +22,15 @@ const claimSchema = z.object({
 });
 export type ClaimOverview = z.infer<typeof claimSchema>;
 
+/** A writable `hostPath` on one board. */
+const pathSchema = claimSchema.pick({ offlineMs: true, backupAgeMs: true }).extend({
+  /** Of the pods that write to it. */
+  namespaces: z.array(z.string()),
+  path: z.string(),
+  node: z.string(),
+});
+export type PathOverview = z.infer<typeof pathSchema>;
+
 export const overviewSchema = z.object({
   applications: z.array(
     z.object({
@@ -37,6 +46,8 @@ export const overviewSchema = z.object({
   attention: z.array(attentionSchema.extend({ id: z.string() })),
   /** Those with a volume on a board's disk. Absent from a voter of an earlier release. */
   claims: z.array(claimSchema).optional(),
+  /** Absent from a voter of 0.6.0. */
+  paths: z.array(pathSchema).optional(),
   upgrade: upgradeSummarySchema.optional(),
 });
 export type Overview = z.infer<typeof overviewSchema>;

@@ -30,6 +30,10 @@ export const podTelemetrySchema = z.object({
   owner: z.object({ resource: z.string(), name: z.string() }).optional().meta({
     description: "The workload that the pod belongs to, such as daemonsets and hello.",
   }),
+  hostPaths: z
+    .array(z.object({ path: z.string(), backupTime: z.iso.datetime().optional() }))
+    .optional()
+    .meta({ description: "The paths of its board that it may write data to, with the times of their newest backups." }),
   created: z.iso.datetime(),
 });
 export type PodTelemetry = z.infer<typeof podTelemetrySchema>;

@@ -37,6 +37,8 @@ export const backedUpCondition = "BackedUp";
 export const readableCondition = "Readable";
 /** On a schedule: each new value starts a backup. */
 export const backupNowAnnotation = "bramble.io/backup-now";
+/** On a schedule: the IDs of backups, with commas between them, that need not stay for the sake of former data. */
+export const releasedBackupsAnnotation = "bramble.io/released-backups";
 
 const specSchema = define(
   `${prefix}.BackupScheduleSpec`,
@@ -66,6 +68,7 @@ const specSchema = define(
       { namespaces: textList, selector: labelSelectorSchema.optional() },
       { namespaces: "Only claims of these namespaces.", selector: "Only claims with these labels." },
     ).optional(),
+    hostPaths: textList,
     maxPauseSeconds: int32Value.default(30),
     checkEveryDays: int32Value.default(7),
   },
@@ -80,23 +83,36 @@ const specSchema = define(
     suspend: "Makes backups only on request.",
     keep: "How many backups are kept.",
     claims: "The claims that are saved; all by default.",
+    hostPaths:
+      "Directories of the boards, such as `/srv` or `shed:/srv`. Writable hostPaths of pods, and volumes that were created by hand, are saved if they are at or below one of these; by default none are.",
     maxPauseSeconds: "The longest time for which a claim's pods are paused. With 0 they never are.",
     checkEveryDays: "The time between two checks of the repository.",
   },
 );
 export type BackupScheduleSpec = z.infer<typeof specSchema>;
 
+const sourceFields = { time, bytes: int64, pausedMs: int64, reason: text, message: text, formerBackups: textList };
+const sourceDescriptions = {
+  time: "Its newest backup has everything that was written before this time.",
+  pausedMs: "How long its pods were paused for that backup.",
+  reason: "Why the last run did not save it.",
+  formerBackups: "Backups that stay because they have the data from before it began anew.",
+};
+export type BackedUpSource = z.infer<z.ZodObject<typeof sourceFields>>;
+
 const claimStatusSchema = define(
   `${prefix}.BackedUpClaim`,
   "A chosen claim.",
-  { namespace: requiredText, name: requiredText, time, bytes: int64, pausedMs: int64, reason: text, message: text },
-  {
-    time: "Its newest backup has everything that was written before this time.",
-    pausedMs: "How long its pods were paused for that backup.",
-    reason: "Why the last run did not save it.",
-  },
+  { namespace: requiredText, name: requiredText, ...sourceFields },
+  sourceDescriptions,
 );
-export type BackedUpClaim = z.infer<typeof claimStatusSchema>;
+
+const pathStatusSchema = define(
+  `${prefix}.BackedUpPath`,
+  "A chosen path of a board.",
+  { board: requiredText, path: requiredText, ...sourceFields },
+  sourceDescriptions,
+);
 
 const backupScheduleSchema = define(
   `${prefix}.BackupSchedule`,
@@ -119,6 +135,7 @@ const backupScheduleSchema = define(
         staleTime: time,
         lastCheckTime: time,
         claims: z.array(claimStatusSchema).optional(),
+        hostPaths: z.array(pathStatusSchema).optional(),
         conditions: mapList(conditionSchema, "type").optional(),
       },
       {
@@ -200,9 +217,17 @@ function validateSpec(spec: BackupScheduleSpec): Cause[] {
     ...(["daily", "weekly", "monthly"] as const).flatMap((rule) => within(`spec.keep.${rule}`, keep[rule], 0, 1_000)),
     ...validateEach(claims?.namespaces, "spec.claims.namespaces", (name, path) => validateText(name, dnsLabel, path)),
     ...validateLabelSelector(claims?.selector, "spec.claims.selector"),
+    ...validateEach(spec.hostPaths, "spec.hostPaths", (entry, path) => validateText(entry, hostPathFault, path)),
     ...within("spec.maxPauseSeconds", spec.maxPauseSeconds, 0, 55),
     ...within("spec.checkEveryDays", spec.checkEveryDays, 1, 365),
   ];
+}
+
+function hostPathFault(entry: string): string | undefined {
+  const [, board, path = ""] = /^(?:([^:/]+):)?(.*)$/s.exec(entry) ?? [];
+  if (!path.startsWith("/") || path.split("/").includes(".."))
+    return 'must be an absolute path without "..", perhaps after the name of a board and a colon';
+  return board === undefined ? undefined : dnsSubdomain(board);
 }
 
 function scheduleFault(text: string): string | undefined {

@@ -1,9 +1,13 @@
-/** Which claims are in backups. */
-import type { BackupSchedule, BackupScheduleSpec } from "../../kinds/bramble/backup-schedule.ts";
+/** Which claims and paths are in backups. */
+
+import type { BackedUpSource, BackupSchedule, BackupScheduleSpec } from "../../kinds/bramble/backup-schedule.ts";
+import type { PersistentVolume } from "../../kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../kinds/persistent-volume-claim.ts";
+import type { Pod } from "../../kinds/pod.ts";
 import { controllerOf } from "../../meta/owner.ts";
 import { matchesLabelSelector } from "../../selectors/label-selector.ts";
-import { asideOfAnnotation } from "../../volume-names.ts";
+import { asideOfAnnotation, boardLabel } from "../../volume-names.ts";
+import { type BoardPath, handMadePathsOf } from "./host-paths.ts";
 
 /** The claim of an ephemeral volume, or of data that was put aside. It is neither saved nor restored. */
 export function isPassingClaim(claim: PersistentVolumeClaim): boolean {
@@ -19,17 +23,38 @@ export function isChosen({ claims }: BackupScheduleSpec, claim: PersistentVolume
   );
 }
 
-/** The time of the claim's newest backup that would outlive `board`, which has its volume. */
+/** The time of the claim's newest backup that would outlive the board of its volume. */
 export function backupTimeOf(
   { metadata: { namespace, name } }: PersistentVolumeClaim,
-  board: string | undefined,
-  schedules: Iterable<BackupSchedule>,
+  volume: PersistentVolume | undefined,
+  pods: Iterable<Pod>,
+  schedules: readonly BackupSchedule[],
 ): string | undefined {
-  const times = Array.from(schedules).flatMap(({ spec, status }) => {
+  const times = (volume === undefined ? [] : handMadePathsOf(volume, pods)).map((place) =>
+    pathBackupTimeOf(place, schedules),
+  );
+  // A volume that was created by hand is as safe as the worst of its paths.
+  if (times.length > 0) return times.includes(undefined) ? undefined : times.sort()[0];
+  return newestTime(volume?.metadata.labels?.[boardLabel], schedules, ({ claims }) =>
+    claims?.find((entry) => entry.namespace === namespace && entry.name === name),
+  );
+}
+
+/** The time of the path's newest backup that would outlive its board. */
+export function pathBackupTimeOf({ board, path }: BoardPath, schedules: readonly BackupSchedule[]): string | undefined {
+  return newestTime(board, schedules, ({ hostPaths }) =>
+    hostPaths?.find((entry) => entry.board === board && entry.path === path),
+  );
+}
+
+function newestTime(
+  board: string | undefined,
+  schedules: readonly BackupSchedule[],
+  entryIn: (status: BackupSchedule["status"]) => BackedUpSource | undefined,
+): string | undefined {
+  const times = schedules.flatMap(({ spec, status }) => {
     const sharesDisk = spec.allowSystemDisk === true && spec.board === board;
-    return sharesDisk
-      ? []
-      : (status.claims?.find((entry) => entry.namespace === namespace && entry.name === name)?.time ?? []);
+    return sharesDisk ? [] : (entryIn(status)?.time ?? []);
   });
   return times.sort().at(-1);
 }

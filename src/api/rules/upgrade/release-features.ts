@@ -3,10 +3,12 @@
  * annotation or field that people write (docs/design/releases-side-by-side.md).
  */
 import { sameJson } from "../../../lib/same-json.ts";
+import type { BackupSchedule } from "../../kinds/bramble/backup-schedule.ts";
 import { isClaim } from "../../kinds/kind-guards.ts";
 import type { Node } from "../../kinds/node.ts";
 import type { PodSpec } from "../../kinds/pod-spec.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
+import { restorePathsAnnotation } from "../backup/path-restore.ts";
 import { wantsRollout } from "../rollout/annotations.ts";
 import { baseNameOf, restartAnnotation } from "../values/variant.ts";
 import { copiedClassName, copiesAnnotation } from "../volumes/copy-settings.ts";
@@ -29,15 +31,23 @@ const ofKind =
     apiVersion.startsWith("bramble.io/") && kinds.includes(kind);
 
 /** The boards that take no loaded image. */
-export function isBeforeLoadedImages({ status }: Node): boolean {
-  const version = versionOfKubelet(status.nodeInfo.kubeletVersion);
-  return version !== undefined && compareVersions(version, "0.5.0") < 0;
+export function isBeforeLoadedImages(node: Node): boolean {
+  return isBefore(node, "0.5.0");
 }
 
 /** The boards that do not check their copies of volumes. */
-export function isBeforeVerifiedCopies({ status }: Node): boolean {
+export function isBeforeVerifiedCopies(node: Node): boolean {
+  return isBefore(node, "0.7.0");
+}
+
+/** The boards that save claims only one by one, and no paths. */
+export function isBeforeGroupBackups(node: Node): boolean {
+  return isBefore(node, "0.7.0");
+}
+
+function isBefore({ status }: Node, release: string): boolean {
   const version = versionOfKubelet(status.nodeInfo.kubeletVersion);
-  return version !== undefined && compareVersions(version, "0.7.0") < 0;
+  return version !== undefined && compareVersions(version, release) < 0;
 }
 
 const features: readonly Feature[] = [
@@ -73,6 +83,15 @@ const features: readonly Feature[] = [
     since: "0.6.0",
     onOlderBoards: "their claims are not saved",
     isUsedBy: ofKind("BackupSchedule"),
+  },
+  {
+    name: "backups of hostPaths",
+    since: "0.7.0",
+    onOlderBoards: "their paths are neither saved nor restored",
+    isUsedBy: (object) =>
+      ofKind("BackupSchedule")(object) &&
+      (((object as BackupSchedule).spec.hostPaths?.length ?? 0) > 0 ||
+        object.metadata.annotations?.[restorePathsAnnotation] !== undefined),
   },
   {
     name: "copies of claims",
