@@ -2,11 +2,16 @@
  * Changes the volumes and claims that stay in a restored state. Their boards have gone on since the backup, so a decision
  * in that state may be long done, or undone. None that removes or replaces data is carried out again. Pure.
  */
+
+import type { BackupSchedule } from "../api/kinds/bramble/backup-schedule.ts";
 import type { PersistentVolume } from "../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../api/kinds/persistent-volume-claim.ts";
+import type { ApiObject } from "../api/meta/object-meta.ts";
+import { restorePathsAnnotation } from "../api/rules/backup/path-restore.ts";
 import { restoreFailureAnnotation } from "../api/rules/backup/restoring.ts";
 import { type CopyPlan, copyPlanAnnotation, copyPlanOf } from "../api/rules/volumes/copy-plan.ts";
 import { boardsToReclaim } from "../api/rules/volumes/reclaiming.ts";
+import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import {
   beginWithAnnotation,
   boardLabel,
@@ -16,8 +21,31 @@ import {
   promoteToAnnotation,
 } from "../api/volume-names.ts";
 
+/** Those of the volumes that stay, and of their claims, that need a change. */
+export function keptObjects(
+  volumes: readonly PersistentVolume[],
+  claims: readonly PersistentVolumeClaim[],
+): ApiObject[] {
+  const named = new Map(volumes.map((volume) => [volume.metadata.name, volume]));
+  const bound = claims.filter((claim) => volumeOfClaim(claim, (name) => named.get(name)) !== undefined);
+  return [
+    ...volumes.flatMap((volume) => keptVolume(volume) ?? []),
+    ...bound.flatMap((claim) => keptClaim(claim) ?? []),
+  ];
+}
+
+/** A restore of paths that was under way would replace newer data. */
+export function keptSchedule(schedule: BackupSchedule): BackupSchedule {
+  const { metadata } = schedule;
+  if (metadata.annotations?.[restorePathsAnnotation] === undefined) return schedule;
+  return {
+    ...schedule,
+    metadata: { ...metadata, annotations: without(metadata.annotations, [restorePathsAnnotation]) },
+  };
+}
+
 /** Undefined if the volume needs no change. */
-export function keptVolume(volume: PersistentVolume): PersistentVolume | undefined {
+function keptVolume(volume: PersistentVolume): PersistentVolume | undefined {
   const { metadata, spec } = volume;
   // By now its directory may have the data of another claim.
   if (boardsToReclaim(volume).length > 0)
@@ -34,7 +62,7 @@ export function keptVolume(volume: PersistentVolume): PersistentVolume | undefin
 }
 
 /** The command or the restore that held the claim is over. Undefined if the claim needs no change. */
-export function keptClaim(claim: PersistentVolumeClaim): PersistentVolumeClaim | undefined {
+function keptClaim(claim: PersistentVolumeClaim): PersistentVolumeClaim | undefined {
   const { metadata } = claim;
   if (metadata.annotations?.[copyingAnnotation] === undefined) return undefined;
   const annotations = without(metadata.annotations, [copyingAnnotation, restoreFailureAnnotation]);

@@ -16,7 +16,6 @@ import type { ApiObject } from "../api/meta/object-meta.ts";
 import { controllerOf } from "../api/meta/owner.ts";
 import { formatTime } from "../api/meta/time.ts";
 import { isPassingClaim } from "../api/rules/backup/claim-backup.ts";
-import { restorePathsAnnotation } from "../api/rules/backup/path-restore.ts";
 import { listsOf } from "../api/rules/backup/source-entries.ts";
 import { waitingClaim } from "../api/rules/backup/waiting-claim.ts";
 import { copyPlanOf } from "../api/rules/volumes/copy-plan.ts";
@@ -25,7 +24,7 @@ import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../api/volume-names.ts";
 import { objectKey } from "../client/object-cache.ts";
 import { type Backup, momentAsOf } from "../protocol/backup-catalogue.ts";
-import { keptClaim, keptVolume } from "./kept-volumes.ts";
+import { keptObjects, keptSchedule } from "./kept-volumes.ts";
 
 export interface RestoredObjects {
   readonly nodes: readonly Node[];
@@ -94,9 +93,8 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
         .filter(isAlone)
         .map((pod) => ({ ...pod, spec: { ...pod.spec, nodeName: undefined }, status: { phase: "Pending" } })),
       ...waiting.map((claim) => waitingClaim(claim, { schedule: backup.schedule, backup: momentOf(claim) })),
-      ...kept.flatMap((volume) => keptVolume(volume) ?? []),
-      ...claimsOn(kept).flatMap((claim) => keptClaim(claim) ?? []),
-      ...objects.schedules.map((schedule) => restoredSchedule(schedule, fleet)),
+      ...keptObjects(kept, objects.claims),
+      ...objects.schedules.map((schedule) => restoredSchedule(keptSchedule(schedule), fleet)),
     ],
     remove: [...nodes, ...pods.filter((pod) => !isAlone(pod)), ...volumes, ...claimsOn(volumes).filter(isPassingClaim)],
     lostBoards: nodes.map(({ metadata }) => metadata.name),
@@ -121,10 +119,7 @@ function hasBetterCopy(node: Node, volume: PersistentVolume, { claims }: Backup)
 function restoredSchedule(schedule: BackupSchedule, fleet: NewFleet): BackupSchedule {
   const { backup, node, repository, isCopy } = fleet;
   const spec = { ...schedule.spec, ...(isCopy && { suspend: true }) };
-  // A restore that was under way would replace newer data.
-  const { [restorePathsAnnotation]: _request, ...annotations } = schedule.metadata.annotations ?? {};
-  const metadata = { ...schedule.metadata, annotations };
-  if (metadata.name !== backup.schedule) return { ...schedule, metadata, spec };
+  if (schedule.metadata.name !== backup.schedule) return { ...schedule, spec };
   const isOnDisk = repository.startsWith("/");
   const board = isOnDisk ? node : undefined;
   const allowSystemDisk = isOnDisk && fleet.allowSystemDisk ? true : undefined;
@@ -132,7 +127,6 @@ function restoredSchedule(schedule: BackupSchedule, fleet: NewFleet): BackupSche
   const [time, message] = [formatTime(backup.timeMs), `the fleet was restored from the backup ${backup.id}`];
   return {
     ...schedule,
-    metadata,
     spec: { ...spec, repository, board, allowSystemDisk },
     status: {
       ...{ observedGeneration, request: schedule.metadata.annotations?.[backupNowAnnotation] },

@@ -405,6 +405,19 @@ describe("once signed in, the page", () => {
     expect(await claim.locator(".cell-backup").allInnerTexts()).toEqual(["5 h ago"]);
   });
 
+  it("shows each writable hostPath of a board once, with its backup", async () => {
+    const created = new Date(Date.now() - 330 * 60_000).toISOString();
+    const hostPaths = [{ path: "/srv/media" }, { path: "/srv/db", backupTime: created }];
+    const pod = { uid: "u", phase: "Running", status: "Running", node: "pi-1", containers: [], ready: 1, restarts: 0 };
+    for (const name of ["player", "indexer"])
+      fixture.say({ about: "pod", namespace: "media", name }, { ...pod, created, hostPaths });
+    await go("#/storage");
+    const backups = page.locator("table[aria-labelledby=host-paths] .cell-backup");
+    await expect.poll(() => backups.allInnerTexts()).toEqual(["5 h ago", "none: everything is lost with the node"]);
+    for (const name of ["player", "indexer"]) fixture.say({ about: "pod", namespace: "media", name }, undefined);
+    await expect.poll(() => backups.count()).toBe(0);
+  });
+
   it("shows the boards' trash, with the command that restores a claim", async () => {
     const origin = { namespace: "shop", claim: "<b>orders</b>" };
     const trash = [{ id: "0a1b2c3d", name: "pvc-1", origin, bytes: 5e6, reason: "deleted", keepMs: 604_800_000 }];

@@ -16,7 +16,7 @@ import { UsageError } from "../../lib/errors.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { assign, readVolumeOf, requireReady } from "../volumes/copy-volume.ts";
 import { annotate, askEveryMs, insist, isReady, read, requireReadablePlan } from "../volumes/volume-requests.ts";
-import { podsOf, release, requireMovable, type VolumeFlags, withoutPods } from "../volumes/without-pods.ts";
+import { podsOf, release, requireMovable, type VolumeFlags, withoutPodsOfAll } from "../volumes/without-pods.ts";
 
 export interface ReplaceFlags extends VolumeFlags {
   /** The board for a claim that has none, or a lost one. */
@@ -61,14 +61,25 @@ export async function replaceData(
   const held = new Set<Replacement>();
   let mayBeMixed = false;
 
-  async function holdFrom(index: number): Promise<void> {
-    const each = all[index];
-    if (each === undefined) return session.io.interruptible(restore);
-    if (each.to === undefined) return holdFrom(index + 1);
-    const why = isAlone ? restoringText(each.request) : preparing;
-    await annotate(session, each.claim, noOutcome);
-    held.add(each);
-    return withoutPods(session, each.claim, { why, board: each.to, outlasts: true }, flags, () => holdFrom(index + 1));
+  // A path may join the claims of several namespaces.
+  const batches = Map.groupBy(all, ({ claim, to }) => `${claim.metadata.namespace} ${to}`);
+
+  async function hold([batch = [], ...rest]: readonly Replacement[][]): Promise<void> {
+    const [first] = batch;
+    if (first === undefined) return session.io.interruptible(restore);
+    if (first.to === undefined) return hold(rest);
+    for (const each of batch) {
+      await annotate(session, each.claim, noOutcome);
+      held.add(each);
+    }
+    const reason = { why: isAlone ? restoringText(first.request) : preparing, board: first.to, outlasts: true };
+    return withoutPodsOfAll(
+      session,
+      batch.map(({ claim }) => claim),
+      reason,
+      flags,
+      () => hold(rest),
+    );
   }
 
   async function restore(signal: AbortSignal): Promise<void> {
@@ -98,7 +109,7 @@ export async function replaceData(
   }
 
   try {
-    await holdFrom(0);
+    await hold(Array.from(batches.values()));
   } catch (thrown) {
     for (const { claim, mustWait } of mayBeMixed ? [] : held) {
       if (!mustWait) await release(session, claim);

@@ -1,22 +1,16 @@
 /** Restores a whole fleet from a repository: its state now, and each claim when its first pod has a board. */
 import { randomUUID } from "node:crypto";
-import { backupScheduleResource } from "../../api/kinds/bramble/backup-schedule.ts";
 import { destinationNamespace } from "../../api/kinds/bramble/destination.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../api/kinds/pod.ts";
 import { type Secret, secretResource } from "../../api/kinds/secret.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import type { Resource } from "../../api/resource.ts";
-import { findResourceOfKind } from "../../api/resources.ts";
 import type { EncryptionKey } from "../../apiserver/encryption/keyring.ts";
 import { readPrimary } from "../../apiserver/encryption/primary-key.ts";
 import { decryptValue, encryptValue } from "../../apiserver/encryption/value-cipher.ts";
 import { decodeObject, encodeObject } from "../../apiserver/storage/object-codec.ts";
-import { collectionPrefix, objectKey } from "../../apiserver/storage/object-key.ts";
-import { type FleetChanges, planLostBoards, type RestoredObjects } from "../../backups/lost-boards.ts";
+import { objectKey } from "../../apiserver/storage/object-key.ts";
+import { type FleetChanges, planLostBoards } from "../../backups/lost-boards.ts";
 import type { BackupRestoreOptions, FleetFromBackup } from "../../cli/cli-actions.ts";
 import { assert } from "../../lib/assert.ts";
 import { UsageError } from "../../lib/errors.ts";
@@ -29,6 +23,7 @@ import type { Repository } from "../../protocol/backup-jobs.ts";
 import type { Mutation, StoreReader } from "../../store/types.ts";
 import { openRepository } from "./open-repository.ts";
 import { restoreFleet } from "./restore.ts";
+import { deleting, putting, readObjects } from "./restored-objects.ts";
 
 /** Throws `UsageError` and `BackupError`, having founded nothing. */
 export async function restoreFleetFromBackup(
@@ -63,12 +58,8 @@ export async function restoreFleetFromBackup(
         objects.schedules.find(({ metadata }) => metadata.name === backup.schedule)?.spec ?? {};
       const own = options.cordon ? [cordonedNode(node, backup.timeMs)] : [];
       const mutations: Mutation[] = [
-        ...changes.remove.map((object) => ({ type: "delete" as const, key: keyOf(object) })),
-        ...[...changes.put, ...own].map((object) => ({
-          type: "put" as const,
-          key: keyOf(object),
-          value: encodeObject(object),
-        })),
+        ...changes.remove.map(deleting),
+        ...[...changes.put, ...own].map(putting),
         ...(await renewSecret(reader, secretName, restic.repository, keys)),
       ];
       // This board may have the name of a lost one.
@@ -79,17 +70,6 @@ export async function restoreFleetFromBackup(
   const { lostBoards, waiting, copied, byHand } = changes;
   const claims = waiting.map((claim) => ({ claim, timeMs: momentAsOf(backups, backup.id, claim)?.timeMs }));
   return { ...restored, backup, lostBoards, claims, copied, byHand };
-}
-
-async function readObjects(reader: StoreReader): Promise<RestoredObjects> {
-  const all = async <T extends ApiObject>(resource: Resource<T>) => {
-    const { items } = await reader.range({ prefix: collectionPrefix(resource, undefined) });
-    return items.map(({ value, modRevision }) => decodeObject(value, modRevision) as T);
-  };
-  return {
-    ...{ nodes: await all(nodeResource), pods: await all(podResource), schedules: await all(backupScheduleResource) },
-    ...{ claims: await all(persistentVolumeClaimResource), volumes: await all(persistentVolumeResource) },
-  };
 }
 
 /** The credentials that have just opened the repository may be newer than those in the backup. */
@@ -113,10 +93,4 @@ async function renewSecret(
 function cordonedNode(name: string, createdMs: number): ApiObject {
   const metadata = { name, uid: randomUUID(), creationTimestamp: formatTime(createdMs) };
   return nodeResource.schema.parse({ apiVersion: "v1", kind: "Node", metadata, spec: { unschedulable: true } });
-}
-
-function keyOf({ apiVersion, kind, metadata }: ApiObject): string {
-  const resource = findResourceOfKind(apiVersion, kind);
-  assert(resource !== undefined, "only built-in kinds are amended");
-  return objectKey(resource, metadata);
 }

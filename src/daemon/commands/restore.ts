@@ -19,6 +19,7 @@ import { fleetKeyKey } from "../voter/fleet-key.ts";
 import { quarantine } from "../voter/quarantine.ts";
 import { foundingFiles } from "./founding-files.ts";
 import { describeBoard, newVoterId, thisMachine } from "./new-board.ts";
+import { amendForKeptBoards } from "./restored-objects.ts";
 import { readKeys, readSnapshot } from "./snapshot-files.ts";
 
 const answerMsMax = 3_000;
@@ -42,7 +43,7 @@ interface StateSource {
 export async function restoreFleet(
   options: RestoreOptions,
   progress: (line: string) => void,
-  { title = options.path, amend }: StateSource = {},
+  { title = options.path, amend = amendForKeptBoards }: StateSource = {},
 ): Promise<RestoredFleet> {
   const { dataDir, path, ports } = options;
   const directory = new FleetDirectory(dataDir);
@@ -71,10 +72,7 @@ export async function restoreFleet(
       async change(reader) {
         files = await certify(reader, header, voter, options, keys);
         const record = JSON.stringify(recordOf(files.pki.certificatePem));
-        return [
-          { type: "put", key: boardRecordKey(node), value: record },
-          ...((await amend?.(reader, node, keys)) ?? []),
-        ];
+        return [{ type: "put", key: boardRecordKey(node), value: record }, ...(await amend(reader, node, keys))];
       },
     });
     progress(`${header.stateBytes} bytes of state written; new revisions start above ${revision}`);

@@ -1,0 +1,52 @@
+/** Reads and changes the objects of a state that is being restored, before any voter runs. */
+import { backupScheduleResource } from "../../api/kinds/bramble/backup-schedule.ts";
+import { nodeResource } from "../../api/kinds/node.ts";
+import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
+import { podResource } from "../../api/kinds/pod.ts";
+import type { ApiObject } from "../../api/meta/object-meta.ts";
+import type { Resource } from "../../api/resource.ts";
+import { findResourceOfKind } from "../../api/resources.ts";
+import { decodeObject, encodeObject } from "../../apiserver/storage/object-codec.ts";
+import { collectionPrefix, objectKey } from "../../apiserver/storage/object-key.ts";
+import { keptObjects, keptSchedule } from "../../backups/kept-volumes.ts";
+import type { RestoredObjects } from "../../backups/lost-boards.ts";
+import { assert } from "../../lib/assert.ts";
+import type { Mutation, StoreReader } from "../../store/types.ts";
+
+export async function readObjects(reader: StoreReader): Promise<RestoredObjects> {
+  return {
+    nodes: await readAll(reader, nodeResource),
+    pods: await readAll(reader, podResource),
+    schedules: await readAll(reader, backupScheduleResource),
+    claims: await readAll(reader, persistentVolumeClaimResource),
+    volumes: await readAll(reader, persistentVolumeResource),
+  };
+}
+
+/** For a snapshot, whose boards are all kept. */
+export async function amendForKeptBoards(reader: StoreReader): Promise<Mutation[]> {
+  const volumes = await readAll(reader, persistentVolumeResource);
+  const claims = await readAll(reader, persistentVolumeClaimResource);
+  const schedules = await readAll(reader, backupScheduleResource);
+  return [...keptObjects(volumes, claims), ...schedules.map(keptSchedule)].map(putting);
+}
+
+export function putting(object: ApiObject): Mutation {
+  return { type: "put", key: keyOf(object), value: encodeObject(object) };
+}
+
+export function deleting(object: ApiObject): Mutation {
+  return { type: "delete", key: keyOf(object) };
+}
+
+async function readAll<T extends ApiObject>(reader: StoreReader, resource: Resource<T>): Promise<T[]> {
+  const { items } = await reader.range({ prefix: collectionPrefix(resource, undefined) });
+  return items.map(({ value, modRevision }) => decodeObject(value, modRevision) as T);
+}
+
+function keyOf({ apiVersion, kind, metadata }: ApiObject): string {
+  const resource = findResourceOfKind(apiVersion, kind);
+  assert(resource !== undefined, "only built-in kinds are amended");
+  return objectKey(resource, metadata);
+}
