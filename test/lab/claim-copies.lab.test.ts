@@ -208,6 +208,73 @@ it("a volume that has lost its directory does not begin empty, and a person prom
   expect(await inPod("cat /data/note")).toBe("fourth\n");
 }, 300_000);
 
+it("two claims of one pod come back from one moment, are promoted by one command, and move with one stop", async () => {
+  const names = ["files", "db"];
+  const labels = { app: "pair" };
+  const loop =
+    "n=$(wc -l </db/index || echo 0); while :; do n=$((n+1)); echo >/files/$n; echo $n >>/db/index; sleep 0.2; done";
+  const container = {
+    name: "pair",
+    image: "bramble/hello:1",
+    command: ["sh", "-c", `trap exit TERM; echo $(wc -l </db/index) $(ls /files | wc -l) >/db/found; ${loop}`],
+    volumeMounts: names.map((claim) => ({ name: claim, mountPath: `/${claim}` })),
+  };
+  const volumes = names.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
+  const template = { metadata: { labels }, spec: { containers: [container], volumes } };
+  const storage = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "10Mi" } } };
+  const items = [
+    ...names.map((claim) => ({
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name: claim },
+      spec: storage,
+    })),
+    {
+      apiVersion: "apps/v1",
+      kind: "Deployment",
+      metadata: { name: "pair" },
+      spec: { selector: { matchLabels: labels }, template },
+    },
+  ];
+  const says = (claim: string, text: string) =>
+    until(`${claim} says "${text}"`, 90_000, async () => {
+      return (await kubectl(`get pvc ${claim} -o jsonpath={.status.conditions[*].message}`)).includes(text);
+    });
+  const podBoard = () =>
+    kubectl("get pods -l app=pair --field-selector status.phase=Running -o jsonpath={.items[*].spec.nodeName}");
+  /** The application writes each file just before its line of the index. */
+  const expectOneMomentOn = async (board: string) => {
+    await until(`the pod runs on ${board}`, 90_000, async () => (await podBoard()) === board);
+    const found = await kubectl("exec deployment/pair -- cat /db/found");
+    const [lines = 0, files = 0] = found.split(" ").map(Number);
+    expect(lines).toBeGreaterThan(0);
+    expect([lines, lines + 1]).toContain(files);
+  };
+  await kubectl("apply -f -", { apiVersion: "v1", kind: "List", items });
+  await kubectl("annotate pvc files bramble.io/copies=1 bramble.io/copy-interval=10s");
+  await says("files", "its pods also need db, without copies");
+  await kubectl("annotate pvc db bramble.io/copies=1");
+  await says("db", "renewed every 10s, and less than 80s old; it is copied together with files");
+
+  const lost = await podBoard();
+  await lab.kill(lost);
+  await says("db", `${lost} is offline`);
+  expect(await bramble("volume promote db --yes")).toMatch(/^db is promoted together with files.* show one moment/);
+  expect(await bramble("volume promote files --yes")).toContain("There is nothing to promote");
+  await expectOneMomentOn(otherThan(lost));
+
+  await lab.start(lost);
+  await says("db", `the copy on ${lost} is renewed`);
+  expect(await bramble(`volume move files --to ${lost}`)).toMatch(/files has moved.*\n.*db has moved/);
+  await expectOneMomentOn(lost);
+  expect((await kubectl("get events --field-selector reason=SuccessfulCreate")).match(/pod: pair-/g)).toHaveLength(3);
+  await kubectl("delete deployment/pair");
+  const claims = (await kubectl("get pvc -o name"))
+    .split("\n")
+    .filter((claim) => /\/(db|files|notes-aside)/.test(claim));
+  await kubectl(`delete ${claims.join(" ")}`);
+}, 400_000);
+
 it("the copy goes with its claim", async () => {
   await hasReason("Copied");
   await kubectl("delete deployment/notes pvc/notes");
