@@ -1,11 +1,11 @@
 /** Commands in containers that nobody watches, such as probes and hooks. */
 import { addAbortSignal } from "node:stream";
-import type Dockerode from "dockerode";
 import type { Exec } from "dockerode";
 import { RuntimeUnavailableError } from "../../agent/ports.ts";
 import { demultiplex } from "./demultiplex.ts";
 import { statusOf } from "./docker-errors.ts";
 import { endExec } from "./docker-session.ts";
+import type { ExecStarts } from "./exec-starts.ts";
 
 const outputBytesMax = 10_240;
 /** An engine that takes longer to answer a simple question counts as hanging. */
@@ -13,7 +13,7 @@ const answerMsMax = 2_000;
 
 /** Runs a command in a container, and returns the beginning of its output. Throws when it takes longer than `timeoutMs`. */
 export async function runInside(
-  docker: Dockerode,
+  starts: ExecStarts,
   id: string,
   command: readonly string[],
   timeoutMs: number,
@@ -25,7 +25,7 @@ export async function runInside(
   let exec: Exec | undefined;
   try {
     const options = { Cmd: [...command], AttachStdout: true, AttachStderr: true, abortSignal };
-    exec = await docker.getContainer(id).exec(options);
+    exec = await starts.create(id, options);
     const stream = await exec.start({ hijack: true, stdin: false, abortSignal });
     const parts: Uint8Array[] = [];
     let length = 0;

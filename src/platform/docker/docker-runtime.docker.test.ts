@@ -1,3 +1,4 @@
+import { setTimeout as pause } from "node:timers/promises";
 import Dockerode from "dockerode";
 import { afterAll, describe, expect, it, vi } from "vitest";
 import { ensurePauseImage } from "../../agent/pause-image/pause-image.ts";
@@ -47,6 +48,22 @@ describe("the engine", () => {
 
   afterAll(async () => {
     for (const { id } of await runtime.list(label)) await runtime.remove(id);
+  });
+
+  it("resumes a container that was paused just as a command began in it", async () => {
+    const id = await runtime.create({ ...base, name: "paused", command: ["sleep", "600"] });
+    await runtime.start(id);
+    for (let waitMs = 0; waitMs < 120; waitMs += 10) {
+      // The engine refuses a command that comes after the pause.
+      const command = runtime.exec(id, ["true"], 20_000).catch(() => {});
+      await pause(waitMs);
+      await runtime.pause(id);
+      await pause(50);
+      const resuming = runtime.list(label).then(() => runtime.resume(id));
+      expect(await Promise.race([resuming, pause(15_000, "hangs", { ref: false })])).toBeUndefined();
+      await command;
+    }
+    await runtime.remove(id);
   });
 
   it("runs the sandbox made by ourselves, and joins containers to it", async () => {

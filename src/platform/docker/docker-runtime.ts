@@ -34,6 +34,7 @@ import {
   versionProblem,
   weightScale,
 } from "./engine-traits.ts";
+import { ExecStarts } from "./exec-starts.ts";
 import { loadDockerode } from "./load-dockerode.ts";
 import { OomKills } from "./oom-kills.ts";
 import { mayProtectFromOom } from "./oom-protection.ts";
@@ -72,6 +73,7 @@ export async function listInspected<Container>(
 export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKills()): Runtime {
   const docker = loadDockerode(socketPath);
   const traits = new EngineTraits(docker);
+  const starts = new ExecStarts(docker);
   const engine = engineAt(socketPath);
   const pulse = new EnginePulse(socketPath, engine);
   const abilities = boardAbilities();
@@ -87,6 +89,7 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
   /** Engines refuse what is so already with different statuses, so the container's state decides. */
   const setPaused = async (id: string, isPaused: boolean) => {
     try {
+      if (isPaused) await asking(() => starts.settled(id));
       await asking(() => (isPaused ? docker.getContainer(id).pause() : docker.getContainer(id).unpause()));
     } catch (thrown) {
       const container = await inspect(id);
@@ -163,9 +166,9 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
       await unlessStatus([404, 409], () => docker.getContainer(id).remove({ force: true, v: true }));
     },
 
-    exec: (id, command, timeoutMs, signal) => asking(() => runInside(docker, id, command, timeoutMs, signal)),
+    exec: (id, command, timeoutMs, signal) => asking(() => runInside(starts, id, command, timeoutMs, signal)),
 
-    openExec: (id, command, options) => asking(() => openExec(docker, id, command, options)),
+    openExec: (id, command, options) => asking(() => openExec(starts, id, command, options)),
 
     attach: (id, options) => asking(() => attach(docker, id, options)),
 

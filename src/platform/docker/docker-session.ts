@@ -10,6 +10,7 @@ import { doublingMs } from "../../lib/backoff.ts";
 import { demultiplex, type EngineFrame } from "./demultiplex.ts";
 import { dial } from "./dial.ts";
 import { statusOf } from "./docker-errors.ts";
+import type { ExecStarts } from "./exec-starts.ts";
 
 /**
  * The engine leaves a session at these keys. Its own choice, Ctrl-P and Ctrl-Q, would hold back every Ctrl-P of a shell.
@@ -20,12 +21,12 @@ const beginningMsMax = 30_000;
 
 /** A command in the container `id`, which runs. */
 export async function openExec(
-  docker: Dockerode,
+  starts: ExecStarts,
   id: string,
   command: readonly string[],
   { stdin, stdout, stderr, tty }: RuntimeSessionOptions,
 ): Promise<RuntimeSession> {
-  const exec = await docker.getContainer(id).exec({
+  const exec = await starts.create(id, {
     Cmd: [...command],
     AttachStdin: stdin,
     AttachStdout: stdout,

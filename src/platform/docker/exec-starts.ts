@@ -1,0 +1,45 @@
+/**
+ * Creates commands in containers, and knows which have yet to begin. A pause must wait for those: it would freeze runc
+ * halfway, and Docker would then never answer about that container again, not even to resume it.
+ */
+import { setTimeout as pause } from "node:timers/promises";
+import type Dockerode from "dockerode";
+import type { Exec, ExecCreateOptions } from "dockerode";
+import { statusOf } from "./docker-errors.ts";
+
+const askEveryMs = 20;
+/** A command whose client has left between its creation and its start never begins. */
+const unstartedMsMax = 2_000;
+
+export class ExecStarts {
+  readonly #docker: Dockerode;
+  readonly #creations = new Set<{ readonly id: string; readonly exec: Promise<Exec> }>();
+
+  constructor(docker: Dockerode) {
+    this.#docker = docker;
+  }
+
+  create(id: string, options: ExecCreateOptions): Promise<Exec> {
+    const creation = { id, exec: this.#docker.getContainer(id).exec(options) };
+    this.#creations.add(creation);
+    return creation.exec.finally(() => this.#creations.delete(creation));
+  }
+
+  /** Resolves when the commands that the container has now have begun, also those of other clients. */
+  async settled(id: string): Promise<void> {
+    await Promise.allSettled([...this.#creations].filter((one) => one.id === id).map(({ exec }) => exec));
+    const { ExecIDs: execs } = await this.#docker.getContainer(id).inspect();
+    await Promise.all((execs ?? []).map((exec) => untilBegun(this.#docker.getExec(exec))));
+  }
+}
+
+async function untilBegun(exec: Exec): Promise<void> {
+  for (let waitedMs = 0; ; waitedMs += askEveryMs) {
+    const state = await exec.inspect().catch((thrown: unknown) => {
+      if (statusOf(thrown) !== 404) throw thrown;
+    });
+    if (state === undefined || state.Pid > 0 || state.ExitCode !== null) return;
+    if (!state.Running && waitedMs >= unstartedMsMax) return;
+    await pause(askEveryMs);
+  }
+}
