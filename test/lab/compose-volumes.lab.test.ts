@@ -1,0 +1,113 @@
+/**
+ * What Compose services write to their image's `VOLUME`, on a board with Docker and one with Podman. The fleet begins with a
+ * release that did not keep it.
+ *
+ * @module-tag long
+ * @module-tag first-try
+ */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { runTool } from "../../scripts/releasing/run-tool.ts";
+import { busyboxFiles, ownArchitecture, writeImage } from "../../scripts/write-image.ts";
+import { changeFiles } from "../support/git-server.ts";
+import { earlierReleases } from "./earlier-releases.ts";
+import { type Lab, upLab } from "./lab.ts";
+import { brambleProgram } from "./lab-board.ts";
+import { ownBuild } from "./lab-builds.ts";
+import { removeLab } from "./remove-lab.ts";
+
+const name = "test-compose-volumes";
+const boards = ["b1", "b2"];
+const soon = { timeout: 180_000, interval: 1_000 };
+let scratch = "";
+let lab: Lab;
+
+const kubectl = (line: string) => lab.kubectl(line.split(" ")).then((out) => out.trim());
+const bramble = (line: string) => runTool([brambleProgram, ...line.split(" "), "--kubeconfig", lab.kubeconfig]);
+const shell = (service: string, line: string) => lab.kubectl(["exec", `deployment/${service}`, "--", "sh", "-c", line]);
+const notes = (service: string) => shell(service, "echo $VERSION $(cat /data/notes)").then((out) => out.trim());
+const containers = () => kubectl("get pods -o jsonpath={..containerStatuses[*].containerID}");
+
+/** Its program ends when it finds the file `/tmp/crash`. */
+const service = (board: string, image: string) =>
+  `{image: "${image}", user: "999", command: [sh, -c, "until [ -e /tmp/crash ]; do sleep 1; done"], stop_grace_period: 1s, deploy: {placement: {constraints: [node.hostname == ${board}]}}}`;
+
+async function crash(service: string): Promise<void> {
+  await shell(service, "touch /tmp/crash");
+  await expect.poll(() => shell(service, "ls /tmp"), soon).toBe("");
+}
+
+beforeAll(async () => {
+  scratch = mkdtempSync(join(tmpdir(), "bramble-compose-"));
+  await removeLab(name);
+  const { commit = "" } = earlierReleases.find(({ release }) => release === "0.6.0") ?? {};
+  const builds = { b1: commit, b2: commit };
+  lab = await upLab({ name, boards: 2, voters: 1, bramble: true, engines: ["b2=podman"], builds, say: () => {} });
+  const files = [
+    ...busyboxFiles(["sh", "sleep", "cat", "touch", "ls", "tar", "sync"]),
+    { name: "tmp/", mode: 0o1777 },
+    { name: "data/", mode: 0o700, owner: 999 },
+    { name: "data/notes", mode: 0o600, owner: 999, content: "seed\n" },
+  ];
+  for (const version of [1, 2]) {
+    const path = join(scratch, `${version}.tar`);
+    const config = { Env: ["PATH=/bin", `VERSION=${version}`], Volumes: { "/data": {} } };
+    await writeImage(path, { name: `store:${version}`, architecture: ownArchitecture, createdBy: name, files, config });
+    await lab.load(path);
+  }
+}, 600_000);
+afterAll(async () => {
+  await removeLab(name);
+  rmSync(scratch, { recursive: true, force: true });
+});
+
+it("restarts nothing for the upgrade, and says how to save what a service has written", {
+  timeout: 600_000,
+}, async () => {
+  const folder = join(scratch, "source");
+  changeFiles(folder, { "wiki/compose.yaml": `services: {wiki: ${service("b2", "store:1")}}` });
+  await kubectl("create serviceaccount deployer");
+  await kubectl("create rolebinding deployer --clusterrole=edit --serviceaccount=default:deployer");
+  const spec = { folder, serviceAccountName: "deployer", intervalSeconds: 5 };
+  const source = { apiVersion: "bramble.io/v1", kind: "ManifestSource", metadata: { name: "home" }, spec };
+  await lab.kubectl(["apply", "-f", "-"], JSON.stringify(source));
+  await expect.poll(() => shell("wiki", "echo old >>/data/notes"), soon).toBe("");
+  const before = await containers();
+  for (const board of boards) await lab.install(board, ownBuild);
+  await expect.poll(() => kubectl("describe pods"), soon).toContain("VOLUME /data is in no claim");
+  expect(await containers()).toBe(before);
+  expect(await kubectl("get deployment wiki -o jsonpath={.metadata.generation}")).toBe("1");
+  await crash("wiki");
+  expect(await notes("wiki")).toBe("1 seed old");
+
+  const archive = join(scratch, "data.tar");
+  const save = `${brambleProgram} exec --kubeconfig ${lab.kubeconfig} deployment/wiki -c wiki -- tar -C /data -cf - . >${archive}`;
+  await runTool(["sh", "-c", save]);
+  await kubectl("delete pods --all");
+  await expect.poll(() => notes("wiki"), soon).toBe("1 seed");
+  await bramble(`volume restore ${await kubectl("get pvc -o jsonpath={..metadata.name}")} ${archive}`);
+  changeFiles(folder, { "wiki/compose.yaml": `services: {wiki: ${service("b2", "store:2")}}` });
+  await expect.poll(() => notes("wiki"), soon).toBe("2 seed old");
+});
+
+it("keeps it across a crash, a power cut and a newer image", { timeout: 600_000 }, async () => {
+  const apply = (image: string) => {
+    const services = boards.map((board) => `  on-${board}: ${service(board, image)}\n`);
+    changeFiles(scratch, { "shop/compose.yaml": `services:\n${services.join("")}` });
+    return bramble(`apply -n default -f ${join(scratch, "shop")}`);
+  };
+  const all = () => Promise.all(boards.map((board) => notes(`on-${board}`)));
+  await apply("store:1");
+  for (const board of boards) {
+    await expect.poll(() => shell(`on-${board}`, `echo ${board} >>/data/notes && sync`), soon).toBe("");
+    await crash(`on-${board}`);
+  }
+  for (const board of boards) await lab.kill(board);
+  for (const board of boards) await lab.start(board);
+  await expect.poll(all, soon).toEqual(["1 seed b1", "1 seed b2"]);
+  await apply("store:2");
+  await expect.poll(all, soon).toEqual(["2 seed b1", "2 seed b2"]);
+  await expect.poll(() => bramble("status"), soon).toContain("on-b2-data-");
+});
