@@ -83,8 +83,8 @@ it("restarts nothing for the upgrade, and says how to save what a service has wr
   expect(await notes("wiki")).toBe("1 seed old");
 
   const archive = join(scratch, "data.tar");
-  const save = `${brambleProgram} exec --kubeconfig ${lab.kubeconfig} deployment/wiki -c wiki -- tar -C /data -cf - . >${archive}`;
-  await runTool(["sh", "-c", save]);
+  const [, save] = /`bramble (exec .*?)`/.exec(await kubectl("describe pods")) ?? [];
+    await runTool(["sh", "-c", `KUBECONFIG=${lab.kubeconfig} ${brambleProgram} ${save}`], { cwd: scratch });
   await kubectl("delete pods --all");
   await expect.poll(() => notes("wiki"), soon).toBe("1 seed");
   await bramble(`volume restore ${await kubectl("get pvc -o jsonpath={..metadata.name}")} ${archive}`);
