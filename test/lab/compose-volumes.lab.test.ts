@@ -5,12 +5,14 @@
  * @module-tag long
  * @module-tag first-try
  */
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { runTool } from "../../scripts/releasing/run-tool.ts";
 import { busyboxFiles, ownArchitecture, writeImage } from "../../scripts/write-image.ts";
+import { messageOf } from "../../src/lib/errors.ts";
 import { changeFiles } from "../support/git-server.ts";
 import { earlierReleases } from "./earlier-releases.ts";
 import { type Lab, upLab } from "./lab.ts";
@@ -77,6 +79,8 @@ it("restarts nothing for the upgrade, and says how to save what a service has wr
   const before = await containers();
   for (const board of boards) await lab.install(board, ownBuild);
   await expect.poll(() => kubectl("describe pods"), soon).toContain("VOLUME /data is in no claim");
+  const status = () => lab.on("b1")([brambleProgram, "status"]).catch(messageOf);
+  await expect.poll(status, soon).toContain("has data that is lost when the pod is replaced");
   expect(await containers()).toBe(before);
   expect(await kubectl("get deployment wiki -o jsonpath={.metadata.generation}")).toBe("1");
   await crash("wiki");
@@ -84,7 +88,7 @@ it("restarts nothing for the upgrade, and says how to save what a service has wr
 
   const archive = join(scratch, "data.tar");
   const [, save] = /`bramble (exec .*?)`/.exec(await kubectl("describe pods")) ?? [];
-    await runTool(["sh", "-c", `KUBECONFIG=${lab.kubeconfig} ${brambleProgram} ${save}`], { cwd: scratch });
+  await runTool(["sh", "-c", `KUBECONFIG=${lab.kubeconfig} ${brambleProgram} ${save}`], { cwd: scratch });
   await kubectl("delete pods --all");
   await expect.poll(() => notes("wiki"), soon).toBe("1 seed");
   await bramble(`volume restore ${await kubectl("get pvc -o jsonpath={..metadata.name}")} ${archive}`);
@@ -109,5 +113,5 @@ it("keeps it across a crash, a power cut and a newer image", { timeout: 600_000 
   await expect.poll(all, soon).toEqual(["1 seed b1", "1 seed b2"]);
   await apply("store:2");
   await expect.poll(all, soon).toEqual(["2 seed b1", "2 seed b2"]);
-  await expect.poll(() => bramble("status"), soon).toContain("on-b2-data-");
+  expect(await bramble("volume status")).toContain("on-b2-data-");
 });

@@ -1,4 +1,5 @@
 /** Computes all current problems that need a person's attention, anew after each change. */
+
 import type { BackupSchedule } from "../../api/kinds/bramble/backup-schedule.ts";
 import type { Device } from "../../api/kinds/bramble/device.ts";
 import type { ManifestSource } from "../../api/kinds/bramble/manifest-source.ts";
@@ -9,6 +10,7 @@ import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
+import { podOwner } from "../../api/rules/pod-owner.ts";
 import type { Attention } from "../../protocol/telemetry/news.ts";
 import { byVerdict, isFailingVerdict, verdictText } from "../../protocol/telemetry/verdict.ts";
 import { type BoardPresence, isOfflineIn } from "../topics/fleet-view.ts";
@@ -29,7 +31,7 @@ import { unclaimedVolume } from "./unclaimed-volumes.ts";
 import { rebootTrouble, upgradeTrouble } from "./upgrade-troubles.ts";
 import { type VoterOnlyView, voterOnlyTroubles } from "./voter-only-troubles.ts";
 import { waitingPods } from "./waiting-pods.ts";
-import { podTrouble, rolloutTrouble, scheduleTrouble, verdictTrouble } from "./workload-troubles.ts";
+import { podTrouble, rolloutTrouble, scheduleTrouble, unkeptDataTrouble, verdictTrouble } from "./workload-troubles.ts";
 
 export interface TroubleView {
   readonly nodes: readonly Node[];
@@ -131,6 +133,9 @@ function findInPods(view: TroubleView, found: Findings): void {
   for (const [id, trouble] of waiting.troubles) note(found, id, trouble);
   recheck(found, waiting.recheckMs);
   for (const pod of view.pods) {
+    const unkept = unkeptDataTrouble(pod);
+    // One for all pods of a service.
+    if (unkept !== undefined) note(found, `unkept.${unkept.namespace}.${podOwner(pod)?.name}`, unkept);
     const failure = containerFailure(pod, view.nowMs);
     if (failure === undefined) continue;
     note(found, `pod.${pod.metadata.namespace ?? ""}.${pod.metadata.name}`, podTrouble(pod, failure));
