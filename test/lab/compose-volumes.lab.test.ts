@@ -37,7 +37,9 @@ const service = (board: string, image: string) =>
   `{image: "${image}", user: "999", command: [sh, -c, "until [ -e /tmp/crash ]; do sleep 1; done"], stop_grace_period: 1s, deploy: {placement: {constraints: [node.hostname == ${board}]}}}`;
 
 async function crash(service: string): Promise<void> {
-  await shell(service, "touch /tmp/crash");
+  await shell(service, "touch /tmp/before");
+  // The container may end before the command does.
+  await shell(service, "touch /tmp/crash").catch(() => {});
   await expect.poll(() => shell(service, "ls /tmp"), soon).toBe("");
 }
 
