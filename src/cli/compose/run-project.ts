@@ -47,15 +47,15 @@ export async function prepareProject(
   if (flags.board !== undefined && (await client.find(nodeResource, { name: flags.board })) === undefined)
     throw new UsageError(`there is no board ${flags.board}: see \`bramble get nodes\``);
   const live = await liveObjects(session, converted);
-  const surroundings = { live, earlier, isForced: flags.forceConflicts, force: "--force-conflicts" };
-  converted = fitProject(converted, surroundings);
+  const options = { live, earlier, isForced: flags.forceConflicts, force: "--force-conflicts" };
+  converted = fitProject(converted, options);
   const versions = new Map<string, string>();
   for (const build of project.builds) {
     if (flags.builds) await buildAndLoad(session, build, flags, actions);
     const loaded = await client.find(loadedImageResource, { name: loadedImageName(build.image) });
     if (loaded !== undefined) versions.set(build.service, contentVersion(loaded.spec.platforms));
   }
-  if (versions.size > 0) converted = fitProject(project.convert(versions), surroundings);
+  if (versions.size > 0) converted = fitProject(project.convert(versions), options);
   await refuseLosingData(session, converted, flags);
   await warnOfOlderBoards(session);
   printNotes(converted, session.io);

@@ -12,7 +12,7 @@ import { ComposeError, type Note } from "../notes.ts";
 import type { Converted } from "./convert-project.ts";
 import { whyDataWouldMove } from "./data-place.ts";
 
-export interface Surroundings {
+export interface FitOptions {
   /** The claims and workloads of the project's namespace. */
   readonly live: readonly PlainObject[];
   /** What the same command applies before. */
@@ -24,7 +24,7 @@ export interface Surroundings {
 }
 
 /** Throws `ComposeError` if the project would replace another one's services, or take its own away from their data. */
-export function fitProject(converted: Converted, { live, earlier, isForced, force }: Surroundings): Converted {
+export function fitProject(converted: Converted, { live, earlier, isForced, force }: FitOptions): Converted {
   const { namespace, key, shared, inactive } = converted;
   const project: ProjectObjects = { namespace, key, shared, objects: converted.objects.map(({ object }) => object) };
   const placeOf = (object: PlainObject | undefined) =>
