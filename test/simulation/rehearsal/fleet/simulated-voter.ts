@@ -1,6 +1,6 @@
 /** The fleet's side of a rehearsal: the real API, controllers, scheduler, slices and overview, on a store in memory. */
 import type { UUID } from "node:crypto";
-import type { ApiReply, ApiTransport } from "../../../../src/api/exchange.ts";
+import type { ApiTransport } from "../../../../src/api/exchange.ts";
 import { runtimeTimeZone } from "../../../../src/api/rules/cron-job/time-zone.ts";
 import { createApiServer } from "../../../../src/apiserver/api-server.ts";
 import { EventStore } from "../../../../src/apiserver/events/event-store.ts";
@@ -32,9 +32,7 @@ import { schedulerController } from "../../../../src/scheduler/scheduler.ts";
 import { Telemetry } from "../../../../src/telemetry/telemetry.ts";
 import { SingleVoterStore } from "../../../support/single-voter-store.ts";
 import { Socket } from "./cable.ts";
-
-/** Each command asks which kinds there are, and the answers never change. */
-const discovered = new Map<string, ApiReply>();
+import { thriftyApi } from "./thrifty-api.ts";
 
 export class SimulatedVoter {
   /** As the administrator. */
@@ -50,7 +48,7 @@ export class SimulatedVoter {
     const { signal } = new AbortController();
     const events = new EventStore(clock, random);
     const server = createApiServer({ ...environment, store, events, newUid: () => newUid(random) });
-    const transport = server.asTransport(administrator);
+    const transport = thriftyApi(server.asTransport(administrator));
     const client = new ApiClient(transport);
     const handlers: Parameters<PresenceChannel["onMessage"]>[0][] = [];
     const presence: PresenceChannel = {
@@ -74,14 +72,10 @@ export class SimulatedVoter {
     );
     this.api = {
       watch: (request, ended) => transport.watch(request, ended),
-      async request(request, ended) {
-        const { path } = request;
-        if (path === overviewPath)
-          return { status: 200, body: JSON.parse(JSON.stringify(telemetry.overview(undefined))) };
-        const reply = discovered.get(path) ?? (await transport.request(request, ended));
-        if (/^\/(api\/v1|apis|apis\/[^/]+\/[^/]+)$/.test(path)) discovered.set(path, reply);
-        return reply;
-      },
+      request: async (request, ended) =>
+        request.path === overviewPath
+          ? { status: 200, body: JSON.parse(JSON.stringify(telemetry.overview(undefined))) }
+          : transport.request(request, ended),
     };
     this.#environment = environment;
     this.#client = client;
