@@ -60,7 +60,7 @@ for (; count < Number(values.seeds) && !(values.stop && failed.length > 0); coun
     Promise.reject(new Error(`seed ${seed}`, { cause })),
   );
   sightings.add(outcome.sightings);
-  if (count % 20 === 19)
+  if (count % 50 === 49)
     console.log(`${count + 1} seeds, ${cpuSeconds().toFixed(0)} s of CPU, ${failed.length} failed`);
   if (outcome.violation === undefined) continue;
   failed.push(seed);

@@ -54,7 +54,8 @@ export async function command(user: User, notes: Notes, step: Command): Promise<
     case "adopt":
       return adopt(user, notes);
     case "restoreBackup":
-      return bringBack(user, notes, (name) => `backup restore claim ${name} -n ${app.name} --force`);
+      if (await ensureNamespace(user, app.name)) await restoreBackup(user, notes);
+      return deployAgain(user, notes);
     case "startEmpty":
       for (const name of app.claims) await replace(user, notes, name, `volume start-empty ${name} -n ${app.name}`);
       return undefined;
@@ -204,6 +205,19 @@ async function bringBack(
     notes.isRetained = false;
     notes.savedVolumes.clear();
   }
+  await deployAgain(user, notes);
+}
+
+/** The command takes the application's other claims along. */
+export async function restoreBackup(user: User, notes: Notes): Promise<void> {
+  const { name, claims } = notes.app;
+  const isNew = !(await user.claimsIn(name)).has(claims[0] ?? "");
+  const consent = { namespace: name, claims, sinceMs: -Infinity, board: notes.home, replaces: true };
+  if ((await user.agree(`backup restore claim ${claims[0]} -n ${name} --force`, consent)) && isNew) notes.isRetained = false;
+}
+
+async function deployAgain(user: User, notes: Notes): Promise<void> {
+  const { app } = notes;
   const claims = await user.claimsIn(app.name);
   if (notes.isDeployed || !app.claims.every((name) => claims.has(name))) return;
   user.tell(`Create the Deployment ${app.name} again.`);

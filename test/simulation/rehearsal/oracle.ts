@@ -74,7 +74,7 @@ export interface Write {
 type Start = Extract<Observation, { type: "start" }>;
 
 export interface Circumstances {
-  /** The user has allowed promotions in advance, and the fleet has reported one. */
+  /** The user has allowed promotions in advance, and the fleet has reported one since the last start. */
   readonly wasPromoted: boolean;
 }
 
@@ -178,6 +178,7 @@ export class Oracle {
     if (by === undefined) throw new Error(`the instance ${instance} writes before its start`);
     const { namespace, view, board } = by;
     const previous = [...view].findLast((write) => write.claim === claim && write.by === by);
+    const latest = [...this.#instances.values()].findLast((one) => one.namespace === namespace && !one.wasCutOff);
     const write: Write = {
       namespace,
       claim,
@@ -187,7 +188,7 @@ export class Oracle {
       by,
       after: [...view],
       // A pod that the fleet has given up writes to data whose fate is decided.
-      standing: previous?.standing ?? "current",
+      standing: previous?.standing ?? (latest === undefined || latest.board === board ? "current" : "left"),
       homes: new Set([board]),
       spares: undefined,
       givenUpMs: previous?.givenUpMs,

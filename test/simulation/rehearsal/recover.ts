@@ -1,6 +1,6 @@
 /** The end of each story: the user tries the documented commands, one after the other, until no write is owed any more. */
 import { z } from "zod";
-import { ensureNamespace, idsIn, promote } from "./commands.ts";
+import { ensureNamespace, idsIn, promote, restoreBackup } from "./commands.ts";
 import { claim, claimsPath, volumesPath } from "./manifests.ts";
 import { namesOf, Violation } from "./oracle.ts";
 import type { Notes, User } from "./user.ts";
@@ -96,9 +96,6 @@ function promoteCopies(user: User, notes: Notes): Promise<void> {
   return promote(user, notes, false);
 }
 
-async function restoreBackups(user: User, { app, home }: Notes): Promise<void> {
-  for (const name of user.stage.hasBackups ? app.claims : []) {
-    const consent = { namespace: app.name, claims: [name], sinceMs: -Infinity, board: home, replaces: true };
-    await user.agree(`backup restore claim ${name} -n ${app.name} --force`, consent);
-  }
+async function restoreBackups(user: User, notes: Notes): Promise<void> {
+  if (user.stage.hasBackups) await restoreBackup(user, notes);
 }

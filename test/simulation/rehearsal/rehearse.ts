@@ -48,6 +48,7 @@ function newNotes({ app }: Step): Notes {
     savedVolumes: new Map(),
     home: undefined,
     keeper: undefined,
+    promotions: 0,
   };
 }
 

@@ -18,6 +18,8 @@ export interface Notes {
   readonly savedVolumes: Map<string, object>;
   home: string | undefined;
   keeper: string | undefined;
+  /** How many promotions the fleet had reported at its last start. */
+  promotions: number;
 }
 
 const claimListSchema = z.object({
@@ -28,7 +30,7 @@ const claimListSchema = z.object({
     }),
   ),
 });
-const eventListSchema = z.object({ items: z.array(z.object({ reason: z.string().optional() })) });
+const eventListSchema = z.object({ items: z.array(z.object({ reason: z.string().optional(), count: z.int().default(1) })) });
 
 export class User {
   readonly stage: Stage;
@@ -88,7 +90,7 @@ export class User {
       const isCutOff = start?.isCutOff === true;
       if (start !== undefined) this.remark(`${start.namespace} starts on ${start.board}.`);
       if (notes !== undefined && !isCutOff) notes.home = start?.board;
-      const wasPromoted = notes?.app.promotesItself === true && (await this.#wasPromoted(notes.app.name));
+      const wasPromoted = notes?.app.promotesItself === true && !isCutOff && (await this.#wasPromoted(notes));
       oracle.observe(observation, { wasPromoted });
     }
   }
@@ -147,9 +149,11 @@ export class User {
     return new Map(lasting.map(({ metadata, spec }) => [metadata.name, spec.volumeName]));
   }
 
-  async #wasPromoted(namespace: string): Promise<boolean> {
-    const { items } = eventListSchema.parse(await this.stage.get(`/api/v1/namespaces/${namespace}/events`));
-    const wasPromoted = items.some(({ reason }) => reason === "Promoted");
+  async #wasPromoted(notes: Notes): Promise<boolean> {
+    const { items } = eventListSchema.parse(await this.stage.get(`/api/v1/namespaces/${notes.app.name}/events`));
+    const promotions = items.reduce((sum, { reason, count }) => sum + (reason === "Promoted" ? count : 0), 0);
+    const wasPromoted = promotions > notes.promotions;
+    notes.promotions = promotions;
     if (wasPromoted) this.sightings.sometimes("a promotion is reported");
     return wasPromoted;
   }
