@@ -3,6 +3,8 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 /** With the repetitions of `scripts/test --long`, these take a quarter of an hour or more. */
 const longestRepeated = [
+  "rehearsal.lab.test.ts",
+  "rehearsal.test.ts",
   "faults.lab.test.ts",
   "copied-databases.root.test.ts",
   "images.lab.test.ts",

@@ -213,7 +213,8 @@ export async function restoreBackup(user: User, notes: Notes): Promise<void> {
   const { name, claims } = notes.app;
   const isNew = !(await user.claimsIn(name)).has(claims[0] ?? "");
   const consent = { namespace: name, claims, sinceMs: -Infinity, board: notes.home, replaces: true };
-  if ((await user.agree(`backup restore claim ${claims[0]} -n ${name} --force`, consent)) && isNew) notes.isRetained = false;
+  if ((await user.agree(`backup restore claim ${claims[0]} -n ${name} --force`, consent)) && isNew)
+    notes.isRetained = false;
 }
 
 async function deployAgain(user: User, notes: Notes): Promise<void> {

@@ -30,7 +30,9 @@ const claimListSchema = z.object({
     }),
   ),
 });
-const eventListSchema = z.object({ items: z.array(z.object({ reason: z.string().optional(), count: z.int().default(1) })) });
+const eventListSchema = z.object({
+  items: z.array(z.object({ reason: z.string().optional(), count: z.int().default(1) })),
+});
 
 export class User {
   readonly stage: Stage;

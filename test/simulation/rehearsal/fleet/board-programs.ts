@@ -10,7 +10,7 @@ import { Readable, Writable } from "node:stream";
 import { callbackify } from "node:util";
 import zlib from "node:zlib";
 import { forBoards } from "./board-files.ts";
-import { Boot } from "./boot.ts";
+import type { Boot } from "./boot.ts";
 
 interface Result {
   readonly status: number | null;
