@@ -44,7 +44,11 @@ export async function entriesInShare(listing: SealedListing, { from, length }: W
   const isDue = ({ entry, seal }: SealedEntry) =>
     seal.sum !== undefined && entry.kind !== "l" && (crc32(entry.path) / 2 ** 32 - from + 1) % 1 < length;
   const due: SealedEntry[] = [];
-  for (const digest of listing.record.pages) due.push(...((await listing.read(digest)) ?? []).filter(isDue));
+  for (const digest of listing.record.pages) {
+    const page = (await listing.read(digest)) ?? [];
+    // An entry's strings are slices of its page. Without the clone they would keep the whole listing in memory.
+    due.push(...structuredClone(page.filter(isDue)));
+  }
   return due;
 }
 
