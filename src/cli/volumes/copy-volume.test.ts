@@ -1,6 +1,9 @@
 import { beforeEach, expect, it } from "vitest";
 import type { ApiTransport } from "../../api/exchange.ts";
+import { type CopyPlan, copyPlanAnnotation, firstPlan } from "../../api/rules/volumes/copy-plan.ts";
+import { copyReportsAnnotation } from "../../api/volume-names.ts";
 import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
+import { overviewPath } from "../../protocol/telemetry/overview.ts";
 import type { VolumeCopyRequest } from "../cli-actions.ts";
 import { brambleCommand, connectionTo } from "../testing/bramble-command.ts";
 
@@ -165,7 +168,7 @@ it("a claim that no board can take is a warning for a drain, and keeps its board
   expect([code, err]).toEqual([1, expect.stringMatching(/b1 is not removed.*default\/notes.*--leave-claims/)]);
 });
 
-it.each(["move notes --to b2", "promote notes --yes", "restore notes notes.tar --to b2"])(
+it.each(["move notes --to b2", "promote notes --yes", "restore notes notes.tar --to b2", "verify notes"])(
   "volume %s changes nothing while the plan cannot be read",
   async (line) => {
     const annotations = { "bramble.io/copy-plan": '{"stage": "later"}' };
@@ -219,4 +222,56 @@ it("neither claim of a pod moves if the second one fails", async () => {
   });
   expect([code, await boardsOfBoth(), await isHeld()]).toEqual([1, ["b1", "b1"], undefined]);
   expect(copies.at(-1)).toEqual({ volume: "pv", remove: "b2" });
+});
+
+/** Both claims have come to b1 in the epoch 2, and are sent to b2 together. */
+async function addGroup(changeOfLogs: Partial<CopyPlan> = {}): Promise<void> {
+  await addSibling();
+  for (const [volume, sibling, change] of [
+    ["pv", "logs", {}],
+    ["pv-logs", "notes", changeOfLogs],
+  ] as const) {
+    const group = { claims: [sibling], keepers: ["b2"] };
+    const plan = JSON.stringify({ ...firstPlan("b1"), epoch: 2, keepers: ["b2"], group, ...change });
+    await fleet.send(
+      "PATCH",
+      `${volumes}/${volume}`,
+      { metadata: { annotations: { [copyPlanAnnotation]: plan } } },
+      merge,
+    );
+  }
+}
+
+it.each<[string, Partial<CopyPlan>, string, object, string]>([
+  ["another claim of the pod is held", { stage: "held" }, "b1", {}, "together with logs, which another command holds"],
+  ["its directory is missing", {}, "b1", { "pv-logs": { isMissing: true } }, "with logs, whose directory is missing"],
+  ["its board cannot send it", {}, "b1", { "pv-logs": { problem: "no disk" } }, "with logs, which fails: no disk"],
+  ["the keeper's report cannot be read", {}, "b2", { pv: { copy: "later" } }, "Node b2 is damaged"],
+])("a verification ends with the cause if %s", async (_, change, board, reports, words) => {
+  await addGroup(change);
+  const annotations = { [copyReportsAnnotation]: JSON.stringify(Object.entries(reports)) };
+  await fleet.send("PATCH", `/api/v1/nodes/${board}`, { metadata: { annotations } }, merge);
+  const { code, out } = await brambleCommand("volume verify notes", {
+    actions: { connect: async () => connectionTo(fleet.api.asTransport(administrator)) },
+    meanwhile: () => Promise.reject(new Error("it waits for a pass that does not come")),
+  });
+  expect([code, out]).toEqual([1, expect.stringContaining(words)]);
+});
+
+it("a promotion to another board does not count as done because an earlier one is", async () => {
+  await addGroup();
+  const api = fleet.api.asTransport(administrator);
+  const withOverview: ApiTransport = {
+    watch: (...request) => api.watch(...request),
+    request: async (request, signal) =>
+      request.path === overviewPath
+        ? { status: 200, body: { applications: [], attention: [] } }
+        : api.request(request, signal),
+  };
+  const promote = (flags: string) =>
+    brambleCommand(`volume promote notes --yes ${flags}`, {
+      actions: { connect: async () => connectionTo(withOverview) },
+    });
+  expect(await promote("")).toMatchObject({ code: 0, out: expect.stringContaining("nothing to promote") });
+  expect(await promote("--to b2")).toMatchObject({ code: 1, err: expect.stringContaining("b2 has no complete copy") });
 });

@@ -55,7 +55,8 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
   const siblings = await Promise.all(placed.map((sibling) => memberOf(session, sibling, overview)));
   const isLost = [own, ...siblings].some((member) => member.isLost);
   const hasArrived = !isLost && siblings.length > 0 && (copyPlanOf(volume)?.epoch ?? 1) > 1;
-  if (hasArrived && (!flags.force || flags.to === board || own.copies.length === 0))
+  const asksForNoOther = flags.to === undefined ? !flags.force || own.copies.length === 0 : flags.to === board;
+  if (hasArrived && asksForNoOther)
     return io.out(
       `The volume of ${name} is on ${board} already, together with ${namesOf(siblings)}. There is nothing to promote.\n`,
     );

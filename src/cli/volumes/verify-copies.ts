@@ -1,14 +1,16 @@
 /** `bramble volume verify`: has each keeper compare its copy with the volume and repair it, and prints what they found. */
-import { nodeResource } from "../../api/kinds/node.ts";
+import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import { isBeforeVerifiedCopies } from "../../api/rules/upgrade/release-features.ts";
 import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
-import { copyReportsOf } from "../../api/rules/volumes/copy-report.ts";
+import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../../api/rules/volumes/copy-report.ts";
 import { verifyAnnotation } from "../../api/volume-names.ts";
+import { ApiClient } from "../../client/api-client.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
+import { type BoundClaim, siblingsOf } from "./claim-siblings.ts";
 import { claimCalled, requireReady, volumeOf } from "./copy-volume.ts";
-import { askEveryMs, insist, isReady, list, read, request } from "./volume-requests.ts";
+import { askEveryMs, insist, isReady, list, read, request, requireReadablePlan } from "./volume-requests.ts";
 
 interface Result {
   readonly isSound: boolean;
@@ -19,6 +21,7 @@ interface Question {
   /** The claim's name and namespace, as commands take them. */
   readonly claim: string;
   readonly volume: PersistentVolume;
+  readonly siblings: readonly BoundClaim[];
   readonly id: string;
 }
 
@@ -26,10 +29,12 @@ export async function verifyCopies(session: ObjectSession, name: string): Promis
   const { io } = session;
   const claim = await claimCalled(session, name);
   const { volume, board } = await volumeOf(session, claim);
+  requireReadablePlan(volume);
   const keepers = copyPlanOf(volume)?.keepers ?? [];
   if (keepers.length === 0) throw new UsageError(`${name} has no copy: see \`bramble volume status\``);
   await requireReady(session, board);
-  const question = { claim: `${name} -n ${claim.metadata.namespace}`, volume, id: String(io.nowMs()) };
+  const siblings = await siblingsOf(session, claim);
+  const question = { claim: `${name} -n ${claim.metadata.namespace}`, volume, siblings, id: String(io.nowMs()) };
   io.err(`comparing ${name} on ${board} with ${keepers.join(" and ")}, while its pods run\n`);
   let areSound = true;
   await io.interruptible(async (signal) => {
@@ -93,8 +98,32 @@ async function readResult(session: ObjectSession, question: Question, keeper: st
   if (source === undefined || !isReady(source)) return unchecked(`${plan.source} is not connected`);
   if (volume.metadata.annotations?.[verifyAnnotation] !== question.id) return unchecked("another check has begun");
   if (plan.stage !== undefined) return unchecked("another command holds the claim; try again when it has ended");
+  const unreadable = [source, target].find((node) => hasUnreadableReport(node, name));
+  if (unreadable !== undefined) return unchecked(unreadableReportText(unreadable.metadata.name));
   const sent = copyReportsOf(source).get(name);
   if (sent?.isMissing) return unchecked(`${plan.source} no longer has the volume's directory`);
   const failure = sent?.failures?.find((one) => one.keeper === keeper)?.message ?? sent?.problem ?? problem;
-  return failure === undefined ? undefined : unchecked(failure);
+  if (failure !== undefined) return unchecked(failure);
+  for (const sibling of plan.group?.keepers.includes(keeper) ? question.siblings : []) {
+    const why = await whyGroupWaits(session, sibling, source, keeper);
+    if (why !== undefined) return unchecked(`it is copied together with ${sibling.claim.metadata.name}, ${why}`);
+  }
+  return undefined;
+}
+
+/** The source starts no pass of a group while it cannot send one of its volumes. */
+async function whyGroupWaits(
+  session: ObjectSession,
+  sibling: BoundClaim,
+  source: Node,
+  keeper: string,
+): Promise<string | undefined> {
+  const { name } = sibling.volume.metadata;
+  const volume = await new ApiClient(session.api).find(persistentVolumeResource, { name });
+  const plan = volume && copyPlanOf(volume);
+  if (plan?.source !== source.metadata.name || !plan.group?.keepers.includes(keeper)) return undefined;
+  if (plan.stage !== undefined) return "which another command holds; try again when it has ended";
+  const { isMissing, problem } = copyReportsOf(source).get(name) ?? {};
+  if (isMissing) return "whose directory is missing: see the conditions of that claim";
+  return problem === undefined ? undefined : `which fails: ${problem}`;
 }
