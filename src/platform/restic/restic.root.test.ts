@@ -168,8 +168,11 @@ describe("with bad input", { tags: ["long"] }, () => {
     expect(sh("ls locks", path)).toMatch(/^\w{64}\n$/);
     process.kill(Number(sh("cat pid")), "SIGKILL");
     await holder;
+    // The power cut may also leave a lock's file empty.
+    sh(`touch locks/${"0".repeat(64)}`, path);
     await openRepository(restic, false);
     await checkRepository(restic, true);
+    sh(`rm -f locks/${"0".repeat(64)}`, path);
   });
 
   it("removes a lock without a signal to the unrelated process that has its PID now", async () => {

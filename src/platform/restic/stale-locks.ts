@@ -12,8 +12,11 @@ const staleAfterMs = 30 * 60_000;
 
 const lockSchema = z.object({ time: z.string(), hostname: z.string(), pid: z.int() });
 
-/** `mistaken`: its program has ended, and another one has the PID. */
-type LockState = "held" | "stale" | "mistaken";
+/**
+ * `mistaken`: its program has ended, and another one has the PID. `unreadable`: its program has just renewed or removed it, or
+ * a power cut has damaged it for good.
+ */
+type LockState = "held" | "stale" | "mistaken" | "unreadable";
 
 /** Throws `BackupError`. */
 export async function removeStaleLocks(restic: Restic, timeoutMs: number): Promise<void> {
@@ -23,8 +26,11 @@ export async function removeStaleLocks(restic: Restic, timeoutMs: number): Promi
     if (states.has("held")) break;
   }
   // A held lock keeps the repository from being pruned anyway, so the others can wait for the next run.
-  if (states.size === 0 || states.has("held")) return;
-  await restic.run(["unlock", ...(states.has("mistaken") ? ["--remove-all"] : [])], { timeoutMs });
+  if (states.has("held")) return;
+  if (states.has("mistaken")) {
+    // An unreadable lock may be held, so the mistaken one stays until it is stale by its age.
+    if (!states.has("unreadable")) await restic.run(["unlock", "--remove-all"], { timeoutMs });
+  } else if (states.has("stale")) await restic.run(["unlock"], { timeoutMs });
 }
 
 async function stateOf(restic: Restic, id: string, timeoutMs: number): Promise<LockState> {
@@ -32,8 +38,7 @@ async function stateOf(restic: Restic, id: string, timeoutMs: number): Promise<L
     ({ output }) => lockSchema.parse(JSON.parse(output.toString())),
     () => undefined,
   );
-  // Its program has just renewed or removed it.
-  if (lock === undefined) return "held";
+  if (lock === undefined) return "unreadable";
   if (Date.now() - Date.parse(lock.time) > staleAfterMs) return "stale";
   if (lock.hostname !== hostname()) return "held";
   const program = await readFile(`/proc/${lock.pid}/comm`, "utf8").catch(() => undefined);
