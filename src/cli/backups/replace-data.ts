@@ -59,6 +59,7 @@ export async function replaceData(
   for (const each of claims) all.push(await replacementOf(session, each, flags));
   const isAlone = all.length === 1 && others === undefined;
   const held = new Set<Replacement>();
+  let isPreparing = !isAlone;
   let mayBeMixed = false;
 
   // A path may join the claims of several namespaces.
@@ -84,6 +85,7 @@ export async function replaceData(
 
   async function restore(signal: AbortSignal): Promise<void> {
     await others?.(signal);
+    isPreparing = false;
     mayBeMixed = !isAlone;
     for (const { claim, request, to, lostVolume } of all) {
       if (lostVolume !== undefined && to !== undefined) await insist(session, () => assign(session, lostVolume, to));
@@ -112,7 +114,11 @@ export async function replaceData(
     await hold(Array.from(batches.values()));
   } catch (thrown) {
     for (const { claim, mustWait } of mayBeMixed ? [] : held) {
-      if (!mustWait) await release(session, claim);
+      const earlier = restoreRequestOf(claim);
+      // The leader does nothing for a claim that is only being prepared, so none stays like that.
+      if (isPreparing && earlier !== undefined)
+        await insist(session, () => annotate(session, claim, { [copyingAnnotation]: restoringText(earlier) }));
+      else if (isPreparing || !mustWait) await release(session, claim);
     }
     throw thrown;
   }

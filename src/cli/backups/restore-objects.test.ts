@@ -28,11 +28,13 @@ const copying = async (name: string): Promise<string | undefined> =>
   (await api.get(`${claimsPath}/${name}`)).body.metadata.annotations?.["bramble.io/copying"];
 
 /** The restores of `failing` fail. Returns also what each claim has asked for. */
-async function restore(flags: string, failing: readonly string[] = []) {
+async function restore(flags: string, failing: readonly string[] = [], refusedMethod?: string) {
   const transport = api.api.asTransport(administrator);
   const withBackups = Object.assign(Object.create(transport), {
-    request: (request: Loose, signal: Loose) =>
-      request.path === backupListPath ? { status: 200, body: { backups } } : transport.request(request, signal),
+    request(request: Loose, signal: Loose) {
+      if (request.method === refusedMethod) return { status: 403, body: {} };
+      return request.path === backupListPath ? { status: 200, body: { backups } } : transport.request(request, signal);
+    },
   });
   const asked: Record<string, string> = {};
   const said = await brambleCommand(`backup restore claim db --force ${flags}`, {
@@ -100,6 +102,14 @@ it("keeps the pods waiting while only a part of their data is back", async () =>
   const { code, err } = await restore("", ["files"]);
   expect(err).toContain("the pods wait until all of their data is back");
   expect([code, await copying("files")]).toEqual([1, "restoring from backup nightly/0000000a"]);
+});
+
+it("leaves a claim that waits for a backup waiting for it, if the pods cannot be stopped", async () => {
+  const waiting = "restoring from backup nightly/00000009";
+  await send("PATCH", `${claimsPath}/files`, { metadata: { annotations: { "bramble.io/copying": waiting } } });
+  const { err } = await restore("", [], "DELETE");
+  expect(err).toContain("pod app cannot be stopped");
+  expect([await copying("db"), await copying("files")]).toEqual([undefined, waiting]);
 });
 
 it("lets the pods go on with the present data if nothing is restored", async () => {
