@@ -76,6 +76,15 @@ it("keeps the first replica's claim when the service grows and shrinks", async (
   expect(await places(1, "store:1")).toEqual(first);
 });
 
+it("makes claims only for the replicas that a quota admits", async () => {
+  const quota = { metadata: { name: "few" }, spec: { hard: { pods: "2" } } };
+  await fleet.test.send("POST", "/api/v1/namespaces/default/resourcequotas", quota);
+  await fleet.pass(500);
+  await apply("image: store:1, scale: 20");
+  await places(2, "store:1");
+  expect(await claims()).toHaveLength(2);
+});
+
 it("does not count the replaced pod of a Job as a failure", async () => {
   await apply("image: store:1, restart: 'no'");
   expect(await places(1, "store:1")).toEqual([expect.stringContaining("db-data-")]);

@@ -71,9 +71,10 @@ export function claimsOfService(
   });
 }
 
-function replicasOf({ replicas }: Service, pod: Pod): readonly string[] {
+/** The replicas that `pod` may be, as one of `podCount` pods. A service may ask for far more than its quota admits. */
+function replicasOf({ replicas }: Service, pod: Pod, podCount: number): readonly string[] {
   if (replicas === undefined) return [boardOfPod(pod) ?? ""];
-  return Array.from({ length: replicas }, (_, index) => `${index + 1}`);
+  return Array.from({ length: Math.min(replicas, podCount) }, (_, index) => `${index + 1}`);
 }
 
 /**
@@ -90,7 +91,8 @@ export function withImageVolumes(
   if (claims.length === 0) return { ...pod, metadata: { ...pod.metadata, annotations: marked } };
   const staying = siblings.filter((other) => !isPodFinished(other) && !isTerminating(other));
   const taken = new Set(staying.map(({ metadata }) => metadata.annotations?.[replicaAnnotation]));
-  const replica = replicasOf(service, pod).find((each) => service.replicas === undefined || !taken.has(each));
+  const replicas = replicasOf(service, pod, staying.length + 1);
+  const replica = replicas.find((each) => service.replicas === undefined || !taken.has(each));
   if (replica === undefined) return undefined;
   const added = mountsFor(pod, claims, replica);
   const filled = [...annotationItems(pod.metadata, fillAnnotation), ...added.map(({ name }) => name)];
@@ -134,10 +136,11 @@ export function missingClaims(
   pod: Pod,
   service: Service,
   claims: readonly PersistentVolumeClaim[],
+  podsOfService: readonly Pod[],
 ): readonly PersistentVolumeClaim[] {
   const keyOf = (kept: Kept | undefined) => `${kept?.replica} ${kept?.container} ${kept?.path}`;
   const present = new Set(claims.map((claim) => keyOf(keptIn(claim))));
-  return replicasOf(service, pod)
+  return replicasOf(service, pod, podsOfService.length)
     .flatMap((replica) => awaitedVolumes(pod).map((volume) => ({ ...volume, replica })))
     .filter((kept) => !present.has(keyOf(kept)))
     .map((kept) => claimFor(service, kept));

@@ -48,7 +48,7 @@ export function imageVolumesController(context: ControllerContext): Controller {
       return done;
     }
     if (awaitedVolumes(pod).length === 0) return done;
-    for (const claim of missingClaims(pod, service, services.claimsOf(service))) {
+    for (const claim of missingClaims(pod, service, services.claimsOf(service), services.podsOf(service))) {
       const known = claims.cache.get(objectKey(claim));
       if (known?.metadata.deletionTimestamp !== undefined) return { kind: "after", delayMs: deletedClaimMs };
       // One that a person has restored under this name may lack its labels.
