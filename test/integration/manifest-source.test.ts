@@ -384,6 +384,15 @@ describe("Compose projects in one source", () => {
     expect(await places()).toEqual({ wiki: "data", photos });
   });
 
+  it("share a claim when one follows the note, and declares it as external", async () => {
+    const volume = "volumes: {data: }";
+    await save({ ...project("wiki", "data:/data", volume), ...project("photos", "data:/data", volume) });
+    await expect.poll(async () => (await fleet.events()).join()).toContain("declare a volume of that name as external");
+    expect(await save(project("photos", "data:/data", "volumes: {data: {external: true}}"))).toMatch(/^Synced/);
+    expect(await places()).toEqual({ wiki: "data", photos: "data" });
+    await expect.poll(async () => (await fleet.events()).join()).toContain("Its data stays in the claim photos-data");
+  });
+
   it("have their own folders for global services", async () => {
     const global = (name: string) => ({
       [`${name}/compose.yaml`]: `services: {${name}: {image: a, volumes: [./data:/data], deploy: {mode: global}}}`,

@@ -134,8 +134,11 @@ function placesOf({ volumes }: DataWorkload): readonly string[] {
 /** The claim that has the data of the converter's claim `name`, or that was made for it. */
 function existingClaim(name: string, { project, claims, own, others }: Scene): PlainObject | undefined {
   const shared = project.shared.get(name);
+  // An external volume means the claim of that name, and not the one that the project has got in its place.
   const isNamed = ({ metadata }: PlainObject) =>
-    (metadata.annotations?.[convertedNameAnnotation] ?? metadata.name) === name;
+    shared?.isExternal === true
+      ? metadata.name === name
+      : (metadata.annotations?.[convertedNameAnnotation] ?? metadata.name) === name;
   const isShared = ({ metadata }: PlainObject) =>
     shared !== undefined &&
     (metadata.annotations?.[sharedNameAnnotation] === shared.name || (shared.isExternal && metadata.name === name));
