@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import type { Pod } from "../../api/kinds/pod.ts";
 import { type VolumeReport, volumeReportOf } from "../../api/rules/volumes/volume-report.ts";
 import { makeClaim, makePod, makeStorageClass, makeVolume } from "../../client/testing/objects.ts";
 import { missingDataMessage, planAnnotations, type VolumeFacts } from "./plan.ts";
@@ -29,8 +30,13 @@ const started = makePod("db", {
     ],
   },
 });
-const ephemeral = makeClaim("data", {
+const finished: Pod = { ...started, status: { ...started.status, phase: "Succeeded" } };
+const ownedByPod = makeClaim("db-data", {
   metadata: { ownerReferences: [{ apiVersion: "v1", kind: "Pod", name: "db", uid: "1", controller: true }] },
+});
+const withEphemeral = makePod("db", { spec: { volumes: [{ name: "data", ephemeral: {} }] } });
+const member = makePod("db", {
+  spec: { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "db-data" } }] },
 });
 const kept = volumeWith({ "bramble.io/trash-time": "1h" });
 const ordered = volumeWith({ "bramble.io/begin-with": "a" });
@@ -40,11 +46,18 @@ it.each<[string, Partial<VolumeFacts>, object]>([
   ["a directory that its board reports", { reports: reportsOf({ b1: { created: ["pv"] } }) }, created],
   ["nothing that another board reports", { reports: reportsOf({ b1: {}, b2: { created: ["pv"] } }) }, {}],
   ["a directory that a pod on an earlier release has used", { pods: [started] }, created],
+  ["nothing for a finished pod, which may have used an earlier claim of that name", { pods: [finished] }, {}],
   ["a directory that a removed board may have had", { reports: reportsOf({}) }, created],
   ["the class's time in the trash", { storageClass: classWith(" 30D") }, { "bramble.io/trash-time": "30d" }],
   ["the usual time again", { volume: kept, storageClass: classWith("") }, { "bramble.io/trash-time": null }],
   ["no other time while the class is missing", { volume: kept }, {}],
-  ["no trash for an ephemeral volume", { claim: ephemeral }, { "bramble.io/trash-time": "0s" }],
+  ["no trash for an ephemeral volume", { claim: ownedByPod, pods: [withEphemeral] }, { "bramble.io/trash-time": "0s" }],
+  [
+    "no other time after the pod of an ephemeral volume has gone",
+    { claim: ownedByPod, volume: volumeWith({ "bramble.io/trash-time": "0s" }), storageClass: classWith("") },
+    {},
+  ],
+  ["no other time for a claim that goes with a StatefulSet's surplus pod", { claim: ownedByPod, pods: [member] }, {}],
   [
     "the end of an order",
     { volume: ordered, reports: reportsOf({ b1: { begun: [{ volume: "pv", id: "a" }] } }) },

@@ -2,8 +2,10 @@
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
+import { isPodFinished } from "../../api/kinds/pod-state.ts";
 import type { StorageClass } from "../../api/kinds/storage/storage-class.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
+import { claimsOfPod } from "../../api/pod-claims.ts";
 import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
 import { trashTimeAnnotation, trashTimeOf } from "../../api/rules/volumes/trash-time.ts";
 import type { LooseDirectory, VolumeReport } from "../../api/rules/volumes/volume-report.ts";
@@ -41,14 +43,19 @@ function mayHaveExisted({ volume, board, pods, reports }: VolumeFacts): boolean 
     [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].some(
       ({ containerID }) => containerID !== undefined,
     );
-  return !reports.has(board) || reports.get(board)?.created.includes(volume.metadata.name) || pods.some(hasStarted);
+  // A finished pod does not keep its claim from being deleted, so it may have used an earlier one of that name.
+  const isUsed = pods.some((pod) => !isPodFinished(pod) && hasStarted(pod));
+  return !reports.has(board) || reports.get(board)?.created.includes(volume.metadata.name) || isUsed;
 }
 
 /** The volume keeps its time while its class or its claim is missing. An ephemeral volume ends with its pod. */
-function wantedTrashTime({ volume, claim, storageClass }: VolumeFacts): string | undefined {
-  if (claim !== undefined && controllerOf(claim)?.kind === "Pod") return "0s";
-  if (claim !== undefined && storageClass !== undefined) return trashTimeOf(storageClass);
-  return volume.metadata.annotations?.[trashTimeAnnotation];
+function wantedTrashTime({ volume, claim, storageClass, pods }: VolumeFacts): string | undefined {
+  const present = volume.metadata.annotations?.[trashTimeAnnotation];
+  if (claim === undefined) return present;
+  if (controllerOf(claim)?.kind !== "Pod") return storageClass === undefined ? present : trashTimeOf(storageClass);
+  // A pod also owns the claim of a StatefulSet that scales down with `whenScaled: Delete`.
+  const isEphemeral = pods.flatMap(claimsOfPod).some((each) => each.isEphemeral && each.name === claim.metadata.name);
+  return isEphemeral ? "0s" : present;
 }
 
 /** The message of the claim's condition: the cause, and the next command. Undefined while no data is missing. */
