@@ -115,6 +115,28 @@ describe("a board's agent", () => {
     await eventually("it is empty once more", () => board.voter.goneVolumes.length === 3);
   });
 
+  it("gives a deleted volume up although a pod of another namespace names it in its claim", async () => {
+    const volume = (metadata: object = {}) => ({
+      apiVersion: "v1",
+      kind: "PersistentVolume",
+      metadata: { name: "pv-1", uid: "uid-pv-1", ...metadata },
+      spec: { local: { path: "pv-1" }, claimRef: { namespace: "shop", name: "data" } },
+    });
+    const claim = {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name: "data", namespace: "default", uid: "uid-data" },
+      spec: { volumeName: "pv-1" },
+    };
+    const pod = podObject("web", { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] });
+    board.voter.put(nodeObject, volume(), claim, pod);
+    await board.startAgent();
+    board.voter.connect();
+    await eventually("the pod waits", () => board.voter.eventReasons.includes("FailedMount"));
+    board.voter.put(volume({ deletionTimestamp: "2026-01-01T00:00:00Z" }));
+    await eventually("the volume is given up", () => board.voter.goneVolumes.length === 1);
+  });
+
   it.each([
     ["Filesystem", "Delete", "volumes/.trash/*-pv-1/note"],
     ["Block", "Delete", "volumes/.trash/*-pv-1/note"],

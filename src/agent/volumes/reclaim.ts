@@ -28,7 +28,10 @@ export class VolumeReclaimer {
   /** Records the volumes that the pod uses according to the slice, until the pod is gone. */
   note(pod: Pod, slice: SliceView): void {
     const names = volumesOf(pod, slice);
-    if (names.length > 0) this.#usedBy.set(pod.metadata.uid ?? "", names);
+    // A claim may name any volume, and must not keep that of another namespace from being moved, restored or deleted.
+    const { uid = "", namespace } = pod.metadata;
+    const isOwn = (name: string) => (slice.persistentVolume(name)?.spec.claimRef?.namespace ?? namespace) === namespace;
+    if (names.length > 0) this.#usedBy.set(uid, names.filter(isOwn));
   }
 
   /** Nothing of the pod is left on the board. */
