@@ -8,6 +8,7 @@ import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts"
 import { silentLogger } from "../../lib/logger.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { boardDiskCalls } from "../../platform/host/volumes/board-disk-calls.ts";
+import { directoryUse } from "../../platform/host/volumes/directory-use.ts";
 import { pressurePart } from "../pressure/relieve-pressure.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { testDirectories } from "../volumes/testing/test-directories.ts";
@@ -31,7 +32,7 @@ beforeEach(async () => {
     disk: { sizeBytes: 1_000, otherBytes: () => otherBytes + trashBytes(), imageBytes: () => 100 },
   });
   clock.advance(3_600_000);
-  const calls = { ...boardDiskCalls, space: () => runtime.imageSpace(), use: async () => ({ bytes: 100, inodes: 1 }) };
+  const calls = { ...boardDiskCalls, space: () => runtime.imageSpace(), bytesIn: async () => 100 };
   const directories = testDirectories(disk, { calls });
   trash = directories.trash;
   for (const name of ["first", "second", "third"]) {
@@ -77,7 +78,7 @@ it("the trash goes before a pod would, also with a threshold above that for imag
     thresholds: { ...defaultUpkeep.evictionHard, "imagefs.available": "75%" },
     health: { set() {}, repaired() {} },
     boardCapacity: undefined,
-    volumesOf: boardDiskCalls.use,
+    volumesOf: directoryUse,
     freeDisk: async () => {},
     pods: () => new Map(),
     evict() {},

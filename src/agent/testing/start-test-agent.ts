@@ -36,7 +36,7 @@ export async function startTestAgent(
     clock: options.clock,
     calls: {
       ...boardDiskCalls,
-      use: options.directoryUse,
+      bytesIn: async (directory) => (await options.directoryUse(directory)).bytes,
       requireAnswer: (path) => options.mounts.requireAnswer(path),
     },
     volumes: () => context.desired.slice.value.view.persistentVolumes,

@@ -23,7 +23,7 @@ beforeEach(async () => {
   bench.calls = {
     ...boardDiskCalls,
     space: async () => ({ device: 1, sizeBytes: 1_000, freeBytes: 1_000 - otherBytes - 100 * inTrash().length }),
-    use: async () => ({ bytes: 100, inodes: 1 }),
+    bytesIn: async () => 100,
   };
   bench.start();
 });
@@ -182,6 +182,17 @@ describe("the trash", () => {
     expect(claimsInTrash()).toHaveLength(3);
     expect(await bench.directories.makeSpace(bench.disk, 750)).toBeUndefined();
     expect(claimsInTrash()).toEqual(["data-3"]);
+  });
+
+  it("keeps no data waiting for a slow removal, if that data fits", async () => {
+    const id = await trashed(1);
+    await bench.stop();
+    const removal = Promise.withResolvers<void>();
+    bench.calls = { ...bench.calls, removeTree: () => removal.promise };
+    bench.discarded = [id];
+    bench.start();
+    await eventually("the removal has begun", () => inTrash()[0]?.includes("removing"));
+    expect(await bench.directories.makeSpace(bench.disk, 100)).toBeUndefined();
   });
 
   it("lists and restores a directory whose note is damaged", async () => {

@@ -208,7 +208,7 @@ export class BoardVolumes {
     this.#isCounting = true;
     const count = async () => {
       if (entry !== undefined) await trash.measure(entry);
-      else if (stray !== undefined) stray.bytes = (await calls.use(stray.path)).bytes;
+      else if (stray !== undefined) stray.bytes = await calls.bytesIn(stray.path);
     };
     count()
       .finally(() => {

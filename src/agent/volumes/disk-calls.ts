@@ -1,4 +1,4 @@
-import type { DiskSpace, DiskUse } from "../ports.ts";
+import type { DiskSpace } from "../ports.ts";
 
 /** The port for work on the directories of volumes as a whole. */
 export interface DiskCalls {
@@ -11,7 +11,8 @@ export interface DiskCalls {
   /** Rejects if `path` is on a file server that does not answer. Called first for paths outside the data directory. */
   requireAnswer(path: string): Promise<void>;
   space(path: string): Promise<DiskSpace>;
-  use(directory: string): Promise<DiskUse>;
+  /** May take minutes. Rejects if the files cannot be counted. */
+  bytesIn(directory: string): Promise<number>;
   /** The directory with the files of the copy at `place`; undefined if that copy is not complete. */
   filesOfCopy(place: string): Promise<string | undefined>;
 }

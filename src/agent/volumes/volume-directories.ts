@@ -15,6 +15,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { Feed } from "../../lib/feed.ts";
 import { KeyedMutex } from "../../lib/keyed-mutex.ts";
 import { sameJson } from "../../lib/same-json.ts";
+import type { DiskSpace } from "../ports.ts";
 import type { DiskCalls } from "./disk-calls.ts";
 import { KnownDisks } from "./known-disks.ts";
 import { makeDirectories, makeDirectory } from "./make-path.ts";
@@ -147,9 +148,10 @@ export class VolumeDirectories {
 
   /** Empties the trash as far as `bytes` need it on the disk of `path`. Returns why they do not fit, if they do not. */
   async makeSpace(path: string, bytes: number): Promise<string | undefined> {
-    const { device } = await this.calls.space(path);
-    // The collector reports what cannot be removed.
-    await this.trash.removeWhile(device, (space) => lacksReserve(space, bytes), bytes).catch(() => {});
+    const before = await this.calls.space(path);
+    const isShort = (space: DiskSpace) => lacksReserve(space, bytes);
+    // Only then, because this waits for a removal in progress. The collector reports what cannot be removed.
+    if (isShort(before)) await this.trash.removeWhile(before.device, isShort, bytes).catch(() => {});
     const { freeBytes } = await this.calls.space(path);
     if (freeBytes >= bytes) return undefined;
     return `the volume needs ${megabytes(bytes)} MB, and this board has ${megabytes(freeBytes)} MB free: free some space`;

@@ -90,7 +90,7 @@ export class Trash {
 
   /** Counts the files of an entry, which may take minutes. */
   async measure({ id, path }: TrashEntry): Promise<void> {
-    const { bytes } = await this.#options.calls.use(path);
+    const bytes = await this.#options.calls.bytesIn(path);
     await this.#renames.run(async () => {
       const entry = this.#entries.get(id);
       if (entry === undefined) return;

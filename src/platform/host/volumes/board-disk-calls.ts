@@ -2,7 +2,7 @@ import type { DiskCalls } from "../../../agent/volumes/disk-calls.ts";
 import { readDiskSpace } from "../measurements/disk-space.ts";
 import { syncDirectory, writeDurably } from "../write-durably.ts";
 import { boardMounts } from "./board-mounts.ts";
-import { directoryUse } from "./directory-use.ts";
+import { directoryBytes } from "./directory-use.ts";
 import { removeTree } from "./remove-tree.ts";
 
 export const boardDiskCalls: DiskCalls = {
@@ -11,6 +11,6 @@ export const boardDiskCalls: DiskCalls = {
   removeTree,
   requireAnswer: (path) => boardMounts.requireAnswer(path),
   space: readDiskSpace,
-  use: directoryUse,
+  bytesIn: directoryBytes,
   filesOfCopy: async (place) => (await import("../../copies/target/files-of-copy.ts")).filesOfCopy(place),
 };

@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, it } from "vitest";
-import { directoryUse, placesBeside } from "./directory-use.ts";
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { directoryBytes, directoryUse, placesBeside } from "./directory-use.ts";
 
 let pod = "";
 beforeEach(() => {
@@ -18,6 +18,14 @@ it("counts the files of a directory, and nothing for one that is missing", async
   expect(bytes).toBeGreaterThan(100_000);
   expect(inodes).toBe(6);
   expect(await directoryUse(join(pod, "missing"))).toEqual({ bytes: 0, inodes: 0 });
+});
+
+it("gives no size for the trash if du is killed, as at its time limit", async () => {
+  expect(await directoryBytes(pod)).toBeGreaterThan(100_000);
+  writeFileSync(join(pod, "du"), "#!/bin/sh\nkill -KILL $$\n", { mode: 0o755 });
+  vi.stubEnv("PATH", pod);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await expect(directoryBytes(pod)).rejects.toThrow("SIGKILL");
 });
 
 it("never looks at what is mounted below, such as a share of an NFS server that is gone", async () => {

@@ -3,7 +3,7 @@ import { readdir, readFile, realpath } from "node:fs/promises";
 import { join } from "node:path";
 import type { DiskUse } from "../../../agent/ports.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
-import { CommandError, runCommand } from "../run-command.ts";
+import { CommandError, runCommand, runLongCommand } from "../run-command.ts";
 import { isBelow, mountsBelow, parseMountTable } from "./mount-table.ts";
 
 /** A board that measures all its pods must not start a hundred programs at once. */
@@ -20,6 +20,17 @@ export async function directoryUse(directory: string): Promise<DiskUse> {
   );
   const [bytes, inodes] = await Promise.all([sum(places, "--block-size=1"), sum(places, "--inodes")]);
   return { bytes, inodes };
+}
+
+/** For a size that is recorded and shown to people: it may take an hour, and rejects rather than count too little. */
+export async function directoryBytes(directory: string): Promise<number> {
+  const counting = runLongCommand(["du", "--summarize", "--one-file-system", "--block-size=1", "--", directory]);
+  // After a file that cannot be read, du fails although it has an answer.
+  const text = await counting.catch((thrown: unknown) => {
+    if (thrown instanceof CommandError && thrown.stdout !== "") return thrown.stdout;
+    throw thrown;
+  });
+  return Number.parseInt(text, 10);
 }
 
 /**
