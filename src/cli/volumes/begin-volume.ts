@@ -1,8 +1,9 @@
 /** Tells a board with which data a volume goes on: a directory of its trash, a stray one, or none. Waits until it has. */
-import { nodeResource } from "../../api/kinds/node.ts";
+import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
+import { copyReportsOf, hasUnreadableReport } from "../../api/rules/volumes/copy-report.ts";
 import { volumeReportOf } from "../../api/rules/volumes/volume-report.ts";
 import {
   beginWithAnnotation,
@@ -13,7 +14,7 @@ import {
 import { UsageError } from "../../lib/errors.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { assign, claimCalled, requireReady, volumeOf } from "./copy-volume.ts";
-import { annotate, askEveryMs, insist, read, reportOn, request } from "./volume-requests.ts";
+import { annotate, askEveryMs, insist, list, read, request, requireReadablePlan } from "./volume-requests.ts";
 import { podsOf } from "./without-pods.ts";
 
 const beginMsMax = 180_000;
@@ -34,11 +35,11 @@ export async function startEmpty(session: ObjectSession, name: string, flags: St
     throw new UsageError(
       `the data of ${name} is not missing, as far as the fleet knows: to begin anew, delete the claim and create it again`,
     );
-  for (const keeper of flags.force ? [] : (copyPlanOf(volume)?.keepers ?? []))
-    if ((await reportOn(session, keeper, volume))?.isKept === true)
-      throw new UsageError(
-        `${keeper} has a copy of ${name}: use it with \`bramble volume promote\`, or let it be overwritten with --force`,
-      );
+  requireReadablePlan(volume);
+  const nodes = await list(session, nodeResource);
+  if (!flags.force) requireNoCopy(name, volume, nodes);
+  if (flags.to === undefined && !nodes.some(({ metadata }) => metadata.name === board))
+    throw new UsageError(`${board}, which had the volume, was removed: name the board that gets it, with --to`);
   const to = flags.to ?? board;
   await requireReady(session, to);
   await annotate(session, claim, { [startedEmptyAnnotation]: new Date(io.nowMs()).toISOString() });
@@ -47,6 +48,19 @@ export async function startEmpty(session: ObjectSession, name: string, flags: St
   io.out(`The volume of ${name} on ${to} is empty, and its pods start.\n`);
   for (const { metadata } of (await podsOf(session, claim)).filter(({ status }) => status.phase === "Running"))
     io.err(`Warning: pod ${metadata.name} still has the lost directory: delete the pod, so that it starts again\n`);
+}
+
+/** Throws `UsageError` if a keeper has a copy of the claim `name`, or may have one. */
+function requireNoCopy(name: string, volume: PersistentVolume, nodes: readonly Node[]): void {
+  const keepers = copyPlanOf(volume)?.keepers ?? [];
+  for (const node of nodes.filter(({ metadata }) => keepers.includes(metadata.name))) {
+    const { isKept, problem } = copyReportsOf(node).get(volume.metadata.name) ?? {};
+    const isUnknown = problem !== undefined || hasUnreadableReport(node, volume.metadata.name);
+    if (isKept !== true && !isUnknown) continue;
+    throw new UsageError(
+      `${node.metadata.name} ${isKept === true ? "has" : "may have"} a copy of ${name}: use it with \`bramble volume promote\`, or let it be overwritten with --force`,
+    );
+  }
 }
 
 export interface Beginning {

@@ -1,8 +1,10 @@
 /** `bramble volume trash restore` and `bramble volume adopt`: makes a claim of a directory, on the board that has it. */
 import { randomUUID } from "node:crypto";
 import { namespaceResource } from "../../api/kinds/namespace.ts";
+import { nodeResource } from "../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
+import { isBeforeTrash } from "../../api/rules/upgrade/release-features.ts";
 import { affinityTo } from "../../api/rules/volumes/volume-board.ts";
 import type { VolumeOrigin } from "../../api/rules/volumes/volume-origin.ts";
 import {
@@ -17,10 +19,11 @@ import { ApiClient } from "../../client/api-client.ts";
 import { collectionPath } from "../../client/resource-path.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
+import { defaultDataDir } from "../shared-options.ts";
 import { beginWith, untilBegun } from "./begin-volume.ts";
 import { type Copy, removeOldCopy, requireReady, volumeOf } from "./copy-volume.ts";
 import type { OnBoard } from "./loose-directories.ts";
-import { annotate } from "./volume-requests.ts";
+import { annotate, read, request, requireReadablePlan } from "./volume-requests.ts";
 import { type VolumeFlags, withoutPods } from "./without-pods.ts";
 
 export interface ClaimFlags extends VolumeFlags {
@@ -43,6 +46,11 @@ export async function claimDirectory(
   if (name === undefined) throw new UsageError(`the claim of ${id} is unknown: give it a name with --as`);
   const namespace = flags.namespace ?? origin?.namespace ?? session.namespace ?? "default";
   await requireReady(session, board);
+  // Its Node keeps the last report of the later release.
+  if (isBeforeTrash(await read(session, nodeResource, board)))
+    throw new UsageError(
+      `${board} has gone back to a release that cannot give this directory a claim: run \`bramble upgrade\` first`,
+    );
   const present = await new ApiClient(session.api).find(persistentVolumeClaimResource, { namespace, name });
   if (present?.metadata.deletionTimestamp !== undefined)
     throw new UsageError(`the claim ${name} is still being deleted: delete its pods, or choose another name with --as`);
@@ -66,8 +74,11 @@ async function replaceData(
   copy: Copy,
 ): Promise<void> {
   const { volume, board: from } = await volumeOf(session, claim);
+  requireReadablePlan(volume);
   const { name } = volume.metadata;
-  if (volume.spec.local?.path !== pathOf(name, disk))
+  // Earlier releases wrote the whole path for a volume on the board's own disk.
+  const paths = [pathOf(name, disk), pathOf(name, disk ?? `${defaultDataDir}/volumes`)];
+  if (!paths.includes(volume.spec.local?.path ?? ""))
     throw new UsageError(
       `the volume of ${claim.metadata.name} belongs on another disk than that data: delete the claim first, or use --as`,
     );
@@ -146,6 +157,8 @@ async function addVolume(
   else if (known.metadata.annotations?.[beginWithAnnotation] !== id)
     throw new UsageError(`${name} has got a volume meanwhile: run this again with --replace`);
   await untilBegun(session, volumeName, { board, id }, session.io.signal);
+  // A leader of 0.6.0 leaves the order, which would hold the pods back after the volume's next move or restore.
+  await request(session, { metadata: { name: volumeName } }, { [beginWithAnnotation]: null });
   await annotate(session, claim, { [beginWithAnnotation]: null });
 }
 

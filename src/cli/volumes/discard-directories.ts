@@ -72,8 +72,10 @@ async function untilDiscarded(
     if (![...trash, ...strays].some(({ id }) => ids.includes(id))) return;
     if (session.io.nowMs() > deadlineMs)
       throw new UsageError(`${board} still has the data: see \`bramble describe node ${board}\``);
-    // Also after another command has ended its own order.
-    if (!node.metadata.annotations?.[discardAnnotation]) await order(session, board, ids.join(","));
+    // Another command may have ended this order with its own, or have been killed and left its own.
+    const ordered = node.metadata.annotations?.[discardAnnotation]?.split(",") ?? [];
+    const unordered = ids.filter((id) => !ordered.includes(id));
+    if (unordered.length > 0) await order(session, board, [...ordered, ...unordered].join(","));
     signal.throwIfAborted();
     await session.io.pause(askEveryMs);
   }

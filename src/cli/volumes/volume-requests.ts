@@ -52,7 +52,7 @@ export function requireReadablePlan(volume: PersistentVolume): void {
 /** Asks the leader for something about the volume, or with `null` no longer. */
 export function request(
   session: ObjectSession,
-  { metadata }: PersistentVolume,
+  { metadata }: { readonly metadata: { readonly name: string } },
   annotations: Readonly<Record<string, string | null>>,
 ): Promise<void> {
   return insist(session, () => patch(session, persistentVolumeResource, metadata, { metadata: { annotations } }));

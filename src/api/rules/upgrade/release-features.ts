@@ -45,6 +45,11 @@ export function isBeforeGroupBackups(node: Node): boolean {
   return isBefore(node, "0.7.0");
 }
 
+/** The boards that ignore the trash and its orders. */
+export function isBeforeTrash(node: Node): boolean {
+  return isBefore(node, "0.7.0");
+}
+
 function isBefore({ status }: Node, release: string): boolean {
   const version = versionOfKubelet(status.nodeInfo.kubeletVersion);
   return version !== undefined && compareVersions(version, release) < 0;

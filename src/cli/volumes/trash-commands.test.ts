@@ -1,0 +1,107 @@
+/** The commands for the trash against a real API without a leader's controllers. The test answers for the board. */
+import { beforeEach, expect, it } from "vitest";
+import { firstPlan } from "../../api/rules/volumes/copy-plan.ts";
+import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
+import { brambleCommand, connectionTo } from "../testing/bramble-command.ts";
+
+const claims = "/api/v1/namespaces/default/persistentvolumeclaims";
+const volumes = "/api/v1/persistentvolumes";
+const beginWith = "bramble.io/begin-with";
+const origin = { namespace: "default", claim: "notes" };
+const trashed = { id: "0000000a", name: "pvc-1", origin, reason: "deleted", keepMs: 1 };
+let fleet: TestApi;
+
+const patch = (path: string, body: object) => fleet.send("PATCH", path, body, "application/merge-patch+json");
+const annotate = (path: string, annotations: object) => patch(path, { metadata: { annotations } });
+const report = (content: object) => annotate("/api/v1/nodes/b1", { "bramble.io/volumes": JSON.stringify(content) });
+
+beforeEach(async () => {
+  fleet = await TestApi.open();
+  for (const name of ["b1", "b2"]) {
+    await fleet.send("POST", "/api/v1/nodes", { metadata: { name } });
+    await patch(`/api/v1/nodes/${name}/status`, { status: { conditions: [{ type: "Ready", status: "True" }] } });
+  }
+  await report({ trash: [trashed] });
+});
+
+/** The board b1 carries out its orders. */
+async function answer(): Promise<void> {
+  const { annotations } = (await fleet.get("/api/v1/nodes/b1")).body.metadata;
+  if (annotations["bramble.io/discard"]?.includes(trashed.id)) await report({});
+  for (const { metadata } of (await fleet.get(volumes)).body.items) {
+    const id = metadata.annotations?.[beginWith];
+    if (id !== undefined) await report({ begun: [{ volume: metadata.name, id }] });
+  }
+}
+
+function run(line: string) {
+  const api = fleet.api.asTransport(administrator);
+  return brambleCommand(`volume ${line}`, { actions: { connect: async () => connectionTo(api) }, meanwhile: answer });
+}
+
+/** The claim `notes`, whose data is missing on b1. */
+async function addClaim(path: string, annotations: object = {}): Promise<void> {
+  const storage = { accessModes: ["ReadWriteOnce"], storageClassName: "local" };
+  const onBoard = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: ["b1"] }] };
+  await fleet.send("POST", volumes, {
+    metadata: { name: "pv", labels: { "bramble.io/board": "b1" }, annotations },
+    spec: {
+      ...storage,
+      capacity: { storage: "1Gi" },
+      local: { path },
+      claimRef: { namespace: "default", name: "notes" },
+      nodeAffinity: { required: { nodeSelectorTerms: [onBoard] } },
+    },
+  });
+  await fleet.send("POST", claims, {
+    metadata: { name: "notes" },
+    spec: { ...storage, volumeName: "pv", resources: { requests: { storage: "1Gi" } } },
+  });
+  const conditions = [{ type: "bramble.io/DataMissing", status: "True" }];
+  await patch(`${claims}/notes/status`, { status: { conditions } });
+}
+
+it("a restore ends its order, which a leader of 0.6.0 would leave on the volume", async () => {
+  expect(await run("trash restore notes")).toMatchObject({ code: 0 });
+  const [volume] = (await fleet.get(volumes)).body.items;
+  expect(Object.keys(volume.metadata.annotations)).not.toContain(beginWith);
+});
+
+it("a restore makes no claim on a board that has gone back to 0.6.0, which would start it empty", async () => {
+  await patch("/api/v1/nodes/b1/status", { status: { nodeInfo: { kubeletVersion: "v1.34.0+bramble.0.6.0" } } });
+  const { err } = await run("trash restore notes");
+  expect((await fleet.get(claims)).body.items).toEqual([]);
+  expect(err).toContain("bramble upgrade");
+});
+
+it("a restore replaces the data of a volume whose path an earlier release has written", async () => {
+  await addClaim("/var/lib/bramble/volumes/pv");
+  expect(await run("trash restore notes --replace")).toMatchObject({ code: 0, err: "" });
+});
+
+it.each(["trash restore notes --replace", "start-empty notes"])(
+  "volume %s changes nothing while the plan of copies cannot be read",
+  async (line) => {
+    await addClaim("pv", { "bramble.io/copy-plan": '{"stage": "later"}' });
+    expect(await run(line)).toMatchObject({ code: 1, err: expect.stringContaining("damaged or from a later release") });
+  },
+);
+
+it("no claim starts empty while a keeper's report cannot be read", async () => {
+  await addClaim("pv", { "bramble.io/copy-plan": JSON.stringify({ ...firstPlan("b1"), keepers: ["b2"] }) });
+  await annotate("/api/v1/nodes/b2", { "bramble.io/volume-copies": "{" });
+  const { code, err } = await run("start-empty notes");
+  expect([code, err]).toEqual([1, expect.stringContaining("b2 may have a copy")]);
+  expect(await run("start-empty notes --force")).toMatchObject({ code: 0 });
+});
+
+it("start-empty asks for a board if the volume's own was removed", async () => {
+  await addClaim("pv");
+  await fleet.send("DELETE", "/api/v1/nodes/b1");
+  expect((await run("start-empty notes")).err).toContain("--to");
+});
+
+it("the trash is emptied although a killed command has left its order", async () => {
+  await annotate("/api/v1/nodes/b1", { "bramble.io/discard": "0000000b" });
+  expect(await run("trash empty --yes")).toMatchObject({ code: 0, err: "" });
+});
