@@ -123,7 +123,8 @@ export class VolumeCopies {
     if (this.#options.isHere(source.volume)) {
       throw new StreamRefusal("Unavailable", `persistentvolume "${source.volume}" still belongs to this board`);
     }
-    await this.#options.directories.giveUp(directory, "moved");
+    // The other board may have got other data, as from a file. So this directory does not count as spare.
+    await this.#options.directories.giveUp(directory, "reassigned");
   }
 
   async #directoryOf(copied: CopiedVolume): Promise<string> {

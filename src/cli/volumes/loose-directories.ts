@@ -66,7 +66,8 @@ export async function untilTrashed(session: ObjectSession, claim: string, namesp
     !claims.some(({ metadata: { uid } }) => uid === spec.claimRef?.uid);
   for (;;) {
     const board = (await list(session, persistentVolumeResource)).find(isLeaving)?.metadata.labels?.[boardLabel];
-    if (board === undefined) return;
+    // The board reports its trash right after the volume's end.
+    if (board === undefined) return session.io.pause(2 * askEveryMs);
     if (session.io.nowMs() > deadlineMs)
       throw new UsageError(
         `${board} has not put ${claim} into its trash yet: start that board, or restore a copy by its ID from \`bramble volume trash list\``,
@@ -83,7 +84,7 @@ export function findInTrash(trash: readonly OnBoard<Trashed>[], name: string, na
   const byId = trash.find(({ id }) => id === name);
   if (byId !== undefined) return byId;
   const named = trash.filter(({ origin }) => origin?.claim === name && origin.namespace === namespace);
-  const rankOf = (entry: Trashed) => (isSpare(entry) ? 2 : entry.isCopy ? 1 : 0);
+  const rankOf = (entry: Trashed) => (isSpare(entry) || entry.reason === "reassigned" ? 2 : entry.isCopy ? 1 : 0);
   const bestRank = Math.min(...named.map(rankOf));
   const [best, ...equals] = named.filter((entry) => rankOf(entry) === bestRank);
   if (best === undefined)

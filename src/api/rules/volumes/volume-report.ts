@@ -22,10 +22,11 @@ const looseDirectorySchema = z.object({
 export type LooseDirectory = z.infer<typeof looseDirectorySchema>;
 
 /** Why a directory went to the trash, in words for people. */
-export const trashReasons = {
+const trashReasons = {
   deleted: "its volume was deleted",
   replaced: "other data replaced it",
   discarded: "it was discarded",
+  reassigned: "another board got its volume",
   moved: "its volume moved away",
   dropped: "the copy was given up",
 } as const;
@@ -76,9 +77,8 @@ export function volumeReportText(report: Omit<VolumeReport, "unlisted">): string
     length += JSON.stringify(directory).length;
     return length <= listLengthMax;
   };
-  const listed = new Set(
-    [...report.trash.filter((each) => !isSpare(each)), ...report.strays, ...report.trash.filter(isSpare)].filter(fits),
-  );
+  const unique = [...report.trash.filter((each) => !isSpare(each)), ...report.strays];
+  const listed = new Set([...inTurns(unique), ...inTurns(report.trash.filter(isSpare))].filter(fits));
   const lists = Object.entries({
     ...report,
     trash: report.trash.filter((each) => listed.has(each)),
@@ -86,6 +86,14 @@ export function volumeReportText(report: Omit<VolumeReport, "unlisted">): string
   }).filter(([, list]) => list.length > 0);
   const unlisted = report.trash.length + report.strays.length - listed.size;
   return lists.length === 0 ? "" : JSON.stringify({ ...Object.fromEntries(lists), ...(unlisted > 0 && { unlisted }) });
+}
+
+/** One of each namespace after the other, so that no namespace pushes the others out of the report. */
+function inTurns(directories: readonly LooseDirectory[]): LooseDirectory[] {
+  return Array.from(Map.groupBy(directories, ({ origin }) => origin?.namespace).values())
+    .flatMap((own) => own.map((directory, turn) => ({ directory, turn })))
+    .sort((one, other) => one.turn - other.turn)
+    .map(({ directory }) => directory);
 }
 
 /** Whether the fleet had the same data elsewhere when the directory went to the trash. */
