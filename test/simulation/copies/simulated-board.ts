@@ -192,7 +192,7 @@ export class SimulatedBoard {
         if (agree !== undefined) {
           if (hasChanged) await this.#write(boot, () => this.#prepared.set(place, { ...content, damage }));
           const time = hasChanged ? content.time : (before?.time ?? 0);
-          await agreeOn(time, agree, link, signal).finally(() => this.#step(boot, () => {}));
+          await agreeOn(time, agree, link, signal);
         }
         if (hasChanged) await this.#write(boot, () => this.directories.set(place, { ...content, damage }));
         await link.write(Buffer.from("done"));
