@@ -20,7 +20,7 @@ export interface CopyState {
 }
 
 export interface CopyResult extends CopyState {
-  /** If false, nothing was written on either board, and nothing was held still. */
+  /** If false, the copy is as it was. The volume was then held still only for another one of its group. */
   readonly hasChanged: boolean;
   /** By this board. */
   readonly sentBytes: number;
@@ -84,8 +84,8 @@ export interface SendOptions {
 }
 
 /**
- * For a copy that counts only together with others. Called with the time that the copy will have, once a power cut could no
- * longer prevent that. If it rejects, the copy stays as it was. `signal` aborts when the link fails.
+ * For a copy that counts only together with others. Called with the time that the copy will have, once its journal is on the
+ * disk. If it rejects, the copy stays as it was. `signal` aborts when the link fails.
  */
 export type Agree = (time: number, signal: AbortSignal) => Promise<void>;
 

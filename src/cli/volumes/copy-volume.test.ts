@@ -275,3 +275,13 @@ it("a promotion to another board does not count as done because an earlier one i
   expect(await promote("")).toMatchObject({ code: 0, out: expect.stringContaining("nothing to promote") });
   expect(await promote("--to b2")).toMatchObject({ code: 1, err: expect.stringContaining("b2 has no complete copy") });
 });
+
+it("no archive carries a damaged volume to another board, from which it would overwrite the intact copy", async () => {
+  await addGroup();
+  const reports = [["pv-logs", { copy: { epoch: 2, sourceDamage: '"photo" differs' } }]];
+  const annotations = { [copyReportsAnnotation]: JSON.stringify(reports) };
+  await fleet.send("PATCH", "/api/v1/nodes/b2", { metadata: { annotations } }, merge);
+  const { code, err } = await withClaims("volume move notes --to b2 --archive");
+  expect([code, await boardOfVolume()]).toEqual([1, "b1"]);
+  expect(err).toContain("bramble volume move logs -n default --to b2");
+});

@@ -93,6 +93,7 @@ export function moveClaims(
         if (claim.metadata.annotations?.[copyingAnnotation]?.startsWith(movingTo(""))) await release(session, claim);
       const isAhead = move.archive !== true && (await copyAhead(session, claims, move, signal));
       if (!isAhead) await withdraw();
+      for (const each of isAhead ? [] : claims) await requireNoBetterCopy(session, each);
       if (move.stopPods !== undefined) await untilAborted(move.stopPods(), signal);
       if (isAhead) await withoutPodsOfAll(session, held, reason, move, lastPass);
       else await moveAsArchives(session, claims, move, copy);
@@ -102,6 +103,19 @@ export function moveClaims(
     for (const { metadata } of held)
       session.io.out(`The volume of ${metadata.name} has moved from ${move.from} to ${move.to}.\n`);
   });
+}
+
+/** An archive has the volume's damaged files, and the next pass would replace a keeper's intact ones with them. */
+async function requireNoBetterCopy(session: ObjectSession, { claim, volume }: BoundClaim): Promise<void> {
+  const { name, namespace } = claim.metadata;
+  const plan = copyPlanOf(volume);
+  for (const keeper of plan?.keepers ?? []) {
+    const copy = (await reportOn(session, keeper, volume))?.copy;
+    if (copy?.sourceDamage === undefined || copy.epoch !== plan?.epoch) continue;
+    throw new UsageError(
+      `the volume of ${name} is damaged (${copy.sourceDamage}), and its copy on ${keeper} is not. Move it there first, without --archive: bramble volume move ${name} -n ${namespace} --to ${keeper}`,
+    );
+  }
 }
 
 /** Resolves when `to` has current and verified copies; with false if the fleet cannot make them this way. */

@@ -13,7 +13,7 @@ export function statusEveryMs(intervalMs: number, tookMs: number): number {
 }
 
 /**
- * The entries whose turn has come since `fromMs`. The time of day alone tells where the reading stands, so a restart
+ * The entries whose turn has come since `fromMs`. The wall clock alone tells where the reading stands, so a restart
  * needs no record. A clock that jumps only moves the turns.
  */
 export function shareBetween(fromMs: number, nowMs: number): { readonly share: WeekShare; readonly untilMs: number } {
