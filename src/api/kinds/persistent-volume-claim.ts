@@ -11,6 +11,7 @@ import { typeMeta } from "../meta/type-meta.ts";
 import { accessModesText, ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
 import { validateCopySettings } from "../rules/volumes/copy-settings.ts";
+import { trashTimeWarnings } from "../rules/volumes/trash-time.ts";
 import { type Cause, forbidden } from "../validation/cause.ts";
 import {
   accessModeSchema,
@@ -101,6 +102,7 @@ export const persistentVolumeClaimResource: Resource<PersistentVolumeClaim> = de
   initialStatus: () => ({ phase: "Pending" }),
   validate: ({ spec }) => validateClaimSpec(spec, "spec"),
   validateSubmitted: (claim) => [...validateClaimSources(claim.spec, "spec"), ...validateCopySettings(claim)],
+  warnings: trashTimeWarnings,
   answersWithDeleted: true,
   validateUpdate: validateClaimUpdate,
 });

@@ -24,6 +24,12 @@ export function validateTrashTime(storageClass: ApiObject): Cause[] {
   return [invalid(`metadata.annotations[${trashTimeAnnotation}]`, text.slice(0, 100), rule)];
 }
 
+/** The annotations for copies work on a claim too, so people expect that of this one. */
+export function trashTimeWarnings(claim: ApiObject): string[] {
+  if (trashTimeOf(claim) === undefined) return [];
+  return [`${trashTimeAnnotation} has no effect on a claim: an administrator sets it on the claim's StorageClass`];
+}
+
 function msOf(text: string): number | undefined {
   return text === "0" ? 0 : durationMsOf(text);
 }
