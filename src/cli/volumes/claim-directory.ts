@@ -101,7 +101,8 @@ async function createClaim(
     session.io.err(`namespace/${namespace} created\n`);
   }
   // Under another name, it is not the claim that Helm or a manifest has made.
-  const { labels, annotations } = origin?.namespace === namespace && origin.claim === name ? origin : unknownOrigin;
+  const { labels, annotations, dataSource, dataSourceRef } =
+    origin?.namespace === namespace && origin.claim === name ? origin : unknownOrigin;
   const body = {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
@@ -111,13 +112,16 @@ async function createClaim(
       storageClassName: origin?.storageClass,
       resources: { requests: { storage: origin?.storage ?? "1Gi" } },
       volumeName: newVolumeName(),
+      // A claim that names its volume is not cloned again.
+      dataSource,
+      dataSourceRef,
     },
   };
   const path = collectionPath(persistentVolumeClaimResource, namespace);
   return persistentVolumeClaimResource.schema.parse(await session.ask({ method: "POST", path, body }));
 }
 
-const unknownOrigin: Pick<VolumeOrigin, "labels" | "annotations"> = {};
+const unknownOrigin: Partial<VolumeOrigin> = {};
 
 /** For a claim without a volume. The volume counts as created, so it never begins empty if the board fails to fill it. */
 async function addVolume(

@@ -1,12 +1,22 @@
 /** Answers for each claim and each writable hostPath: what is lost when its board dies? */
+import { ApiError } from "../../api/api-error.ts";
 import { shortDuration } from "../../api/printing.ts";
+import { UsageError } from "../../lib/errors.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import { type ClaimOverview, type Overview, overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { textTable } from "../output.ts";
 
 export async function readOverview(session: ObjectSession): Promise<Overview> {
-  return overviewSchema.parse(await session.ask({ method: "GET", path: overviewPath }));
+  try {
+    return overviewSchema.parse(await session.ask({ method: "GET", path: overviewPath }));
+  } catch (thrown) {
+    // The voters hide this path from other users.
+    if (!(thrown instanceof ApiError && thrown.reason === "NotFound")) throw thrown;
+    throw new UsageError(
+      "this needs an administrator's rights: `kubectl describe pvc` shows the copies of your own claims",
+    );
+  }
 }
 
 export async function readClaims(session: ObjectSession): Promise<readonly ClaimOverview[]> {

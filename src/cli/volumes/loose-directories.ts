@@ -13,6 +13,7 @@ import {
   volumeReportOf,
 } from "../../api/rules/volumes/volume-report.ts";
 import { boardLabel, localVolumeFinalizer } from "../../api/volume-names.ts";
+import { ApiClient } from "../../client/api-client.ts";
 import { byteText } from "../../lib/byte-text.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { oneLine } from "../../lib/one-line.ts";
@@ -76,14 +77,34 @@ export async function untilTrashed(session: ObjectSession, claim: string, namesp
   }
 }
 
+/** For a claim that the trash lacks. Throws `UsageError` if the fleet still has its volume. */
+async function requireNoVolume(session: ObjectSession, claim: string, namespace: string): Promise<void> {
+  const present = await new ApiClient(session.api).find(persistentVolumeClaimResource, { namespace, name: claim });
+  if (present?.metadata.deletionTimestamp !== undefined)
+    throw new UsageError(
+      `the claim ${claim} is still being deleted, and keeps its data while pods use it: delete or scale down their workloads, then run this again`,
+    );
+  const retained = (await list(session, persistentVolumeResource)).find(
+    ({ spec, status }) =>
+      status.phase === "Released" && spec.claimRef?.name === claim && spec.claimRef.namespace === namespace,
+  )?.metadata.name;
+  if (retained === undefined) return;
+  const free = `kubectl patch pv ${retained} -p '{"spec": {"claimRef": {"uid": null}}}'`;
+  throw new UsageError(
+    `the data of ${claim} is not in the trash, but in the retained volume ${retained}: run \`${free}\`, and create the claim anew`,
+  );
+}
+
 /**
  * `name` is an ID, or a claim in `namespace`. A volume goes before its copies, and before what a move has left behind; where
  * that leaves a choice, a person makes it. Throws `UsageError`.
  */
-export function findInTrash(trash: readonly OnBoard<Trashed>[], name: string, namespace: string): OnBoard<Trashed> {
+export async function findInTrash(session: ObjectSession, name: string, namespace: string): Promise<OnBoard<Trashed>> {
+  const trash = await readTrash(session);
   const byId = trash.find(({ id }) => id === name);
   if (byId !== undefined) return byId;
   const named = trash.filter(({ origin }) => origin?.claim === name && origin.namespace === namespace);
+  if (named.length === 0) await requireNoVolume(session, name, namespace);
   const rankOf = (entry: Trashed) => (isSpare(entry) || entry.reason === "reassigned" ? 2 : entry.isCopy ? 1 : 0);
   const bestRank = Math.min(...named.map(rankOf));
   const [best, ...equals] = named.filter((entry) => rankOf(entry) === bestRank);
@@ -91,9 +112,17 @@ export function findInTrash(trash: readonly OnBoard<Trashed>[], name: string, na
     throw new UsageError(
       `no board has ${name} of the namespace ${namespace} in its trash: see \`bramble volume trash list\`, and \`bramble volume strays\` for retained data`,
     );
-  if (equals.length === 0) return best;
-  const ids = [best, ...equals].map(({ id }) => id).join(", ");
-  throw new UsageError(`the trash has ${name} more than once (${ids}): give an ID from \`bramble volume trash list\``);
+  if (equals.length > 0) {
+    const ids = [best, ...equals].map(({ id }) => id).join(", ");
+    throw new UsageError(
+      `the trash has ${name} more than once (${ids}): give an ID from \`bramble volume trash list\``,
+    );
+  }
+  const copy = named.find((entry) => entry.isCopy && entry.isOnline && entry.name === best.name);
+  if (best.isOnline || copy === undefined) return best;
+  throw new UsageError(
+    `${best.board}, which has the data of ${name}, is offline: start it, or take the copy on ${copy.board}, which may lack the last changes, with \`bramble volume trash restore ${copy.id}\``,
+  );
 }
 
 export function findStray(strays: readonly OnBoard[], id: string): OnBoard {

@@ -1,6 +1,7 @@
 /** The commands for the trash against a real API without a leader's controllers. The test answers for the board. */
 import { beforeEach, expect, it } from "vitest";
 import { firstPlan } from "../../api/rules/volumes/copy-plan.ts";
+import { claimMetadataText } from "../../api/rules/volumes/volume-origin.ts";
 import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
 import { brambleCommand, connectionTo } from "../testing/bramble-command.ts";
 
@@ -104,4 +105,45 @@ it("start-empty asks for a board if the volume's own was removed", async () => {
 it("the trash is emptied although a killed command has left its order", async () => {
   await annotate("/api/v1/nodes/b1", { "bramble.io/discard": "0000000b" });
   expect(await run("trash empty --yes")).toMatchObject({ code: 0, err: "" });
+});
+
+it("a restored clone takes its manifest again, whose data source cannot be changed", async () => {
+  const dataSource = { kind: "PersistentVolumeClaim", name: "original" };
+  const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } }, dataSource };
+  const clone = (await fleet.send("POST", claims, { metadata: { name: "notes", namespace: "default" }, spec })).body;
+  await patch(`${claims}/notes`, { metadata: { finalizers: null } });
+  await fleet.send("DELETE", `${claims}/notes`);
+  await report({ trash: [{ ...trashed, origin: { ...origin, ...JSON.parse(claimMetadataText(clone) ?? "{}") } }] });
+  expect(await run("trash restore notes")).toMatchObject({ code: 0 });
+  expect((await patch(`${claims}/notes`, { spec })).body).toMatchObject({ kind: "PersistentVolumeClaim" });
+});
+
+it("a restore says that a deleted claim reaches the trash only after its pods", async () => {
+  await report({});
+  await addClaim("pv");
+  await patch(`${claims}/notes`, { metadata: { finalizers: ["kubernetes.io/pvc-protection"] } });
+  await fleet.send("DELETE", `${claims}/notes`);
+  expect((await run("trash restore notes")).err).toContain("still being deleted");
+});
+
+it("a restore names the retained volume that has the data, which is neither in the trash nor stray", async () => {
+  await report({});
+  await addClaim("pv");
+  await patch(`${claims}/notes`, { metadata: { finalizers: null } });
+  await fleet.send("DELETE", `${claims}/notes`);
+  await patch(`${volumes}/pv/status`, { status: { phase: "Released" } });
+  expect((await run("trash restore notes")).err).toContain(
+    `kubectl patch pv pv -p '{"spec": {"claimRef": {"uid": null}}}'`,
+  );
+});
+
+it("volume status names the missing rights, where the voters answer that there is no such path", async () => {
+  expect(await run("status")).toMatchObject({ code: 1, err: expect.stringContaining("administrator's rights") });
+});
+
+it("a restore offers the copy in another trash while the volume's board is offline", async () => {
+  const copy = { ...trashed, id: "0000000c", isCopy: true };
+  await annotate("/api/v1/nodes/b2", { "bramble.io/volumes": JSON.stringify({ trash: [copy] }) });
+  await patch("/api/v1/nodes/b1/status", { status: { conditions: [{ type: "Ready", status: "Unknown" }] } });
+  expect((await run("trash restore notes")).err).toContain("`bramble volume trash restore 0000000c`");
 });

@@ -32,7 +32,7 @@ export function addTrashCommands(volume: Command, open: Open, copyOf: (flags: Fl
       const session = await open(flags);
       const namespace = session.namespace ?? "default";
       await untilTrashed(session, name, namespace);
-      const entry = findInTrash(await readTrash(session), name, namespace);
+      const entry = await findInTrash(session, name, namespace);
       await claimDirectory(session, entry, flags, copyOf(flags));
     });
   onlyNamespace(trash.command("empty").description("remove data from the trash for good"))

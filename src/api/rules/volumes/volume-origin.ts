@@ -3,13 +3,22 @@ import { z } from "zod";
 import { jsonOf } from "../../../lib/json-of.ts";
 import type { PersistentVolume } from "../../kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../kinds/persistent-volume-claim.ts";
+import { typedLocalObjectReferenceSchema, typedObjectReferenceSchema } from "../../kinds/references.ts";
 import { copyingAnnotation } from "../../volume-names.ts";
 
-/** On a PersistentVolume, from when its claim is deleted: the claim's labels and annotations, by which Helm knows its own. */
+/**
+ * On a PersistentVolume, from when its claim is deleted: the claim's labels and annotations, by which Helm knows its own, and the
+ * source of a clone, which its manifest cannot add later.
+ */
 export const claimMetadataAnnotation = "bramble.io/claim-metadata";
 
 const texts = z.record(z.string(), z.string());
-const claimMetadataSchema = z.object({ labels: texts.optional(), annotations: texts.optional() });
+const claimMetadataSchema = z.object({
+  labels: texts.optional(),
+  annotations: texts.optional(),
+  dataSource: typedLocalObjectReferenceSchema.optional(),
+  dataSourceRef: typedObjectReferenceSchema.optional(),
+});
 
 export const volumeOriginSchema = claimMetadataSchema.extend({
   namespace: z.string(),
@@ -40,11 +49,12 @@ export function originOf({ metadata, spec }: PersistentVolume): VolumeOrigin | u
 
 /** Each directory in a board's trash has this text on the board's Node. */
 const metadataLengthMax = 2_000;
+const sourceLengthMax = 800;
 /** These describe one binding, or one manifest, and would be wrong on another claim. */
 const boundAnnotation = /^(pv|volume|volume\.beta|kubectl)\.kubernetes\.io\//;
 
 /** The value of `claimMetadataAnnotation`; undefined if there is nothing to keep. Past the limit, long values are left out. */
-export function claimMetadataText({ metadata }: PersistentVolumeClaim): string | undefined {
+export function claimMetadataText({ metadata, spec }: PersistentVolumeClaim): string | undefined {
   const labels = Object.entries(metadata.labels ?? {}).map((entry) => ({ entry, isLabel: true }));
   const annotations = Object.entries(metadata.annotations ?? {})
     .filter(([key]) => !boundAnnotation.test(key) && key !== copyingAnnotation)
@@ -59,5 +69,9 @@ export function claimMetadataText({ metadata }: PersistentVolumeClaim): string |
     });
   const recordOf = (isLabel: boolean) =>
     Object.fromEntries(kept.filter((each) => each.isLabel === isLabel).map(({ entry }) => entry));
-  return kept.length === 0 ? undefined : JSON.stringify({ labels: recordOf(true), annotations: recordOf(false) });
+  const { dataSource, dataSourceRef } = spec;
+  const source = { dataSource, dataSourceRef };
+  const keepsSource = (dataSource ?? dataSourceRef) !== undefined && JSON.stringify(source).length <= sourceLengthMax;
+  if (kept.length === 0 && !keepsSource) return undefined;
+  return JSON.stringify({ labels: recordOf(true), annotations: recordOf(false), ...(keepsSource && source) });
 }
