@@ -71,6 +71,10 @@ it("a copy's age comes from its keeper, whatever the clocks show, and a stale co
   expect(telemetry.overview(undefined).claims).toMatchObject([{ name: "data", node: "b1", copies: [{ ageMs }] }]);
   expect(telemetry.overview("b3").claims).toEqual([]);
 
+  // After the keeper's restart there is only the time by the source's clock, which was a year ahead.
+  hear("b2", Buffer.from(JSON.stringify({ copies: [{ volume: "pv", time: clock.nowMs() + 365 * 86_400_000 }] })));
+  expect(telemetry.overview(undefined).claims?.[0]?.copies[0]).not.toHaveProperty("ageMs");
+
   const conditions = [{ type: "bramble.io/Copied", status: "False", reason: "Stale", message: "it is from Monday" }];
   await fleet.send("PATCH", `${claims}/data/status`, { status: { conditions } }, "application/merge-patch+json");
   await soon("attention/copy.default.data").toMatchObject({

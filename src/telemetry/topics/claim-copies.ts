@@ -26,7 +26,7 @@ export function copiesOf(volume: PersistentVolume | undefined, view: CopiesView)
     if (copy === undefined) return { node: keeper, state: "Copying" };
     const heard = view.ages(keeper).find((age) => age.volume === name);
     const time = heard?.time ?? copy.time;
-    const ageMs = heard?.ageMs ?? (time === undefined ? undefined : Math.max(0, view.nowMs - time));
+    const ageMs = heard?.ageMs ?? ageByClock(time, view.nowMs);
     return {
       node: keeper,
       state: copy.isStale ? "Stale" : "Complete",
@@ -34,4 +34,12 @@ export function copiesOf(volume: PersistentVolume | undefined, view: CopiesView)
       ...(copy.damage !== undefined && { damage: copy.damage }),
     };
   });
+}
+
+/** Clocks of boards differ by this much at most, unless one is wrong. */
+const clockSkewMsMax = 5_000;
+
+/** A time in the future is from a wrong clock. The copy's age is then unknown, and not zero. */
+function ageByClock(time: number | undefined, nowMs: number): number | undefined {
+  return time === undefined || time > nowMs + clockSkewMsMax ? undefined : Math.max(0, nowMs - time);
 }
