@@ -67,6 +67,9 @@ export const emptyStartPrefix = "empty-";
 /** On Nodes, by commands: IDs with commas between them. Stray directories go to the trash; those in the trash are removed. */
 export const discardAnnotation = "bramble.io/discard";
 
+/** On Nodes, by users: directories of volumes on other disks, with commas between them. A new card does not know them. */
+export const volumeDisksAnnotation = "bramble.io/volume-disks";
+
 /** On Nodes, by the board: its trash, and its stray and missing directories (`rules/volumes/volume-report.ts`). */
 export const volumeReportAnnotation = "bramble.io/volumes";
 

@@ -21,7 +21,7 @@ import { waitUntil } from "./wait-until.ts";
 /** `/run` is each board's own. */
 const mountPoint = "/run/ssd";
 /** Then the user presses Ctrl-C. */
-const patienceMs = 120_000;
+const timeoutMs = 120_000;
 /** An ambush counts the changes of a disk. Here, each stands for this long. */
 const changeMs = 100;
 
@@ -193,7 +193,7 @@ export class LabStage implements Stage {
   async joinAnew(name: string): Promise<void> {
     const board = boardNamed(this.#lab.record, name);
     for (const line of [...(board.voter ? [`voters remove ${name}`] : []), `boards remove ${name}`])
-      await waitUntil(`bramble ${line} succeeds`, patienceMs, async () => (await this.bramble(line)).isOk, 2_000);
+      await waitUntil(`bramble ${line} succeeds`, timeoutMs, async () => (await this.bramble(line)).isOk, 2_000);
     await this.setCable(name, true);
     await this.powerOn(name, true);
     await this.#lab.load("hello");
@@ -235,19 +235,19 @@ export class LabStage implements Stage {
 
   async #run(program: string, args: readonly string[], input = ""): Promise<Answer> {
     let answer: Answer | undefined;
-    const options = { timeout: patienceMs, killSignal: "SIGINT" } as const;
+    const options = { timeout: timeoutMs, killSignal: "SIGINT" } as const;
     const child = execFile(program, [...args, "--kubeconfig", this.#lab.kubeconfig], options, (error, out, err) => {
       answer = { isOk: error === null, text: out + err || (error === null ? "" : messageOf(error)) };
     });
     child.stdin?.on("error", () => {}).end(input);
-    await this.pass(2 * patienceMs, () => answer !== undefined);
+    await this.pass(2 * timeoutMs, () => answer !== undefined);
     if (answer === undefined) throw new Error(`${program} ${args.join(" ")} does not end after Ctrl-C`);
     return answer;
   }
 
   /** Repeats a call of kubectl while the voters elect a leader. */
   async #insist(args: readonly string[], refusal: RegExp, input?: string): Promise<Answer> {
-    const endMs = Date.now() + patienceMs;
+    const endMs = Date.now() + timeoutMs;
     for (;;) {
       const answer = await this.#run(kubectlProgram(), args, input);
       if (answer.isOk || refusal.test(answer.text)) return answer;

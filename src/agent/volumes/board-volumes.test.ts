@@ -274,3 +274,13 @@ describe("a directory that no volume names", () => {
     expect(await bench.noteOf(1)).toBe("retained");
   });
 });
+
+it("a new card finds the retained data on another disk once the user names that", async () => {
+  const ssd = join(scratch, "ssd");
+  await mkdir(join(ssd, volumeName(1)), { recursive: true });
+  bench.disks = [`${ssd}/`, "relative"];
+  await bench.until("the disk is read", () => true);
+  bench.advance(10_000);
+  const { strays } = await bench.until("the directory is listed", ({ strays }) => strays.length > 0);
+  expect(strays).toMatchObject([{ name: volumeName(1), disk: ssd }]);
+});

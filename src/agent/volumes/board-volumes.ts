@@ -2,7 +2,7 @@
  * Looks after the directories of the board's volumes: gives them their markers, carries out the orders of `bramble volume`, and
  * reports the trash and what is stray or missing (`docs/design/trash.md`).
  */
-import { dirname } from "node:path";
+import { dirname, isAbsolute, resolve } from "node:path";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
 import { wasCreated } from "../../api/rules/volumes/volume-creation.ts";
@@ -30,6 +30,8 @@ export interface WantedVolumes {
   readonly volumes: readonly PersistentVolume[];
   /** The IDs of `discardAnnotation`. */
   readonly discarded: readonly string[];
+  /** The paths of `volumeDisksAnnotation`. */
+  readonly disks: readonly string[];
   /** A voter has confirmed the slice. Without that, no order is carried out, and no directory counts as stray. */
   readonly isInStep: boolean;
 }
@@ -130,6 +132,8 @@ export class BoardVolumes {
       const directory = ownDirectory(volume, directories.volumesDirectory);
       if (directory !== undefined) await directories.disks.remember(dirname(directory)).catch(() => {});
     }
+    for (const disk of this.#options.wanted().disks.filter(isAbsolute))
+      await directories.disks.remember(resolve(disk)).catch((thrown: unknown) => failures.push(thrown));
     for (const disk of await directories.disks.all()) {
       try {
         if (disk !== directories.volumesDirectory) await directories.calls.requireAnswer(disk);

@@ -129,6 +129,7 @@ async function reflash(user: User): Promise<void> {
   for (const board of user.dead) {
     user.tell(`bramble boards remove ${board}; then a new card joins as ${board}.`);
     await user.stage.joinAnew(board);
+    user.reflashed.add(board);
     user.sightings.sometimes("a new card");
   }
   user.dead.clear();

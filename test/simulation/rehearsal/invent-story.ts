@@ -92,7 +92,7 @@ const themes: readonly Theme[] = [
     acts: [
       write,
       deletion,
-      [...mishap, { type: "create" }, { type: "create" }],
+      [...mishap, ...on("deadCard", "home", "home"), { type: "create" }, { type: "create" }],
       [{ type: "restoreTrash" }, { type: "restoreTrash" }, { type: "emptyTrash" }],
       write,
     ],

@@ -11,6 +11,7 @@ type Remedy = (user: User, notes: Notes, newName: () => string) => Promise<unkno
 const remedies: readonly Remedy[] = [
   // Data that was put aside has its claims already.
   async () => {},
+  nameDisks,
   (user, notes, newName) =>
     fromTable(user, notes, "volume trash list", (id) => `volume trash restore ${id} --as ${newName()}`),
   (user, notes, newName) => fromTable(user, notes, "volume strays", (id) => `volume adopt ${id} --as ${newName()}`),
@@ -90,6 +91,14 @@ async function claimReleased(user: User, { app }: Notes, newName: () => string):
     // Its own board may have lost it, while a copy has it.
     await user.type("bramble", `volume promote ${name} -n ${app.name} --yes`);
   }
+}
+
+/** As the guide says for a new card in a board whose SSD has stayed. */
+async function nameDisks(user: User, { app }: Notes): Promise<void> {
+  const { ssdPath, times } = user.stage;
+  if (app.storage !== "ssd" || user.reflashed.size === 0) return;
+  await user.type("kubectl", `annotate node ${[...user.reflashed].join(" ")} bramble.io/volume-disks=${ssdPath}`);
+  await user.stage.pass(3 * times.reactMs);
 }
 
 function promoteCopies(user: User, notes: Notes): Promise<void> {

@@ -41,6 +41,8 @@ export class User {
   readonly notes = new Map<string, Notes>();
   /** Boards whose cards are dead. */
   readonly dead = new Set<string>();
+  /** Boards that have got a new card. */
+  readonly reflashed = new Set<string>();
   /** Numbered steps, with what came of them indented below. */
   readonly story: string[] = [];
   readonly #onLine: (line: string) => void;

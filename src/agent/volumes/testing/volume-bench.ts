@@ -34,6 +34,7 @@ export class VolumeBench {
   readonly disk: string;
   volumes: readonly PersistentVolume[] = [];
   discarded: readonly string[] = [];
+  disks: readonly string[] = [];
   isInStep = true;
   isUsed = false;
   calls: DiskCalls = boardDiskCalls;
@@ -77,7 +78,7 @@ export class VolumeBench {
       log: silentLogger,
       health: { set, repaired() {} },
       knownStrays: [],
-      wanted: () => ({ volumes: this.volumes, discarded: this.discarded, isInStep: this.isInStep }),
+      wanted: () => ({ volumes: this.volumes, discarded: this.discarded, disks: this.disks, isInStep: this.isInStep }),
       isUsed: () => this.isUsed,
       onReport: (report) => {
         if (this.#running?.board !== board) return;

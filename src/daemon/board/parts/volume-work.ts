@@ -7,7 +7,7 @@ import {
   volumeReportOf,
   volumeReportText,
 } from "../../../api/rules/volumes/volume-report.ts";
-import { discardAnnotation, volumeReportAnnotation } from "../../../api/volume-names.ts";
+import { discardAnnotation, volumeDisksAnnotation, volumeReportAnnotation } from "../../../api/volume-names.ts";
 import type { BoardPartContext, RunningPart } from "../board-part.ts";
 
 export function startVolumeWork(context: BoardPartContext): RunningPart {
@@ -16,6 +16,7 @@ export function startVolumeWork(context: BoardPartContext): RunningPart {
   const wanted = (): WantedVolumes => ({
     volumes: desired.slice.value.view.persistentVolumes,
     discarded: ownNode()?.metadata.annotations?.[discardAnnotation]?.split(",") ?? [],
+    disks: ownNode()?.metadata.annotations?.[volumeDisksAnnotation]?.split(/ *, */) ?? [],
     isInStep: desired.isInStep.value,
   });
   const registered = ownNode();

@@ -1,6 +1,6 @@
 /** Starts the board's care of its volumes' directories when it has some: a volume in its slice, or their directory. */
 import { existsSync } from "node:fs";
-import { volumeReportAnnotation } from "../../../api/volume-names.ts";
+import { volumeDisksAnnotation, volumeReportAnnotation } from "../../../api/volume-names.ts";
 import type { BoardPartContext, RunningPart } from "../board-part.ts";
 
 export function startVolumes(context: BoardPartContext): RunningPart {
@@ -15,8 +15,9 @@ export function startVolumes(context: BoardPartContext): RunningPart {
   };
   directories.changes.subscribe(start);
   desired.followSlice(({ view }) => {
-    const hasReported = Boolean(view.node(node)?.metadata.annotations?.[volumeReportAnnotation]);
-    if (hasDirectory || hasReported || view.persistentVolumes.length > 0) start();
+    const { annotations = {} } = view.node(node)?.metadata ?? {};
+    const isAsked = Boolean(annotations[volumeReportAnnotation] || annotations[volumeDisksAnnotation]);
+    if (hasDirectory || isAsked || view.persistentVolumes.length > 0) start();
   });
   return {
     async stop() {

@@ -19,7 +19,7 @@ import { Timeline } from "./timeline.ts";
 
 const beginningMs = Date.UTC(2026, 2, 14, 9);
 /** Then the user presses Ctrl-C. */
-const patienceMs = 240_000;
+const timeoutMs = 240_000;
 
 export class SimulatedStage implements Stage, Disposable {
   readonly boards = ["b1", "b2", "b3"];
@@ -88,7 +88,7 @@ export class SimulatedStage implements Stage, Disposable {
   async bramble(line: string): Promise<Answer> {
     const { clock, timeline } = this.#world;
     const interruption = new AbortController();
-    const cancel = clock.after(patienceMs, () => interruption.abort(new Error("the user has pressed Ctrl-C")));
+    const cancel = clock.after(timeoutMs, () => interruption.abort(new Error("the user has pressed Ctrl-C")));
     const running = brambleCommand(line, {
       actions: {
         connect: async () => connectionTo(this.#voter.api),
@@ -98,7 +98,7 @@ export class SimulatedStage implements Stage, Disposable {
       meanwhile: (delayMs) => delay(clock, delayMs, new AbortController().signal),
       interruption: interruption.signal,
     });
-    const { code, out, err } = await timeline.finish(running, 3 * patienceMs).finally(cancel);
+    const { code, out, err } = await timeline.finish(running, 3 * timeoutMs).finally(cancel);
     return { isOk: code === 0, text: out + err };
   }
 
@@ -203,7 +203,7 @@ export class SimulatedStage implements Stage, Disposable {
   }
 
   #request(request: ApiRequest): Promise<ApiReply> {
-    return this.#world.timeline.finish(this.#voter.api.request(request), patienceMs);
+    return this.#world.timeline.finish(this.#voter.api.request(request), timeoutMs);
   }
 
   #board(name: string): SimulatedBoard {
