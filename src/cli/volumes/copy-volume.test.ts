@@ -285,3 +285,20 @@ it("no archive carries a damaged volume to another board, from which it would ov
   expect([code, await boardOfVolume()]).toEqual([1, "b1"]);
   expect(err).toContain("bramble volume move logs -n default --to b2");
 });
+
+it.each([
+  ["b1", false],
+  ["b2", true],
+])("an interrupted move whose volume is with %s says that it came too late: %s", async (source, isLate) => {
+  const interruption = new AbortController();
+  const { code, err } = await brambleCommand("volume move notes --to b2", {
+    actions: { connect: async () => connectionTo(fleet.api.asTransport(administrator)) },
+    interruption: interruption.signal,
+    async meanwhile() {
+      const annotations = { [copyPlanAnnotation]: JSON.stringify(firstPlan(source)) };
+      await fleet.send("PATCH", `${volumes}/pv`, { metadata: { annotations } }, merge);
+      interruption.abort(new Error("interrupted"));
+    },
+  });
+  expect([code, err.includes("too late to stop: notes has been handed to b2")]).toEqual([1, isLate]);
+});

@@ -99,10 +99,20 @@ export function moveClaims(
       else await moveAsArchives(session, claims, move, copy);
     } finally {
       await withdraw();
+      if (signal.aborted) await tellOfHandover(session, claims, move);
     }
     for (const { metadata } of held)
       session.io.out(`The volume of ${metadata.name} has moved from ${move.from} to ${move.to}.\n`);
   });
+}
+
+/** The leader completes a move whose last pass has ended, whatever becomes of the command. */
+async function tellOfHandover(session: ObjectSession, claims: readonly BoundClaim[], { to }: Move): Promise<void> {
+  for (const { claim, volume } of claims) {
+    const present = await insist(session, () => read(session, persistentVolumeResource, volume.metadata.name));
+    if (copyPlanOf(present)?.source === to)
+      session.io.err(`too late to stop: ${claim.metadata.name} has been handed to ${to}, with all its data\n`);
+  }
 }
 
 /** An archive has the volume's damaged files, and the next pass would replace a keeper's intact ones with them. */
