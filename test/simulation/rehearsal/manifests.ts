@@ -6,7 +6,7 @@ export const classesPath = "/apis/storage.k8s.io/v1/storageclasses";
 export const volumesPath = "/api/v1/persistentvolumes";
 export const claimsPath = (namespace: string) => `/api/v1/namespaces/${namespace}/persistentvolumeclaims`;
 
-export const secondsText = (durationMs: number) => `${durationMs / 1_000}s`;
+const secondsText = (durationMs: number) => `${durationMs / 1_000}s`;
 
 export function storageClass({ times, ssdPath }: Stage, storage: Storage): object {
   const annotations = {

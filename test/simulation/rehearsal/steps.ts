@@ -1,8 +1,7 @@
 /** The words of a rehearsal: what users do, and what happens to their boards. A story is a list of such steps. */
 
 /** `plain`: no copies. `copied`: one copy, by the StorageClass. `ssd`: the same, on a second disk. */
-export const storages = ["plain", "copied", "ssd"] as const;
-export type Storage = (typeof storages)[number];
+export type Storage = "plain" | "copied" | "ssd";
 
 /** A Deployment of one pod, in a namespace of its name. */
 export interface Application {
