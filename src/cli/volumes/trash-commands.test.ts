@@ -40,26 +40,30 @@ function run(line: string) {
   return brambleCommand(`volume ${line}`, { actions: { connect: async () => connectionTo(api) }, meanwhile: answer });
 }
 
-/** The claim `notes`, whose data is missing on b1. */
-async function addClaim(path: string, annotations: object = {}): Promise<void> {
+/** A claim whose data is missing. */
+async function addClaim(
+  path: string,
+  annotations: object = {},
+  { name = "notes", volume = "pv", board = "b1" } = {},
+): Promise<void> {
   const storage = { accessModes: ["ReadWriteOnce"], storageClassName: "local" };
-  const onBoard = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: ["b1"] }] };
+  const onBoard = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: [board] }] };
   await fleet.send("POST", volumes, {
-    metadata: { name: "pv", labels: { "bramble.io/board": "b1" }, annotations },
+    metadata: { name: volume, labels: { "bramble.io/board": board }, annotations },
     spec: {
       ...storage,
       capacity: { storage: "1Gi" },
       local: { path },
-      claimRef: { namespace: "default", name: "notes" },
+      claimRef: { namespace: "default", name },
       nodeAffinity: { required: { nodeSelectorTerms: [onBoard] } },
     },
   });
   await fleet.send("POST", claims, {
-    metadata: { name: "notes" },
-    spec: { ...storage, volumeName: "pv", resources: { requests: { storage: "1Gi" } } },
+    metadata: { name },
+    spec: { ...storage, volumeName: volume, resources: { requests: { storage: "1Gi" } } },
   });
   const conditions = [{ type: "bramble.io/DataMissing", status: "True" }];
-  await patch(`${claims}/notes/status`, { status: { conditions } });
+  await patch(`${claims}/${name}/status`, { status: { conditions } });
 }
 
 it("a restore ends its order, which a leader of 0.6.0 would leave on the volume", async () => {
@@ -146,4 +150,17 @@ it("a restore offers the copy in another trash while the volume's board is offli
   await annotate("/api/v1/nodes/b2", { "bramble.io/volumes": JSON.stringify({ trash: [copy] }) });
   await patch("/api/v1/nodes/b1/status", { status: { conditions: [{ type: "Ready", status: "Unknown" }] } });
   expect((await run("trash restore notes")).err).toContain("`bramble volume trash restore 0000000c`");
+});
+
+it.each([
+  ["b1", ""],
+  ["b2", expect.stringContaining("`bramble volume move notes -n default --to b2`")],
+])("a restore on b1 tells whether its pods can start, whose other claim is on %s", async (board, err) => {
+  await addClaim("pv-logs", {}, { name: "logs", volume: "pv-logs", board });
+  const used = ["notes", "logs"].map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
+  await fleet.send("POST", "/api/v1/namespaces/default/pods", {
+    metadata: { name: "app" },
+    spec: { volumes: used, containers: [{ name: "a", image: "a" }] },
+  });
+  expect(await run("trash restore notes")).toMatchObject({ code: 0, err });
 });
