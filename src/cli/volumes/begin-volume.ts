@@ -13,6 +13,7 @@ import {
 } from "../../api/volume-names.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
+import { apartWarning } from "./claim-siblings.ts";
 import { assign, claimCalled, requireReady, volumeOf } from "./copy-volume.ts";
 import { annotate, askEveryMs, insist, list, read, request, requireReadablePlan } from "./volume-requests.ts";
 import { podsOf } from "./without-pods.ts";
@@ -45,7 +46,9 @@ export async function startEmpty(session: ObjectSession, name: string, flags: St
   await annotate(session, claim, { [startedEmptyAnnotation]: new Date(io.nowMs()).toISOString() });
   const id = `${emptyStartPrefix}${io.random.below(2 ** 30).toString(16)}`;
   await io.interruptible((signal) => beginWith(session, volume, { board: to, id }, signal));
-  io.out(`The volume of ${name} on ${to} is empty, and its pods start.\n`);
+  const apart = await apartWarning(session, claim, to);
+  io.out(`The volume of ${name} on ${to} is empty${apart === undefined ? ", and its pods start" : ""}.\n`);
+  if (apart !== undefined) io.err(apart);
   for (const { metadata } of (await podsOf(session, claim)).filter(({ status }) => status.phase === "Running"))
     io.err(`Warning: pod ${metadata.name} still has the lost directory: delete the pod, so that it starts again\n`);
 }

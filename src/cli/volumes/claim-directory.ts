@@ -21,7 +21,7 @@ import { UsageError } from "../../lib/errors.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
 import { defaultDataDir } from "../shared-options.ts";
 import { beginWith, untilBegun } from "./begin-volume.ts";
-import { namesOf, siblingsOf } from "./claim-siblings.ts";
+import { apartWarning } from "./claim-siblings.ts";
 import { type Copy, removeOldCopy, requireReady, volumeOf } from "./copy-volume.ts";
 import type { OnBoard } from "./loose-directories.ts";
 import { annotate, read, request, requireReadablePlan } from "./volume-requests.ts";
@@ -62,15 +62,12 @@ export async function claimDirectory(
       `the namespace ${namespace} has a claim ${name}: choose another name with --as, or move its present data to the trash with --replace`,
     );
   const claim = present ?? (await createClaim(session, namespace, name, directory));
-  const apart = (await siblingsOf(session, claim)).filter((other) => other.board !== board);
+  const apart = await apartWarning(session, claim, board);
   if (present?.spec.volumeName !== undefined && !isOwn) await replaceData(session, claim, directory, flags, copy);
   else await addVolume(session, claim, directory);
   const data = directory.isCopy ? "the data of the copy, which may lack the last changes" : "its data";
   session.io.out(`The claim ${name} in the namespace ${namespace} has ${data}, on ${board}.\n`);
-  if (apart[0] !== undefined)
-    session.io.err(
-      `Warning: its pods wait, because they also need ${namesOf(apart)} on ${apart[0].board}: restore that data too, or run \`bramble volume move ${name} -n ${namespace} --to ${apart[0].board}\`\n`,
-    );
+  if (apart !== undefined) session.io.err(apart);
 }
 
 async function replaceData(
@@ -92,7 +89,8 @@ async function replaceData(
   await withoutPods(session, claim, { why: `getting the directory ${id}`, board }, flags, (signal) =>
     beginWith(session, volume, { board, id }, signal),
   );
-  if (from !== board) await removeOldCopy(session, name, from, copy);
+  const isRemoved = (await new ApiClient(session.api).find(nodeResource, { name: from })) === undefined;
+  if (from !== board && !isRemoved) await removeOldCopy(session, name, from, copy);
 }
 
 /** It names its volume from the start, so that a pod which waits for the claim gets no new, empty one. */

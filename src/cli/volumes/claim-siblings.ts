@@ -34,6 +34,20 @@ export async function siblingsOf(session: ObjectSession, { metadata }: Persisten
   return siblingNames({ namespace, name }, pods, (other) => placed(other)?.volume).flatMap((one) => placed(one) ?? []);
 }
 
+/** For a claim that gets its data on `board`. Undefined if its pods need no claim of another board. */
+export async function apartWarning(
+  session: ObjectSession,
+  claim: PersistentVolumeClaim,
+  board: string,
+): Promise<string | undefined> {
+  const siblings = await siblingsOf(session, claim);
+  const other = siblings.find((sibling) => sibling.board !== board)?.board;
+  if (other === undefined) return undefined;
+  const names = namesOf(siblings.filter((sibling) => sibling.board === other));
+  const move = `bramble volume move ${claim.metadata.name} -n ${claim.metadata.namespace} --to ${other}`;
+  return `Warning: its pods wait, because they also need ${names} on ${other}: restore that data on ${board} too, or run \`${move}\`\n`;
+}
+
 export function namesOf(claims: readonly BoundClaim[]): string {
   return claims.map(({ claim }) => claim.metadata.name).join(", ");
 }

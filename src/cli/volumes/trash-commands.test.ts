@@ -66,6 +66,16 @@ async function addClaim(
   await patch(`${claims}/${name}/status`, { status: { conditions } });
 }
 
+/** A pod uses `notes` together with `logs`, which is on that board. */
+async function addSibling(board: string): Promise<void> {
+  await addClaim("pv-logs", {}, { name: "logs", volume: "pv-logs", board });
+  const used = ["notes", "logs"].map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
+  await fleet.send("POST", "/api/v1/namespaces/default/pods", {
+    metadata: { name: "app" },
+    spec: { volumes: used, containers: [{ name: "a", image: "a" }] },
+  });
+}
+
 it("a restore ends its order, which a leader of 0.6.0 would leave on the volume", async () => {
   expect(await run("trash restore notes")).toMatchObject({ code: 0 });
   const [volume] = (await fleet.get(volumes)).body.items;
@@ -156,11 +166,20 @@ it.each([
   ["b1", ""],
   ["b2", expect.stringContaining("`bramble volume move notes -n default --to b2`")],
 ])("a restore on b1 tells whether its pods can start, whose other claim is on %s", async (board, err) => {
-  await addClaim("pv-logs", {}, { name: "logs", volume: "pv-logs", board });
-  const used = ["notes", "logs"].map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
-  await fleet.send("POST", "/api/v1/namespaces/default/pods", {
-    metadata: { name: "app" },
-    spec: { volumes: used, containers: [{ name: "a", image: "a" }] },
-  });
+  await addSibling(board);
   expect(await run("trash restore notes")).toMatchObject({ code: 0, err });
+});
+
+it("start-empty warns if the pods' other claim is on another board", async () => {
+  await addClaim("pv");
+  await addSibling("b2");
+  const { out, err } = await run("start-empty notes");
+  expect(out).not.toContain("its pods start");
+  expect(err).toContain("`bramble volume move notes -n default --to b2`");
+});
+
+it("a restore does not turn to the claim's former board if that was removed", async () => {
+  await addClaim("pv", {}, { board: "b2" });
+  await fleet.send("DELETE", "/api/v1/nodes/b2");
+  expect(await run("trash restore notes --replace")).toMatchObject({ code: 0, err: "" });
 });
