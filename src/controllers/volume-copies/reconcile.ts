@@ -81,7 +81,11 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     const wantsCopies = claim !== undefined && settingsOf(volume, claim, Array.from(classes.cache.values())).copies > 0;
     const { labels, annotations = {}, finalizers = [] } = volume.metadata;
     const isAsked = [copyPlanAnnotation, moveToAnnotation, promoteToAnnotation].some((key) => key in annotations);
-    const isOwn = finalizers.includes(localVolumeFinalizer) || finalizers.includes(copiesFinalizer);
+    // A retained volume that was created again may lack its finalizers. Boards follow its plan, so the leader must, too.
+    const isOwn =
+      finalizers.includes(localVolumeFinalizer) ||
+      finalizers.includes(copiesFinalizer) ||
+      copyPlanAnnotation in annotations;
     if (!isOwn || labels?.[boardLabel] === undefined || !(wantsCopies || isAsked))
       return tell(claim, wantsCopies ? unsupported : undefined, undefined, signal);
 

@@ -44,6 +44,14 @@ it("no command and no accident loses data", { timeout: 120_000 + seeds * seedMsM
     expect(text).toContain(` ${what}\n`);
 });
 
+it("promotes the copy of a retained volume that was created again without its finalizers", {
+  tags: ["long"],
+}, async () => {
+  const { isOk, text } = await rehearse("--seeds 1 --from 570 --tell");
+  expect(isOk, text).toBe(true);
+  expect(text, "the seed still tells that story").toMatch(/again as they were.*The volumes of db, files are on/s);
+});
+
 it.for(Object.entries(knownFaults))(
   "finds the fault %s when it is put back",
   { tags: ["long"], timeout: manySeeds * seedMsMax },
