@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { changeFiles } from "../../../test/support/git-server.ts";
+import type { ApiTransport } from "../../api/exchange.ts";
 import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
 import { brambleCommand, connectionTo } from "../testing/bramble-command.ts";
 
@@ -156,4 +157,38 @@ it("does not restart a service whose data no claim has, unless it is forced to",
     err: expect.stringContaining("db would be restarted"),
   });
   expect((await bramble("apply --force-conflicts")).out).toContain("deployment.apps/db configured");
+});
+
+it("an account that may not list claims applies a project, which keeps its own claim", async () => {
+  const api = fleet.api.asTransport(administrator);
+  const withoutList: ApiTransport = {
+    watch: (...request) => api.watch(...request),
+    request: async (request, signal) =>
+      request.method === "GET" && request.path.endsWith("/persistentvolumeclaims")
+        ? {
+            status: 403,
+            body: {
+              apiVersion: "v1",
+              kind: "Status",
+              status: "Failure",
+              code: 403,
+              reason: "Forbidden",
+              message: "no list",
+            },
+          }
+        : api.request(request, signal),
+  };
+  const claims = "/api/v1/namespaces/shop/persistentvolumeclaims";
+  changeFiles(home, file(db));
+  await bramble("apply");
+  const { metadata, spec } = (await fleet.get(`${claims}/db`)).body;
+  const annotations = { "bramble.io/compose-claim": "db" };
+  await fleet.send("POST", claims, { metadata: { name: "shop-db", labels: metadata.labels, annotations }, spec });
+  const actions = { connect: async () => connectionTo(withoutList), boardOfFleet: async () => undefined };
+  expect(await brambleCommand(`apply -f ${home}`, { actions })).toMatchObject({
+    code: 0,
+    err: expect.stringContaining("may not list"),
+  });
+  const { template } = (await fleet.get("/apis/apps/v1/namespaces/shop/deployments/db")).body.spec;
+  expect(template.spec.volumes[0].persistentVolumeClaim.claimName).toBe("shop-db");
 });

@@ -1,22 +1,36 @@
 /** Reads the claims and workloads of a project's namespace. */
 import { ApiError } from "../../api/api-error.ts";
+import { possibleClaimNames } from "../../api/rules/compose/separate-project.ts";
 import { isClaimObject, workloadKinds } from "../../api/rules/compose/workload-data.ts";
+import { successBody } from "../../client/reply.ts";
 import type { Converted } from "../../compose/convert/convert-project.ts";
 import type { ObjectSession } from "../objects/object-session.ts";
-import { type PlainObject, plainList } from "../objects/plain-object.ts";
+import { type PlainObject, plainList, plainObject } from "../objects/plain-object.ts";
 
-/** A project with claims needs the right to list claims: without it, nobody knows whose they are. */
-export async function liveObjects(session: ObjectSession, { namespace, objects }: Converted): Promise<PlainObject[]> {
+export async function liveObjects(session: ObjectSession, project: Converted): Promise<PlainObject[]> {
   const list = async (kind: string, apiVersion: string) => {
-    const path = session.pathOf({ kind: session.kinds.ofObject(apiVersion, kind), name: undefined }, namespace);
+    const path = session.pathOf({ kind: session.kinds.ofObject(apiVersion, kind), name: undefined }, project.namespace);
     return plainList(await session.ask({ method: "GET", path })).items;
   };
-  const claims = list("PersistentVolumeClaim", "v1");
   const lists = await Promise.all([
-    objects.some(({ object }) => isClaimObject(object)) ? claims : unlessForbidden(claims),
+    unlessForbidden(list("PersistentVolumeClaim", "v1")).then((claims) => claims ?? claimsByName(session, project)),
     ...Array.from(workloadKinds, ([kind, apiVersion]) => unlessForbidden(list(kind, apiVersion))),
   ]);
   return lists.flatMap((items) => items ?? []);
+}
+
+/** For an account that may get claims, but not list them. Without either right, nobody knows whose they are. */
+async function claimsByName(session: ObjectSession, { namespace, key, objects }: Converted): Promise<PlainObject[]> {
+  const kind = session.kinds.ofObject("v1", "PersistentVolumeClaim");
+  const names = objects
+    .filter(({ object }) => isClaimObject(object))
+    .flatMap(({ object }) => possibleClaimNames(object.metadata.name ?? "", key));
+  const replies = await Promise.all(
+    [...new Set(names)].map((name) =>
+      session.reply({ method: "GET", path: session.pathOf({ kind, name }, namespace) }),
+    ),
+  );
+  return replies.filter(({ status }) => status !== 404).map((reply) => plainObject(successBody(reply)));
 }
 
 export function unlessForbidden<T>(request: Promise<T>): Promise<T | undefined> {

@@ -161,9 +161,15 @@ function freeName(name: string, { project, claims, others }: Scene): string {
   const isFree = (each: string) =>
     !claims.some(({ metadata }) => metadata.name === each) && usersOf(each, others).length === 0;
   if (isFree(name) || project.shared.get(name)?.isExternal === true) return name;
-  const prefixed = `${nameOf(project.key)}-${name}`;
+  const [, prefixed, hashed] = possibleClaimNames(name, project.key);
   const isConverted = project.objects.some((object) => isClaimObject(object) && object.metadata.name === prefixed);
-  return isFree(prefixed) && !isConverted ? prefixed : `${prefixed}-${hashName(project.key)}`;
+  return isFree(prefixed) && !isConverted ? prefixed : hashed;
+}
+
+/** The names that a project's claim may have, if the converter calls it `name`. */
+export function possibleClaimNames(name: string, key: string): readonly [string, string, string] {
+  const prefixed = `${nameOf(key)}-${name}`;
+  return [name, prefixed, `${prefixed}-${hashName(key)}`];
 }
 
 function renamingNote(name: string, chosen: string): Omit<Finding, "object"> | undefined {
