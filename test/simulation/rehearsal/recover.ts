@@ -17,6 +17,7 @@ const remedies: readonly Remedy[] = [
   (user, notes, newName) => fromTable(user, notes, "volume strays", (id) => `volume adopt ${id} --as ${newName()}`),
   claimReleased,
   promoteCopies,
+  promoteDamagedCopies,
   restoreBackups,
 ];
 
@@ -36,7 +37,8 @@ export async function recover(user: User): Promise<void> {
       await ensureNamespace(user, name);
       await remedy(user, notes, () => `found-${++count}`);
       // These give other data to the claims that exist.
-      if (remedy === promoteCopies || (remedy === restoreBackups && stage.hasBackups)) tried.clear();
+      const isPromotion = remedy === promoteCopies || remedy === promoteDamagedCopies;
+      if (isPromotion || (remedy === restoreBackups && stage.hasBackups)) tried.clear();
       for (const claimName of (await user.claimsIn(name)).keys()) {
         if (!tried.has(claimName) && owed().length > 0) await look(user, name, claimName);
         tried.add(claimName);
@@ -103,6 +105,11 @@ async function nameDisks(user: User, { app }: Notes): Promise<void> {
 
 function promoteCopies(user: User, notes: Notes): Promise<void> {
   return promote(user, notes, false);
+}
+
+/** As the refusal of a damaged copy advises: its other files, and those of the pod's other claims, may be intact. */
+function promoteDamagedCopies(user: User, notes: Notes): Promise<void> {
+  return promote(user, notes, true);
 }
 
 async function restoreBackups(user: User, notes: Notes): Promise<void> {
