@@ -1,10 +1,11 @@
 /** The answer to `bramble status`: the same verdicts and problems as in the topics, computed on request. */
 
+import { isConditionTrue } from "../api/meta/condition.ts";
 import { parseTime } from "../api/meta/time.ts";
 import { pathBackupTimeOf } from "../api/rules/backup/claim-backup.ts";
 import { handMadePathsOf, pathKey, writtenPathsOf } from "../api/rules/backup/host-paths.ts";
 import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel } from "../api/volume-names.ts";
+import { boardLabel, dataMissingCondition } from "../api/volume-names.ts";
 import { objectKey } from "../client/object-cache.ts";
 import type { ClaimOverview, Overview, PathOverview } from "../protocol/telemetry/overview.ts";
 import { byVerdict } from "../protocol/telemetry/verdict.ts";
@@ -53,7 +54,8 @@ function claimsOf(topics: FleetTopics, view: FleetView): ClaimOverview[] {
       const [handMade, ...more] = volume === undefined ? [] : handMadePathsOf(volume, pods.cache.values());
       const node = volume?.metadata.labels?.[boardLabel] ?? (more.length === 0 ? handMade?.board : undefined);
       const copies = topics.copiesOf(volume).map((copy) => ({ ...copy, isOnline: isOnline(copy.node) }));
-      return [{ ...place(metadata), node, copies, ...agesOf(node, topics.backupTimeOf(claim), view) }];
+      const isMissing = isConditionTrue(claim.status.conditions, dataMissingCondition) || undefined;
+      return [{ ...place(metadata), node, isMissing, copies, ...agesOf(node, topics.backupTimeOf(claim), view) }];
     });
 }
 

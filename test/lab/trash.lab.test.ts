@@ -161,6 +161,7 @@ it("after a new card the pod waits, and the good backup stays", async () => {
   await joinAnew(lab.record, boardNamed(lab.record, board));
   await expect.poll(() => missingData("shop"), patiently).toContain("no longer has the volume's directory");
   await expect.poll(status, patiently).toContain("The data of the claim shop/data is missing");
+  expect(await bramble("volume status")).toContain(`${board} (data missing)`);
   for (let run = 0; run < 2; run += 1) await expect(bramble("backup now")).rejects.toThrow("shop/data was not saved");
   expect(await kubectl("get pods -n shop -o jsonpath={.items[*].status.phase}")).toBe("Pending");
   await bramble("backup restore claim data -n shop");

@@ -2,9 +2,11 @@
 
 import { ApiError } from "../../api/api-error.ts";
 import { type DrainChoices, type DrainObstacle, planDrain } from "../../api/drain-plan.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
+import { type Pod, podSchema } from "../../api/kinds/pod.ts";
+import { writtenPathsOf } from "../../api/rules/backup/host-paths.ts";
 import { successBody } from "../../client/reply.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
+import { oneLine } from "../../lib/one-line.ts";
 import type { Copy } from "../volumes/copy-volume.ts";
 import { claimNames, takeClaimsAlong } from "../volumes/take-claims-along.ts";
 import { setSchedulable } from "./cordon-command.ts";
@@ -32,6 +34,7 @@ export async function drainBoard(session: ObjectSession, board: string, flags: D
   const { evict, leave, refuse } = planDrain(plainList(list).items, flags);
   if (refuse.length > 0) throw new UsageError(`${board} cannot be drained: ${refuse.map(obstacleText).join("; ")}`);
   if (leave.length > 0) session.io.err(`Warning: ignoring pods of DaemonSets: ${leave.map(shownPod).join(", ")}\n`);
+  for (const pod of evict) warnOfPaths(session, pod);
   const deadlineMs = flags.timeoutMs === 0 ? Number.POSITIVE_INFINITY : session.io.nowMs() + flags.timeoutMs;
   const left = new Map(evict.map((pod) => [pod.metadata.uid, pod]));
   const take = (pods: readonly Pod[]) =>
@@ -59,6 +62,13 @@ export async function drainBoard(session: ObjectSession, board: string, flags: D
   failures.push(...gone.flatMap((outcome) => (outcome.status === "rejected" ? [messageOf(outcome.reason)] : [])));
   if (failures.length > 0) throw new UsageError(`${board} is not drained: ${failures.join("; ")}`);
   session.io.out(`node/${board} drained\n`);
+}
+
+/** Its replacement on another board finds other files at these paths, or none. */
+function warnOfPaths({ io }: ObjectSession, object: PlainObject): void {
+  const pod = podSchema.safeParse(object).data;
+  for (const { board, path } of pod === undefined ? [] : writtenPathsOf(pod))
+    io.err(`Warning: pod ${shownPod(object)} writes to the hostPath ${oneLine(path)}, which stays on ${board}\n`);
 }
 
 const obstacles: Readonly<Record<keyof DrainChoices, string>> = {

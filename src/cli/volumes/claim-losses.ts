@@ -61,8 +61,9 @@ export function lackedText({ offlineMs }: ClaimOverview, ageMs: number): string 
   return `the changes of the ${shortDuration(Math.max(1_000, ageMs - offlineMs))} before it went offline`;
 }
 
-function boardText({ node = "-", offlineMs }: ClaimOverview): string {
-  return offlineMs === undefined ? node : `${node} (offline)`;
+function boardText({ node = "-", offlineMs, isMissing }: ClaimOverview): string {
+  if (offlineMs !== undefined) return `${node} (offline)`;
+  return isMissing ? `${node} (data missing)` : node;
 }
 
 function copiesText({ copies }: ClaimOverview): string {

@@ -160,6 +160,20 @@ it("a drain takes claims along, unless it is told not to", async () => {
   expect(await boardOfVolume()).toBe("b2");
 });
 
+it("a drain says that a pod's hostPath stays behind", async () => {
+  const volumeMounts = [{ name: "data", mountPath: "/data" }];
+  await fleet.send("POST", "/api/v1/namespaces/default/pods", {
+    metadata: { name: "wiki" },
+    spec: {
+      nodeName: "b1",
+      volumes: [{ name: "data", hostPath: { path: "/srv/wiki" } }],
+      containers: [{ name: "a", image: "a", volumeMounts }],
+    },
+  });
+  const { err } = await withClaims("drain b1 --force --leave-claims --timeout 1s");
+  expect(err).toContain("wiki writes to the hostPath /srv/wiki, which stays on b1");
+});
+
 it("a claim that no board can take is a warning for a drain, and keeps its board from being removed", async () => {
   await bindClaim();
   await withClaims("cordon b2");

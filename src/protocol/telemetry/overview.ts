@@ -16,6 +16,8 @@ const claimSchema = z.object({
   node: z.string().optional(),
   /** For how long that board has been offline or removed; 0 if that is unknown. */
   offlineMs: z.number().optional(),
+  /** The board no longer has the volume's directory, or cannot reach it. */
+  isMissing: z.boolean().optional(),
   copies: z.array(claimCopySchema.omit({ time: true }).extend({ ageMs: z.number().optional(), isOnline: z.boolean() })),
   /** Of its newest backup that would outlive the board. */
   backupAgeMs: z.number().optional(),
