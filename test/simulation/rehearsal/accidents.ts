@@ -95,7 +95,7 @@ async function placeOf(user: User, { app, volumes }: Notes, board: string) {
 async function loseDirectory(user: User, notes: Notes): Promise<void> {
   const board = await user.boardAs("home", notes);
   const { claim, disk, volume } = await placeOf(user, notes, board);
-  if (!existsSync(join(disk, volume)) || !user.stage.maySpare(board)) return;
+  if (!existsSync(join(disk, volume)) || user.dead.has(board) || !user.stage.maySpare(board)) return;
   user.tell(`${board} loses its power. When it is back, the directory of ${notes.app.name}/${claim} is gone.`);
   await destroy(user, board, (app) => (app.name === notes.app.name ? [claim] : []));
   rmSync(join(disk, volume), { recursive: true, force: true });

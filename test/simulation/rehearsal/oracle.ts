@@ -234,7 +234,10 @@ export class Oracle {
       throw fail("two moments", `with claims from two moments: ${namesOf(torn)} missing, but later writes are there.`);
 
     if (start.isCutOff) return;
-    for (const consent of fresh) consent.isUsed = true;
+    // A pod may start just before the command replaces its data.
+    const changed = [...lacking, ...[...view].filter(({ standing }) => standing !== "current")];
+    for (const consent of fresh)
+      consent.isUsed = !consent.replaces || changed.some(({ claim }) => consent.claims.includes(claim));
     for (const write of lacking) {
       write.standing = "left";
       // The original is gone, and the user has chosen to go on without what a copy may have of it.
