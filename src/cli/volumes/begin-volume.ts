@@ -104,7 +104,9 @@ export async function untilBegun(
     if (answer?.problem !== undefined) throw new UsageError(`${board} cannot do that: ${answer.problem}`);
     if (answer !== undefined) return;
     if (session.io.nowMs() > deadlineMs)
-      throw new UsageError(`${board} has not answered: check that it is online and has release 0.7.0 or later`);
+      throw new UsageError(
+        `${board} has not finished, but may have changed the volume already: check that it is online and has release 0.7.0 or later`,
+      );
     signal.throwIfAborted();
     await session.io.pause(askEveryMs);
   }
