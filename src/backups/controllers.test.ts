@@ -64,7 +64,8 @@ async function createSchedule(spec: object = {}): Promise<void> {
 }
 
 async function createClaim(name: string, board: string): Promise<void> {
-  const [accessModes, storage] = [["ReadWriteOnce"], { storage: "1Gi" }];
+  const accessModes = ["ReadWriteOnce"];
+  const storage = { storage: "1Gi" };
   const nodeAffinity = {
     required: {
       nodeSelectorTerms: [{ matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: [board] }] }],

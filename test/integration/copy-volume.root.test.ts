@@ -232,7 +232,7 @@ describe("a volume", () => {
     expect(code).toBe(1);
     // This fleet has no controllers, so nothing is copied ahead.
     expect(err.trimEnd().split("\n")).toEqual([
-      "copying data to b2, while its pods run",
+      "copying data to b2 and verifying it, while its pods run",
       "the boards do not answer, as with an earlier release: the pods stop for the whole copy",
       'bramble: this board has no data of persistentvolume "pvc-1"',
     ]);

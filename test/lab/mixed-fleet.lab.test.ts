@@ -84,8 +84,9 @@ describe.each(earlierReleases)("a fleet of release $release", ({ release, commit
     await expectWork();
   });
 
-  // Release 0.6.0 knows copies.
-  it.skipIf(release === "0.6.0")("refuses a feature that its other voters do not know, and names them", async () => {
+  it("refuses a feature that its other voters do not know, and names them", async ({ skip }) => {
+    // Not `skipIf`, which would override the tag `long`.
+    skip(release === "0.6.0", "it knows copies");
     await expect(kubectl("b2", "create -f -", copiedClaim)).rejects.toThrow(/on every voter: first upgrade b1, b3/);
   });
 
