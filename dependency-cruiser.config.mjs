@@ -1,4 +1,4 @@
-/** The room map of ARCHITECTURE.md as import rules. `test/architecture` checks that the two say the same. */
+/** The rooms and sides of ARCHITECTURE.md as import rules. `test/architecture` checks that the two say the same. */
 import { Visitor } from "@swc/core/Visitor.js";
 
 // swc parses `using`, but its visitor, which finds the imports, throws at it.
@@ -14,7 +14,6 @@ export const rooms = {
   api: ["lib"],
   "api-machinery": ["lib", "api"],
   protocol: ["lib", "api"],
-  compose: ["lib", "api", "api-machinery"],
   raft: ["lib"],
   store: ["lib"],
   replication: ["lib", "raft", "store"],
@@ -23,18 +22,33 @@ export const rooms = {
   controllers: ["lib", "api", "client"],
   boards: ["lib", "api", "protocol", "client"],
   telemetry: ["lib", "api", "protocol", "client"],
-  images: ["lib", "api", "protocol"],
-  upgrade: ["lib", "api", "protocol"],
-  copies: ["lib", "api", "protocol"],
-  backups: ["lib", "api", "protocol", "client"],
-  agent: ["lib", "api", "protocol", "client", "images"],
-  names: ["lib", "api"],
+  agent: ["lib", "api", "protocol", "client"],
   network: ["lib", "api", "client"],
-  ingress: ["lib", "api", "protocol"],
   apiserver: ["lib", "api", "api-machinery", "protocol", "store", "replication"],
   doctor: ["lib"],
-  cli: ["lib", "api", "api-machinery", "protocol", "compose", "client", "doctor"],
-  dashboard: ["lib", "api", "api-machinery", "protocol", "compose"],
+  cli: ["lib", "api", "api-machinery", "protocol", "client", "doctor"],
+  dashboard: ["lib", "api", "api-machinery", "protocol"],
+};
+
+/** Which rooms each side of a capability may import. Every side may also import the `contract` of any capability. */
+export const sides = {
+  contract: ["lib", "api", "api-machinery", "protocol"],
+  leader: [
+    "lib",
+    "api",
+    "api-machinery",
+    "protocol",
+    "client",
+    "scheduler",
+    "controllers",
+    "boards",
+    "telemetry",
+    "apiserver",
+  ],
+  board: ["lib", "api", "api-machinery", "protocol", "client", "agent", "network"],
+  cli: ["lib", "api", "api-machinery", "protocol", "client", "doctor", "cli"],
+  dashboard: ["lib", "api", "api-machinery", "protocol", "dashboard"],
+  linux: [...Object.keys(rooms).filter((room) => room !== "dashboard"), "platform"],
 };
 
 const reasons = {
@@ -42,7 +56,6 @@ const reasons = {
   api: "kinds are data and rules; who stores or runs them is not their business",
   "api-machinery": "patches, managed fields and encodings work on any kind, so that a new kind needs none of its own",
   protocol: "messages between boards and voters are data that both ends parse; neither end's logic belongs in them",
-  compose: "files become objects by a pure function, so that the command, the dashboard and ManifestSources agree",
   raft: "consensus is a pure function of messages and ticks, so that it can be simulated and read beside the dissertation",
   store: "the state machine is deterministic: it must not know how its log came to be",
   replication: "replication joins raft, log and store, and is used by the rooms above it, never the other way",
@@ -51,15 +64,8 @@ const reasons = {
   controllers: "controllers are clients of the public API, so that they may run on any voter",
   boards: "slices are made from the public API's objects",
   telemetry: "what the public is told is made of the public API's objects and of what boards say; brokers are ports",
-  images: "blobs move between registries, boards and the engine, all behind ports; pods are the agent's business",
-  upgrade: "a board decides for itself what it runs; programs, slots and downloads are ports",
-  copies:
-    "files move between two directories; which claims have copies is decided by controllers, and pods are the agent's",
-  backups: "the leader decides what is saved and kept; restic runs on the boards, behind the jobs of the protocol",
   agent: "a board runs without a voter: it knows its slice and its ports only",
-  names: "records follow from a board's Services alone; who answers them is platform's business",
   network: "the network is rendered from Nodes; commands are run by platform",
-  ingress: "the proxy's configuration follows from Ingresses, Services and certificates; platform runs the proxy",
   apiserver: "the API server stands on the replicated store; controllers and agents are its clients, not its parts",
   doctor: "findings follow from facts alone, so that any board can be written down in a test",
   cli: "the command is a client; what it does to the machine is handed in by daemon",
@@ -67,12 +73,31 @@ const reasons = {
 };
 
 const tests = "\\.test\\.ts$|/testing/";
+const capability = "^src/capabilities/([^/]+)/";
+
 const noRoomBut = (room, allowed) => ({
   name: `${room}-imports`,
   severity: "error",
   comment: `${reasons[room]}. Allowed: ${allowed.join(", ") || "nothing"}. Put the port in ${room}, its implementation in platform, and join them in daemon.`,
   from: { path: `^src/${room}/`, pathNot: tests },
-  to: { path: "^src/", pathNot: `^src/(${[room, ...allowed].join("|")})/` },
+  to: { path: "^src/", pathNot: `^src/(${[room, ...allowed, "capabilities"].join("|")})/` },
+});
+
+/** `linux` joins the other sides of its capability with the system, so it may import them. */
+const ownSides = (side) => (side === "linux" ? "leader|board|cli|linux" : side);
+const noSideBut = (side, allowed) => ({
+  name: `${side}-side-imports`,
+  severity: "error",
+  comment: `The side ${side} may import contracts, its own ${ownSides(side)}, and ${allowed.join(", ")}. Declare what it needs in a contract, and hand that in from a list in daemon.`,
+  from: { path: `${capability}${side}/`, pathNot: tests },
+  to: {
+    path: "^src/",
+    pathNot: [
+      `^src/(${allowed.join("|")})/`,
+      "^src/capabilities/[^/]+/contract/",
+      `^src/capabilities/$1/(${ownSides(side)})/`,
+    ],
+  },
 });
 
 /** Third-party packages and Node's built-ins belong to platform and daemon; these rooms may name these few. */
@@ -81,11 +106,7 @@ const packages = {
   api: "zod|re2js",
   "api-machinery": "zod|yaml|re2js|@marcbachmann/cel-js",
   protocol: "zod",
-  compose: "yaml",
   apiserver: "zod|yaml|jose|ws",
-  images: "zod|tar-stream",
-  copies: "zod",
-  upgrade: "zod",
   agent: "zod|tar-stream",
   boards: "zod",
   telemetry: "zod",
@@ -99,36 +120,43 @@ const packages = {
 const builtins = {
   apiserver: "https|http|zlib|crypto|stream|net|tls|events",
   agent: "fs|fs/promises|path|crypto|net|http|http2|https|stream|stream/promises",
-  images: "fs|fs/promises|path|crypto|stream|zlib",
-  copies: "crypto|path|util|zlib",
-  upgrade: "buffer|crypto",
   cli: "process|fs|path|crypto",
   replication: "crypto|zlib",
   store: "crypto|zlib",
   boards: "crypto",
 };
-const bare = (names) =>
-  names
-    .split("|")
-    .map((name) => `node_modules/${name}/`)
-    .join("|");
-const noPackageBut = (room) => ({
-  name: `${room}-packages`,
+
+/** The same for the sides of capabilities. `linux` may use any. */
+const sidePackages = {
+  contract: "zod|yaml|re2js",
+  leader: "zod",
+  board: "zod|tar-stream",
+  cli: packages.cli,
+  dashboard: packages.dashboard,
+};
+const sideBuiltins = {
+  leader: "crypto|http|stream",
+  board: "buffer|crypto|fs|fs/promises|path|stream|stream/promises|util|zlib",
+  cli: builtins.cli,
+};
+
+const noPackageBut = (name, path, allowed) => ({
+  name: `${name}-packages`,
   severity: "error",
-  comment: `Third-party packages stay at the rim: ${room} may use ${packages[room] ?? "none"}. Declare a port and implement it in platform.`,
-  from: { path: `^src/${room}/`, pathNot: tests },
+  comment: `Third-party packages stay at the rim: ${name} may use ${allowed ?? "none"}. Declare a port and implement it in an adapter.`,
+  from: { path, pathNot: tests },
   to: {
     path: "node_modules/",
-    ...(packages[room] ? { pathNot: bare(packages[room]) } : {}),
+    ...(allowed ? { pathNot: `node_modules/(${allowed})/` } : {}),
     dependencyTypesNot: ["type-only"],
   },
 });
-const noBuiltinBut = (room) => ({
-  name: `${room}-builtins`,
+const noBuiltinBut = (name, path, allowed) => ({
+  name: `${name}-builtins`,
   severity: "error",
-  comment: `Node's modules stay at the rim: ${room} may use ${builtins[room] ?? "none"}. Declare a port and implement it in platform.`,
-  from: { path: `^src/${room}/`, pathNot: tests },
-  to: { dependencyTypes: ["core"], ...(builtins[room] ? { pathNot: `^(node:)?(${builtins[room]})$` } : {}) },
+  comment: `Node's modules stay at the rim: ${name} may use ${allowed ?? "none"}. Declare a port and implement it in an adapter.`,
+  from: { path, pathNot: tests },
+  to: { dependencyTypes: ["core"], ...(allowed ? { pathNot: `^(node:)?(${allowed})$` } : {}) },
 });
 
 /** @type {import("dependency-cruiser").IConfiguration} */
@@ -136,21 +164,40 @@ export default {
   forbidden: [
     ...Object.entries(rooms).flatMap(([room, allowed]) => [
       noRoomBut(room, allowed),
-      noPackageBut(room),
-      noBuiltinBut(room),
+      noPackageBut(room, `^src/${room}/`, packages[room]),
+      noBuiltinBut(room, `^src/${room}/`, builtins[room]),
     ]),
+    ...Object.entries(sides).map(([side, allowed]) => noSideBut(side, allowed)),
+    ...Object.keys(sidePackages).flatMap((side) => [
+      noPackageBut(`${side}-side`, `${capability}${side}/`, sidePackages[side]),
+      noBuiltinBut(`${side}-side`, `${capability}${side}/`, sideBuiltins[side]),
+    ]),
+    {
+      name: "capabilities-have-sides",
+      severity: "error",
+      comment: `Every file of a capability lies in one of its sides: ${Object.keys(sides).join(", ")}.`,
+      from: { path: "^src/capabilities/", pathNot: [`${capability}(${Object.keys(sides).join("|")})/`, tests] },
+      to: {},
+    },
+    {
+      name: "only-lists-import-capabilities",
+      severity: "error",
+      comment: "A room declares what a capability can add to it. The capability joins by one line in src/daemon/lists.",
+      from: { path: "^src/", pathNot: ["^src/(capabilities|daemon/lists)/", tests] },
+      to: { path: "^src/capabilities/" },
+    },
     {
       name: "nobody-imports-daemon",
       severity: "error",
       comment: "daemon joins the rooms; whoever needs a part of it should receive it as an argument.",
-      from: { path: "^src/", pathNot: "^src/daemon/" },
+      from: { path: "^src/", pathNot: ["^src/daemon/", tests] },
       to: { path: "^src/daemon/" },
     },
     {
-      name: "nobody-but-daemon-imports-platform",
+      name: "adapters-are-handed-in",
       severity: "error",
       comment: "Adapters are handed in by daemon. Import the port's type from the room that declares it.",
-      from: { path: "^src/", pathNot: `^src/(daemon|platform)/|${tests}` },
+      from: { path: "^src/", pathNot: ["^src/(daemon|platform)/", `${capability}linux/`, tests] },
       to: { path: "^src/platform/" },
     },
     {

@@ -11,7 +11,7 @@ it("a bundled program knows its commit, which `kubectl version` shows", async ()
   const directory = await mkdtemp(join(tmpdir(), "bramble-bundle-"));
   try {
     const path = join(directory, "release.mjs");
-    await bundle(join(import.meta.dirname, "../src/daemon/release.ts"), path);
+    await bundle(join(import.meta.dirname, "../src/platform/host/release.ts"), path);
     const { bramble } = await import(path);
     expect(bramble.commit).toMatch(/^[0-9a-f]{40}$/);
   } finally {

@@ -3,9 +3,9 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync } from "node:fs"
 import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { Command, Option } from "commander";
+import { readSecretKey } from "../src/capabilities/upgrades/linux/key-files.ts";
+import { listRelease } from "../src/capabilities/upgrades/linux/list-release.ts";
 import { messageOf } from "../src/lib/errors.ts";
-import { readSecretKey } from "../src/platform/upgrade/key-files.ts";
-import { listRelease } from "../src/platform/upgrade/list-release.ts";
 import { bundledVersion } from "./bundle.ts";
 import { type Architecture, architectures } from "./releasing/architectures.ts";
 import { type Compression, makeDebianPackage } from "./releasing/debian-package.ts";

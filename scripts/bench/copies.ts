@@ -2,9 +2,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { CopierProcess } from "../../src/capabilities/volumes/linux/copier/testing/copier-process.ts";
+import { ProcessGroup } from "../../src/capabilities/volumes/linux/copier/testing/process-group.ts";
 import { byteText } from "../../src/lib/byte-text.ts";
-import { CopierProcess } from "../../src/platform/copies/testing/copier-process.ts";
-import { ProcessGroup } from "../../src/platform/copies/testing/process-group.ts";
 import { runLongCommand } from "../../src/platform/host/run-command.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { leaves } from "./leftovers.ts";

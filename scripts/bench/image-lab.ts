@@ -1,5 +1,11 @@
 /** A lab with Debian's docker-registry at the far end of its uplink, for the benchmarks of images. */
-import { file, type MadeImage, makeImage, noise, shellLayer } from "../../src/images/testing/made-image.ts";
+import {
+  file,
+  type MadeImage,
+  makeImage,
+  noise,
+  shellLayer,
+} from "../../src/capabilities/images/board/testing/made-image.ts";
 import { runLongCommand } from "../../src/platform/host/run-command.ts";
 import { type Lab, upLab } from "../../test/lab/lab.ts";
 import { enterBoard } from "../../test/lab/lab-board.ts";

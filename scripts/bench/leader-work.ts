@@ -1,10 +1,10 @@
 /** The scheduler and the controllers of a voter that is measured. Its boards exist as Nodes only. */
 import { hash } from "node:crypto";
 import type { ApiServer } from "../../src/apiserver/api-server.ts";
+import { SimulatedAuthority } from "../../src/capabilities/ingress/leader/certificates/testing/simulated-authority.ts";
 import { ApiClient } from "../../src/client/api-client.ts";
 import type { Environment } from "../../src/client/controller.ts";
 import { SharedInformers } from "../../src/client/shared-informers.ts";
-import { SimulatedAuthority } from "../../src/controllers/ingress-certificates/testing/simulated-authority.ts";
 import { makeControllers, runControllers } from "../../src/controllers/start-controllers.ts";
 import { schedulerController } from "../../src/scheduler/scheduler.ts";
 

@@ -3,11 +3,11 @@
 import { createSocket, type Socket } from "node:dgram";
 import { join } from "node:path";
 import { encode, RECURSION_DESIRED } from "dns-packet";
+import { askNameServer } from "../../src/capabilities/names/linux/ask-name-server.ts";
+import { removeNames, startNames } from "../../src/capabilities/names/linux/start-names.ts";
+import type { NameServerAddress } from "../../src/capabilities/names/linux/zone-primary.ts";
 import { partContext } from "../../src/lib/testing/part-context.ts";
 import { systemClock } from "../../src/platform/host/system-clock.ts";
-import { askNameServer } from "../../src/platform/names/ask-name-server.ts";
-import { removeNames, startNames } from "../../src/platform/names/start-names.ts";
-import type { NameServerAddress } from "../../src/platform/names/zone-primary.ts";
 import { waitUntil } from "../../test/lab/wait-until.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { closedLoop, type LoadFigures } from "./closed-loop.ts";

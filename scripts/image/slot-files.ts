@@ -1,7 +1,11 @@
 /** What a root needs to run in a slot: its own kernel, its description, and RAUC's settings. */
 import { copyFileSync, cpSync, linkSync, mkdirSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { descriptionPath, keyringPath, type SystemDescription } from "../../src/platform/upgrade/system-files.ts";
+import {
+  descriptionPath,
+  keyringPath,
+  type SystemDescription,
+} from "../../src/capabilities/upgrades/linux/system-files.ts";
 import { initrdName, kernelName, slotArguments, slotBootDirectory } from "./boot-texts.ts";
 import { kernelOf } from "./make-root.ts";
 import { type Recipe, recipesDirectory } from "./recipe.ts";

@@ -2,19 +2,21 @@
 
 import type { Pod } from "../api/kinds/pod.ts";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
-import type { readinessCondition } from "../api/rules/rollout/next-version.ts";
 import type { BoardService } from "../api/services/board-service.ts";
-import type { FetchImage } from "../images/ports.ts";
+import type { PodDevices } from "../capabilities/devices/board/pod-devices.ts";
+import type { Downloads } from "../capabilities/images/board/downloads.ts";
+import type { FetchImage } from "../capabilities/images/board/ports.ts";
+import type { readinessCondition } from "../capabilities/rollouts/contract/next-version.ts";
+import type { PausedContainers } from "../capabilities/volumes/board/paused-containers.ts";
+import type { VolumeDirectories } from "../capabilities/volumes/board/volume-directories.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Logger } from "../lib/logger.ts";
 import type { Random } from "../lib/random.ts";
 import type { Semaphore } from "../lib/semaphore.ts";
 import type { ImageAnswer, ImageQuestion, ReportItem } from "../protocol/board-link.ts";
 import type { Refusal } from "./admission/plan.ts";
-import type { PodDevices } from "./devices/pod-devices.ts";
 import type { ImageHistory } from "./disk/image-history.ts";
 import type { EventRecorder } from "./events/event-recorder.ts";
-import type { Downloads } from "./images/downloads.ts";
 import type { VoterQuestions } from "./link/voter-questions.ts";
 import type { AddressBook } from "./pod/address-book.ts";
 import type { Problem } from "./pod/container-status.ts";
@@ -22,8 +24,6 @@ import type { NameResolution } from "./pod/pod-files.ts";
 import type { Archiver, CloneRepository, Mounts, PodNetwork, Runtime } from "./ports.ts";
 import type { SliceView } from "./slice/slice-view.ts";
 import type { PodTokens } from "./tokens/pod-tokens.ts";
-import type { PausedContainers } from "./volumes/paused-containers.ts";
-import type { VolumeDirectories } from "./volumes/volume-directories.ts";
 
 export interface AgentContext {
   readonly node: string;

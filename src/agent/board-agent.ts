@@ -7,18 +7,22 @@ import type { PodStatus } from "../api/kinds/pod-status.ts";
 import { claimsOfPod } from "../api/pod-claims.ts";
 import { type ImageUse, imageUsesOf } from "../api/rules/images/pod-images.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
-import { nextVersionAnnotation } from "../api/rules/rollout/next-version.ts";
-import { trialAnnotation } from "../api/rules/rollout/trial.ts";
-import { copyPlanOf } from "../api/rules/volumes/copy-plan.ts";
 import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { afterCopyAnnotation } from "../api/volume-names.ts";
+import { buildInSlice } from "../capabilities/images/board/choose-build.ts";
+import type { BoardRollouts, BoardRolloutsOptions } from "../capabilities/rollouts/board/board-rollouts.ts";
+import { isStandIn } from "../capabilities/rollouts/board/stand-in-uid.ts";
+import { nextVersionAnnotation } from "../capabilities/rollouts/contract/next-version.ts";
+import { trialAnnotation } from "../capabilities/rollouts/contract/trial.ts";
+import type { ClaimHolds, HeldData } from "../capabilities/volumes/board/claim-holds.ts";
+import { VolumeReclaimer } from "../capabilities/volumes/board/reclaim.ts";
+import { copyPlanOf } from "../capabilities/volumes/contract/copy-plan.ts";
 import type { Latest } from "../lib/feed.ts";
 import { planResize, type Refusal } from "./admission/plan.ts";
 import { PodAdmission } from "./admission/pod-admission.ts";
 import type { AgentContext } from "./agent-context.ts";
 import type { DesiredState } from "./desired-state.ts";
 import { EngineStop } from "./engine/engine-stop.ts";
-import { buildInSlice } from "./images/choose-build.ts";
 import type { NodeReporter } from "./node/node-reporter.ts";
 import type { Eviction } from "./pod/eviction.ts";
 import { namesOfBuild } from "./pod/image.ts";
@@ -27,14 +31,10 @@ import type { NameResolution } from "./pod/pod-files.ts";
 import { PodWorker } from "./pod/pod-worker.ts";
 import type { PolicyPublisher } from "./policies/policy-publisher.ts";
 import type { BoardFacts, ContainerChange, RuntimeContainer } from "./ports.ts";
-import type { BoardRollouts, BoardRolloutsOptions } from "./rollout/board-rollouts.ts";
-import { isStandIn } from "./rollout/stand-in-uid.ts";
 import type { ServicePublisher } from "./services/service-publisher.ts";
 import type { SliceView } from "./slice/slice-view.ts";
 import { type MirrorPods, withStaticPods } from "./static-pods/mirror-pods.ts";
 import type { StaticPods } from "./static-pods/static-pods.ts";
-import type { ClaimHolds, HeldData } from "./volumes/claim-holds.ts";
-import { VolumeReclaimer } from "./volumes/reclaim.ts";
 
 /** Catches changes that the engine's events missed. */
 const resyncMs = 300_000;
@@ -153,7 +153,7 @@ export class BoardAgent {
     const { desired, lacksLeader, keptRecords } = this.#options;
     if (this.#hasLoadedRollouts || (keptRecords.length === 0 && !this.#view.pods.values().some(isInRollout))) return;
     this.#hasLoadedRollouts = true;
-    const { openRollouts } = await import("./rollout/board-rollouts.ts");
+    const { openRollouts } = await import("../capabilities/rollouts/board/board-rollouts.ts");
     if (this.#ended) return;
     const [wake, readAgain] = [(uid: string) => this.#workers.get(uid)?.wake(), () => this.sliceChanged()];
     this.#rollouts = openRollouts(this.#context, {
@@ -175,7 +175,9 @@ export class BoardAgent {
 
   #openHolds(): Promise<ClaimHolds> {
     const pods = () => Array.from(this.#workers.values()).flatMap((worker) => worker.knownPod ?? []);
-    this.#holds ??= import("./volumes/claim-holds.ts").then(({ ClaimHolds }) => new ClaimHolds(this.#context, pods));
+    this.#holds ??= import("../capabilities/volumes/board/claim-holds.ts").then(
+      ({ ClaimHolds }) => new ClaimHolds(this.#context, pods),
+    );
     return this.#holds;
   }
 

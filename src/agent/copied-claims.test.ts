@@ -1,7 +1,7 @@
 /** When the pod of a claim with copies may start. */
 import { mkdir, readdir } from "node:fs/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import type { CopyPlan } from "../api/rules/volumes/copy-plan.ts";
+import type { CopyPlan } from "../capabilities/volumes/contract/copy-plan.ts";
 import { eventually } from "../lib/testing/eventually.ts";
 import { type AgentBench, agentBench } from "./testing/agent-bench.ts";
 import { nodeObject, podObject } from "./testing/test-board.ts";

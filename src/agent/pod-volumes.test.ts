@@ -2,7 +2,7 @@ import { existsSync, globSync } from "node:fs";
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { FetchError, type ImageRequest } from "../images/ports.ts";
+import { FetchError, type ImageRequest } from "../capabilities/images/board/ports.ts";
 import { eventually } from "../lib/testing/eventually.ts";
 import type { VirtualClock } from "../lib/testing/virtual-clock.ts";
 import { type AgentBench, agentBench } from "./testing/agent-bench.ts";

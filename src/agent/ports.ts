@@ -1,6 +1,6 @@
 /** The interfaces through which the agent uses its board. */
 import type { HostPort } from "../api/kinds/host-ports.ts";
-import type { RegistryCredential } from "../images/ports.ts";
+import type { RegistryCredential } from "../capabilities/images/board/ports.ts";
 import type { EngineName } from "../lib/engines.ts";
 import type { SliceObject } from "../protocol/board-link.ts";
 import type { FleetChange } from "../protocol/fleet-part.ts";

@@ -1,21 +1,25 @@
 /** The part of a board that runs its pods, with the parts that only it needs: the engine, the disks and the pods' links. */
 
 import { join } from "node:path";
-import { timeZoneAnnotation } from "../api/rules/rollout/next-version.ts";
-import type { FetchImage } from "../images/ports.ts";
+import { PodDevices } from "../capabilities/devices/board/pod-devices.ts";
+import type { DeviceFiles } from "../capabilities/devices/board/ports.ts";
+import { Downloads, type DownloadsOptions } from "../capabilities/images/board/downloads.ts";
+import type { FetchImage } from "../capabilities/images/board/ports.ts";
+import type { LocalTime } from "../capabilities/rollouts/board/next-versions.ts";
+import { timeZoneAnnotation } from "../capabilities/rollouts/contract/next-version.ts";
+import type { HeldData } from "../capabilities/volumes/board/claim-holds.ts";
+import { PausedContainers } from "../capabilities/volumes/board/paused-containers.ts";
+import type { VolumeDirectories } from "../capabilities/volumes/board/volume-directories.ts";
 import type { Latest } from "../lib/feed.ts";
 import { type Part, runPart } from "../lib/parts/part-loop.ts";
 import { Semaphore } from "../lib/semaphore.ts";
 import { imageAnswerSchema } from "../protocol/board-link.ts";
 import { BoardAgent } from "./board-agent.ts";
 import type { BoardContext } from "./board-context.ts";
-import { PodDevices } from "./devices/pod-devices.ts";
-import type { DeviceFiles } from "./devices/ports.ts";
 import { ImageHistory } from "./disk/image-history.ts";
 import { diskLimitsPart } from "./disk/keep-disk-limits.ts";
 import { type DiskSpaceOptions, diskSpacePart, makeSpace } from "./disk/watch-disk-space.ts";
 import { EnginePart } from "./engine/engine-part.ts";
-import { Downloads, type DownloadsOptions } from "./images/downloads.ts";
 import { VoterQuestions } from "./link/voter-questions.ts";
 import { ImageList, type NodeImages } from "./node/image-list.ts";
 import { AddressBook } from "./pod/address-book.ts";
@@ -36,16 +40,12 @@ import type {
   Runtime,
 } from "./ports.ts";
 import { pressurePart } from "./pressure/relieve-pressure.ts";
-import type { LocalTime } from "./rollout/next-versions.ts";
 import { ServicePublisher } from "./services/service-publisher.ts";
 import { MirrorPods } from "./static-pods/mirror-pods.ts";
 import { StaticPods } from "./static-pods/static-pods.ts";
 import { openStreams, type StreamPorts } from "./streams/open-streams.ts";
 import { PodTokens } from "./tokens/pod-tokens.ts";
 import { TokenRequester } from "./tokens/token-requester.ts";
-import type { HeldData } from "./volumes/claim-holds.ts";
-import { PausedContainers } from "./volumes/paused-containers.ts";
-import type { VolumeDirectories } from "./volumes/volume-directories.ts";
 
 /**
  * Each start needs memory for a moment: runc runs several times, from a copy of its 10 MB that the kernel cannot drop. Eight at

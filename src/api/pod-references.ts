@@ -1,8 +1,9 @@
 /** The objects that a pod refers to, which its board must have. */
+
+import { withNextPod } from "../capabilities/rollouts/contract/next-version.ts";
 import type { Pod } from "./kinds/pod.ts";
 import { containersOf } from "./kinds/pod-state.ts";
 import { claimOfVolume } from "./pod-claims.ts";
-import { withNextPod } from "./rules/rollout/next-version.ts";
 
 export type ReferencedKind = "ConfigMap" | "Secret" | "PersistentVolumeClaim";
 

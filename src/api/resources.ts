@@ -1,5 +1,17 @@
 /** Every kind that the API serves, in the order in which discovery lists them, and how to find one. */
 
+import { backupScheduleResource } from "../capabilities/backups/contract/backup-schedule.ts";
+import { deviceResource } from "../capabilities/devices/contract/device.ts";
+import { imagePinResource } from "../capabilities/images/contract/image-pin.ts";
+import { loadedImageResource } from "../capabilities/images/contract/loaded-image.ts";
+import { alertReceiverResource } from "../capabilities/monitoring/contract/alert-receiver.ts";
+import { telemetryExportResource } from "../capabilities/monitoring/contract/telemetry-export.ts";
+import { rolloutPolicyResource } from "../capabilities/rollouts/contract/rollout-policy.ts";
+import { rolloutStateResource } from "../capabilities/rollouts/contract/rollout-state.ts";
+import { manifestSourceResource } from "../capabilities/sources/contract/manifest-source.ts";
+import { rebootResource } from "../capabilities/upgrades/contract/reboot.ts";
+import { releaseTrustResource } from "../capabilities/upgrades/contract/release-trust.ts";
+import { upgradeResource } from "../capabilities/upgrades/contract/upgrade.ts";
 import {
   mutatingAdmissionPolicyBindingResource,
   mutatingAdmissionPolicyResource,
@@ -37,18 +49,6 @@ import { autoscalerResource } from "./kinds/autoscaling/horizontal-pod-autoscale
 import { cronJobResource, olderCronJobResource } from "./kinds/batch/cron-job.ts";
 import { jobResource } from "./kinds/batch/job.ts";
 import { bindingResource } from "./kinds/binding.ts";
-import { alertReceiverResource } from "./kinds/bramble/alert-receiver.ts";
-import { backupScheduleResource } from "./kinds/bramble/backup-schedule.ts";
-import { deviceResource } from "./kinds/bramble/device.ts";
-import { imagePinResource } from "./kinds/bramble/image-pin.ts";
-import { loadedImageResource } from "./kinds/bramble/loaded-image.ts";
-import { manifestSourceResource } from "./kinds/bramble/manifest-source.ts";
-import { rebootResource } from "./kinds/bramble/reboot.ts";
-import { releaseTrustResource } from "./kinds/bramble/release-trust.ts";
-import { rolloutPolicyResource } from "./kinds/bramble/rollout-policy.ts";
-import { rolloutStateResource } from "./kinds/bramble/rollout-state.ts";
-import { telemetryExportResource } from "./kinds/bramble/telemetry-export.ts";
-import { upgradeResource } from "./kinds/bramble/upgrade.ts";
 import { certificateSigningRequestResource } from "./kinds/certificates/certificate-signing-request.ts";
 import { componentStatusResource } from "./kinds/component-status.ts";
 import { configMapResource } from "./kinds/config-map.ts";

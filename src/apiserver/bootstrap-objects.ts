@@ -5,16 +5,16 @@
 import { ApiError } from "../api/api-error.ts";
 import type { ApiTransport } from "../api/exchange.ts";
 import type { IngressClass } from "../api/kinds/networking/ingress-class.ts";
-import { alsoServesAnnotation, ipv6Annotation } from "../api/rules/ingress/class-settings.ts";
+import { localClassName } from "../api/rules/volumes/storage-class-name.ts";
+import { alsoServesAnnotation, ipv6Annotation } from "../capabilities/ingress/contract/class-settings.ts";
 import {
   defaultClassAnnotation,
   defaultIngressClass,
   ownClassName,
   ownController,
   usualOtherClasses,
-} from "../api/rules/ingress/ingress-class.ts";
-import { copiedClassName, copiesAnnotation } from "../api/rules/volumes/copy-settings.ts";
-import { localClassName } from "../api/rules/volumes/storage-class-name.ts";
+} from "../capabilities/ingress/contract/ingress-class.ts";
+import { copiedClassName, copiesAnnotation } from "../capabilities/volumes/contract/copy-settings.ts";
 import { ensureDefaultRoles } from "./authorization/bootstrap/ensure-default-roles.ts";
 
 const namespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];

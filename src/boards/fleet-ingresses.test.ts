@@ -3,7 +3,7 @@ import { ingressResource } from "../api/kinds/networking/ingress.ts";
 import { ingressClassResource } from "../api/kinds/networking/ingress-class.ts";
 import { secretResource } from "../api/kinds/secret.ts";
 import { serviceResource } from "../api/kinds/service.ts";
-import { anIngress, aRule } from "../api/rules/ingress/testing/ingresses.ts";
+import { anIngress, aRule } from "../capabilities/ingress/contract/testing/ingresses.ts";
 import { SmallFleet } from "./testing/small-fleet.ts";
 
 let fleet: SmallFleet;

@@ -2,8 +2,8 @@
 import { expect, it } from "vitest";
 import { podSchema } from "../api/kinds/pod.ts";
 import { referencesOf } from "../api/pod-references.ts";
-import { pinKeysOf } from "../api/rules/images/image-pins.ts";
-import { nextVersionAnnotation, readinessCondition } from "../api/rules/rollout/next-version.ts";
+import { pinKeysOf } from "../capabilities/images/contract/image-pins.ts";
+import { nextVersionAnnotation, readinessCondition } from "../capabilities/rollouts/contract/next-version.ts";
 import { planPodStatusReport } from "./reports/plan.ts";
 
 function podOf(version: string, annotations: object = {}, status: object = {}) {

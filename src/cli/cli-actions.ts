@@ -4,19 +4,19 @@
  */
 
 import type { ApiTransport } from "../api/exchange.ts";
-import type { ImagePlatform } from "../api/kinds/bramble/loaded-image.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
+import type { Backup, BackupList } from "../capabilities/backups/contract/backup-catalogue.ts";
+import type { ImagePlatform } from "../capabilities/images/contract/loaded-image.ts";
+import type { ReleaseActions } from "../capabilities/upgrades/cli/release-actions.ts";
+import type { OpenedRelease, TrustActions } from "../capabilities/upgrades/cli/upgrade-actions.ts";
 import type { DoctorReport } from "../doctor/finding.ts";
 import type { EngineName } from "../lib/engines.ts";
 import type { JoinToken } from "../lib/join-token.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
 import type { Random } from "../lib/random.ts";
-import type { Backup, BackupList } from "../protocol/backup-catalogue.ts";
 import type { BoardHardware } from "../protocol/board-hardware.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
-import type { ReleaseActions } from "./release-actions.ts";
-import type { OpenedRelease, TrustActions } from "./upgrade/upgrade-actions.ts";
 
 export interface BoardPorts {
   /** HTTPS. */

@@ -1,6 +1,8 @@
 /** Registers the commands for the fleet: its tokens, voters, boards, keys, snapshots and ways in. */
 
 import { type Command, Option } from "commander";
+import { rescueClaims } from "../capabilities/volumes/cli/take-claims-along.ts";
+import { copyWith } from "../capabilities/volumes/cli/volume-commands.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
 import { listDevices, revokeDevice, showDashboard } from "./dashboard-command.ts";
 import { rotateEncryption, showEncryption } from "./encryption-commands.ts";
@@ -10,8 +12,6 @@ import { administratorOptions, type BoardFlags, boardOf, boardOptions, startLine
 import { checkSignIn } from "./sign-in-command.ts";
 import { inspectSnapshot, restoreSnapshot, saveSnapshot } from "./snapshot-commands.ts";
 import { createToken, deleteToken, listTokens } from "./token-commands.ts";
-import { rescueClaims } from "./volumes/take-claims-along.ts";
-import { copyWith } from "./volumes/volume-commands.ts";
 import { addVoter, removeBoard, removeVoter, showVoters, transferLeadership } from "./voter-commands.ts";
 
 interface OutputFlags extends AdministratorFiles {

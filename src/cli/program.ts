@@ -1,11 +1,20 @@
 /** The `bramble` command: registers all commands with their options. */
 
 import type { Command } from "commander";
-import { addBackupCommands } from "./backups/backup-commands.ts";
+import { addBackupCommands } from "../capabilities/backups/cli/backup-commands.ts";
+import { addDeviceCommands } from "../capabilities/devices/cli/device-commands.ts";
+import { addImageCommands } from "../capabilities/images/cli/image-commands.ts";
+import { addAlertCommands } from "../capabilities/monitoring/cli/alert-commands.ts";
+import { addHardwareCommand } from "../capabilities/monitoring/cli/hardware-command.ts";
+import { addReportCommand } from "../capabilities/monitoring/cli/report-command.ts";
+import { addUplinkCommand } from "../capabilities/monitoring/cli/uplink-command.ts";
+import { addProgramCommands } from "../capabilities/upgrades/cli/program-commands.ts";
+import { addRebootCommand } from "../capabilities/upgrades/cli/reboot-command.ts";
+import { addReleaseCommands } from "../capabilities/upgrades/cli/release-commands.ts";
+import { addUpgradeCommands } from "../capabilities/upgrades/cli/upgrade-commands.ts";
 import { addBoardCommands } from "./board-commands.ts";
 import type { CliActions, CliContext } from "./cli-actions.ts";
 import { addConfigCommand } from "./config-command.ts";
-import { addDeviceCommands } from "./devices/device-commands.ts";
 import { addDoctorCommand } from "./doctor-command.ts";
 import {
   addAccessCommands,
@@ -16,22 +25,13 @@ import {
   addTokenCommands,
   addVoterCommands,
 } from "./fleet-commands.ts";
-import { addImageCommands } from "./images/image-commands.ts";
 import { addLocalCommands } from "./local/local-commands.ts";
 import { runNamingLocalCommands } from "./local/without-fleet.ts";
 import { addMeshCommands } from "./mesh-commands.ts";
 import { explainMistakes, refuseCommand } from "./mistyped-commands.ts";
-import { addAlertCommands } from "./monitoring/alert-commands.ts";
-import { addHardwareCommand } from "./monitoring/hardware-command.ts";
-import { addReportCommand } from "./monitoring/report-command.ts";
-import { addUplinkCommand } from "./monitoring/uplink-command.ts";
 import { addObjectCommands } from "./objects/object-commands.ts";
-import { addProgramCommands } from "./program-commands.ts";
-import { addReleaseCommands } from "./release-commands.ts";
 import { bareProgram } from "./run-command.ts";
 import { addTelemetryCommands } from "./telemetry-commands.ts";
-import { addRebootCommand } from "./upgrade/reboot-command.ts";
-import { addUpgradeCommands } from "./upgrade/upgrade-commands.ts";
 
 /** Throws for every mistake; nothing here ends the process. */
 export function runProgram(args: readonly string[], actions: CliActions, io: CliContext): Promise<void> {

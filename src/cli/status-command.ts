@@ -3,6 +3,7 @@
  * of applications. The exit code tells only of this board, for scripts that wait for it.
  */
 
+import { lossesTable } from "../capabilities/volumes/cli/claim-losses.ts";
 import { messageOf, UsageError } from "../lib/errors.ts";
 import { oneLine } from "../lib/one-line.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
@@ -10,7 +11,6 @@ import type { Overview } from "../protocol/telemetry/overview.ts";
 import { verdictText } from "../protocol/telemetry/verdict.ts";
 import type { CliActions, CliContext, OwnNode } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
-import { lossesTable } from "./volumes/claim-losses.ts";
 
 export interface StatusFlags {
   readonly dataDir: string;

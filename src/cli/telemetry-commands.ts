@@ -1,9 +1,9 @@
 /** Registers the commands of `bramble telemetry`. */
 import { join } from "node:path";
 import type { Command } from "commander";
+import { addPublishCommands } from "../capabilities/monitoring/cli/publish-commands.ts";
 import { defaultTelemetryPort } from "../protocol/join-exchange.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
-import { addPublishCommands } from "./monitoring/publish-commands.ts";
 import { nameValue, portValue } from "./option-values.ts";
 import { administratorOptions } from "./shared-options.ts";
 import { grantTelemetry, listTelemetryGrants, revokeTelemetry } from "./telemetry-grants.ts";

@@ -1,9 +1,9 @@
 /** One Secret as a board gets it, for code that has no informers. */
 import { nodeResource } from "../api/kinds/node.ts";
 import { type Secret, secretResource } from "../api/kinds/secret.ts";
-import { contentOf, resolveValues } from "../api/rules/values/resolve.ts";
-import { boardOf, variantOfLabel } from "../api/rules/values/variant.ts";
 import { labelValue } from "../api/validation/names.ts";
+import { contentOf, resolveValues } from "../capabilities/rollouts/contract/values/resolve.ts";
+import { boardOf, variantOfLabel } from "../capabilities/rollouts/contract/values/variant.ts";
 import type { ApiClient } from "./api-client.ts";
 
 /** Without a board, the Secret as it is stored. */

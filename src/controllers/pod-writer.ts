@@ -2,6 +2,7 @@
 
 import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { controllerOf } from "../api/meta/owner.ts";
+import type { ComposeServices } from "../capabilities/compose/leader/image-volumes/compose-services.ts";
 import type { ControllerContext } from "../client/controller-context.ts";
 import type { EventRecorder } from "../client/event-recorder.ts";
 import { objectKey } from "../client/object-cache.ts";
@@ -12,7 +13,6 @@ import { messageOf } from "../lib/errors.ts";
 import { forgetOldest } from "../lib/forget-oldest.ts";
 import { inParallel } from "../lib/in-parallel.ts";
 import type { Random } from "../lib/random.ts";
-import type { ComposeServices } from "./image-volumes/compose-services.ts";
 import type { Owner } from "./pod-from-template.ts";
 
 /** Number of writes at the same time: enough for the log to store many with one write to the disk. */

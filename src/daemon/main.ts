@@ -6,9 +6,9 @@ import type { CliActions, CliContext } from "../cli/cli-actions.ts";
 import { runCli } from "../cli/run-cli.ts";
 import { Interruption } from "../lib/errors.ts";
 import { useOptimizingCompilers } from "../platform/host/optimizing-compilers.ts";
+import { bramble } from "../platform/host/release.ts";
 import { secureRandom } from "../platform/host/secure-random.ts";
 import { hasServiceUnit } from "../platform/host/service-unit.ts";
-import { bramble } from "./release.ts";
 
 /** Commands that take longer than this have much to compute, such as copies of volumes. */
 const longCommandMs = 2_000;
@@ -46,13 +46,16 @@ const actions: CliActions = {
   chooseEngine: async (choice, progress) =>
     (await import("./commands/choose-engine.ts")).chooseEngine(choice, progress),
   makeReleaseKey: async (secretPath, publicPath) =>
-    (await import("../platform/upgrade/key-files.ts")).writeNewKey(secretPath, publicPath),
+    (await import("../capabilities/upgrades/linux/key-files.ts")).writeNewKey(secretPath, publicPath),
   signRelease: async (directory, options) =>
-    (await import("./commands/sign-release.ts")).signRelease(directory, options),
-  openRelease: async (...given) => (await import("./commands/open-release.ts")).openRelease(...given),
-  readPublicKey: async (path) => (await import("../platform/upgrade/key-files.ts")).readPublicKey(path),
-  signKeyList: async (list, keyPath) => (await import("./commands/trusted-keys.ts")).signKeyList(list, keyPath),
-  keepKeys: async (dataDir, keys) => (await import("./commands/trusted-keys.ts")).keepKeys(dataDir, keys),
+    (await import("../capabilities/upgrades/linux/sign-release.ts")).signRelease(directory, options),
+  openRelease: async (...given) =>
+    (await import("../capabilities/upgrades/linux/open-release.ts")).openRelease(...given),
+  readPublicKey: async (path) => (await import("../capabilities/upgrades/linux/key-files.ts")).readPublicKey(path),
+  signKeyList: async (list, keyPath) =>
+    (await import("../capabilities/upgrades/linux/trusted-keys.ts")).signKeyList(list, keyPath),
+  keepKeys: async (dataDir, keys) =>
+    (await import("../capabilities/upgrades/linux/trusted-keys.ts")).keepKeys(dataDir, keys),
   ownNode: async (dataDir, options) => (await import("./commands/own-node.ts")).readOwnNode(dataDir, options),
   ownHealth: async (dataDir) => (await import("./commands/own-node.ts")).readOwnHealth(dataDir),
   staticPodProblems: async (dataDir) => {
@@ -72,19 +75,22 @@ const actions: CliActions = {
   inspectSnapshot: async (path) => (await import("./commands/snapshot-files.ts")).inspectSnapshot(path),
   restoreSnapshot: async (options, progress) => (await import("./commands/restore.ts")).restoreFleet(options, progress),
   listRepository: async (options, signal) =>
-    (await import("./commands/open-repository.ts")).listRepository(options, signal),
+    (await import("../capabilities/backups/linux/open-repository.ts")).listRepository(options, signal),
   restoreBackup: async (options, progress, signal) =>
-    (await import("./commands/restore-backup.ts")).restoreFleetFromBackup(options, progress, signal),
-  connect: async (files) => (await import("./commands/administrator.ts")).connectAsAdministrator(files),
-  checkVolumeFile: async (path, purpose) => (await import("./commands/copy-volume.ts")).checkVolumeFile(path, purpose),
+    (await import("../capabilities/backups/linux/restore-backup.ts")).restoreFleetFromBackup(options, progress, signal),
+  connect: async (files) => (await import("../platform/host/clients/administrator.ts")).connectAsAdministrator(files),
+  checkVolumeFile: async (path, purpose) =>
+    (await import("../capabilities/volumes/linux/copy-volume.ts")).checkVolumeFile(path, purpose),
   copyVolume: async (files, request, progress, signal) =>
-    (await import("./commands/copy-volume.ts")).copyVolume(files, request, progress, signal),
+    (await import("../capabilities/volumes/linux/copy-volume.ts")).copyVolume(files, request, progress, signal),
   openImages: async (sources, name, signal) =>
-    (await import("./commands/open-images.ts")).openImages(sources, name, signal),
+    (await import("../capabilities/images/linux/open-images.ts")).openImages(sources, name, signal),
   buildImage: async (args, input, signal) =>
     (await import("./commands/build-image.ts")).buildImage(args, input, signal),
-  exec: async (files, request) => (await import("./commands/administrator.ts")).executeAsAdministrator(files, request),
-  kubeconfig: async (files) => (await import("./commands/administrator.ts")).administratorKubeconfig(files),
+  exec: async (files, request) =>
+    (await import("../platform/host/clients/administrator.ts")).executeAsAdministrator(files, request),
+  kubeconfig: async (files) =>
+    (await import("../platform/host/clients/administrator.ts")).administratorKubeconfig(files),
 };
 
 const stopping = new AbortController();

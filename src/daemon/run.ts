@@ -6,23 +6,23 @@ import type { RunOptions } from "../cli/cli-actions.ts";
 import { messageOf, UsageError } from "../lib/errors.ts";
 import { FleetClock } from "../lib/fleet-clock.ts";
 import type { Logger } from "../lib/logger.ts";
+import type { Board } from "../platform/board/board.ts";
+import { BoardCredentials } from "../platform/board/board-credentials.ts";
 import type { BoardIdentity } from "../platform/host/board-identity.ts";
 import { databaseHolder } from "../platform/host/database-holder.ts";
 import { gatherRequirementFacts } from "../platform/host/doctor/requirement-facts.ts";
 import { FleetDirectory } from "../platform/host/fleet-directory.ts";
 import { tuneHeap } from "../platform/host/heap-tuning.ts";
 import { pinoLogger } from "../platform/host/pino-logger.ts";
+import { bramble } from "../platform/host/release.ts";
 import { runCommand } from "../platform/host/run-command.ts";
 import { type ServiceManager, serviceManager } from "../platform/host/service-manager.ts";
 import { systemClock, systemRandom } from "../platform/host/system-clock.ts";
 import { writeDurably } from "../platform/host/write-durably.ts";
-import type { Board } from "./board/board.ts";
-import { BoardCredentials } from "./board/board-credentials.ts";
 import { clockFloor } from "./board/parts/clock.ts";
 import { startBoard } from "./board/start-board.ts";
 import { nextAddress, ownAddresses } from "./board/watch-address.ts";
 import { missingRequirements, overlappingNetworks } from "./preflight.ts";
-import { bramble } from "./release.ts";
 import { VoterMembership } from "./voter/voter-membership.ts";
 
 /** A stop that takes longer than this hangs, and the process exits so that the supervisor can restart it. */

@@ -1,6 +1,6 @@
 /** The state of the page, as signals that views read; signing in and out. */
 import { computed, signal } from "@preact/signals";
-import { forgetDevice } from "./link/devices.ts";
+import { forgetDevice } from "../capabilities/devices/dashboard/devices.ts";
 import type { FleetFacts } from "./link/fleet-facts.ts";
 import { forgetToken, keepToken, takeLinkCode, takeLinkToken } from "./link/kept-token.ts";
 import { knownNamespaces, rememberNamespace } from "./link/known-namespaces.ts";

@@ -6,10 +6,10 @@ import type { Pod } from "../api/kinds/pod.ts";
 import { isPodFinished } from "../api/kinds/pod-state.ts";
 import type { StorageClass } from "../api/kinds/storage/storage-class.ts";
 import { claimsOfPod, foreignClaim } from "../api/pod-claims.ts";
-import { restoreRequestOf } from "../api/rules/backup/restoring.ts";
 import { dataSourceOf } from "../api/rules/volumes/data-source.ts";
 import { notServedText, volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { copyingAnnotation } from "../api/volume-names.ts";
+import { restoreRequestOf } from "../capabilities/backups/contract/restoring.ts";
 import type { NewVolume } from "./candidate.ts";
 
 export interface ClaimLookup {

@@ -1,9 +1,10 @@
 /** Chooses a board for one pod: filters, then scores. Explains why if no board fits. Pure. */
+
+import { imagesBuilt } from "../capabilities/images/leader/images-built.ts";
 import type { Candidate, Filter, FleetRule, Placement, Score } from "./candidate.ts";
 import { awayFromPods, keptAwayByPods } from "./filters/away-from-pods.ts";
 import { evenlySpread } from "./filters/evenly-spread.ts";
 import { hostPortsFree } from "./filters/host-ports-free.ts";
-import { imagesBuilt } from "./filters/images-built.ts";
 import { nearPods } from "./filters/near-pods.ts";
 import { nodeMatches } from "./filters/node-matches.ts";
 import { resourcesFit } from "./filters/resources-fit.ts";

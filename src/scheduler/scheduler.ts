@@ -1,8 +1,5 @@
 /** Binds pods to boards. Decisions are made one at a time, and many bindings are written at the same time. */
 
-import { deviceResource } from "../api/kinds/bramble/device.ts";
-import { imagePinResource } from "../api/kinds/bramble/image-pin.ts";
-import { loadedImageResource } from "../api/kinds/bramble/loaded-image.ts";
 import { eventResource } from "../api/kinds/event.ts";
 import { namespaceResource } from "../api/kinds/namespace.ts";
 import { nodeResource } from "../api/kinds/node.ts";
@@ -21,12 +18,17 @@ import { claimsOfPod } from "../api/pod-claims.ts";
 import { storageBytes } from "../api/rules/volumes/matching-volume.ts";
 import { storageClassNamed } from "../api/rules/volumes/storage-class-name.ts";
 import { boardLabel } from "../api/volume-names.ts";
+import { deviceResource } from "../capabilities/devices/contract/device.ts";
+import { refusedDevice, withDeviceAdvice } from "../capabilities/devices/leader/scheduling.ts";
+import { imagePinResource } from "../capabilities/images/contract/image-pin.ts";
+import { loadedImageResource } from "../capabilities/images/contract/loaded-image.ts";
+import { ImagePinner, type LookUpImage, noRegistry } from "../capabilities/images/leader/image-pinner.ts";
+import { imagesToLookUp, knownImages } from "../capabilities/images/leader/known-images.ts";
 import { type Controller, done, type Outcome } from "../client/controller.ts";
 import type { ControllerContext } from "../client/controller-context.ts";
 import { defineController, watch } from "../client/define-controller.ts";
 import { endPod } from "../client/end-pod.ts";
 import { EventRecorder } from "../client/event-recorder.ts";
-import { ImagePinner, type LookUpImage, noRegistry } from "../client/image-pinner.ts";
 import type { Change } from "../client/informer.ts";
 import { objectKey } from "../client/object-cache.ts";
 import { isConflict, isNotFound } from "../client/refusal.ts";
@@ -34,8 +36,6 @@ import { sameJson } from "../lib/same-json.ts";
 import { AssumedPods } from "./assumed-pods.ts";
 import type { Candidate, NewVolume, Placement } from "./candidate.ts";
 import { type ClaimLookup, claimsOf } from "./claims.ts";
-import { refusedDevice, withDeviceAdvice } from "./devices.ts";
-import { imagesToLookUp, knownImages } from "./known-images.ts";
 import { Nominations } from "./nominations.ts";
 import {
   freesSpace,

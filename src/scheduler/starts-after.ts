@@ -2,7 +2,7 @@
 import type { Pod } from "../api/kinds/pod.ts";
 import { isTerminating } from "../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../api/meta/condition.ts";
-import { annotationItems, appNameLabel, startsAfterAnnotation } from "../api/rules/compose/annotations.ts";
+import { annotationItems, appNameLabel, startsAfterAnnotation } from "../capabilities/compose/contract/annotations.ts";
 import { oneLine } from "../lib/one-line.ts";
 
 function dependenciesOf({ metadata }: Pod) {

@@ -1,12 +1,5 @@
 /** The current payload of each topic of the fleet, from informers and from boards' measurements. */
 
-import { alertReceiverResource } from "../api/kinds/bramble/alert-receiver.ts";
-import { backupScheduleResource } from "../api/kinds/bramble/backup-schedule.ts";
-import { deviceResource } from "../api/kinds/bramble/device.ts";
-import { manifestSourceResource } from "../api/kinds/bramble/manifest-source.ts";
-import { rebootResource } from "../api/kinds/bramble/reboot.ts";
-import { telemetryExportResource } from "../api/kinds/bramble/telemetry-export.ts";
-import { upgradeResource } from "../api/kinds/bramble/upgrade.ts";
 import { configMapResource } from "../api/kinds/config-map.ts";
 import { nodeResource } from "../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
@@ -14,13 +7,21 @@ import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../ap
 import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { storageClassResource } from "../api/kinds/storage/storage-class.ts";
 import { formatTime } from "../api/meta/time.ts";
-import { backupTimeOf, pathBackupTimeOf } from "../api/rules/backup/claim-backup.ts";
-import { writtenPathsOf } from "../api/rules/backup/host-paths.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
-import { upgradeName } from "../api/rules/upgrade/orders.ts";
 import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { voterOnlyOf, voterOnlyPlace } from "../api/rules/voter-only.ts";
 import { boardLabel } from "../api/volume-names.ts";
+import { backupScheduleResource } from "../capabilities/backups/contract/backup-schedule.ts";
+import { backupTimeOf, pathBackupTimeOf } from "../capabilities/backups/contract/claim-backup.ts";
+import { writtenPathsOf } from "../capabilities/backups/contract/host-paths.ts";
+import { deviceResource } from "../capabilities/devices/contract/device.ts";
+import { alertReceiverResource } from "../capabilities/monitoring/contract/alert-receiver.ts";
+import { telemetryExportResource } from "../capabilities/monitoring/contract/telemetry-export.ts";
+import { manifestSourceResource } from "../capabilities/sources/contract/manifest-source.ts";
+import { upgradeName } from "../capabilities/upgrades/contract/orders.ts";
+import { rebootResource } from "../capabilities/upgrades/contract/reboot.ts";
+import { upgradeResource } from "../capabilities/upgrades/contract/upgrade.ts";
+import { type AgedCopy, copiesOf } from "../capabilities/volumes/leader/claim-copies.ts";
 import { objectKey } from "../client/object-cache.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
 import type { Clock } from "../lib/clock.ts";
@@ -39,7 +40,6 @@ import type { TroubleView } from "./attention/plan.ts";
 import type { VoterOnlyView } from "./attention/voter-only-troubles.ts";
 import type { BoardStates } from "./availability/board-states.ts";
 import { claimTelemetry } from "./topics/claim.ts";
-import { type AgedCopy, copiesOf } from "./topics/claim-copies.ts";
 import { fleetSummary, upgradeSummary } from "./topics/fleet-summary.ts";
 import type { FleetView, FleetVoter } from "./topics/fleet-view.ts";
 import { nodeStatus } from "./topics/node-status.ts";

@@ -2,10 +2,10 @@
 
 import { isConditionTrue } from "../api/meta/condition.ts";
 import { parseTime } from "../api/meta/time.ts";
-import { pathBackupTimeOf } from "../api/rules/backup/claim-backup.ts";
-import { handMadePathsOf, pathKey, writtenPathsOf } from "../api/rules/backup/host-paths.ts";
 import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, dataMissingCondition } from "../api/volume-names.ts";
+import { pathBackupTimeOf } from "../capabilities/backups/contract/claim-backup.ts";
+import { handMadePathsOf, pathKey, writtenPathsOf } from "../capabilities/backups/contract/host-paths.ts";
 import { objectKey } from "../client/object-cache.ts";
 import type { ClaimOverview, Overview, PathOverview } from "../protocol/telemetry/overview.ts";
 import { byVerdict } from "../protocol/telemetry/verdict.ts";

@@ -1,8 +1,8 @@
 /** Which topics a change of an object concerns. */
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import { controllerOf } from "../api/meta/owner.ts";
-import { writtenPathsOf } from "../api/rules/backup/host-paths.ts";
 import { podOwner } from "../api/rules/pod-owner.ts";
+import { writtenPathsOf } from "../capabilities/backups/contract/host-paths.ts";
 import type { Change, Informer } from "../client/informer.ts";
 import type { TelemetryTopic } from "../protocol/telemetry/topics.ts";
 import { scaledResource, workloadResources } from "./applications.ts";

@@ -10,7 +10,7 @@ const declaredName = /(?:defineController\(context, \{|new Controller\(\{ \.\.\.
 const passedName = /\b(?:replica|rollout)Controller\(\w+, \w+, "([^"]+)"/g;
 
 it("the table in docs/design/controllers.md lists every controller, and no other", () => {
-  const source = globSync("src/{backups,controllers,scheduler}/**/*.ts", { cwd: root })
+  const source = globSync("src/{capabilities/*/leader,controllers,scheduler}/**/*.ts", { cwd: root })
     .filter((path) => !/\.test\.ts$|\/testing\//.test(path))
     .map(read)
     .join("\n");

@@ -5,19 +5,23 @@ import { type BundledPart, bundleParts } from "../../scripts/bundle.ts";
 
 const voterFiles =
   /^src\/(boards\/|controllers\/|scheduler\/|telemetry\/|apiserver\/api-server|raft\/raft\.|replication\/replicated-voter)/;
+/** The side of a capability that only voters run. */
+const leaderSides = /^src\/capabilities\/[^/]+\/leader\//;
 /** Each is loaded by what needs it, when it needs it. */
 const latePackages =
   /^node_modules\/(@marcbachmann\/cel-js|@peculiar\/x509|aedes|jose|re2js|reflect-metadata|tar-stream|yaml)\//;
 /** Loaded when the board has an image to fetch or to serve. */
-const imageWork = /^src\/(images\/(?!ports)|platform\/images\/)/;
+const imageWork =
+  /^src\/(capabilities\/images\/(board\/(?!ports|choose-build|downloads)|linux\/(?!images-part|engines\/))|platform\/http\/)/;
 /** Loaded when the board has a Device, or is asked for its devices. */
-const deviceWork = /^src\/(agent\/devices\/(?!pod-devices|verdicts)|platform\/host\/devices\/)/;
+const deviceWork = /^src\/capabilities\/devices\/(board\/(?!pod-devices|verdicts)|linux\/)/;
 /** Loaded when the board has a part in a volume's copies, or holds a claim still. */
-const copyWork = /^src\/(copies\/(?!board\/plan)|platform\/copies\/|agent\/volumes\/claim-holds)/;
+const copyWork = /^src\/capabilities\/volumes\/(board\/(transfer\/|copies\/(?!plan)|claim-holds)|linux\/copier\/)/;
 /** Loaded when the board has keys for releases, or is to reboot. */
-const upgradeWork = /^src\/(upgrade\/|platform\/upgrade\/)/;
+const upgradeWork = /^src\/capabilities\/upgrades\/(board\/|linux\/(?!upgrade-part))/;
 /** Loaded when a command or a ManifestSource sees a Compose file, or a board a pod that was made of one. */
-const composeWork = /^src\/(compose\/|agent\/pod\/claim-contents)/;
+const composeWork =
+  /^src\/(capabilities\/compose\/contract\/(convert\/|load\/|notes|project-files|units|value)|agent\/pod\/claim-contents)/;
 /** `bramble run` needs one of the commands. */
 const otherCommands = /^src\/cli\/(objects\/.*-commands?|program|configuration)\.ts$/;
 /** What `scripts/lean-packages.ts` leaves out. */
@@ -35,6 +39,7 @@ it("a plain board loads no voter's code", async () => {
     files.filter((file) =>
       [
         voterFiles,
+        leaderSides,
         latePackages,
         imageWork,
         deviceWork,

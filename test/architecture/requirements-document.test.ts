@@ -19,12 +19,12 @@ it("lists the programs as the doctor knows them", () => {
 });
 
 it("lists every port that an adapter binds", () => {
-  const platform = join(root, "src/platform");
-  const constants = readdirSync(platform, { recursive: true, encoding: "utf8" })
-    .filter((file) => /^(lan|names|ingress|wireguard)\/[\w-]+\.ts$/.test(file))
+  const source = join(root, "src");
+  const constants = readdirSync(source, { recursive: true, encoding: "utf8" })
+    .filter((file) => /^(platform\/(lan|wireguard)|capabilities\/(names|ingress)\/linux)\/[\w-]+\.ts$/.test(file))
     .flatMap(
       (file) =>
-        readFileSync(join(platform, file), "utf8").match(/(?<=^(?:export )?const \w*[pP]orts? = )[[\d].*/gm) ?? [],
+        readFileSync(join(source, file), "utf8").match(/(?<=^(?:export )?const \w*[pP]orts? = )[[\d].*/gm) ?? [],
     );
   const fixed = constants.flatMap((text) => text.replaceAll("_", "").match(/\d+/g) ?? []).map(Number);
   expect(fixed).toEqual(expect.arrayContaining([5353, 10_056]));

@@ -3,9 +3,9 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { secretResource } from "../../src/api/kinds/secret.ts";
-import { openRepository } from "../../src/daemon/commands/open-repository.ts";
-import { restoreFleetFromBackup } from "../../src/daemon/commands/restore-backup.ts";
-import { fetchVolume } from "../../src/platform/restic/fetch-volume.ts";
+import { openRepository } from "../../src/capabilities/backups/linux/open-repository.ts";
+import { fetchVolume } from "../../src/capabilities/backups/linux/restic/fetch-volume.ts";
+import { restoreFleetFromBackup } from "../../src/capabilities/backups/linux/restore-backup.ts";
 import { askVoter, unpackFixture } from "./stored-fleet.ts";
 
 it("a backup of the third format founds the fleet anew, and has the files of its claims", async ({ signal }) => {

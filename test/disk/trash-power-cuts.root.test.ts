@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { testDirectories } from "../../src/agent/volumes/testing/test-directories.ts";
 import { volumeName, volumeOnBoard } from "../../src/agent/volumes/testing/volume-bench.ts";
-import type { VolumeDirectories } from "../../src/agent/volumes/volume-directories.ts";
+import type { VolumeDirectories } from "../../src/capabilities/volumes/board/volume-directories.ts";
 import { runCommand } from "../../src/platform/host/run-command.ts";
 import { boardDiskCalls } from "../../src/platform/host/volumes/board-disk-calls.ts";
 import { PowerCutDisk } from "../support/power-cut-disk.ts";

@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { makeBundle } from "../../scripts/image/make-bundle.ts";
 import { raucSettings } from "../../scripts/image/slot-files.ts";
+import { checkBundle } from "../../src/capabilities/upgrades/linux/system-bundle.ts";
 import { runCommand } from "../../src/platform/host/run-command.ts";
-import { checkBundle } from "../../src/platform/upgrade/system-bundle.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "bramble-bundle-"));
 const at = (name: string) => join(scratch, name);

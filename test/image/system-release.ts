@@ -5,7 +5,7 @@ import { layoutOf } from "../../scripts/image/layout.ts";
 import { bundleName, makeBundle } from "../../scripts/image/make-bundle.ts";
 import type { Recipe } from "../../scripts/image/recipe.ts";
 import { runProgram } from "../../scripts/image/run-program.ts";
-import { descriptionPath } from "../../src/platform/upgrade/system-files.ts";
+import { descriptionPath } from "../../src/capabilities/upgrades/linux/system-files.ts";
 import { brambleProgram } from "../lab/lab-board.ts";
 
 export interface SystemRelease {

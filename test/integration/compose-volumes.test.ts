@@ -3,9 +3,13 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { persistentVolumeClaimResource } from "../../src/api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource, podSchema } from "../../src/api/kinds/pod.ts";
 import { claimsOfPod } from "../../src/api/pod-claims.ts";
-import { needsClaimsMessage, needsClaimsReason, uncoveredPaths } from "../../src/api/rules/compose/image-volumes.ts";
 import { SmallFleet } from "../../src/boards/testing/small-fleet.ts";
-import { converted } from "../../src/compose/testing/converted.ts";
+import {
+  needsClaimsMessage,
+  needsClaimsReason,
+  uncoveredPaths,
+} from "../../src/capabilities/compose/contract/image-volumes.ts";
+import { converted } from "../../src/capabilities/compose/contract/testing/converted.ts";
 
 let fleet: SmallFleet;
 

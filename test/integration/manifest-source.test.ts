@@ -3,12 +3,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { isClaimObject } from "../../src/api/rules/compose/workload-data.ts";
-import { undoneAnnotation } from "../../src/api/rules/rollout/annotations.ts";
 import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
 import type { Loose } from "../../src/apiserver/testing/test-api.ts";
+import { converted } from "../../src/capabilities/compose/contract/testing/converted.ts";
+import { isClaimObject } from "../../src/capabilities/compose/contract/workload-data.ts";
+import { undoneAnnotation } from "../../src/capabilities/rollouts/contract/annotations.ts";
 import { readManifests } from "../../src/cli/objects/manifests.ts";
-import { converted } from "../../src/compose/testing/converted.ts";
 import { changeFiles, type FileChanges } from "../support/git-server.ts";
 import { configMap, mergePatch, openSourceFleet, type SourceFleet, sourcesPath } from "../support/source-fleet.ts";
 

@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
+import { checkVolumeFile } from "../../src/capabilities/volumes/linux/copy-volume.ts";
 import { brambleCommand } from "../../src/cli/testing/bramble-command.ts";
-import { checkVolumeFile } from "../../src/daemon/commands/copy-volume.ts";
 import { UsageError } from "../../src/lib/errors.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "bramble-volume-files-"));

@@ -4,8 +4,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { blobOf, hexOf } from "../../src/images/bytes.ts";
-import { dockerArchive, file, makeImage, noise, ociArchive, shellLayer } from "../../src/images/testing/made-image.ts";
+import { blobOf, hexOf } from "../../src/capabilities/images/board/bytes.ts";
+import {
+  dockerArchive,
+  file,
+  makeImage,
+  noise,
+  ociArchive,
+  shellLayer,
+} from "../../src/capabilities/images/board/testing/made-image.ts";
 import { runCommand } from "../../src/platform/host/run-command.ts";
 import { signIn } from "../dashboard/browser.ts";
 import { type DockerRegistry, registryPassword, startDockerRegistry } from "../support/docker-registry.ts";

@@ -14,8 +14,8 @@ import {
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { z } from "zod";
-import { readSecretKey, writeNewKey } from "../../src/platform/upgrade/key-files.ts";
-import { listRelease } from "../../src/platform/upgrade/list-release.ts";
+import { readSecretKey, writeNewKey } from "../../src/capabilities/upgrades/linux/key-files.ts";
+import { listRelease } from "../../src/capabilities/upgrades/linux/list-release.ts";
 import { type FleetVoters, fleetVotersSchema, type VoterStatus } from "../../src/protocol/operations-exchange.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { type Lab, upLab } from "./lab.ts";

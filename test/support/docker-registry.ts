@@ -7,7 +7,7 @@ import { request as httpsRequest } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { MadeImage } from "../../src/images/testing/made-image.ts";
+import type { MadeImage } from "../../src/capabilities/images/board/testing/made-image.ts";
 import { type RunCommand, runCommand, runCommandBehind } from "../../src/platform/host/run-command.ts";
 import { freePort } from "./free-ports.ts";
 

@@ -10,13 +10,17 @@ interface AdapterFiles {
 
 const stable: AdapterFiles = {
   system: otherSystem,
-  docker: ["src/platform/**/*.docker.test.ts", "src/agent/{pod-shim,pull-secret}.docker.test.ts"],
+  docker: [
+    "src/{platform,capabilities/*/linux}/**/*.docker.test.ts",
+    "src/agent/{pod-shim,pull-secret}.docker.test.ts",
+  ],
   root: [
-    "src/platform/{nftables,names}/*.root.test.ts",
+    "src/platform/nftables/*.root.test.ts",
+    "src/capabilities/{names,monitoring}/linux/*.root.test.ts",
     "src/platform/host/network/{docker-forward-filter,lan-answers,policies,services}.root.test.ts",
     "src/platform/host/volumes/board-mounts.root.test.ts",
-    "src/platform/ingress/{ingress-proxy,paths}.root.test.ts",
-    "src/platform/restic/*.root.test.ts",
+    "src/capabilities/ingress/linux/{ingress-proxy,paths}.root.test.ts",
+    "src/capabilities/backups/linux/restic/*.root.test.ts",
   ],
 };
 
@@ -24,7 +28,7 @@ const stable: AdapterFiles = {
 const testing: AdapterFiles = {
   system: "debian-testing",
   docker: ["src/**/*.docker.test.ts"],
-  root: [...stable.root, "src/platform/ingress/acme-authority.root.test.ts"],
+  root: [...stable.root, "src/capabilities/ingress/linux/acme-authority.root.test.ts"],
 };
 
 const podman = (system: string, ...docker: readonly string[]): AdapterFiles => ({

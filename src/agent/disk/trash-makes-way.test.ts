@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import type { Trash } from "../../capabilities/volumes/board/trash/trash.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { boardDiskCalls } from "../../platform/host/volumes/board-disk-calls.ts";
@@ -12,7 +13,6 @@ import { directoryUse } from "../../platform/host/volumes/directory-use.ts";
 import { pressurePart } from "../pressure/relieve-pressure.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { testDirectories } from "../volumes/testing/test-directories.ts";
-import type { Trash } from "../volumes/trash/trash.ts";
 import { type DiskSpaceOptions, diskSpacePart, makeSpace } from "./watch-disk-space.ts";
 
 const { signal } = new AbortController();

@@ -1,5 +1,6 @@
 /** Removes unused images when the disk fills up, and reports disk pressure if that does not help. */
 import { repositoryOf } from "../../api/rules/images/image-name.ts";
+import type { Trash } from "../../capabilities/volumes/board/trash/trash.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Part } from "../../lib/parts/part-loop.ts";
@@ -7,7 +8,6 @@ import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { DiskSpace, Runtime, StoredImage } from "../ports.ts";
-import type { Trash } from "../volumes/trash/trash.ts";
 import { dataMarks, diskPressure, type Marks, needsSpace } from "./disk-pressure.ts";
 
 const checkMs = 60_000;

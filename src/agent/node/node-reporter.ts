@@ -4,7 +4,7 @@ import type { Node } from "../../api/kinds/node.ts";
 import type { NodeCondition } from "../../api/kinds/node-status.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import { healthAnnotation, healthText } from "../../api/rules/board-health.ts";
-import { deviceAmounts } from "../../api/rules/devices/pod-devices.ts";
+import { deviceAmounts } from "../../capabilities/devices/contract/pod-devices.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { FaultCondition } from "../../lib/parts/fault.ts";
 import type { HealthTable } from "../../lib/parts/health-table.ts";

@@ -2,12 +2,12 @@
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { claimOfVolume } from "../../api/pod-claims.ts";
-import { annotationItems, copyAnnotation, fillAnnotation } from "../../api/rules/compose/annotations.ts";
+import { annotationItems, copyAnnotation, fillAnnotation } from "../../capabilities/compose/contract/annotations.ts";
+import { copyFiles } from "../../capabilities/volumes/board/copy-files.ts";
+import { boundVolume } from "../../capabilities/volumes/board/persistent-volume.ts";
 import type { AgentContext } from "../agent-context.ts";
-import { copyFiles } from "../volumes/copy-files.ts";
 import { fillVolume } from "../volumes/fill-volume.ts";
 import { ownDirectory } from "../volumes/own-directory.ts";
-import { boundVolume } from "../volumes/persistent-volume.ts";
 import { prepareVolume } from "../volumes/prepare-volume.ts";
 import { podImages } from "./pod-image.ts";
 import { podPlace, volumeContext } from "./pod-mounts.ts";

@@ -4,7 +4,7 @@ import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { dottedSysctl } from "../../api/kinds/pod-sysctls.ts";
 import { appArmorAnnotation } from "../../api/kinds/security-context.ts";
-import { userAnnotation } from "../../api/rules/compose/annotations.ts";
+import { userAnnotation } from "../../capabilities/compose/contract/annotations.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { RuntimeContainerSpec } from "../ports.ts";
 import { configError } from "./step-error.ts";

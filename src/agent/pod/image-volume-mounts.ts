@@ -11,7 +11,7 @@ import {
   needsClaimsMessage,
   needsClaimsReason,
   uncoveredPaths,
-} from "../../api/rules/compose/image-volumes.ts";
+} from "../../capabilities/compose/contract/image-volumes.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { EngineImage, RuntimeMount } from "../ports.ts";

@@ -6,7 +6,7 @@
 import type { Container, EphemeralContainer } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isSidecar } from "../../api/kinds/pod-state.ts";
-import type { DeviceStopReason, DeviceVerdicts } from "../devices/verdicts.ts";
+import type { DeviceStopReason, DeviceVerdicts } from "../../capabilities/devices/board/verdicts.ts";
 import { boardRestartsAfter } from "./board-restart.ts";
 import type { Eviction } from "./eviction.ts";
 import type { ContainerRole, ObservedPod, PodContainer } from "./observed-pod.ts";

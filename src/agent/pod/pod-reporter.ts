@@ -5,8 +5,8 @@ import { boardRestarted, endedByBoard } from "../../api/kinds/pod-disruption.ts"
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import { type PodCondition, type PodStatus, resizeConditions } from "../../api/kinds/pod-status.ts";
 import { findCondition } from "../../api/meta/condition.ts";
-import { type ImageVolume, imageVolumesKeptCondition } from "../../api/rules/compose/image-volumes.ts";
-import { nextVersionCondition } from "../../api/rules/rollout/next-version.ts";
+import { type ImageVolume, imageVolumesKeptCondition } from "../../capabilities/compose/contract/image-volumes.ts";
+import { nextVersionCondition } from "../../capabilities/rollouts/contract/next-version.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { ContainerFacts } from "./container-status.ts";

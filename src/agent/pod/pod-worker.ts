@@ -2,12 +2,12 @@
 
 import type { Pod } from "../../api/kinds/pod.ts";
 import { containersOf, isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
+import { asksForDevices } from "../../capabilities/devices/board/pod-devices.ts";
+import { noVerdicts, withDeviceProblems } from "../../capabilities/devices/board/verdicts.ts";
 import { assert } from "../../lib/assert.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Refusal } from "../admission/plan.ts";
 import type { AgentContext } from "../agent-context.ts";
-import { asksForDevices } from "../devices/pod-devices.ts";
-import { noVerdicts, withDeviceProblems } from "../devices/verdicts.ts";
 import { type ContainerChange, RuntimeUnavailableError } from "../ports.ts";
 import { PodProbes } from "../probes/pod-probes.ts";
 import { runProbeAction } from "../probes/probe-action.ts";

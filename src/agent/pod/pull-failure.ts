@@ -1,6 +1,6 @@
 /** Explains why an image could not be pulled: the registry's own words, and what a person can do. Pure. */
 import { splitImageName } from "../../api/rules/images/image-name.ts";
-import { FetchError } from "../../images/ports.ts";
+import { FetchError } from "../../capabilities/images/board/ports.ts";
 import { messageOf } from "../../lib/errors.ts";
 
 const noBuild = /no matching manifest|no match for platform|does not match the specified platform/i;

@@ -1,6 +1,10 @@
 /** The `VOLUME`s of a pod's images whose data no claim has, for the pod's condition. */
 import type { Pod } from "../../api/kinds/pod.ts";
-import { type ImageVolume, imageVolumesAnnotation, uncoveredPaths } from "../../api/rules/compose/image-volumes.ts";
+import {
+  type ImageVolume,
+  imageVolumesAnnotation,
+  uncoveredPaths,
+} from "../../capabilities/compose/contract/image-volumes.ts";
 import type { Runtime } from "../ports.ts";
 import { latest, type ObservedPod } from "./observed-pod.ts";
 

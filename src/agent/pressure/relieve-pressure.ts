@@ -4,6 +4,7 @@
  */
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { EvictionThresholds } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import type { Trash } from "../../capabilities/volumes/board/trash/trash.ts";
 import { untilNext } from "../../lib/clock.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import type { Part, PartContext } from "../../lib/parts/part-loop.ts";
@@ -11,7 +12,6 @@ import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import type { Eviction } from "../pod/eviction.ts";
 import { label, observePods } from "../pod/observed-pod.ts";
 import type { BoardCapacity, DiskSpace, Runtime } from "../ports.ts";
-import type { Trash } from "../volumes/trash/trash.ts";
 import { measurePods, type PodMeter } from "./measure-pods.ts";
 import { evictionMessage, evictionOrder, worthShareMin } from "./rank-pods.ts";
 import { type Capacities, isOfDisk, type PressureResource, type Shortage, shortagesOf } from "./shortages.ts";

@@ -6,8 +6,6 @@
 import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
-import { aliasesAnnotation, annotationItems } from "../../api/rules/compose/annotations.ts";
-import { guardsOfService } from "../../api/rules/ingress/foreign-guards.ts";
 import type { BoardService, BoardServiceChange, BoardServiceEndpoint } from "../../api/services/board-service.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
 import {
@@ -17,6 +15,8 @@ import {
   endpointState,
   isSelected,
 } from "../../api/services/service-endpoint.ts";
+import { aliasesAnnotation, annotationItems } from "../../capabilities/compose/contract/annotations.ts";
+import { guardsOfService } from "../../capabilities/ingress/contract/foreign-guards.ts";
 import { sameJson } from "../../lib/same-json.ts";
 
 const serviceNameLabel = "kubernetes.io/service-name";

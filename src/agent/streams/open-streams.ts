@@ -1,5 +1,7 @@
 /** Lets voters open streams on this board: logs, commands, forwarded ports, measurements and copies of volumes. */
 import { boardLabel } from "../../api/volume-names.ts";
+import { VolumeCopies } from "../../capabilities/volumes/board/volume-copies.ts";
+import type { VolumeDirectories } from "../../capabilities/volumes/board/volume-directories.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
@@ -7,8 +9,6 @@ import type { HomeStreamCarrier } from "../../protocol/board-streams/stream-carr
 import type { Archiver, BoardMeter, PodDialler, Runtime } from "../ports.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import { UsageMeter } from "../usage/usage-meter.ts";
-import { VolumeCopies } from "../volumes/volume-copies.ts";
-import type { VolumeDirectories } from "../volumes/volume-directories.ts";
 import { serveStreams } from "./serve-streams.ts";
 import { StreamAcceptor } from "./stream-acceptor.ts";
 import type { StreamContext } from "./stream-context.ts";

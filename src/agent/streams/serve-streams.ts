@@ -1,4 +1,6 @@
 /** Serves the streams that voters open on this board. */
+
+import { serveVolume } from "../../capabilities/volumes/board/serve-volume.ts";
 import { withDiskRemedy } from "../../lib/disk-faults.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { StreamFailure, StreamRequest } from "../../protocol/board-stream.ts";
@@ -7,7 +9,6 @@ import { RuntimeUnavailableError } from "../ports.ts";
 import { serveConnect } from "./serve-connect.ts";
 import { serveLog } from "./serve-log.ts";
 import { serveSession } from "./serve-session.ts";
-import { serveVolume } from "./serve-volume.ts";
 import type { StreamHandler } from "./stream-acceptor.ts";
 import type { StreamContext } from "./stream-context.ts";
 import { StreamRefusal } from "./stream-refusal.ts";

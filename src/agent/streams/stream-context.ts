@@ -1,13 +1,13 @@
 /** The parts of the agent that streams use. */
 
-import type { UploadLink } from "../../images/upload/upload-link.ts";
+import type { UploadLink } from "../../capabilities/images/board/upload/upload-link.ts";
+import type { PausedContainers } from "../../capabilities/volumes/board/paused-containers.ts";
+import type { VolumeCopies } from "../../capabilities/volumes/board/volume-copies.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { BoardStream } from "../../protocol/board-stream.ts";
 import type { PodDialler, Runtime } from "../ports.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import type { UsageMeter } from "../usage/usage-meter.ts";
-import type { PausedContainers } from "../volumes/paused-containers.ts";
-import type { VolumeCopies } from "../volumes/volume-copies.ts";
 
 export interface StreamContext {
   readonly node: string;

@@ -3,6 +3,8 @@
 import { join } from "node:path";
 import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import { SimulatedDevices } from "../../capabilities/devices/board/testing/simulated-devices.ts";
+import type { VolumeDirectories } from "../../capabilities/volumes/board/volume-directories.ts";
 import { Latest } from "../../lib/feed.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
@@ -11,8 +13,6 @@ import { type BoardContext, type BoardContextOptions, openBoardContext } from ".
 import type { NameResolution } from "../pod/pod-files.ts";
 import { type Agent, type AgentOptions, startAgent } from "../start-agent.ts";
 import { testDirectories } from "../volumes/testing/test-directories.ts";
-import type { VolumeDirectories } from "../volumes/volume-directories.ts";
-import { SimulatedDevices } from "./simulated-devices.ts";
 
 type Needed = "node" | "facts" | "link" | "sliceStore" | "clock" | "dataDir" | "runtime" | "mounts";
 type AllOptions = BoardContextOptions & Omit<AgentOptions, "directories">;

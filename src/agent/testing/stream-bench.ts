@@ -1,4 +1,6 @@
 /** Connects both ends of a stream to a board with one pod, for tests. */
+
+import type { VolumeCopies } from "../../capabilities/volumes/board/volume-copies.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
@@ -9,7 +11,6 @@ import type { PodDialler, Runtime, RuntimeContainerSpec } from "../ports.ts";
 import { viewSlice } from "../slice/slice-view.ts";
 import { serveStreams } from "../streams/serve-streams.ts";
 import { UsageMeter } from "../usage/usage-meter.ts";
-import type { VolumeCopies } from "../volumes/volume-copies.ts";
 import { plainContainer } from "./plain-container.ts";
 
 export const podName = { namespace: "default", pod: "web", uid: "uid-web" };

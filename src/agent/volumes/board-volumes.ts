@@ -4,18 +4,18 @@
  */
 import { dirname, isAbsolute, resolve } from "node:path";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
-import { copyPlanOf } from "../../api/rules/volumes/copy-plan.ts";
-import { wasCreated } from "../../api/rules/volumes/volume-creation.ts";
-import type { LooseDirectory, Trashed, VolumeReport } from "../../api/rules/volumes/volume-report.ts";
 import { beginWithAnnotation, boardLabel, createdAnnotation, emptyStartPrefix } from "../../api/volume-names.ts";
+import { findStrays, type Stray, strayIdOf } from "../../capabilities/volumes/board/find-strays.ts";
+import { collectorPart } from "../../capabilities/volumes/board/trash/collector.ts";
+import type { TrashEntry } from "../../capabilities/volumes/board/trash/plan.ts";
+import type { VolumeDirectories } from "../../capabilities/volumes/board/volume-directories.ts";
+import { copyPlanOf } from "../../capabilities/volumes/contract/copy-plan.ts";
+import { wasCreated } from "../../capabilities/volumes/contract/volume-creation.ts";
+import type { LooseDirectory, Trashed, VolumeReport } from "../../capabilities/volumes/contract/volume-report.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
-import { findStrays, type Stray, strayIdOf } from "./find-strays.ts";
 import { isThere, ownDirectory } from "./own-directory.ts";
-import { collectorPart } from "./trash/collector.ts";
-import type { TrashEntry } from "./trash/plan.ts";
-import type { VolumeDirectories } from "./volume-directories.ts";
 
 /** For directories that vanish, and disks that are mounted late. */
 const checkMs = 30_000;

@@ -5,6 +5,12 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import type { Volume, VolumeProjection } from "../../api/kinds/volume.ts";
 import { quantityValue } from "../../api/meta/quantity.ts";
 import { claimOfVolume } from "../../api/pod-claims.ts";
+import {
+  boundVolume,
+  mountNfsVolume,
+  type PersistentVolumeContext,
+  preparePersistentVolume,
+} from "../../capabilities/volumes/board/persistent-volume.ts";
 import type { PodPlace } from "../pod/downward-api.ts";
 import type { CloneRepository } from "../ports.ts";
 import type { SliceView } from "../slice/slice-view.ts";
@@ -13,12 +19,6 @@ import { prepareGitVolume } from "./git-volume.ts";
 import { prepareHostPath } from "./host-path.ts";
 import { type ImageSource, prepareImageVolume } from "./image-volume.ts";
 import { makeDirectory } from "./make-path.ts";
-import {
-  boundVolume,
-  mountNfsVolume,
-  type PersistentVolumeContext,
-  preparePersistentVolume,
-} from "./persistent-volume.ts";
 import { publishFiles, readPublished } from "./publish-files.ts";
 import { failedMount, volumeFiles } from "./volume-files.ts";
 

@@ -8,10 +8,10 @@ import { join } from "node:path";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Volume } from "../../api/kinds/volume.ts";
 import { claimOfVolume } from "../../api/pod-claims.ts";
+import { boundVolume, isDevice, preparePersistentVolume } from "../../capabilities/volumes/board/persistent-volume.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import { openName, pathOnly, placeOf } from "./held-path.ts";
-import { boundVolume, isDevice, preparePersistentVolume } from "./persistent-volume.ts";
 import type { VolumeContext } from "./prepare-volume.ts";
 
 /** In a directory with the setgid bit, new files belong to the directory's group. */

@@ -1,11 +1,11 @@
 /** Warnings about pods that are valid but hardly meant so, or that name things as formerly. */
 
+import { hostPathDeviceWarnings } from "../../capabilities/devices/contract/host-path-devices.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { Container } from "../kinds/container.ts";
 import type { PodSpec } from "../kinds/pod-spec.ts";
 import { appArmorAnnotation } from "../kinds/security-context.ts";
 import type { Volume } from "../kinds/volume.ts";
-import { hostPathDeviceWarnings } from "../rules/devices/host-path-devices.ts";
 import { causesText } from "../validation/cause.ts";
 import { validateUnique } from "../validation/checks.ts";
 import { placementWarnings } from "./selector-warnings.ts";

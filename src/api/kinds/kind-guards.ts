@@ -1,4 +1,6 @@
 /** Type guards for stored and admitted objects. Their kind's schema has parsed them, so that the kind alone tells the type. */
+
+import type { ManifestSource } from "../../capabilities/sources/contract/manifest-source.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
 import type {
   MutatingAdmissionPolicy,
@@ -14,7 +16,6 @@ import type {
 } from "./admissionregistration/webhook-configuration.ts";
 import type { CustomResourceDefinition } from "./apiextensions/custom-resource-definition.ts";
 import type { ApiService } from "./apiregistration/api-service.ts";
-import type { ManifestSource } from "./bramble/manifest-source.ts";
 import type { CertificateSigningRequest } from "./certificates/certificate-signing-request.ts";
 import type { ConfigMap } from "./config-map.ts";
 import type { Endpoints } from "./endpoints.ts";

@@ -1,4 +1,6 @@
 import { z } from "zod";
+import { validateCopySettings } from "../../capabilities/volumes/contract/copy-settings.ts";
+import { trashTimeWarnings } from "../../capabilities/volumes/contract/trash-time.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { defineResource } from "../define-resource.ts";
@@ -10,8 +12,6 @@ import { time } from "../meta/time.ts";
 import { typeMeta } from "../meta/type-meta.ts";
 import { accessModesText, ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
-import { validateCopySettings } from "../rules/volumes/copy-settings.ts";
-import { trashTimeWarnings } from "../rules/volumes/trash-time.ts";
 import { type Cause, forbidden } from "../validation/cause.ts";
 import {
   accessModeSchema,

@@ -1,7 +1,7 @@
 /** The earlier revisions of a Deployment, DaemonSet or StatefulSet, each with the patch that restores it. */
 import { z } from "zod";
+import { failureAnnotation } from "../../capabilities/rollouts/contract/annotations.ts";
 import { changeCauseKey, revisionKey, templateHashLabel } from "./deployment/names.ts";
-import { failureAnnotation } from "./rollout/annotations.ts";
 
 export interface WorkloadRevision {
   readonly revision: number;

@@ -5,9 +5,14 @@
 
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
+import { warnOfDevices } from "../../capabilities/devices/leader/warn-of-devices.ts";
+import { checkImageSettings } from "../../capabilities/images/leader/check-image-settings.ts";
+import { classOfIngress } from "../../capabilities/ingress/leader/class-of-ingress.ts";
+import { warnOfIngresses } from "../../capabilities/ingress/leader/warn-of-ingresses.ts";
+import { checkVariantMarks, guardVariants } from "../../capabilities/rollouts/leader/values/check-variants.ts";
+import { requireSourceRights } from "../../capabilities/sources/leader/require-source-rights.ts";
 import { guardProviderSettings } from "../authentication/oidc/guard-provider-settings.ts";
 import { nameRequester, requireSignerRight } from "../authorization/certificates/certificate-steps.ts";
-import { requireSourceRights } from "../authorization/manifest-sources/require-source-rights.ts";
 import { restrictNode } from "../authorization/node/restrict-node.ts";
 import { preventEscalation } from "../authorization/rbac/prevent-escalation.ts";
 import {
@@ -21,11 +26,8 @@ import {
   type ValidatingStep,
 } from "./admission.ts";
 import { checkFleetNames } from "./check-fleet-names.ts";
-import { checkImageSettings } from "./check-image-settings.ts";
 import { checkPolicyTypes } from "./check-policy-types.ts";
-import { checkVariantMarks, guardVariants } from "./check-variants.ts";
 import { claimExpansion } from "./claim-expansion.ts";
-import { classOfIngress } from "./class-of-ingress.ts";
 import { defaultStorageClass } from "./default-storage-class.ts";
 import { defaultTolerations } from "./default-tolerations.ts";
 import { limitBounds, limitDefaults } from "./limit-ranger.ts";
@@ -37,9 +39,7 @@ import { chargeQuotas } from "./resource-quota.ts";
 import { runtimeOfPod } from "./runtime-class.ts";
 import { firstServiceAccount, serviceAccountOfPod } from "./service-account.ts";
 import { allocateToService } from "./service-allocation.ts";
-import { warnOfDevices } from "./warn-of-devices.ts";
 import { warnOfEffects } from "./warn-of-effects.ts";
-import { warnOfIngresses } from "./warn-of-ingresses.ts";
 import { warnOfMissingNames } from "./warn-of-missing-names.ts";
 
 /** In this order: each sees what those before it made of the object. */

@@ -1,6 +1,6 @@
 /** What `kubectl` is told about names that other clusters have built in. */
 import { beforeEach, expect, it } from "vitest";
-import { aRule } from "../../api/rules/ingress/testing/ingresses.ts";
+import { aRule } from "../../capabilities/ingress/contract/testing/ingresses.ts";
 import { ensureBootstrapObjects } from "../bootstrap-objects.ts";
 import { administrator, TestApi } from "../testing/test-api.ts";
 

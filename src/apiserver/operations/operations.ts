@@ -1,6 +1,6 @@
 /** The operations of `/bramble/v1/`, apart from HTTP. */
 import { ApiError } from "../../api/api-error.ts";
-import { backupListPath, backupObjectsPath } from "../../protocol/backup-catalogue.ts";
+import { backupListPath, backupObjectsPath } from "../../capabilities/backups/contract/backup-catalogue.ts";
 import {
   encryptionKeysPath,
   encryptionPath,

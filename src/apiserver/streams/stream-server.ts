@@ -6,10 +6,11 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { ApiError } from "../../api/api-error.ts";
 import type { Identity } from "../../api/exchange.ts";
+import { uploadBoard } from "../../capabilities/images/contract/image-upload.ts";
+import { copiedVolume, openVolumeCopy } from "../../capabilities/volumes/leader/archives/serve-volume-copy.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { BoardStreams } from "../../protocol/board-stream.ts";
-import { uploadBoard } from "../../protocol/image-upload.ts";
 import type { ApiServer } from "../api-server.ts";
 import { refusalOf } from "../error-reply.ts";
 import { admitRequest } from "../http/request-access.ts";
@@ -23,7 +24,6 @@ import { FleetProxy } from "./proxy/fleet-proxy.ts";
 import { type StreamPlace, streamPlace } from "./stream-place.ts";
 import { type StreamSources, type Upgrade, upgradeProtocol } from "./upgrade.ts";
 import { refuseUpgrade } from "./upgrade-answer.ts";
-import { copiedVolume, openVolumeCopy } from "./volumes/serve-volume-copy.ts";
 import { adoptBearerProtocol, refuseForeignPage } from "./websocket/accept-websocket.ts";
 
 /** Connections that have become streams, of all clients of this voter. */
@@ -124,7 +124,11 @@ export class StreamServer {
     if (volume !== undefined) return openVolumeCopy(this.#sources, volume, upgrade);
     const receiver = uploadBoard(target.path);
     if (receiver !== undefined)
-      return (await import("./serve-image-upload.ts")).openImageUpload(this.#sources, receiver, upgrade);
+      return (await import("../../capabilities/images/leader/serve-image-upload.ts")).openImageUpload(
+        this.#sources,
+        receiver,
+        upgrade,
+      );
     if (place === undefined) {
       const aggregated = await aggregator.apis.at(target.path);
       if (aggregated === undefined) throw ApiError.noSuchPath();

@@ -8,11 +8,11 @@ import type { Ingress } from "../../api/kinds/networking/ingress.ts";
 import type { IngressClass } from "../../api/kinds/networking/ingress-class.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import type { ObjectMeta } from "../../api/meta/object-meta.ts";
-import { aliasesAnnotation } from "../../api/rules/compose/annotations.ts";
-import { guardsOfService } from "../../api/rules/ingress/foreign-guards.ts";
-import { olderClassAnnotation } from "../../api/rules/ingress/ingress-class.ts";
-import { affectsSettings } from "../../api/rules/ingress/ingress-settings.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
+import { aliasesAnnotation } from "../../capabilities/compose/contract/annotations.ts";
+import { guardsOfService } from "../../capabilities/ingress/contract/foreign-guards.ts";
+import { olderClassAnnotation } from "../../capabilities/ingress/contract/ingress-class.ts";
+import { affectsSettings } from "../../capabilities/ingress/contract/ingress-settings.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
 

@@ -9,10 +9,10 @@ import { type Pod, podSchema } from "../../api/kinds/pod.ts";
 import { type PodStatus, podStatusSchema, resizeConditions } from "../../api/kinds/pod-status.ts";
 import { publicKeyAnnotation } from "../../api/mesh-annotations.ts";
 import { referencesOf } from "../../api/pod-references.ts";
-import { isDeviceResource } from "../../api/rules/devices/pod-devices.ts";
-import { nextVersionCondition } from "../../api/rules/rollout/next-version.ts";
-import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
 import { boardLabel, localVolumeFinalizer } from "../../api/volume-names.ts";
+import { isDeviceResource } from "../../capabilities/devices/contract/pod-devices.ts";
+import { nextVersionCondition } from "../../capabilities/rollouts/contract/next-version.ts";
+import { boardsToReclaim } from "../../capabilities/volumes/contract/reclaiming.ts";
 import { sameJson } from "../../lib/same-json.ts";
 
 export type Refusal = { readonly kind: "refused"; readonly why: string };

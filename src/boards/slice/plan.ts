@@ -12,9 +12,9 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { type ReferencedKind, referencesOf } from "../../api/pod-references.ts";
 import { fleetNamesMap } from "../../api/rules/fleet-names.ts";
-import { imageSettingsMap } from "../../api/rules/images/image-settings.ts";
 import { selectsPod } from "../../api/rules/network-policy/pod-isolation.ts";
 import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
+import { imageSettingsMap } from "../../capabilities/images/contract/image-settings.ts";
 import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 import type { Peers, SliceChange } from "./peers.ts";
 import {

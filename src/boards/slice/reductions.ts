@@ -13,7 +13,7 @@ import {
   relaysAnnotation,
 } from "../../api/mesh-annotations.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { siteLabel } from "../../api/rules/images/image-settings.ts";
+import { siteLabel } from "../../capabilities/images/contract/image-settings.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";

@@ -1,10 +1,10 @@
 /** A real voter in virtual time. Its connections, its disk and the boards' container engines are simulated. */
 import { hash } from "node:crypto";
 import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
+import { SimulatedAuthority } from "../../capabilities/ingress/leader/certificates/testing/simulated-authority.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import type { Environment } from "../../client/controller.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
-import { SimulatedAuthority } from "../../controllers/ingress-certificates/testing/simulated-authority.ts";
 import { makeControllers, runControllers } from "../../controllers/start-controllers.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";

@@ -1,9 +1,9 @@
 /** Registers the commands that change objects. */
 
 import { type Command, Option } from "commander";
+import { type ComposeFlags, composeOptions } from "../../capabilities/compose/cli/compose-options.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { CliActions } from "../cli-actions.ts";
-import { type ComposeFlags, composeOptions } from "../compose/compose-options.ts";
 import { applyObjects } from "./apply-command.ts";
 import { deleteObjects } from "./delete-command.ts";
 import { diffFailed, diffObjects, withDiffStatus } from "./diff-command.ts";
@@ -76,7 +76,7 @@ export function addChangingCommands(program: Command, open: Open, actions: CliAc
       const { manifests, projects } =
         flags.filename === undefined ? { manifests: [], projects: [] } : readInput(flags.filename, flags);
       for (const project of projects) {
-        const { objectsToDelete } = await import("../compose/run-project.ts");
+        const { objectsToDelete } = await import("../../capabilities/compose/cli/run-project.ts");
         manifests.push(...(await objectsToDelete(project, flags, actions)));
       }
       await deleteObjects(await open(flags), words, manifests, {
@@ -132,7 +132,7 @@ async function batchesOf(
     throw new UsageError("--prune cannot tell manifests from the objects of Compose files: apply them separately");
   const batches: Batch[] = manifests.length > 0 ? [{ objects: manifests }] : [];
   for (const project of projects) {
-    const { prepareProject } = await import("../compose/run-project.ts");
+    const { prepareProject } = await import("../../capabilities/compose/cli/run-project.ts");
     const earlier = batches.flatMap(({ objects }) => objects);
     batches.push(await prepareProject(session, project, flags, actions, earlier));
   }

@@ -3,12 +3,12 @@
 import { ApiError } from "../../api/api-error.ts";
 import { type DrainChoices, type DrainObstacle, planDrain } from "../../api/drain-plan.ts";
 import { type Pod, podSchema } from "../../api/kinds/pod.ts";
-import { writtenPathsOf } from "../../api/rules/backup/host-paths.ts";
+import { writtenPathsOf } from "../../capabilities/backups/contract/host-paths.ts";
+import type { Copy } from "../../capabilities/volumes/cli/copy-volume.ts";
+import { claimNames, takeClaimsAlong } from "../../capabilities/volumes/cli/take-claims-along.ts";
 import { successBody } from "../../client/reply.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { oneLine } from "../../lib/one-line.ts";
-import type { Copy } from "../volumes/copy-volume.ts";
-import { claimNames, takeClaimsAlong } from "../volumes/take-claims-along.ts";
 import { setSchedulable } from "./cordon-command.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, plainList, plainObject } from "./plain-object.ts";

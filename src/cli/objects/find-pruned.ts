@@ -1,6 +1,7 @@
 /** Finds the objects that `--prune` deletes: those that this field manager applied, and that the manifests no longer have. */
-import { projectKinds } from "../../api/rules/compose/is-compose.ts";
+
 import { planPrune, sourceAnnotation } from "../../api/rules/manifests/plan-prune.ts";
+import { projectKinds } from "../../capabilities/compose/contract/is-compose.ts";
 import { successBody } from "../../client/reply.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import { type ObjectSession, shownName } from "./object-session.ts";

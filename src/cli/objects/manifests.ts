@@ -2,10 +2,10 @@
 
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
-import { composeFileNames, hasManifestKeys, isComposeFile } from "../../api/rules/compose/is-compose.ts";
 import { isManifestName, manifestObjects, type PlainObject } from "../../api/rules/manifests/manifest-object.ts";
 import { parseYaml } from "../../api-machinery/yaml/yaml-document.ts";
 import { yamlValue } from "../../api-machinery/yaml/yaml-value.ts";
+import { composeFileNames, hasManifestKeys, isComposeFile } from "../../capabilities/compose/contract/is-compose.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
 

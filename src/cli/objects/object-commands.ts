@@ -1,11 +1,11 @@
 /** Registers the commands for the fleet's objects, named as in kubectl. */
 
 import type { Command } from "commander";
+import { addConvertCommand } from "../../capabilities/compose/cli/convert-command.ts";
+import { addValuesCommands } from "../../capabilities/rollouts/cli/values/values-commands.ts";
+import { addVolumeCommands } from "../../capabilities/volumes/cli/volume-commands.ts";
 import type { CliActions, CliContext } from "../cli-actions.ts";
-import { addConvertCommand } from "../compose/convert-command.ts";
 import { fallBackToBoard } from "../local/without-fleet.ts";
-import { addValuesCommands } from "../values/values-commands.ts";
-import { addVolumeCommands } from "../volumes/volume-commands.ts";
 import { addChangingCommands, addRolloutCommands } from "./changing-commands.ts";
 import type { PlaceFlags } from "./object-options.ts";
 import { ObjectSession } from "./object-session.ts";

@@ -1,6 +1,7 @@
 /** Registers the commands for boards' maintenance and for pods. */
 
 import { type Command, Option } from "commander";
+import { copyWith } from "../../capabilities/volumes/cli/volume-commands.ts";
 import { isNotFound } from "../../client/refusal.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { CliActions, CliContext } from "../cli-actions.ts";
@@ -8,7 +9,6 @@ import { podNameOf } from "../local/local-session.ts";
 import type { FallBack } from "../local/without-fleet.ts";
 import { durationValue } from "../option-values.ts";
 import { administratorOptions } from "../shared-options.ts";
-import { copyWith } from "../volumes/volume-commands.ts";
 import { setSchedulable } from "./cordon-command.ts";
 import { type DrainFlags, drainBoard } from "./drain-command.ts";
 import { ExitCode } from "./exit-code.ts";

@@ -1,6 +1,6 @@
 import { formatTime } from "../../api/meta/time.ts";
-import { approvalPatch, pausePatch } from "../../api/rules/rollout/patches.ts";
 import { revisionResource, revisionsOf, type WorkloadRevision } from "../../api/rules/workload-revisions.ts";
+import { approvalPatch, pausePatch } from "../../capabilities/rollouts/contract/patches.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import { textTable } from "../output.ts";

@@ -2,13 +2,17 @@
 
 import { ApiError } from "../../api/api-error.ts";
 import { daemonSetResource } from "../../api/kinds/apps/daemon-set.ts";
-import { type RolloutStatus, rolloutStateName, rolloutStateResource } from "../../api/kinds/bramble/rollout-state.ts";
 import { isNodeReady, nodeResource } from "../../api/kinds/node.ts";
 import { podResource } from "../../api/kinds/pod.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
-import { wantsRollout } from "../../api/rules/rollout/annotations.ts";
-import { boardSteps, type NodeStep } from "../../api/rules/rollout/board-steps.ts";
 import { labelSelectorText } from "../../api/selectors/label-selector.ts";
+import { wantsRollout } from "../../capabilities/rollouts/contract/annotations.ts";
+import { boardSteps, type NodeStep } from "../../capabilities/rollouts/contract/board-steps.ts";
+import {
+  type RolloutStatus,
+  rolloutStateName,
+  rolloutStateResource,
+} from "../../capabilities/rollouts/contract/rollout-state.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import type { ObjectSession } from "./object-session.ts";
 import type { PlainObject } from "./plain-object.ts";

@@ -1,6 +1,7 @@
 /** What `bramble rollout status` prints about stages and boards. Pure. */
-import type { RolloutStatus } from "../../api/kinds/bramble/rollout-state.ts";
-import type { NodeStep } from "../../api/rules/rollout/board-steps.ts";
+
+import type { NodeStep } from "../../capabilities/rollouts/contract/board-steps.ts";
+import type { RolloutStatus } from "../../capabilities/rollouts/contract/rollout-state.ts";
 import { oneLine } from "../../lib/one-line.ts";
 import { textTable } from "../output.ts";
 

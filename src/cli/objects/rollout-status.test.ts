@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { administrator } from "../../apiserver/testing/test-api.ts";
-import { RolloutFleet } from "../../controllers/rollout/testing/rollout-fleet.ts";
+import { RolloutFleet } from "../../capabilities/rollouts/leader/stages/testing/rollout-fleet.ts";
 import { brambleCommand, connectionTo } from "../testing/bramble-command.ts";
 
 let fleet: RolloutFleet;

@@ -1,7 +1,7 @@
 /** `bramble rollout status`: follows a rollout to its end, with its stages and each board's step. */
-import { undoneWarnings } from "../../api/rules/rollout/annotations.ts";
-import type { NodeStep } from "../../api/rules/rollout/board-steps.ts";
-import { decisiveFailure } from "../../api/rules/rollout/failure-text.ts";
+import { undoneWarnings } from "../../capabilities/rollouts/contract/annotations.ts";
+import type { NodeStep } from "../../capabilities/rollouts/contract/board-steps.ts";
+import { decisiveFailure } from "../../capabilities/rollouts/contract/failure-text.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { type ObjectSession, shownName } from "./object-session.ts";

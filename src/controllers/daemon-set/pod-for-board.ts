@@ -8,7 +8,7 @@ import type { NodeSelectorTerm } from "../../api/kinds/node-selector.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { daemonPodTolerations } from "../../api/rules/daemon-set/daemon-tolerations.ts";
 import { hashLabel } from "../../api/rules/daemon-set/template-hash.ts";
-import { trialAnnotation } from "../../api/rules/rollout/trial.ts";
+import { trialAnnotation } from "../../capabilities/rollouts/contract/trial.ts";
 import { podFromTemplate } from "../pod-from-template.ts";
 
 /** The pod of `set` for the board `nodeName`. Its affinity lets the scheduler bind it only there. */

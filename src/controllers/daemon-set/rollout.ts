@@ -6,10 +6,10 @@ import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { scaledValue } from "../../api/meta/int-or-string.ts";
 import { isZeroShare } from "../../api/validation/share.ts";
+import { isOutdated, maySwitch } from "../../capabilities/rollouts/leader/daemon-set/fetch-first.ts";
+import type { TimedGate } from "../../capabilities/rollouts/leader/stages/gate.ts";
 import { rolloutTimeoutMs } from "../boards-reached.ts";
-import type { TimedGate } from "../rollout/gate.ts";
 import type { BoardView } from "./board-view.ts";
-import { isOutdated, maySwitch } from "./fetch-first.ts";
 
 export interface Rollout {
   /** Pods of older templates to delete now. */

@@ -5,7 +5,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import type { PodTemplateSpec } from "../../api/kinds/pod-template.ts";
 import { versionOfPod } from "../../api/rules/daemon-set/template-hash.ts";
-import type { TimedGate } from "../rollout/gate.ts";
+import type { TimedGate } from "../../capabilities/rollouts/leader/stages/gate.ts";
 
 export interface Staging {
   readonly gate: TimedGate;

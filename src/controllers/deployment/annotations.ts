@@ -7,7 +7,7 @@ import {
   failureAnnotation,
   pausedAnnotation,
   undoneAnnotation,
-} from "../../api/rules/rollout/annotations.ts";
+} from "../../capabilities/rollouts/contract/annotations.ts";
 
 /** Earlier revision numbers of a ReplicaSet that was rolled back to: `1,3`. */
 export const revisionHistoryKey = "deployment.kubernetes.io/revision-history";

@@ -4,6 +4,12 @@ import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
 import { revisionKey } from "../../api/rules/deployment/names.ts";
+import {
+  inEmptyingOrder,
+  type Staging,
+  stagedSizes,
+  versionOf,
+} from "../../capabilities/rollouts/leader/deployment-staging.ts";
 import { earliest } from "../earliest.ts";
 import { newReplicaSet } from "./new-replica-set.ts";
 import { observeOldPods } from "./old-pods.ts";
@@ -13,7 +19,6 @@ import { recreatedSizes, rollingSizes } from "./rollout.ts";
 import { isRescaled, rescaledSizes } from "./scaling.ts";
 import { changesOf, type SetChange, sizedReplicaSet } from "./set-changes.ts";
 import { isIdle } from "./sizes.ts";
-import { inEmptyingOrder, type Staging, stagedSizes, versionOf } from "./staging.ts";
 import { deploymentStatus, figuresOf } from "./status.ts";
 
 export interface DeploymentSnapshot {

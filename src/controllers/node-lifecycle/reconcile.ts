@@ -4,7 +4,7 @@ import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { podResource } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import { mayBeTrying } from "../../api/rules/upgrade/board-report.ts";
+import { mayBeTrying } from "../../capabilities/upgrades/contract/board-report.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, type Watch, watch } from "../../client/define-controller.ts";

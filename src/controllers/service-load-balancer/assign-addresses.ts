@@ -2,8 +2,8 @@
 
 import type { Service } from "../../api/kinds/service.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
+import { classOfService } from "../../capabilities/ingress/leader/address/plan.ts";
 import { formatAddress, parseAddress } from "../../lib/ipv4.ts";
-import { classOfService } from "../ingress-address/plan.ts";
 import { type AddressRange, formatRanges, includesAddress } from "./address-ranges.ts";
 import { compareAge, requestedAddress, sharingKey, sharingObstacle } from "./address-wishes.ts";
 

@@ -3,7 +3,7 @@ import { isNodeReady, type Node } from "../../api/kinds/node.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import { lacksNetwork } from "../../api/rules/scheduling/board-taints.ts";
 import { conditionsWith } from "../../api/services/lan-address.ts";
-import { classOfService } from "../ingress-address/plan.ts";
+import { classOfService } from "../../capabilities/ingress/leader/address/plan.ts";
 import type { Assignment } from "./assign-addresses.ts";
 
 /** Kubernetes' label for nodes that do not serve load balancers. */

@@ -13,6 +13,9 @@ import { unreachedBoardsText } from "../../api/rules/daemon-set/boards-reached.t
 import { templateHash } from "../../api/rules/daemon-set/template-hash.ts";
 import { templateOf } from "../../api/rules/template-revision.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
+import type { TimedGate } from "../../capabilities/rollouts/leader/stages/gate.ts";
+import type { RolloutGates } from "../../capabilities/rollouts/leader/stages/gates.ts";
+import { inStages, type Staging } from "../../capabilities/rollouts/leader/stateful-set-staging.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { controllerKey, defineController, versionsOf, watch } from "../../client/define-controller.ts";
@@ -26,13 +29,10 @@ import { byControllerUid, byNodeName, byOrphanage } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { LastingEvents } from "../lasting-events.ts";
 import { type KeptRevisions, RevisionKeeper } from "../revision-keeper.ts";
-import type { TimedGate } from "../rollout/gate.ts";
-import type { RolloutGates } from "../rollout/gates.ts";
 import { StatusWriter } from "../status-writer.ts";
 import { claimNames, ordinalOf, parseMemberName, type Revision, revisionHashLabel, revisionLabel } from "./identity.ts";
 import { MemberWriter } from "./member-writer.ts";
 import { planStatefulSet, type StatefulSetPlan } from "./plan.ts";
-import { inStages, type Staging } from "./staging.ts";
 import { statefulSetStatus } from "./status.ts";
 
 /** How long a failed pod is kept before it is created again. */

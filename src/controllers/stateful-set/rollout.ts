@@ -4,9 +4,9 @@ import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isTerminating } from "../../api/kinds/pod-state.ts";
 import { scaledValue } from "../../api/meta/int-or-string.ts";
+import type { Staging } from "../../capabilities/rollouts/leader/stateful-set-staging.ts";
 import { revisionLabel } from "./identity.ts";
 import { blocksOthers, type Member, type Members } from "./members.ts";
-import type { Staging } from "./staging.ts";
 
 /**
  * Whether the update will replace the pod, now or later. `updateRevision` is the name of the current template's

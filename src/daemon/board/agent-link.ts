@@ -1,10 +1,10 @@
+import type { Board } from "../../platform/board/board.ts";
 import { randomHex } from "../../platform/host/secure-random.ts";
 import { MqttAgentLink } from "../../platform/mqtt/mqtt-agent-link.ts";
 import { SharedAgentLink } from "../../platform/mqtt/shared/shared-agent-link.ts";
 import type { AgentLink } from "../../protocol/board-link.ts";
 import type { HomeStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
 import type { HomeTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
-import type { Board } from "./board.ts";
 import { sharedBrokerOf } from "./shared-broker.ts";
 
 /** A lost board is noticed after one and a half intervals. */

@@ -1,8 +1,8 @@
 import { ApiError } from "../../api/api-error.ts";
 import { hostOf } from "../../lib/endpoint.ts";
 import { UsageError } from "../../lib/errors.ts";
+import type { Board } from "../../platform/board/board.ts";
 import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
-import type { Board } from "./board.ts";
 
 /**
  * Asks the voters, one after the other, in the board's own name, and returns the first answer. `brokers` are theirs,

@@ -2,18 +2,18 @@
 import type { BoardContext } from "../../agent/board-context.ts";
 import type { NameResolution } from "../../agent/pod/pod-files.ts";
 import type { Agent } from "../../agent/start-agent.ts";
-import type { PayloadBytes } from "../../agent/uplink/plan.ts";
-import type { VolumeDirectories } from "../../agent/volumes/volume-directories.ts";
-import type { FetchImage } from "../../images/ports.ts";
-import type { UploadLink } from "../../images/upload/upload-link.ts";
+import type { FetchImage } from "../../capabilities/images/board/ports.ts";
+import type { UploadLink } from "../../capabilities/images/board/upload/upload-link.ts";
+import type { PayloadBytes } from "../../capabilities/monitoring/board/uplink/plan.ts";
+import type { VolumeDirectories } from "../../capabilities/volumes/board/volume-directories.ts";
 import { Feed, Latest } from "../../lib/feed.ts";
 import { type Part, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
 import type { BoardNetwork } from "../../network/board-network.ts";
 import type { DnsRoute } from "../../network/render/rule-table.ts";
+import type { Board } from "../../platform/board/board.ts";
 import type { UplinkUse } from "../../protocol/telemetry/node-telemetry.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 import type { openAgentLink } from "./agent-link.ts";
-import type { Board } from "./board.ts";
 
 /** Starts the part. Stopping it leaves what it has made in place, so that pods go on without this process. */
 export type BoardPart = (context: BoardPartContext) => RunningPart | Promise<RunningPart>;

@@ -3,13 +3,13 @@
  * this.
  */
 import { hostOf } from "../../lib/endpoint.ts";
+import type { Board } from "../../platform/board/board.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
 import { answerBoards } from "../../platform/lan/answer-boards.ts";
 import { votersOnLan } from "../../platform/lan/ask-lan.ts";
 import { lanOf } from "../../platform/lan/lan-socket.ts";
 import { seekVoters } from "../../platform/lan/seek-voters.ts";
 import { type FleetKey, serviceOf } from "../../platform/lan/voter-records.ts";
-import type { Board } from "./board.ts";
 
 /** Resolves when the signal aborts; never rejects. */
 export async function answerOnLan(board: Board, signal: AbortSignal): Promise<void> {

@@ -2,6 +2,7 @@
 import { hostOf } from "../../lib/endpoint.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { sameJson } from "../../lib/same-json.ts";
+import type { Board } from "../../platform/board/board.ts";
 import { writeKubeconfig } from "../../platform/host/clients/kubeconfig.ts";
 import { readKubeconfig, votersOfKubeconfig } from "../../platform/host/clients/read-kubeconfig.ts";
 import { homeOrder } from "../../platform/mqtt/home-order.ts";
@@ -9,7 +10,6 @@ import { csrOfKey } from "../../platform/pki/board-key.ts";
 import { renewAnswerSchema, renewPath } from "../../protocol/operations-exchange.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 import { askVoters } from "./ask-voters.ts";
-import type { Board } from "./board.ts";
 
 export interface CertificateOptions {
   readonly board: Pick<Board, "credentials" | "directory" | "environment">;

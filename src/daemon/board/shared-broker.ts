@@ -2,9 +2,9 @@ import { readFile } from "node:fs/promises";
 import type { InitOptions } from "../../cli/cli-actions.ts";
 import { type Endpoint, parseEndpoint } from "../../lib/endpoint.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
+import type { Board } from "../../platform/board/board.ts";
 import type { TlsCredentials } from "../../platform/mqtt/tls-credentials.ts";
 import type { SharedBroker } from "../../protocol/join-exchange.ts";
-import type { Board } from "./board.ts";
 
 /** What a link to the fleet's shared broker needs; undefined where the voters have brokers of their own. */
 export function sharedBrokerOf({

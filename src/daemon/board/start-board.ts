@@ -2,35 +2,35 @@
 
 import { join } from "node:path";
 import { openBoardContext } from "../../agent/board-context.ts";
-import { VolumeDirectories } from "../../agent/volumes/volume-directories.ts";
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import { startImages } from "../../capabilities/images/linux/images-part.ts";
+import { startIngress } from "../../capabilities/ingress/linux/ingress-part.ts";
+import { startUplink } from "../../capabilities/monitoring/linux/uplink-part.ts";
+import { startBoardNames } from "../../capabilities/names/linux/names-part.ts";
+import { startUpgrade } from "../../capabilities/upgrades/linux/upgrade-part.ts";
+import { VolumeDirectories } from "../../capabilities/volumes/board/volume-directories.ts";
+import { startCopies } from "../../capabilities/volumes/linux/copies-part.ts";
+import { startVolumes } from "../../capabilities/volumes/linux/volumes-part.ts";
+import type { Board } from "../../platform/board/board.ts";
 import { readBoardFacts } from "../../platform/host/measurements/board-facts.ts";
+import { bramble } from "../../platform/host/release.ts";
 import { boardDiskCalls } from "../../platform/host/volumes/board-disk-calls.ts";
 import { boardCipher } from "../../platform/level/board-cipher.ts";
 import { LevelSliceStore } from "../../platform/level/level-slice-store.ts";
-import { bramble } from "../release.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 import { openAgentLink } from "./agent-link.ts";
-import type { Board } from "./board.ts";
 import { type BoardPart, type Findings, newFindings } from "./board-part.ts";
 import { startCertificates } from "./parts/certificates.ts";
 import { startClock } from "./parts/clock.ts";
-import { startCopies } from "./parts/copies.ts";
 import { startFirewall } from "./parts/firewall.ts";
 import { startHardware } from "./parts/hardware.ts";
 import { startHealthRecord } from "./parts/health-record.ts";
 import { startHome, startLanSearch } from "./parts/home.ts";
 import { startIdentity } from "./parts/identity.ts";
-import { startImages } from "./parts/images.ts";
-import { startIngress } from "./parts/ingress.ts";
 import { startLanAddresses } from "./parts/lan-addresses.ts";
-import { startBoardNames } from "./parts/names.ts";
 import { startBoardNetwork } from "./parts/network.ts";
 import { startPods } from "./parts/pods.ts";
 import { startPrograms } from "./parts/programs.ts";
-import { startUpgrade } from "./parts/upgrade.ts";
-import { startUplink } from "./parts/uplink.ts";
-import { startVolumes } from "./parts/volumes.ts";
 
 /** Started in this order, and stopped in reverse. Parts that follow Services or policies come before the pods. */
 const boardParts: readonly BoardPart[] = [

@@ -1,8 +1,8 @@
 /** Builds an image with this machine's engine, whose progress goes to standard error. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { localEngine } from "../../capabilities/images/linux/open-images.ts";
 import { UsageError } from "../../lib/errors.ts";
-import { localEngine } from "./open-images.ts";
 
 export async function buildImage(
   args: readonly string[],

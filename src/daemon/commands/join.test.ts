@@ -9,12 +9,12 @@ import { join } from "node:path";
 import { afterAll, afterEach, describe, expect, it } from "vitest";
 import type { JoinOptions } from "../../cli/cli-actions.ts";
 import { UsageError } from "../../lib/errors.ts";
+import { connectAsAdministrator } from "../../platform/host/clients/administrator.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
 import { openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
 import { type JoinAnswer, joinPath, joinRequestSchema } from "../../protocol/join-exchange.ts";
 import type { VoterId } from "../../replication/ports.ts";
-import { connectAsAdministrator } from "./administrator.ts";
 import { initFleet } from "./init.ts";
 import { joinFleet } from "./join.ts";
 

@@ -1,12 +1,12 @@
 /** `bramble leave`: the fleet forgets this board, then the board removes its pods, network, keys and data. */
 import type { LeaveOptions } from "../../cli/cli-actions.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
+import { BoardCredentials } from "../../platform/board/board-credentials.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { type RunCommand, runCommand } from "../../platform/host/run-command.ts";
 import { hasServiceUnit } from "../../platform/host/service-unit.ts";
 import { leavePath } from "../../protocol/operations-exchange.ts";
 import { askVoters, isFinal } from "../board/ask-voters.ts";
-import { BoardCredentials } from "../board/board-credentials.ts";
 import { readVoterRecord } from "../voter/voter-record.ts";
 import { requireStopped, resetBoard } from "./reset.ts";
 

@@ -5,6 +5,10 @@ import { removeDeadLinks, removeIfEmpty, systemLogDirectory } from "../../agent/
 import { pauseImage } from "../../agent/pause-image/pause-name.ts";
 import { label } from "../../agent/pod/observed-pod.ts";
 import { RuntimeUnavailableError } from "../../agent/ports.ts";
+import { ingressDirectory } from "../../capabilities/ingress/linux/ingress-part.ts";
+import { removeIngressProxy } from "../../capabilities/ingress/linux/ingress-proxy.ts";
+import { removeNames } from "../../capabilities/names/linux/start-names.ts";
+import { programDirectory } from "../../capabilities/upgrades/linux/program-directory.ts";
 import type { ResetOptions } from "../../cli/cli-actions.ts";
 import { defaultDataDir } from "../../cli/shared-options.ts";
 import { TerminalError, UsageError } from "../../lib/errors.ts";
@@ -16,14 +20,10 @@ import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { removeNetwork } from "../../platform/host/network/start-network.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
 import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
-import { removeIngressProxy } from "../../platform/ingress/ingress-proxy.ts";
 import { boardCipher } from "../../platform/level/board-cipher.ts";
 import { LevelSliceStore } from "../../platform/level/level-slice-store.ts";
 import { LevelStateBackend } from "../../platform/level/level-state-backend.ts";
-import { removeNames } from "../../platform/names/start-names.ts";
-import { programDirectory } from "../../platform/upgrade/program-directory.ts";
 import { DamagedStateError } from "../../store/layout.ts";
-import { ingressDirectory } from "../board/parts/ingress.ts";
 import { emptyDirectory, removeData } from "./remove-data.ts";
 
 /** Throws `UsageError`, having changed nothing, where there is no fleet, where it runs, or where no engine answers. */

@@ -1,5 +1,5 @@
 /** Reads and changes the objects of a state that is being restored, before any voter runs. */
-import { backupScheduleResource } from "../../api/kinds/bramble/backup-schedule.ts";
+
 import { nodeResource } from "../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
@@ -9,8 +9,9 @@ import type { Resource } from "../../api/resource.ts";
 import { findResourceOfKind } from "../../api/resources.ts";
 import { decodeObject, encodeObject } from "../../apiserver/storage/object-codec.ts";
 import { collectionPrefix, objectKey } from "../../apiserver/storage/object-key.ts";
-import { keptObjects, keptSchedule } from "../../backups/kept-volumes.ts";
-import type { RestoredObjects } from "../../backups/lost-boards.ts";
+import { backupScheduleResource } from "../../capabilities/backups/contract/backup-schedule.ts";
+import { keptObjects, keptSchedule } from "../../capabilities/backups/leader/kept-volumes.ts";
+import type { RestoredObjects } from "../../capabilities/backups/leader/lost-boards.ts";
 import { assert } from "../../lib/assert.ts";
 import type { Mutation, StoreReader } from "../../store/types.ts";
 

@@ -9,11 +9,11 @@ import { decodeSnapshotFile, type SnapshotFile } from "../../apiserver/operation
 import type { AdministratorFiles, SnapshotSummary } from "../../cli/cli-actions.ts";
 import { successBody } from "../../client/reply.ts";
 import { messageOf, TerminalError, UsageError } from "../../lib/errors.ts";
+import { administratorTransport } from "../../platform/host/clients/administrator.ts";
 import { requireNewFile } from "../../platform/host/new-file.ts";
 import { syncDirectory, writeDurably } from "../../platform/host/write-durably.ts";
 import { encryptionKeysPath, snapshotPath } from "../../protocol/operations-exchange.ts";
 import { decodeSnapshot } from "../../store/snapshot-codec.ts";
-import { administratorTransport } from "./administrator.ts";
 
 const progressBytes = 16 * 1024 * 1024;
 

@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import { readdir, rm, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { programDirectory } from "../../capabilities/upgrades/linux/program-directory.ts";
 import type { UninstallOptions } from "../../cli/cli-actions.ts";
 import { defaultDataDir } from "../../cli/shared-options.ts";
 import { UsageError } from "../../lib/errors.ts";
@@ -10,7 +11,6 @@ import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { type RunCommand, runCommand, succeeds } from "../../platform/host/run-command.ts";
 import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
 import { removePodmanService } from "../../platform/podman/podman-service.ts";
-import { programDirectory } from "../../platform/upgrade/program-directory.ts";
 import { removeData } from "./remove-data.ts";
 import { resetBoard } from "./reset.ts";
 

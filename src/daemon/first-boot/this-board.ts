@@ -1,13 +1,13 @@
 /** The board that this process runs on, as its first boot needs it. */
 import { setTimeout as pause } from "node:timers/promises";
+import { loadBootImages } from "../../capabilities/images/linux/boot-images.ts";
+import { openImageStore } from "../../capabilities/images/linux/engines/open-image-store.ts";
 import { defaultPorts } from "../../cli/shared-options.ts";
 import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
-import { openImageStore } from "../../platform/docker/open-image-store.ts";
 import { readBoardFacts } from "../../platform/host/measurements/board-facts.ts";
 import { runCommand } from "../../platform/host/run-command.ts";
 import { systemRandom } from "../../platform/host/system-clock.ts";
 import { joinFleet } from "../commands/join.ts";
-import { loadBootImages } from "./boot-images.ts";
 import type { FirstBootBoard } from "./first-boot.ts";
 
 export const thisBoard: FirstBootBoard = {

@@ -4,7 +4,7 @@ import { voterOnlyOf, voterOnlyPlace, voterOnlyRecord } from "../../api/rules/vo
 import type { HealthTable } from "../../lib/parts/health-table.ts";
 import type { Part } from "../../lib/parts/part-loop.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import { bramble } from "../release.ts";
+import { bramble } from "../../platform/host/release.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 
 /** Somebody may have deleted it. Reading it writes nothing. */

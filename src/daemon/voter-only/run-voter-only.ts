@@ -2,13 +2,13 @@
 import { once } from "node:events";
 import { UsageError } from "../../lib/errors.ts";
 import { HealthTable } from "../../lib/parts/health-table.ts";
+import type { Board } from "../../platform/board/board.ts";
 import type { BoardIdentity } from "../../platform/host/board-identity.ts";
-import type { Board } from "../board/board.ts";
+import { bramble } from "../../platform/host/release.ts";
 import { type RunningPart, startLoop, together } from "../board/board-part.ts";
 import { certificatesPart } from "../board/parts/certificates.ts";
 import { startClock } from "../board/parts/clock.ts";
 import { startHardware } from "../board/parts/hardware.ts";
-import { bramble } from "../release.ts";
 import { VoterMembership } from "../voter/voter-membership.ts";
 import { recordPart } from "./record-part.ts";
 

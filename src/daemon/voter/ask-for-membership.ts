@@ -2,6 +2,8 @@
  * A board's requests about its voter id, made with its current certificate: a new id, and whether an old one is still
  * valid.
  */
+
+import type { Board } from "../../platform/board/board.ts";
 import { parseMembers } from "../../platform/host/board-identity.ts";
 import { csrOfKey } from "../../platform/pki/board-key.ts";
 import { joinAnswerSchema } from "../../protocol/join-exchange.ts";
@@ -14,7 +16,6 @@ import {
 } from "../../protocol/operations-exchange.ts";
 import type { VoterId } from "../../replication/ports.ts";
 import { askVoters } from "../board/ask-voters.ts";
-import type { Board } from "../board/board.ts";
 import { newVoterId } from "../commands/new-board.ts";
 
 /**

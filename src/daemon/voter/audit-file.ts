@@ -1,7 +1,7 @@
 /** Opens a voter's audit log, if one is configured. */
 import { messageOf, UsageError } from "../../lib/errors.ts";
+import type { Board } from "../../platform/board/board.ts";
 import { RotatingFile } from "../../platform/disk/rotating-file.ts";
-import type { Board } from "../board/board.ts";
 
 const mebibyte = 1024 * 1024;
 /** 32 MB in all: a log must not fill a card that the fleet's state is on. */

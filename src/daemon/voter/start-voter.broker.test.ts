@@ -7,11 +7,11 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { FleetClock } from "../../lib/fleet-clock.ts";
 import { silentLogger } from "../../lib/logger.ts";
+import type { Board } from "../../platform/board/board.ts";
+import { BoardCredentials } from "../../platform/board/board-credentials.ts";
 import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { systemClock, systemRandom } from "../../platform/host/system-clock.ts";
-import type { Board } from "../board/board.ts";
-import { BoardCredentials } from "../board/board-credentials.ts";
 import { initFleet } from "../commands/init.ts";
 import { startVoter } from "./start-voter.ts";
 

@@ -17,13 +17,13 @@ import { VoterStreams } from "../../boards/streams/voter-streams.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { isNotFound } from "../../client/refusal.ts";
 import type { MetricRegistry } from "../../lib/metrics.ts";
+import type { Board } from "../../platform/board/board.ts";
 import { HttpsExtensionTransport } from "../../platform/host/clients/extension-transport.ts";
 import { openDashboardAssets } from "../../platform/host/dashboard-assets.ts";
 import type { BoardPki } from "../../platform/host/fleet-directory.ts";
+import { bramble } from "../../platform/host/release.ts";
 import { secureRandom } from "../../platform/host/secure-random.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
-import type { Board } from "../board/board.ts";
-import { bramble } from "../release.ts";
 import { BoardAgent } from "../voter-only/board-agent.ts";
 import { openStoredAuthority } from "./fleet-key.ts";
 import { hearVoters, type SilentSince } from "./heard-voters.ts";
@@ -145,8 +145,10 @@ export async function serveVoterApi(
       providerTokens: server.access.providerTokens,
       overview,
       backups: {
-        list: async (body) => (await import("./read-backups.ts")).listBackups(client, jobPorts, body),
-        objects: async (body) => (await import("./read-backups.ts")).readBackupObjects(client, jobPorts, body),
+        list: async (body) =>
+          (await import("../../capabilities/backups/linux/read-backups.ts")).listBackups(client, jobPorts, body),
+        objects: async (body) =>
+          (await import("../../capabilities/backups/linux/read-backups.ts")).readBackupObjects(client, jobPorts, body),
       },
       keyring,
       caPem,

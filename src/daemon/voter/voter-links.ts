@@ -1,5 +1,6 @@
 /** Connects a voter with the other voters and with its boards, through its own broker or through a shared one. */
 import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
+import type { Board } from "../../platform/board/board.ts";
 import { resentPackets } from "../../platform/host/network/resent-packets.ts";
 import { randomHex } from "../../platform/host/secure-random.ts";
 import { ControlBroker } from "../../platform/mqtt/control-broker.ts";
@@ -11,7 +12,6 @@ import type { BoardLinks } from "../../protocol/board-link.ts";
 import type { BoardStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
 import type { BoardTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
 import type { VoterId, VoterTransport } from "../../replication/ports.ts";
-import type { Board } from "../board/board.ts";
 import { answerOnLan } from "../board/lan-discovery.ts";
 import { sharedBrokerOf } from "../board/shared-broker.ts";
 

@@ -6,20 +6,20 @@ import { ownHost } from "../../apiserver/http/foreign-pages.ts";
 import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
 import type { TelemetryService } from "../../apiserver/telemetry/serve-telemetry.ts";
 import { telemetryGate } from "../../apiserver/telemetry/telemetry-gate.ts";
+import { serveDestinations } from "../../capabilities/monitoring/leader/destinations/serve-destinations.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
 import type { MetricRegistry } from "../../lib/metrics.ts";
+import type { Board } from "../../platform/board/board.ts";
 import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
+import { bramble } from "../../platform/host/release.ts";
 import { TelemetryBroker } from "../../platform/mqtt/telemetry/telemetry-broker.ts";
 import type { Overview } from "../../protocol/telemetry/overview.ts";
 import { verdictStates } from "../../protocol/telemetry/verdict.ts";
 import type { ReplicatedStore, VoterId, VoterTransport } from "../../replication/ports.ts";
 import { BrokerOutlet } from "../../telemetry/broker-outlet.ts";
-import { serveDestinations } from "../../telemetry/destinations/serve-destinations.ts";
 import type { FleetFacts } from "../../telemetry/fleet-topics.ts";
 import { Telemetry } from "../../telemetry/telemetry.ts";
-import type { Board } from "../board/board.ts";
-import { bramble } from "../release.ts";
 import type { SilentSince } from "./heard-voters.ts";
 import { voterTelemetryCarrier } from "./voter-carriers.ts";
 import type { VoterLinks } from "./voter-links.ts";
@@ -172,7 +172,7 @@ export function serveDestinationsWhenElected(
     const options = {
       ...{ ...environment, log: environment.log.with({ room: "telemetry" }) },
       ...{ fleet: identity.fleet, client: new ApiClient(transport), telemetry, informers, fail },
-      openCarrier: async () => (await import("../../platform/outside/outside-carrier.ts")).outsideCarrier,
+      openCarrier: async () => (await import("../../capabilities/monitoring/linux/outside-carrier.ts")).outsideCarrier,
     };
     serveDestinations(options, AbortSignal.any([signal, leadership.signal])).catch(fail);
   });

@@ -1,8 +1,8 @@
 /** The Kubernetes API, with the signed-in user's token. Errors have the server's message. */
 import { z } from "zod";
 import { manualJob } from "../../api/rules/cron-job/manual-job.ts";
-import { approvalPatch, pausePatch } from "../../api/rules/rollout/patches.ts";
 import { revisionResource, revisionsOf, type WorkloadRevision } from "../../api/rules/workload-revisions.ts";
+import { approvalPatch, pausePatch } from "../../capabilities/rollouts/contract/patches.ts";
 import type { ObjectPlace } from "../routes.ts";
 
 const causeSchema = z.object({ field: z.string().default(""), message: z.string().default("") });

@@ -16,7 +16,7 @@ const library = () =>
     import("../link/read-manifests.ts"),
     import("../link/apply-manifest.ts"),
     import("../link/edited-object.ts"),
-    import("../../api/rules/compose/is-compose.ts"),
+    import("../../capabilities/compose/contract/is-compose.ts"),
   ]);
 
 /** Kept while the user looks at another view. */
@@ -72,7 +72,7 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
     try {
       const [{ readManifests }, { Applier }, , { isComposeFile }] = await library();
       const isCompose = edited === undefined && isComposeFile("", new TextEncoder().encode(text.value));
-      const compose = isCompose ? await import("../link/compose-project.ts") : undefined;
+      const compose = isCompose ? await import("../../capabilities/compose/dashboard/compose-project.ts") : undefined;
       const project = await compose?.convertPasted(
         value.api,
         text.value,

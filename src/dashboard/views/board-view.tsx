@@ -2,6 +2,8 @@
 
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
+import { BoardDevices } from "../../capabilities/devices/dashboard/board-devices.tsx";
+import { BoardVariants } from "../../capabilities/rollouts/dashboard/board-variants.tsx";
 import type { HealthRow } from "../../lib/parts/fault.ts";
 import { ActionButton, notAllowed, useMay } from "../parts/actions.tsx";
 import { BoardCharts } from "../parts/board-charts.tsx";
@@ -11,10 +13,8 @@ import { boardStatusOf, isCurrent, lastMessageAtMs } from "../state/board-status
 import type { BoardState } from "../state/fleet-state.ts";
 import { counted, formatAge, formatBytes } from "../state/format-values.ts";
 import { boards, moment, podsByName, session } from "../store.ts";
-import { BoardDevices } from "./board-devices.tsx";
 import { BoardDrain, isDraining } from "./board-drain.tsx";
 import { Hardware } from "./board-hardware.tsx";
-import { BoardVariants } from "./board-variants.tsx";
 import { Peers } from "./mesh-view.tsx";
 import { PodTable } from "./pods-view.tsx";
 

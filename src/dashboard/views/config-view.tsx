@@ -7,16 +7,16 @@ import {
   valuesIn,
   valuesOn,
   widestFirst,
-} from "../../api/rules/values/family.ts";
-import { baseNameOf, selectionOf, selectorOf } from "../../api/rules/values/variant.ts";
-import { changeValue, readFamily, type StoredFamily } from "../link/board-values.ts";
+} from "../../capabilities/rollouts/contract/values/family.ts";
+import { baseNameOf, selectionOf, selectorOf } from "../../capabilities/rollouts/contract/values/variant.ts";
+import { changeValue, readFamily, type StoredFamily } from "../../capabilities/rollouts/dashboard/board-values.ts";
+import { SetValue } from "../../capabilities/rollouts/dashboard/set-value.tsx";
 import { ActionButton } from "../parts/actions.tsx";
 import { Nothing, Page } from "../parts/page.tsx";
 import { Answered, useAnswer } from "../parts/use-answer.tsx";
 import { type ConfigPlace, hrefOf } from "../routes.ts";
 import { boardsByName, session } from "../store.ts";
 import { kindWords } from "./config-views.tsx";
-import { SetValue } from "./set-value.tsx";
 
 const everyMs = 5_000;
 

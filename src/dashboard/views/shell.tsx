@@ -1,4 +1,8 @@
 /** The frame around every view: navigation, connection state, colours and signing out. */
+
+import { DevicesView } from "../../capabilities/devices/dashboard/devices-view.tsx";
+import { UpgradeView } from "../../capabilities/upgrades/dashboard/upgrade-view.tsx";
+import { StorageView } from "../../capabilities/volumes/dashboard/storage-view.tsx";
 import { Dialogs } from "../parts/actions.tsx";
 import { Icon, type IconName } from "../parts/icons.tsx";
 import { Logo } from "../parts/logo.tsx";
@@ -12,15 +16,12 @@ import { BoardView } from "./board-view.tsx";
 import { ConfigView } from "./config-view.tsx";
 import { ConfigsView } from "./config-views.tsx";
 import { ConnectionBanner, ConnectionState } from "./connection.tsx";
-import { DevicesView } from "./devices-view.tsx";
 import { FleetView } from "./fleet-view.tsx";
 import { MeshView } from "./mesh-view.tsx";
 import { IngressesView, ServicesView } from "./network-views.tsx";
 import { PodView } from "./pod-view.tsx";
 import { PodsView } from "./pods-view.tsx";
 import { ScopeBanner } from "./scope-banner.tsx";
-import { StorageView } from "./storage-view.tsx";
-import { UpgradeView } from "./upgrade-view.tsx";
 import { WorkloadView } from "./workload-view.tsx";
 import { WorkloadsView } from "./workloads-view.tsx";
 

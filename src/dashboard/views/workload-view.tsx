@@ -1,4 +1,6 @@
 /** One workload: its verdict, its rollout on each node, its pods and their logs. */
+
+import { WorkloadStaging } from "../../capabilities/rollouts/dashboard/workload-staging.tsx";
 import { Age } from "../parts/figures.tsx";
 import { Facts, Nothing, Page } from "../parts/page.tsx";
 import { BoardSteps, ProgressBar } from "../parts/progress.tsx";
@@ -16,7 +18,6 @@ import { Owner } from "./pod-view.tsx";
 import { PodTable } from "./pods-view.tsx";
 import { WorkloadActions } from "./workload-actions.tsx";
 import { WorkloadHistory } from "./workload-history.tsx";
-import { WorkloadStaging } from "./workload-staging.tsx";
 import { singular } from "./workloads-view.tsx";
 
 export function WorkloadView({ namespace, resource, name }: ObjectPlace) {

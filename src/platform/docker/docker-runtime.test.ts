@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { type Runtime, RuntimeUnavailableError } from "../../agent/ports.ts";
-import type { RegistryCredential } from "../../images/ports.ts";
+import type { RegistryCredential } from "../../capabilities/images/board/ports.ts";
 import { dockerRuntime } from "./docker-runtime.ts";
 
 /** The runtime on an engine that answers with `listener` until the test ends. */

@@ -1,6 +1,6 @@
 /** The topics of pods, of workloads with their rollouts, and of persistent volume claims. */
 import { z } from "zod";
-import { boardStepNames } from "../../api/rules/rollout/step-names.ts";
+import { boardStepNames } from "../../capabilities/rollouts/contract/step-names.ts";
 import { verdictSchema } from "./verdict.ts";
 
 export const downloadSchema = z.object({

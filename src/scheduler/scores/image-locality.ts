@@ -1,5 +1,5 @@
 import { fullImageName } from "../../api/rules/images/image-name.ts";
-import { imagesOfNode } from "../../api/rules/images/image-pins.ts";
+import { imagesOfNode } from "../../capabilities/images/contract/image-pins.ts";
 import type { Score } from "../candidate.ts";
 
 export const imageLocality: Score = {

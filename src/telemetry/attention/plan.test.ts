@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import type { RolloutStatus } from "../../api/kinds/bramble/rollout-state.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { persistentVolumeSchema } from "../../api/kinds/persistent-volume.ts";
 import { podResource } from "../../api/kinds/pod.ts";
 import { parseOrRefuse } from "../../api/parse-object.ts";
+import type { RolloutStatus } from "../../capabilities/rollouts/contract/rollout-state.ts";
 import { makeCronJob, makeJob, makePod, makeService } from "../../client/testing/objects.ts";
 import type { NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";

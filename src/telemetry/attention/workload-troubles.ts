@@ -3,8 +3,8 @@
 import { type Pod, restartCount } from "../../api/kinds/pod.ts";
 import { isPodFinished } from "../../api/kinds/pod-state.ts";
 import { findCondition } from "../../api/meta/condition.ts";
-import { imageVolumesKeptCondition, startedWithoutClaims } from "../../api/rules/compose/image-volumes.ts";
 import { podOwner } from "../../api/rules/pod-owner.ts";
+import { imageVolumesKeptCondition, startedWithoutClaims } from "../../capabilities/compose/contract/image-volumes.ts";
 import { verdictText } from "../../protocol/telemetry/verdict.ts";
 import type { Application } from "../verdicts/application.ts";
 import { type ContainerFailure, restartsMin } from "../verdicts/container-failure.ts";

@@ -4,7 +4,7 @@ import { isConditionTrue } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { rolloutWait } from "../../api/rules/daemon-set/boards-reached.ts";
 import { hashLabel, templateHash } from "../../api/rules/daemon-set/template-hash.ts";
-import { boardSteps, type Steps } from "../../api/rules/rollout/board-steps.ts";
+import { boardSteps, type Steps } from "../../capabilities/rollouts/contract/board-steps.ts";
 import type { BoardProgress, RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import { isFailing } from "./pod-trouble.ts";
 import { imagesOf } from "./workload.ts";

@@ -1,7 +1,7 @@
-import type { Upgrade } from "../../api/kinds/bramble/upgrade.ts";
-import { boardsDone } from "../../api/kinds/bramble/upgrade-status.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
+import type { Upgrade } from "../../capabilities/upgrades/contract/upgrade.ts";
+import { boardsDone } from "../../capabilities/upgrades/contract/upgrade-status.ts";
 import { hostOf } from "../../lib/endpoint.ts";
 import type { FleetSummary, UpgradeSummary } from "../../protocol/telemetry/fleet-summary.ts";
 import { isKnownToRun } from "../verdicts/judge.ts";

@@ -5,7 +5,6 @@ import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
 import type { CronJob } from "../../api/kinds/batch/cron-job.ts";
 import { parseCronSchedule } from "../../api/kinds/batch/cron-schedule.ts";
 import type { Job } from "../../api/kinds/batch/job.ts";
-import type { RolloutStatus } from "../../api/kinds/bramble/rollout-state.ts";
 import type { PodSpec } from "../../api/kinds/pod-spec.ts";
 import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
@@ -13,7 +12,8 @@ import { controllerOf } from "../../api/meta/owner.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { nextTime } from "../../api/rules/cron-job/schedule-times.ts";
 import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
-import { flagOf, pausedAnnotation } from "../../api/rules/rollout/annotations.ts";
+import { flagOf, pausedAnnotation } from "../../capabilities/rollouts/contract/annotations.ts";
+import type { RolloutStatus } from "../../capabilities/rollouts/contract/rollout-state.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 
 type Figures = Pick<RolloutTelemetry, "desired" | "updated" | "ready" | "available">;

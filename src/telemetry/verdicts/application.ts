@@ -1,9 +1,9 @@
 /** A workload with its verdict, and with what explains that. */
 
-import type { RolloutStatus } from "../../api/kinds/bramble/rollout-state.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
+import type { RolloutStatus } from "../../capabilities/rollouts/contract/rollout-state.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import type { FailedRun } from "./failed-run.ts";
 import type { Judgement } from "./judge.ts";

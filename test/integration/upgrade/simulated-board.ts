@@ -1,12 +1,13 @@
 /** A board with the real part `upgrade`. Its slots, starter, link and downloads are a model, in steps of one second. */
-import type { UpgradeReport } from "../../../src/api/rules/upgrade/board-report.ts";
-import type { KeyList } from "../../../src/api/rules/upgrade/key-list.ts";
-import type { UpgradeTarget } from "../../../src/api/rules/upgrade/orders.ts";
+
+import { FollowedOrders } from "../../../src/capabilities/upgrades/board/followed-orders.ts";
+import type { FoundSlots, Installed, Slots } from "../../../src/capabilities/upgrades/board/ports.ts";
+import type { UpgradeReport } from "../../../src/capabilities/upgrades/contract/board-report.ts";
+import type { KeyList } from "../../../src/capabilities/upgrades/contract/key-list.ts";
+import type { UpgradeTarget } from "../../../src/capabilities/upgrades/contract/orders.ts";
 import { silentLogger } from "../../../src/lib/logger.ts";
 import type { Fault, HealthRow } from "../../../src/lib/parts/fault.ts";
 import type { SliceObject } from "../../../src/protocol/board-link.ts";
-import { FollowedOrders } from "../../../src/upgrade/followed-orders.ts";
-import type { FoundSlots, Installed, Slots } from "../../../src/upgrade/ports.ts";
 
 export const flaws = ["exits", "hangs", "crashesLate", "hasFault", "isDeaf", "findsNoSlots", "doesNotRun"] as const;
 /** Of a program; a system may also have the last two. */

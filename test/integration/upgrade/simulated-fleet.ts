@@ -1,24 +1,32 @@
 /** Simulated boards under the real planner of upgrades and reboots, with late messages and changing leaders. */
 import { expect } from "vitest";
-import { type Reboot, rebootResource } from "../../../src/api/kinds/bramble/reboot.ts";
+import type { Node } from "../../../src/api/kinds/node.ts";
+import type { ApiObject } from "../../../src/api/meta/object-meta.ts";
+import type { Resource } from "../../../src/api/resource.ts";
+import {
+  type RolloutPolicy,
+  rolloutPolicyResource,
+} from "../../../src/capabilities/rollouts/contract/rollout-policy.ts";
+import {
+  generateKey,
+  parseSecretKey,
+  type SecretKey,
+  signContent,
+} from "../../../src/capabilities/upgrades/board/minisign.ts";
+import { upgradeAnnotation } from "../../../src/capabilities/upgrades/contract/board-report.ts";
+import { type Reboot, rebootResource } from "../../../src/capabilities/upgrades/contract/reboot.ts";
 import {
   type KeyChange,
   type ReleaseTrust,
   releaseTrustResource,
-} from "../../../src/api/kinds/bramble/release-trust.ts";
-import { type RolloutPolicy, rolloutPolicyResource } from "../../../src/api/kinds/bramble/rollout-policy.ts";
-import { type Upgrade, upgradeResource } from "../../../src/api/kinds/bramble/upgrade.ts";
-import type { Node } from "../../../src/api/kinds/node.ts";
-import type { ApiObject } from "../../../src/api/meta/object-meta.ts";
-import type { Resource } from "../../../src/api/resource.ts";
-import { upgradeAnnotation } from "../../../src/api/rules/upgrade/board-report.ts";
-import { type Steering, steeringPatch } from "../../../src/api/rules/upgrade/steering.ts";
-import { fileToKeep, ordersFor } from "../../../src/boards/upgrade/board-orders.ts";
+} from "../../../src/capabilities/upgrades/contract/release-trust.ts";
+import { type Steering, steeringPatch } from "../../../src/capabilities/upgrades/contract/steering.ts";
+import { type Upgrade, upgradeResource } from "../../../src/capabilities/upgrades/contract/upgrade.ts";
+import { fileToKeep, ordersFor } from "../../../src/capabilities/upgrades/leader/board-orders.ts";
+import { planRestarts } from "../../../src/capabilities/upgrades/leader/plan-restarts.ts";
+import { Stopwatches } from "../../../src/capabilities/upgrades/leader/stopwatches.ts";
 import { makeNode } from "../../../src/client/testing/objects.ts";
-import { planRestarts } from "../../../src/controllers/upgrade/plan-restarts.ts";
-import { Stopwatches } from "../../../src/controllers/upgrade/stopwatches.ts";
 import { type Random, seededRandom } from "../../../src/lib/random.ts";
-import { generateKey, parseSecretKey, type SecretKey, signContent } from "../../../src/upgrade/minisign.ts";
 import { type Flaw, SimulatedBoard } from "./simulated-board.ts";
 
 export const newKey = () => parseSecretKey(generateKey().secretFile);

@@ -4,19 +4,19 @@
  */
 import { setImmediate } from "node:timers/promises";
 import type { PersistentVolume } from "../../../src/api/kinds/persistent-volume.ts";
+import { boardLabel } from "../../../src/api/volume-names.ts";
 import {
   boardsOfPlan,
   type CopyPlan,
   copyPlanAnnotation,
   type FormerBoard,
   whyWithheld,
-} from "../../../src/api/rules/volumes/copy-plan.ts";
-import type { CopyReport } from "../../../src/api/rules/volumes/copy-report.ts";
-import type { CopySettings } from "../../../src/api/rules/volumes/copy-settings.ts";
-import { boardLabel } from "../../../src/api/volume-names.ts";
-import { copyCondition } from "../../../src/controllers/volume-copies/condition.ts";
-import type { CopyFacts } from "../../../src/controllers/volume-copies/facts.ts";
-import { planCopies } from "../../../src/controllers/volume-copies/plan.ts";
+} from "../../../src/capabilities/volumes/contract/copy-plan.ts";
+import type { CopyReport } from "../../../src/capabilities/volumes/contract/copy-report.ts";
+import type { CopySettings } from "../../../src/capabilities/volumes/contract/copy-settings.ts";
+import { copyCondition } from "../../../src/capabilities/volumes/leader/copies/condition.ts";
+import type { CopyFacts } from "../../../src/capabilities/volumes/leader/copies/facts.ts";
+import { planCopies } from "../../../src/capabilities/volumes/leader/copies/plan.ts";
 import type { Random } from "../../../src/lib/random.ts";
 import { sameJson } from "../../../src/lib/same-json.ts";
 import { VirtualClock } from "../../../src/lib/testing/virtual-clock.ts";

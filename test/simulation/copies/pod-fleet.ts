@@ -3,13 +3,13 @@
  * volume at a time, and the boards' real code. Slices and reports are late at random.
  */
 import { setImmediate } from "node:timers/promises";
-import type { CopyPlan } from "../../../src/api/rules/volumes/copy-plan.ts";
-import type { CopyReport } from "../../../src/api/rules/volumes/copy-report.ts";
-import type { CopySettings } from "../../../src/api/rules/volumes/copy-settings.ts";
-import { copyCondition } from "../../../src/controllers/volume-copies/condition.ts";
-import type { CopyFacts } from "../../../src/controllers/volume-copies/facts.ts";
-import { planCopies } from "../../../src/controllers/volume-copies/plan.ts";
-import type { PlannedVolume } from "../../../src/copies/board/ports.ts";
+import type { PlannedVolume } from "../../../src/capabilities/volumes/board/copies/ports.ts";
+import type { CopyPlan } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
+import type { CopyReport } from "../../../src/capabilities/volumes/contract/copy-report.ts";
+import type { CopySettings } from "../../../src/capabilities/volumes/contract/copy-settings.ts";
+import { copyCondition } from "../../../src/capabilities/volumes/leader/copies/condition.ts";
+import type { CopyFacts } from "../../../src/capabilities/volumes/leader/copies/facts.ts";
+import { planCopies } from "../../../src/capabilities/volumes/leader/copies/plan.ts";
 import type { Random } from "../../../src/lib/random.ts";
 import { VirtualClock } from "../../../src/lib/testing/virtual-clock.ts";
 import { Sightings } from "../sometimes.ts";

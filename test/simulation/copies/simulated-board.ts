@@ -1,9 +1,15 @@
 /** A board with the real code for copies, on a disk in memory. A directory is the list of the writes that it has. */
-import type { CopyPlan } from "../../../src/api/rules/volumes/copy-plan.ts";
-import { BoardCopies, type BoardCopiesOptions } from "../../../src/copies/board/board-copies.ts";
-import type { CopyFiles, Moment, VolumeRecord } from "../../../src/copies/board/ports.ts";
-import { CopyError } from "../../../src/copies/copy-error.ts";
-import type { Agree, CopyLink, CopyState, VolumeCopier } from "../../../src/copies/ports.ts";
+
+import { BoardCopies, type BoardCopiesOptions } from "../../../src/capabilities/volumes/board/copies/board-copies.ts";
+import type { CopyFiles, Moment, VolumeRecord } from "../../../src/capabilities/volumes/board/copies/ports.ts";
+import { CopyError } from "../../../src/capabilities/volumes/board/transfer/copy-error.ts";
+import type {
+  Agree,
+  CopyLink,
+  CopyState,
+  VolumeCopier,
+} from "../../../src/capabilities/volumes/board/transfer/ports.ts";
+import type { CopyPlan } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
 import { type Clock, delay } from "../../../src/lib/clock.ts";
 import { silentLogger } from "../../../src/lib/logger.ts";
 import type { Random } from "../../../src/lib/random.ts";

@@ -20,16 +20,20 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
     story: /A file in the copy.*has moved.*with damaged data/s,
     substitutions: [
       {
-        file: "src/copies/board/copy-checks.ts",
+        file: "src/capabilities/volumes/board/copies/copy-checks.ts",
         from: 'before: isFull ? "content" : needsStatus ? "status" : undefined, canCompare,',
         to: "canCompare: false,",
       },
       {
-        file: "src/copies/board/copy-checks.ts",
+        file: "src/capabilities/volumes/board/copies/copy-checks.ts",
         from: "if (result.findings === undefined) return result;",
         to: "this.#verified = requests; return result;",
       },
-      { file: "src/copies/board/copy-checks.ts", from: "this.#noteDamage(health.damage);", to: "" },
+      {
+        file: "src/capabilities/volumes/board/copies/copy-checks.ts",
+        from: "this.#noteDamage(health.damage);",
+        to: "",
+      },
     ],
   },
   // A volume without copies whose directory is missing begins again, empty.
@@ -37,12 +41,12 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
     story: /starts on b\d with an empty volume/,
     substitutions: [
       {
-        file: "src/api/rules/volumes/volume-creation.ts",
+        file: "src/capabilities/volumes/contract/volume-creation.ts",
         from: "volume.metadata.annotations?.[createdAnnotation] !== undefined || ",
         to: "",
       },
       {
-        file: "src/agent/volumes/volume-directories.ts",
+        file: "src/capabilities/volumes/board/volume-directories.ts",
         from: ' || own !== undefined || marker === "unreadable" ?',
         to: " ?",
       },
@@ -53,12 +57,12 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
     story: /policy Retain.*kubectl delete pv /s,
     substitutions: [
       {
-        file: "src/agent/volumes/reclaim.ts",
+        file: "src/capabilities/volumes/board/reclaim.ts",
         from: 'volume.spec.persistentVolumeReclaimPolicy !== "Retain"',
         to: "true",
       },
       {
-        file: "src/controllers/volume-copies/gather-facts.ts",
+        file: "src/capabilities/volumes/leader/copies/gather-facts.ts",
         from: 'volume.spec.persistentVolumeReclaimPolicy === "Retain"',
         to: "false",
       },
@@ -69,12 +73,12 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
     story: /(is gone|dies).*(delete storageclass|copies=0).* lost: no command/s,
     substitutions: [
       {
-        file: "src/controllers/volume-copies/gather-facts.ts",
+        file: "src/capabilities/volumes/leader/copies/gather-facts.ts",
         from: 'storageClass === undefined && storageClassName !== ""',
         to: "false",
       },
       {
-        file: "src/controllers/volume-copies/keepers.ts",
+        file: "src/capabilities/volumes/leader/copies/keepers.ts",
         from: "  if (chosen.includes(holder) || ",
         to: "  if (settings.copies === 0 && isReady(facts, plan.source) && !chosen.includes(holder)) return true;\n  if (chosen.includes(holder) || ",
       },

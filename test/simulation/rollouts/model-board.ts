@@ -11,8 +11,8 @@ import {
   readinessCondition,
   readinessOf,
   waitForHours,
-} from "../../../src/api/rules/rollout/next-version.ts";
-import { wentBackReason } from "../../../src/api/rules/rollout/trial.ts";
+} from "../../../src/capabilities/rollouts/contract/next-version.ts";
+import { wentBackReason } from "../../../src/capabilities/rollouts/contract/trial.ts";
 
 export const faults = ["crashes", "unready", "cuts-link", "unfetchable"] as const;
 /** An image is `good-3` or `crashes-4`. */

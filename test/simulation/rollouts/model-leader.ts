@@ -1,23 +1,23 @@
 /** The leader in the simulation of rollouts: the real planners, whose plans are applied to objects in memory. */
 import type { ControllerRevision } from "../../../src/api/kinds/apps/controller-revision.ts";
 import type { DaemonSet } from "../../../src/api/kinds/apps/daemon-set.ts";
-import type { RolloutPolicy } from "../../../src/api/kinds/bramble/rollout-policy.ts";
-import type { RolloutStatus } from "../../../src/api/kinds/bramble/rollout-state.ts";
 import type { Node } from "../../../src/api/kinds/node.ts";
 import type { Pod } from "../../../src/api/kinds/pod.ts";
 import { formatTime } from "../../../src/api/meta/time.ts";
 import type { TimeZones } from "../../../src/api/rules/cron-job/time-zone.ts";
 import { hashLabel, templateHash, versionOfPod } from "../../../src/api/rules/daemon-set/template-hash.ts";
+import type { RolloutPolicy } from "../../../src/capabilities/rollouts/contract/rollout-policy.ts";
+import type { RolloutStatus } from "../../../src/capabilities/rollouts/contract/rollout-state.ts";
+import { closedBy } from "../../../src/capabilities/rollouts/contract/stages/switch-hours.ts";
+import { termsOf } from "../../../src/capabilities/rollouts/contract/stages/terms.ts";
+import { trialText } from "../../../src/capabilities/rollouts/leader/daemon-set/fetch-first.ts";
+import { gateOf } from "../../../src/capabilities/rollouts/leader/stages/gate.ts";
+import { RolloutJudge } from "../../../src/capabilities/rollouts/leader/stages/judge.ts";
+import { undone } from "../../../src/capabilities/rollouts/leader/stages/undo.ts";
+import { daemonSetView } from "../../../src/capabilities/rollouts/leader/stages/views.ts";
 import { AwayBoards } from "../../../src/controllers/away-boards.ts";
-import { trialText } from "../../../src/controllers/daemon-set/fetch-first.ts";
 import { planDaemonSet } from "../../../src/controllers/daemon-set/plan.ts";
 import { podForBoard } from "../../../src/controllers/daemon-set/pod-for-board.ts";
-import { gateOf } from "../../../src/controllers/rollout/gate.ts";
-import { RolloutJudge } from "../../../src/controllers/rollout/judge.ts";
-import { closedBy } from "../../../src/controllers/rollout/switch-hours.ts";
-import { termsOf } from "../../../src/controllers/rollout/terms.ts";
-import { undone } from "../../../src/controllers/rollout/undo.ts";
-import { daemonSetView } from "../../../src/controllers/rollout/views.ts";
 import { planRevisions } from "../../../src/controllers/template-revisions.ts";
 
 /** What outlives a leader. */

@@ -1,11 +1,12 @@
 /** 200 boards that come and go, leaders that die, and good and bad versions of one DaemonSet, all chosen by a seed. */
-import { rolloutPolicyResource } from "../../../src/api/kinds/bramble/rollout-policy.ts";
+
 import { isNodeReady } from "../../../src/api/kinds/node.ts";
 import { isPodReady, isTerminating } from "../../../src/api/kinds/pod-state.ts";
 import { formatTime } from "../../../src/api/meta/time.ts";
 import type { TimeZones } from "../../../src/api/rules/cron-job/time-zone.ts";
 import { templateHash, versionOfPod } from "../../../src/api/rules/daemon-set/template-hash.ts";
-import { timeZoneAnnotation } from "../../../src/api/rules/rollout/next-version.ts";
+import { timeZoneAnnotation } from "../../../src/capabilities/rollouts/contract/next-version.ts";
+import { rolloutPolicyResource } from "../../../src/capabilities/rollouts/contract/rollout-policy.ts";
 import { makeDaemonSet, makeNode } from "../../../src/client/testing/objects.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
 import { faults, imageOf, isBad, ModelBoard } from "./model-board.ts";

@@ -1,6 +1,9 @@
+import {
+  VolumeDirectories,
+  type VolumeDirectoriesOptions,
+} from "../../../capabilities/volumes/board/volume-directories.ts";
 import { VirtualClock } from "../../../lib/testing/virtual-clock.ts";
 import { boardDiskCalls } from "../../../platform/host/volumes/board-disk-calls.ts";
-import { VolumeDirectories, type VolumeDirectoriesOptions } from "../volume-directories.ts";
 
 /** On the real disk, with defaults for all that a test does not care about. */
 export function testDirectories(

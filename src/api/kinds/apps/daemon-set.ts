@@ -1,4 +1,5 @@
 import type { z } from "zod";
+import { flagWarnings, undoneWarnings } from "../../../capabilities/rollouts/contract/annotations.ts";
 import { type Column, defineResource } from "../../define-resource.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import { define, definitionPrefix } from "../../meta/schema.ts";
@@ -6,7 +7,6 @@ import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, labelsText, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { rolloutWait } from "../../rules/daemon-set/boards-reached.ts";
-import { flagWarnings, undoneWarnings } from "../../rules/rollout/annotations.ts";
 import { type Cause, invalid, required } from "../../validation/cause.ts";
 import { immutable } from "../../validation/object-meta.ts";
 import { isZeroShare, validateNonnegative, validateShare } from "../../validation/share.ts";

@@ -1,4 +1,5 @@
 import type { z } from "zod";
+import { flagWarnings, undoneWarnings } from "../../../capabilities/rollouts/contract/annotations.ts";
 import { type Column, defineResource } from "../../define-resource.ts";
 import { hostnameWarnings } from "../../effects/typing-warnings.ts";
 import { conditionStatusSchema } from "../../meta/condition.ts";
@@ -8,7 +9,6 @@ import { time } from "../../meta/time.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
-import { flagWarnings, undoneWarnings } from "../../rules/rollout/annotations.ts";
 import { type Cause, forbidden, invalid } from "../../validation/cause.ts";
 import { immutable } from "../../validation/object-meta.ts";
 import { isZeroShare, validateNonnegative, validateShare, validateSurplus } from "../../validation/share.ts";

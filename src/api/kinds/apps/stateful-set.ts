@@ -1,4 +1,5 @@
 import type { z } from "zod";
+import { flagWarnings, undoneWarnings } from "../../../capabilities/rollouts/contract/annotations.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { defineResource } from "../../define-resource.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
@@ -7,7 +8,6 @@ import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { unreachedBoardsText } from "../../rules/daemon-set/boards-reached.ts";
-import { flagWarnings, undoneWarnings } from "../../rules/rollout/annotations.ts";
 import { type Cause, forbidden, invalid } from "../../validation/cause.ts";
 import { validateEach, validateText } from "../../validation/checks.ts";
 import { dnsLabel, dnsSubdomain } from "../../validation/names.ts";

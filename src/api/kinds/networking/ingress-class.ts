@@ -1,11 +1,11 @@
 import { z } from "zod";
+import { validateClassSettings } from "../../../capabilities/ingress/contract/class-settings.ts";
 import { defineResource } from "../../define-resource.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import { define, definitionPrefix, pointerText, requiredText, text } from "../../meta/schema.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
-import { validateClassSettings } from "../../rules/ingress/class-settings.ts";
 import { type Cause, forbidden, invalid, required } from "../../validation/cause.ts";
 import { validateText } from "../../validation/checks.ts";
 import { dnsLabel, dnsSubdomain, domainPath } from "../../validation/names.ts";

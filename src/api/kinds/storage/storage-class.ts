@@ -1,4 +1,6 @@
 import { z } from "zod";
+import { validateCopySettings } from "../../../capabilities/volumes/contract/copy-settings.ts";
+import { validateTrashTime } from "../../../capabilities/volumes/contract/trash-time.ts";
 import { canonicalJson } from "../../../lib/canonical-json.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { sameJson } from "../../../lib/same-json.ts";
@@ -8,8 +10,6 @@ import { atomic, define, definitionPrefix, flag, requiredText, stringMap, textLi
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
-import { validateCopySettings } from "../../rules/volumes/copy-settings.ts";
-import { validateTrashTime } from "../../rules/volumes/trash-time.ts";
 import { type Cause, forbidden, invalid, notSupported, required } from "../../validation/cause.ts";
 import { validateEach, validateText, validateUnique } from "../../validation/checks.ts";
 import { labelKey } from "../../validation/names.ts";

@@ -6,7 +6,7 @@ import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.t
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
 import { type ReferencedKind, referencesOf } from "../../../api/pod-references.ts";
-import { appliesTo, baseNameOf } from "../../../api/rules/values/variant.ts";
+import { appliesTo, baseNameOf } from "../../../capabilities/rollouts/contract/values/variant.ts";
 import { objectKey } from "../../storage/object-key.ts";
 import { type ObjectStore, readCollection } from "../../storage/object-store.ts";
 

@@ -5,7 +5,7 @@ import { isProtectedLabel, reportedLabels } from "../../../api/board-labels.ts";
 import { isNode } from "../../../api/kinds/kind-guards.ts";
 import type { Node } from "../../../api/kinds/node.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
-import { selectedLabels } from "../../../api/rules/values/variant.ts";
+import { selectedLabels } from "../../../capabilities/rollouts/contract/values/variant.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import type { AdmissionContext, AdmissionRequest, ValidatingStep } from "../../admission/admission.ts";
 import { nodeOf } from "../../authentication/well-known-groups.ts";

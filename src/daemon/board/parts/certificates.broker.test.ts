@@ -12,6 +12,7 @@ import { FleetClock } from "../../../lib/fleet-clock.ts";
 import { type LogFields, silentLogger } from "../../../lib/logger.ts";
 import { runPart } from "../../../lib/parts/part-loop.ts";
 import { partContext } from "../../../lib/testing/part-context.ts";
+import { connectAsAdministrator } from "../../../platform/host/clients/administrator.ts";
 import { HttpsTransport } from "../../../platform/host/clients/https-transport.ts";
 import { writeKubeconfig } from "../../../platform/host/clients/kubeconfig.ts";
 import { readKubeconfig, votersOfKubeconfig } from "../../../platform/host/clients/read-kubeconfig.ts";
@@ -21,13 +22,12 @@ import { MqttAgentLink } from "../../../platform/mqtt/mqtt-agent-link.ts";
 import { createKeyAndCsr, csrOfKey } from "../../../platform/pki/board-key.ts";
 import { type AuthorityPems, openFleetAuthority } from "../../../platform/pki/fleet-authority.ts";
 import { renewPath } from "../../../protocol/operations-exchange.ts";
-import { connectAsAdministrator } from "../../commands/administrator.ts";
 import { initFleet } from "../../commands/init.ts";
 // Compiled now, because the voter would import it during `beforeAll`, whose time limit a busy machine can exceed.
 import "../../voter/start-voter.ts";
+import type { Board } from "../../../platform/board/board.ts";
+import { BoardCredentials } from "../../../platform/board/board-credentials.ts";
 import { VoterMembership } from "../../voter/voter-membership.ts";
-import type { Board } from "../board.ts";
-import { BoardCredentials } from "../board-credentials.ts";
 import type { CertificateOptions } from "../renew-certificate.ts";
 import { certificatesPart } from "./certificates.ts";
 

@@ -1,7 +1,6 @@
 /** The board's pods: connects the agent to this machine's engine, disks and network, and measures the board. */
 
 import { join } from "node:path";
-import type { DownloadsOptions } from "../../../agent/images/downloads.ts";
 import { systemLogDirectory } from "../../../agent/logs/log-links.ts";
 import { PodLogs } from "../../../agent/logs/pod-logs.ts";
 import type { ManifestSource, PodNetwork } from "../../../agent/ports.ts";
@@ -11,9 +10,12 @@ import { MeasurementSender } from "../../../agent/telemetry/send-measurements.ts
 import { VolumeGauge } from "../../../agent/telemetry/volume-gauge.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
+import type { BackupJobServer } from "../../../capabilities/backups/linux/serve-backup-job.ts";
+import type { DownloadsOptions } from "../../../capabilities/images/board/downloads.ts";
 import { defaultStaticPodPath } from "../../../cli/cli-actions.ts";
 import { assert } from "../../../lib/assert.ts";
 import { messageOf } from "../../../lib/errors.ts";
+import type { Board } from "../../../platform/board/board.ts";
 import { keptLogsDirectory } from "../../../platform/docker/docker-runtime.ts";
 import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
 import { openRuntime } from "../../../platform/docker/open-runtime.ts";
@@ -35,15 +37,14 @@ import { manifestFolder } from "../../../platform/manifests/manifest-folder.ts";
 import { manifestUrl } from "../../../platform/manifests/manifest-url.ts";
 import type { HomeStreamCarrier } from "../../../protocol/board-streams/stream-carriers.ts";
 import type { BoardTelemetry, HomeTelemetryCarrier } from "../../../protocol/telemetry/carriers.ts";
-import type { Board } from "../board.ts";
 import type { BoardPartContext, RunningPart } from "../board-part.ts";
 import { meshGauge } from "../read-slice.ts";
-import type { BackupJobServer } from "../serve-backup-job.ts";
 
 /** A pod waits no longer for names: it may need none. */
 const namesMsMax = 5_000;
 
-const deviceFiles = async () => (await import("../../../platform/host/devices/device-files.ts")).boardDeviceFiles();
+const deviceFiles = async () =>
+  (await import("../../../capabilities/devices/linux/device-files.ts")).boardDeviceFiles();
 
 export async function startPods(context: BoardPartContext): Promise<RunningPart> {
   const { board, found, health, isConnected, clock, log } = context;
@@ -80,7 +81,9 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
         ...{ carrier, dialler: podDialler(clock), meter: boardMeter, metrics, hardware, keptLogs },
         ...{ receiveImage: images.receive, uplink: async () => JSON.stringify(await uplink.current()) },
         serveBackup: async (stream, signal) => {
-          backupJobs ??= import("../serve-backup-job.ts").then(({ openBackupJobs }) => openBackupJobs(context));
+          backupJobs ??= import("../../../capabilities/backups/linux/serve-backup-job.ts").then(({ openBackupJobs }) =>
+            openBackupJobs(context),
+          );
           return (await backupJobs)(stream, signal);
         },
       },

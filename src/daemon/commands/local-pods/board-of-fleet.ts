@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { z } from "zod";
 import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import type { BoardOfFleet } from "../../../cli/local/local-pods.ts";
+import { kubeconfigUser } from "../../../platform/host/clients/administrator.ts";
 import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
-import { kubeconfigUser } from "../administrator.ts";
 
 /** The directory with the board's identity, which is `alone` for static pods without a fleet; undefined on other machines. */
 export function boardDataDir(dataDir: string): string | undefined {

@@ -1,6 +1,7 @@
 /** Starts and removes the board's network, with the tools of this board. */
 
 import { join } from "node:path";
+import { removeUplinkTable } from "../../../capabilities/monitoring/linux/uplink-counters.ts";
 import type { PartContext } from "../../../lib/parts/part-loop.ts";
 import {
   type BoardNetwork,
@@ -17,7 +18,6 @@ import { createElementTable } from "../../nftables/element-table.ts";
 import { createFlows } from "../../nftables/flows.ts";
 import { createRuleTable } from "../../nftables/rule-table.ts";
 import { createServiceTable } from "../../nftables/service-table.ts";
-import { removeUplinkTable } from "../../nftables/uplink-counters.ts";
 import { createPeerRecord, peerRecordPath } from "../../wireguard/peer-record.ts";
 import { createWireguardTunnel } from "../../wireguard/wireguard-tunnel.ts";
 import { runInShell } from "../command-shell.ts";

@@ -12,5 +12,6 @@ export const boardDiskCalls: DiskCalls = {
   requireAnswer: (path) => boardMounts.requireAnswer(path),
   space: readDiskSpace,
   bytesIn: directoryBytes,
-  filesOfCopy: async (place) => (await import("../../copies/target/files-of-copy.ts")).filesOfCopy(place),
+  filesOfCopy: async (place) =>
+    (await import("../../../capabilities/volumes/linux/copier/target/files-of-copy.ts")).filesOfCopy(place),
 };

@@ -3,7 +3,7 @@
  * programs know whose call they serve. After the power cut, no call and no timer of that code returns.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { CopyLink } from "../../../../src/copies/ports.ts";
+import type { CopyLink } from "../../../../src/capabilities/volumes/board/transfer/ports.ts";
 import type { Clock } from "../../../../src/lib/clock.ts";
 import type { Timeline } from "./timeline.ts";
 

@@ -17,7 +17,7 @@ export function prepareProcess(substitutions: readonly Substitution[]): string {
   registerHooks({
     load(url, context, nextLoad) {
       const loaded = nextLoad(url, context);
-      if (url.endsWith("/src/platform/copies/mesh-links.ts"))
+      if (url.endsWith("/src/capabilities/volumes/linux/copier/mesh-links.ts"))
         return { ...loaded, source: `export * from "${new URL("mesh-links.ts", import.meta.url)}";` };
       const own = substitutions.filter(({ file }) => url.endsWith(`/${file}`));
       if (own.length === 0) return loaded;

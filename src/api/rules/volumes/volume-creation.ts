@@ -1,8 +1,0 @@
-import type { PersistentVolume } from "../../kinds/persistent-volume.ts";
-import { createdAnnotation } from "../../volume-names.ts";
-import { copyPlanOf } from "./copy-plan.ts";
-
-/** Whether the fleet knows that the volume's directory has existed. An earlier leader records that only with a copy. */
-export function wasCreated(volume: PersistentVolume): boolean {
-  return volume.metadata.annotations?.[createdAnnotation] !== undefined || copyPlanOf(volume)?.wasCopied === true;
-}

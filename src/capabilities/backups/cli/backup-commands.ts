@@ -1,0 +1,145 @@
+/** Registers `bramble backup`. */
+import { type Command, Option } from "commander";
+import type { CliActions, CliContext, RepositoryOptions } from "../../../cli/cli-actions.ts";
+import { namespacedCommand, type PlaceFlags } from "../../../cli/objects/object-options.ts";
+import { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { nameValue } from "../../../cli/option-values.ts";
+import { type OutputFormat, outputValue } from "../../../cli/output.ts";
+import {
+  administratorOptions,
+  type BoardFlags,
+  boardOf,
+  boardOptions,
+  startLine,
+} from "../../../cli/shared-options.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { parseRepository } from "../contract/repository-address.ts";
+import { backupsText, restoredFleetText } from "./backup-texts.ts";
+import { type ClaimFlags, restoreClaim, restoreNamespace, restorePath } from "./restore-objects.ts";
+import { backUpNow, listBackups, releaseBackup, scheduleCalled, warnedOfGaps } from "./schedule-requests.ts";
+
+type ScheduleFlags = PlaceFlags & { readonly schedule?: string };
+type ListFlags = ScheduleFlags & Partial<RepositoryOptions> & { readonly output: OutputFormat };
+type FleetFlags = BoardFlags &
+  RepositoryOptions & { backup?: string; fleet?: string; keepBoard: string[]; cordon: boolean };
+
+export function addBackupCommands(program: Command, actions: CliActions, io: CliContext): void {
+  const open = async (flags: PlaceFlags) => ObjectSession.open(await actions.connect(flags), io, flags);
+  const backup = program.command("backup").description("make, list and restore the backups of a BackupSchedule");
+  administratorOptions(backup.command("now").description("make a backup, and wait for its end"))
+    .addOption(scheduleOption())
+    .action(async (flags: ScheduleFlags) => backUpNow(await open(flags), flags.schedule));
+  const list = administratorOptions(backup.command("list").description("show the backups in a repository"))
+    .addOption(scheduleOption())
+    .addOption(repositoryOption("read this repository from here, without a fleet").conflicts("schedule"));
+  credentialOptions(list)
+    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .action(async (flags: ListFlags) => {
+      const { repository } = flags;
+      const ofSchedule = async (session: ObjectSession) =>
+        listBackups(session, await scheduleCalled(session, flags.schedule));
+      const backups = await (repository === undefined
+        ? ofSchedule(await open(flags))
+        : io
+            .interruptible((signal) => actions.listRepository({ ...flags, repository }, signal))
+            .then((list) => warnedOfGaps(io, list)));
+      io.out(flags.output === "json" ? `${JSON.stringify(backups, undefined, 2)}\n` : backupsText(backups));
+    });
+
+  administratorOptions(
+    backup.command("release").description("give up a backup that stays because a claim or path has begun anew"),
+  )
+    .argument("<backup>")
+    .addOption(scheduleOption())
+    .action(async (id: string, flags: ScheduleFlags) => releaseBackup(await open(flags), id, flags.schedule));
+
+  const restore = backup.command("restore").description("bring back a claim, a path, a namespace or the whole fleet");
+  restoreOptions(
+    namespacedCommand(restore.command("claim").description("bring back a claim's data; its present data is put aside")),
+  )
+    .argument("<claim>")
+    .option("--to <board>", "the board that gets the data, if the claim's own is lost, or it has none")
+    .addOption(onlyOption())
+    .action(async (claim: string, flags: PlaceFlags & ClaimFlags) => restoreClaim(await open(flags), claim, flags));
+  restoreOptions(
+    administratorOptions(
+      restore.command("path").description("bring back a path of a board; its present data is put aside"),
+    ),
+  )
+    .argument("<path>")
+    .requiredOption("--board <board>", "the board that had the path", nameValue("--board"))
+    .option("--to <board>", "another board that gets the data")
+    .addOption(onlyOption())
+    .action(async (path: string, flags: PlaceFlags & ClaimFlags & { board: string }) =>
+      restorePath(await open(flags), path, flags),
+    );
+  restoreOptions(
+    administratorOptions(
+      restore
+        .command("namespace")
+        .description("create a namespace's missing objects, and bring back the data of its claims"),
+    ),
+  )
+    .argument("<namespace>")
+    .option("--to <board>", "the board that gets the claims whose own is lost")
+    .action(async (namespace: string, flags: PlaceFlags & ClaimFlags) =>
+      restoreNamespace(await open({ ...flags, namespace }), flags),
+    );
+  const fleet = restore
+    .command("fleet")
+    .description("create the fleet again from a repository, with this board as its only voter")
+    .addOption(
+      repositoryOption("a path on this board, sftp:USER@HOST:/PATH or s3:https://SERVER/BUCKET").makeOptionMandatory(),
+    );
+  boardOptions(credentialOptions(fleet))
+    .addOption(backupOption())
+    .option(
+      "--keep-board <board>",
+      "a board that still has its data; may be repeated",
+      (name, names: string[]) => [...names, name],
+      [],
+    )
+    .option("--cordon", "place no pod on this board until it is uncordoned, so that others can join first", false)
+    .option("--fleet <name>", "a new name, for a copy that runs beside the original fleet", nameValue("--fleet"))
+    .action(async (flags: FleetFlags) => {
+      const options = { ...flags, ...boardOf(flags), keptBoards: flags.keepBoard };
+      const restored = await io.interruptible((signal) =>
+        actions.restoreBackup(options, (line) => io.err(`${line}\n`), signal),
+      );
+      io.out(restoredFleetText(restored, { isCordoned: flags.cordon, startLine: startLine(flags.dataDir, io) }));
+    });
+}
+
+const scheduleOption = () => new Option("--schedule <name>", "the BackupSchedule, if there are several");
+const onlyOption = () => new Option("--only", "leave the claims and paths that pods use together with it as they are");
+const backupOption = () => new Option("--backup <id>", "as `bramble backup list` shows it; by default the newest");
+const repositoryOption = (description: string) =>
+  new Option("--repository <address>", description).argParser(repositoryValue);
+
+function repositoryValue(text: string): string {
+  const address = parseRepository(text);
+  if (typeof address === "string") throw new UsageError(`--repository ${address}`);
+  return text;
+}
+
+function credentialOptions(command: Command): Command {
+  return command
+    .option("--password-file <file>", "the repository's password; by default RESTIC_PASSWORD")
+    .option("--ssh-key <file>", "for SFTP: the private key")
+    .option("--known-hosts <file>", "for SFTP: the server's keys, as ssh-keyscan prints them")
+    .option(
+      "--ca-file <file>",
+      "for S3: the server's CA. The keys are read from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+    );
+}
+
+function restoreOptions(command: Command): Command {
+  return command
+    .addOption(scheduleOption())
+    .addOption(backupOption())
+    .option(
+      "--force",
+      "also stop pods that no controller starts again, and pods of boards that will not come back",
+      false,
+    );
+}

@@ -1,0 +1,199 @@
+/** Has the leader replace the data of claims by that of a backup, and waits for it. */
+
+import { nodeResource } from "../../../api/kinds/node.ts";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaimResource,
+} from "../../../api/kinds/persistent-volume-claim.ts";
+import { boardLabel, copyingAnnotation, selectedNodeAnnotation } from "../../../api/volume-names.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { assign, readVolumeOf, requireReady } from "../../volumes/cli/copy-volume.ts";
+import { annotate, askEveryMs, insist, isReady, read, requireReadablePlan } from "../../volumes/cli/volume-requests.ts";
+import { podsOf, release, requireMovable, type VolumeFlags, withoutPodsOfAll } from "../../volumes/cli/without-pods.ts";
+import {
+  type RestoreRequest,
+  restoredAnnotation,
+  restoreFailureAnnotation,
+  restoreRequestOf,
+  restoringText,
+} from "../contract/restoring.ts";
+
+export interface ReplaceFlags extends VolumeFlags {
+  /** The board for a claim that has none, or a lost one. */
+  readonly to?: string;
+}
+
+/** A claim whose pod exists gets its volume within this time. */
+const bindingMsMax = 5_000;
+
+/** The value of `copyingAnnotation` until the pods of all claims have stopped, and the paths are back. */
+const preparing = "preparing a restore";
+const noOutcome = { [restoredAnnotation]: null, [restoreFailureAnnotation]: null };
+
+export interface ClaimRequest {
+  readonly claim: PersistentVolumeClaim;
+  readonly request: RestoreRequest;
+}
+
+interface Replacement extends ClaimRequest {
+  /** The board that gets the data; undefined for a claim without a volume. */
+  readonly to?: string;
+  /** Its board is lost. */
+  readonly lostVolume?: PersistentVolume;
+  /** It has no data that its pods could go on with. */
+  readonly mustWait: boolean;
+}
+
+/**
+ * Restores claims that belong together. `others` brings back the rest of their group while their pods are stopped. Throws
+ * `UsageError`. If nothing was restored, pods go on with the present data, or wait if that is lost. If only a part was,
+ * they wait for the rest, which the leader goes on trying.
+ */
+export async function replaceData(
+  session: ObjectSession,
+  claims: readonly ClaimRequest[],
+  flags: ReplaceFlags,
+  others?: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const all: Replacement[] = [];
+  for (const each of claims) all.push(await replacementOf(session, each, flags));
+  const isAlone = all.length === 1 && others === undefined;
+  const held = new Set<Replacement>();
+  let isPreparing = !isAlone;
+  let mayBeMixed = false;
+
+  // A path may join the claims of several namespaces.
+  const batches = Map.groupBy(all, ({ claim, to }) => `${claim.metadata.namespace} ${to}`);
+
+  async function hold([batch = [], ...rest]: readonly Replacement[][]): Promise<void> {
+    const [first] = batch;
+    if (first === undefined) return session.io.interruptible(restore);
+    if (first.to === undefined) return hold(rest);
+    for (const each of batch) {
+      await annotate(session, each.claim, noOutcome);
+      held.add(each);
+    }
+    const reason = { why: isAlone ? restoringText(first.request) : preparing, board: first.to, outlasts: true };
+    return withoutPodsOfAll(
+      session,
+      batch.map(({ claim }) => claim),
+      reason,
+      flags,
+      () => hold(rest),
+    );
+  }
+
+  async function restore(signal: AbortSignal): Promise<void> {
+    await others?.(signal);
+    isPreparing = false;
+    mayBeMixed = !isAlone;
+    for (const { claim, request, to, lostVolume } of all) {
+      if (lostVolume !== undefined && to !== undefined) await insist(session, () => assign(session, lostVolume, to));
+      // An attempt on a lost board may have failed meanwhile.
+      if (!isAlone || to === undefined || lostVolume !== undefined)
+        await insist(session, () =>
+          annotate(session, claim, { ...noOutcome, [copyingAnnotation]: restoringText(request) }),
+        );
+    }
+    const ends = await Promise.allSettled(
+      all.map(({ claim, to }) =>
+        to === undefined ? awaitData(session, claim, flags) : untilRestored(session, claim, signal),
+      ),
+    );
+    const failures = ends.filter((end) => end.status === "rejected").map(({ reason }): unknown => reason);
+    if (failures.length === all.length && others === undefined && !signal.aborted) mayBeMixed = false;
+    if (failures.length === 0) return;
+    if (mayBeMixed)
+      session.io.err(
+        `Warning: the pods wait until all of their data is back, and the leader goes on trying. To start them all the same, remove the annotation ${copyingAnnotation} from their claims\n`,
+      );
+    throw failures[0];
+  }
+
+  try {
+    await hold(Array.from(batches.values()));
+  } catch (thrown) {
+    for (const { claim, mustWait } of mayBeMixed ? [] : held) {
+      const earlier = restoreRequestOf(claim);
+      // The leader does nothing for a claim that is only being prepared, so none stays like that.
+      if (isPreparing && earlier !== undefined)
+        await insist(session, () => annotate(session, claim, { [copyingAnnotation]: restoringText(earlier) }));
+      else if (isPreparing || !mustWait) await release(session, claim);
+    }
+    throw thrown;
+  }
+  for (const { claim, to } of all) {
+    if (flags.to !== undefined && to !== undefined && flags.to !== to)
+      session.io.err(
+        `Warning: ${claim.metadata.name} stays on ${to}, which is connected: see \`bramble volume move\`\n`,
+      );
+  }
+}
+
+/** Changes nothing. Throws `UsageError`. */
+async function replacementOf(session: ObjectSession, wanted: ClaimRequest, flags: ReplaceFlags): Promise<Replacement> {
+  const { claim } = wanted;
+  const { name } = claim.metadata;
+  if (claim.spec.volumeName === undefined) return { ...wanted, mustWait: true };
+  const volume = await readVolumeOf(session, claim);
+  requireReadablePlan(volume);
+  const board = volume.metadata.labels?.[boardLabel];
+  if (board === undefined)
+    throw new UsageError(`the volume of ${name} was created by hand: delete the claim, then run this again`);
+  const isLost = !(await isConnected(session, board));
+  const to = isLost ? flags.to : board;
+  if (to === undefined)
+    throw new UsageError(`board ${board}, which has ${name}, is not connected: start it, or name another with --to`);
+  await requireReady(session, to);
+  for (const pod of await podsOf(session, claim)) requireMovable(pod, { why: preparing, board: to }, flags);
+  return {
+    ...wanted,
+    to,
+    ...(isLost && { lostVolume: volume }),
+    mustWait: isLost || restoreRequestOf(claim) !== undefined,
+  };
+}
+
+/** For a claim that waits for its data already, and may have no volume. */
+export async function awaitData(
+  session: ObjectSession,
+  claim: PersistentVolumeClaim,
+  { to }: ReplaceFlags,
+): Promise<void> {
+  if (to !== undefined) {
+    await requireReady(session, to);
+    await annotate(session, claim, { [selectedNodeAnnotation]: to });
+  }
+  await untilRestored(session, claim, session.io.signal);
+}
+
+async function untilRestored(
+  session: ObjectSession,
+  { metadata: { name, namespace } }: PersistentVolumeClaim,
+  signal: AbortSignal,
+): Promise<void> {
+  const { io } = session;
+  const startMs = io.nowMs();
+  for (;;) {
+    const { metadata, spec } = await insist(session, () =>
+      read(session, persistentVolumeClaimResource, name, namespace),
+    );
+    const { [restoredAnnotation]: restored, [restoreFailureAnnotation]: failure } = metadata.annotations ?? {};
+    if (restored !== undefined) return io.out(`The claim ${name} is restored: ${restored}.\n`);
+    if (failure !== undefined) throw new UsageError(`the claim ${name} is not restored: ${failure}`);
+    if (metadata.annotations?.[copyingAnnotation] === undefined)
+      throw new UsageError(`the restore of ${name} was called off: run this again`);
+    if (spec.volumeName === undefined && io.nowMs() - startMs > bindingMsMax)
+      return io.out(`The claim ${name} gets its data on the board of its first pod, which waits for it.\n`);
+    signal.throwIfAborted();
+    await io.pause(askEveryMs);
+  }
+}
+
+export async function isConnected(session: ObjectSession, name: string): Promise<boolean> {
+  const node = await new ApiClient(session.api).find(nodeResource, { name });
+  return node !== undefined && isReady(node);
+}

@@ -1,0 +1,75 @@
+/** Has the leader bring paths of a board back from a backup, and waits for it. */
+
+import { isMirrorPod } from "../../../api/kinds/mirror-pod.ts";
+import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import { podResource } from "../../../api/kinds/pod.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { requireReady } from "../../volumes/cli/copy-volume.ts";
+import { askEveryMs, insist, list, patch, read } from "../../volumes/cli/volume-requests.ts";
+import { requireMovable, type VolumeFlags } from "../../volumes/cli/without-pods.ts";
+import { backupScheduleResource } from "../contract/backup-schedule.ts";
+import { type BoardPath, isWithin, podsMounting } from "../contract/host-paths.ts";
+import {
+  type PathRestoreRequest,
+  pathRestoreOf,
+  pathRestoreOutcomeOf,
+  restorePathsAnnotation,
+} from "../contract/path-restore.ts";
+import type { RestoreRequest } from "../contract/restoring.ts";
+
+/** Resolves when the paths are back. Throws `UsageError`, having changed nothing. */
+export type ReplacePaths = (signal: AbortSignal) => Promise<void>;
+
+/** `places` are of one board; `to` is another one that gets them. Changes nothing yet. Throws `UsageError`. */
+export async function preparePaths(
+  session: ObjectSession,
+  [first, ...others]: readonly [BoardPath, ...BoardPath[]],
+  { schedule, backup }: RestoreRequest,
+  flags: VolumeFlags & { readonly to?: string },
+): Promise<ReplacePaths> {
+  const { board } = first;
+  const to = flags.to ?? board;
+  const all = [first, ...others].map(({ path }) => path);
+  // A directory brings those below it along.
+  const paths = all.filter((path) => !all.some((outer) => outer !== path && isWithin(path, outer)));
+  await requireReady(session, to);
+  if (pathRestoreOf(await read(session, backupScheduleResource, schedule)) !== undefined)
+    throw new UsageError(
+      `other paths are being restored: wait for that, or call it off with \`bramble annotate backupschedule ${schedule} ${restorePathsAnnotation}-\``,
+    );
+  const pods = await list(session, podResource, { fieldSelector: `spec.nodeName=${to}` });
+  const volumes = await list(session, persistentVolumeResource);
+  for (const pod of podsMounting(to, (path) => paths.some((each) => isWithin(path, each)), pods, volumes)) {
+    if (isMirrorPod(pod))
+      throw new UsageError(`the static pod ${pod.metadata.name} uses the path: move its manifest away first`);
+    requireMovable(pod, { why: "" }, flags);
+  }
+  const request = { id: new Date(session.io.nowMs()).toISOString(), backup, board, to, paths };
+  return (signal) => replacePaths(session, schedule, request, signal);
+}
+
+async function replacePaths(
+  session: ObjectSession,
+  name: string,
+  request: PathRestoreRequest,
+  signal: AbortSignal,
+): Promise<void> {
+  const ask = (text: string | null) =>
+    patch(session, backupScheduleResource, { name }, { metadata: { annotations: { [restorePathsAnnotation]: text } } });
+  const what = request.paths.join(", ");
+  await ask(JSON.stringify(request));
+  for (;;) {
+    const schedule = await insist(session, () => read(session, backupScheduleResource, name));
+    const outcome = pathRestoreOutcomeOf(schedule);
+    if (outcome?.id === request.id) {
+      if (outcome.failure !== undefined) throw new UsageError(`${what} is not restored: ${outcome.message}`);
+      return session.io.out(`The path is restored: ${outcome.message}.\n`);
+    }
+    if (pathRestoreOf(schedule)?.id !== request.id)
+      throw new UsageError(`the restore of ${what} was called off: run this again`);
+    if (signal.aborted) await ask(null);
+    signal.throwIfAborted();
+    await session.io.pause(askEveryMs);
+  }
+}

@@ -1,0 +1,118 @@
+/** `bramble backup restore claim` for the two claims of one pod, with a real API server. The test plays the leader. */
+import { beforeEach, expect, it } from "vitest";
+import { administrator, type Loose, TestApi } from "../../../apiserver/testing/test-api.ts";
+import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
+import { backupListPath } from "../contract/backup-catalogue.ts";
+
+const claimsPath = "/api/v1/namespaces/default/persistentvolumeclaims";
+const names = ["db", "files"];
+let api: TestApi;
+
+const backupOf = (id: string, claims: readonly string[]) => ({
+  id,
+  timeMs: 0,
+  fleet: "home",
+  authority: "0f",
+  schedule: "nightly",
+  claims: claims.map((name) => ({ claim: `default/${name}`, snapshot: id, files: 1, bytes: 1 })),
+});
+/** As 0.6.0 has made them: without groups. */
+const backups = [backupOf("0000000b", ["db"]), backupOf("0000000a", names)];
+
+async function send(method: "POST" | "PATCH", path: string, body: object): Promise<void> {
+  const reply = await api.send(method, path, body, method === "PATCH" ? "application/merge-patch+json" : undefined);
+  expect(reply.status, reply.body.message).toBeLessThan(300);
+}
+
+const copying = async (name: string): Promise<string | undefined> =>
+  (await api.get(`${claimsPath}/${name}`)).body.metadata.annotations?.["bramble.io/copying"];
+
+/** The restores of `failing` fail. Returns also what each claim has asked for. */
+async function restore(flags: string, failing: readonly string[] = [], refusedMethod?: string) {
+  const transport = api.api.asTransport(administrator);
+  const withBackups = Object.assign(Object.create(transport), {
+    request(request: Loose, signal: Loose) {
+      if (request.method === refusedMethod) return { status: 403, body: {} };
+      return request.path === backupListPath ? { status: 200, body: { backups } } : transport.request(request, signal);
+    },
+  });
+  const asked: Record<string, string> = {};
+  const said = await brambleCommand(`backup restore claim db --force ${flags}`, {
+    actions: { connect: async () => connectionTo(withBackups) },
+    async meanwhile() {
+      for (const name of names) {
+        const text = await copying(name);
+        if (text?.startsWith("restoring") !== true) continue;
+        asked[name] = text.slice(-8);
+        const annotations = failing.includes(name)
+          ? { "bramble.io/restore-failure": "the disk is full" }
+          : { "bramble.io/restored": "done", "bramble.io/copying": null };
+        await send("PATCH", `${claimsPath}/${name}`, { metadata: { annotations } });
+      }
+    },
+  });
+  return { ...said, asked };
+}
+
+beforeEach(async () => {
+  api = await TestApi.open();
+  await send("POST", "/api/v1/nodes", { metadata: { name: "b1" } });
+  await send("PATCH", "/api/v1/nodes/b1/status", { status: { conditions: [{ type: "Ready", status: "True" }] } });
+  const spec = { repository: "/mnt/usb/backups", board: "b1", secretName: "backups" };
+  await send("POST", "/apis/bramble.io/v1/backupschedules", { metadata: { name: "nightly" }, spec });
+  const accessModes = ["ReadWriteOnce"];
+  const storage = { storage: "1Gi" };
+  for (const name of names) {
+    await send("POST", "/api/v1/persistentvolumes", {
+      metadata: { name, labels: { "bramble.io/board": "b1" } },
+      spec: {
+        accessModes,
+        capacity: storage,
+        hostPath: { path: `/${name}` },
+        claimRef: { namespace: "default", name },
+      },
+    });
+    await send("POST", claimsPath, {
+      metadata: { name },
+      spec: { accessModes, resources: { requests: storage }, volumeName: name },
+    });
+  }
+  const volumes = names.map((name) => ({ name, persistentVolumeClaim: { claimName: name } }));
+  await send("POST", "/api/v1/namespaces/default/pods", {
+    metadata: { name: "app" },
+    spec: { volumes, containers: [{ name: "app", image: "app" }] },
+  });
+});
+
+it("restores the claims of one pod from the newest backup that has both, and says so first", async () => {
+  const { code, err, asked } = await restore("");
+  expect(err).toMatch(
+    /^Pods use default\/db together with default\/files, so all are restored from the backup 0000000a/,
+  );
+  expect([code, asked]).toEqual([0, { db: "0000000a", files: "0000000a" }]);
+});
+
+it.each(["--only", "--backup 0000000b"])("restores one claim with %s, and warns of the other", async (flags) => {
+  const { code, err, asked } = await restore(flags);
+  expect(err).toContain("together with default/files, which is not restored");
+  expect([code, asked]).toEqual([0, { db: "0000000b" }]);
+});
+
+it("keeps the pods waiting while only a part of their data is back", async () => {
+  const { code, err } = await restore("", ["files"]);
+  expect(err).toContain("the pods wait until all of their data is back");
+  expect([code, await copying("files")]).toEqual([1, "restoring from backup nightly/0000000a"]);
+});
+
+it("leaves a claim that waits for a backup waiting for it, if the pods cannot be stopped", async () => {
+  const waiting = "restoring from backup nightly/00000009";
+  await send("PATCH", `${claimsPath}/files`, { metadata: { annotations: { "bramble.io/copying": waiting } } });
+  const { err } = await restore("", [], "DELETE");
+  expect(err).toContain("pod app cannot be stopped");
+  expect([await copying("db"), await copying("files")]).toEqual([undefined, waiting]);
+});
+
+it("lets the pods go on with the present data if nothing is restored", async () => {
+  const { code } = await restore("", names);
+  expect([code, await copying("db"), await copying("files")]).toEqual([1, undefined, undefined]);
+});

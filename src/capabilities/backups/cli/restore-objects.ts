@@ -1,0 +1,241 @@
+/** `bramble backup restore claim`, `path` and `namespace`. The command marks the claims and the schedule, and the leader brings their data back. */
+
+import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaimResource,
+} from "../../../api/kinds/persistent-volume-claim.ts";
+import { podResource } from "../../../api/kinds/pod.ts";
+import { formatTime } from "../../../api/meta/time.ts";
+import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
+import { copyingAnnotation } from "../../../api/volume-names.ts";
+import { type ObjectSession, shownName } from "../../../cli/objects/object-session.ts";
+import { type PlainObject, plainList } from "../../../cli/objects/plain-object.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { objectKey, parseObjectKey } from "../../../client/object-cache.ts";
+import { isAlreadyExists } from "../../../client/refusal.ts";
+import { collectionPath } from "../../../client/resource-path.ts";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { list } from "../../volumes/cli/volume-requests.ts";
+import { claimGroupOf, claimGroups } from "../../volumes/contract/claim-groups.ts";
+import { backupObjectsPath, backupsUpTo, chooseBackup, momentAsOf } from "../contract/backup-catalogue.ts";
+import { handMadePathsOf, normalPath, parsePathKey, pathKey } from "../contract/host-paths.ts";
+import { type RestoreRequest, restoringText } from "../contract/restoring.ts";
+import { entriesOf, sourceText } from "../contract/source-entries.ts";
+import { awaitData, type ClaimRequest, isConnected, type ReplaceFlags, replaceData } from "./replace-data.ts";
+import { preparePaths } from "./replace-paths.ts";
+import { restoredTogether } from "./restored-together.ts";
+import { listBackups, scheduleCalled } from "./schedule-requests.ts";
+
+export interface ClaimFlags extends ReplaceFlags {
+  readonly schedule?: string;
+  readonly backup?: string;
+  /** Without the claims and paths that pods use together with it. */
+  readonly only?: boolean;
+}
+
+export async function restoreClaim(session: ObjectSession, name: string, flags: ClaimFlags): Promise<void> {
+  const key = `${session.namespace}/${name}`;
+  const present = await findClaim(session, name);
+  const pods = await list(session, podResource, { fieldSelector: `metadata.namespace=${session.namespace}` });
+  const volume = present?.spec.volumeName === undefined ? undefined : await findVolume(session, present);
+  const [place] = volume === undefined ? [] : handMadePathsOf(volume, pods);
+  if (place !== undefined)
+    throw new UsageError(
+      `the volume of ${name} was created by hand: run \`bramble backup restore path ${place.path} --board ${place.board}\`, or delete the claim and run this again`,
+    );
+  const usedWith = claimGroupOf({ namespace: session.namespace ?? "", name }, pods).map(
+    (each) => `${session.namespace}/${each}`,
+  );
+  await restoreGroup(session, key, usedWith, flags);
+}
+
+export async function restorePath(
+  session: ObjectSession,
+  text: string,
+  flags: ClaimFlags & { readonly board: string },
+): Promise<void> {
+  const path = normalPath(text);
+  if (path === undefined)
+    throw new UsageError(`${text} is no absolute path: name it as \`bramble volume status\` shows it`);
+  await restoreGroup(session, pathKey({ board: flags.board, path }), [], flags);
+}
+
+async function restoreGroup(
+  session: ObjectSession,
+  key: string,
+  usedWith: readonly string[],
+  flags: ClaimFlags,
+): Promise<void> {
+  const { io } = session;
+  const { backups, request, schedule } = await choose(session, flags, (each) => each === key);
+  const isFixed = flags.backup !== undefined || flags.only === true;
+  const found = restoredTogether(backupsUpTo(backups, request.backup), key, usedWith, isFixed);
+  if (found === undefined)
+    throw new UsageError(`no backup up to ${request.backup} has ${sourceText(key)}: see \`bramble backup list\``);
+  const { backup, lacking } = found;
+  const others = flags.only === true ? [] : found.others;
+  const left = flags.only === true ? [...found.others, ...lacking] : lacking;
+  if (others.length > 0)
+    io.err(
+      `Pods use ${key} together with ${others.join(", ")}, so all are restored from the backup ${backup.id} of ${formatTime(backup.timeMs)}. With --only, the others would stay as they are.\n`,
+    );
+  if (left.length > 0)
+    io.err(
+      `Warning: pods use ${key} together with ${left.join(", ")}, which is not restored, and may not fit that data\n`,
+    );
+  const [former] = entriesOf(schedule.status).get(key)?.formerBackups ?? [];
+  if (former !== undefined && flags.backup === undefined && former !== backup.id)
+    io.err(
+      `Warning: ${key} has begun anew. To get the data from before that, run this again with --backup ${former}\n`,
+    );
+  await restoreKeys(session, [key, ...others], { ...request, backup: backup.id }, flags);
+}
+
+async function restoreKeys(
+  session: ObjectSession,
+  keys: readonly string[],
+  request: RestoreRequest,
+  flags: ClaimFlags,
+): Promise<void> {
+  const [place, ...places] = keys.flatMap((key) => parsePathKey(key) ?? []);
+  const present: ClaimRequest[] = [];
+  const deleted: PlainObject[] = [];
+  for (const key of keys.filter((each) => parsePathKey(each) === undefined)) {
+    const { namespace = "", name } = parseObjectKey(key);
+    const claim = await findClaim(session, name, namespace);
+    if (claim === undefined) deleted.push(await manifestOf(session, request, namespace, name));
+    else present.push({ claim, request });
+  }
+  // Paths stay with the claims of their pods, and those stay on a board that is connected.
+  const { to: _to, ...staying } = flags;
+  const stays = place !== undefined && present.length > 0 && (await isConnected(session, place.board));
+  const replacePaths = place && (await preparePaths(session, [place, ...places], request, stays ? staying : flags));
+  const others = async (signal: AbortSignal) => {
+    await replacePaths?.(signal);
+    for (const manifest of deleted) await create(session, manifest);
+  };
+  await replaceData(session, present, flags, place === undefined && deleted.length === 0 ? undefined : others);
+  for (const manifest of deleted) await awaitData(session, persistentVolumeClaimResource.schema.parse(manifest), flags);
+}
+
+async function manifestOf(
+  session: ObjectSession,
+  request: RestoreRequest,
+  namespace: string,
+  name: string,
+): Promise<PlainObject> {
+  const manifest = (await objectsOf(session, request, namespace))
+    .filter(isClaim)
+    .find(({ metadata }) => metadata.name === name);
+  if (manifest !== undefined) return manifest;
+  throw new UsageError(`the claim ${namespace}/${name} does not exist: create it, then run this again`);
+}
+
+function findVolume({ api }: ObjectSession, claim: PersistentVolumeClaim): Promise<PersistentVolume | undefined> {
+  const found = new ApiClient(api).find(persistentVolumeResource, { name: claim.spec.volumeName ?? "" });
+  return found.then((volume) => volumeOfClaim(claim, () => volume));
+}
+
+/** Objects that exist stay as they are, but claims get their data back. */
+export async function restoreNamespace(session: ObjectSession, flags: ClaimFlags): Promise<void> {
+  const { namespace, io } = session;
+  const { backups, request } = await choose(session, flags, (claim) => claim.startsWith(`${namespace}/`));
+  const [itself, ...objects] = await objectsOf(session, request);
+  if (itself === undefined)
+    throw new UsageError(
+      `the backup ${request.backup} has no namespace ${namespace}: choose another with --backup, from \`bramble backup list\``,
+    );
+  await create(session, itself);
+  // Claims first, and none may fail: a StatefulSet would create an empty one in its place.
+  const created: PersistentVolumeClaim[] = [];
+  const existing: ClaimRequest[] = [];
+  for (const manifest of objects.filter(isClaim)) {
+    const claim = persistentVolumeClaimResource.schema.parse(manifest);
+    const present = await findClaim(session, claim.metadata.name);
+    const moment = momentAsOf(backups, request.backup, objectKey(claim));
+    const own = { ...request, backup: moment?.id ?? request.backup };
+    if (present === undefined) await create(session, waitingFor(manifest, own));
+    if (moment === undefined) io.err(`Warning: no backup has data of the claim ${claim.metadata.name}\n`);
+    else if (present === undefined) created.push(claim);
+    else existing.push({ claim: present, request: own });
+  }
+  const pods = await list(session, podResource, { fieldSelector: `metadata.namespace=${namespace}` });
+  for (const group of claimGroups(
+    existing,
+    ({ claim }) => ({ namespace: namespace ?? "", name: claim.metadata.name }),
+    pods,
+  ))
+    await replaceData(session, group, flags);
+  let isComplete = true;
+  for (const object of objects.filter((each) => !isClaim(each))) {
+    await create(session, object).catch((thrown: unknown) => {
+      isComplete = false;
+      io.err(`${object.kind} ${object.metadata.name} is not restored: ${messageOf(thrown)}\n`);
+    });
+  }
+  for (const claim of created) await awaitData(session, claim, flags);
+  if (!isComplete)
+    throw new UsageError(
+      `some objects of ${namespace} are not restored: mend what is named above, then run this again`,
+    );
+  io.out(`The namespace ${namespace} is restored from the backup ${request.backup}.\n`);
+}
+
+/** Throws `UsageError` for one that is being deleted. */
+async function findClaim(
+  session: ObjectSession,
+  name: string,
+  namespace = session.namespace,
+): Promise<PersistentVolumeClaim | undefined> {
+  const claim = await new ApiClient(session.api).find(persistentVolumeClaimResource, { name, namespace });
+  if (claim?.metadata.deletionTimestamp === undefined) return claim;
+  throw new UsageError(`the claim ${name} is being deleted: delete the pods that use it, then run this again`);
+}
+
+/** By default the schedule's newest backup that has a wanted claim, or else its newest. */
+async function choose(session: ObjectSession, flags: ClaimFlags, isWanted: (claim: string) => boolean) {
+  const schedule = await scheduleCalled(session, flags.schedule);
+  const { name } = schedule.metadata;
+  const backups = await listBackups(session, schedule);
+  const own = backups.filter(
+    (backup) => backup.schedule === name && session.fleet.caSha256.startsWith(backup.authority),
+  );
+  const newest = own.find(({ claims }) => claims.some(({ claim }) => isWanted(claim))) ?? own[0];
+  return {
+    backups,
+    schedule,
+    request: { schedule: name, backup: chooseBackup(backups, flags.backup ?? newest?.id).id },
+  };
+}
+
+async function objectsOf(
+  session: ObjectSession,
+  request: RestoreRequest,
+  namespace = session.namespace,
+): Promise<readonly PlainObject[]> {
+  const body = { ...request, namespace };
+  return plainList(await session.ask({ method: "POST", path: backupObjectsPath, body })).items;
+}
+
+/** Only a claim that waits for a backup at all gets another one. */
+function waitingFor(manifest: PlainObject, request: RestoreRequest): PlainObject {
+  const { metadata } = manifest;
+  if (metadata.annotations?.[copyingAnnotation] === undefined) return manifest;
+  const annotations = { ...metadata.annotations, [copyingAnnotation]: restoringText(request) };
+  return { ...manifest, metadata: { ...metadata, annotations } };
+}
+
+function isClaim({ kind }: PlainObject): boolean {
+  return kind === persistentVolumeClaimResource.kind;
+}
+
+async function create(session: ObjectSession, object: PlainObject): Promise<void> {
+  const kind = session.kinds.ofObject(object.apiVersion, object.kind);
+  try {
+    await session.ask({ method: "POST", path: collectionPath(kind, object.metadata.namespace), body: object });
+    session.io.out(`${shownName(kind, object.metadata.name ?? "")} created\n`);
+  } catch (thrown) {
+    if (!isAlreadyExists(thrown)) throw thrown;
+  }
+}

@@ -1,0 +1,98 @@
+/** Finds a BackupSchedule, lists its backups, starts one and releases one. */
+
+import type { CliContext } from "../../../cli/cli-actions.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { askEveryMs, insist, patch, read } from "../../volumes/cli/volume-requests.ts";
+import {
+  type Backup,
+  type BackupList,
+  backupListPath,
+  backupListSchema,
+  unreadableText,
+} from "../contract/backup-catalogue.ts";
+import {
+  type BackupSchedule,
+  backupNowAnnotation,
+  backupScheduleResource,
+  decidingCondition,
+  releasedBackupsAnnotation,
+} from "../contract/backup-schedule.ts";
+import { entriesOf } from "../contract/source-entries.ts";
+
+/** Older ones are long gone from the repository. */
+const releasedMax = 100;
+
+/** Without a name, the only one. */
+export async function scheduleCalled(session: ObjectSession, name: string | undefined): Promise<BackupSchedule> {
+  if (name !== undefined) return read(session, backupScheduleResource, name);
+  const { items } = await new ApiClient(session.api).list(backupScheduleResource);
+  const [only] = items;
+  if (only === undefined)
+    throw new UsageError(
+      "the fleet has no BackupSchedule: create one; `kubectl explain backupschedule.spec` describes it",
+    );
+  if (items.length === 1) return only;
+  throw new UsageError(
+    `the fleet has several BackupSchedules: name one of ${items.map(({ metadata }) => metadata.name).join(", ")} with --schedule`,
+  );
+}
+
+/** All that its repository has, newest first. */
+export async function listBackups(session: ObjectSession, { metadata }: BackupSchedule): Promise<Backup[]> {
+  const body = { schedule: metadata.name };
+  return warnedOfGaps(
+    session.io,
+    backupListSchema.parse(await session.ask({ method: "POST", path: backupListPath, body })),
+  );
+}
+
+export function warnedOfGaps(io: Pick<CliContext, "err">, list: BackupList): Backup[] {
+  const unreadable = unreadableText(list);
+  if (unreadable !== undefined) io.err(`Warning: backups may be missing, because ${unreadable}\n`);
+  return list.backups;
+}
+
+/** Throws `UsageError` unless everything is saved. The backup goes on if the command is interrupted. */
+export async function backUpNow(session: ObjectSession, scheduleName: string | undefined): Promise<void> {
+  const { io } = session;
+  const { name } = (await scheduleCalled(session, scheduleName)).metadata;
+  const annotations = { [backupNowAnnotation]: new Date(io.nowMs()).toISOString() };
+  await patch(session, backupScheduleResource, { name }, { metadata: { annotations } });
+  let said: string | undefined;
+  for (;;) {
+    const schedule = await insist(session, () => read(session, backupScheduleResource, name));
+    const { request, running, lastBackup } = schedule.status;
+    const { status, reason, message } = decidingCondition(schedule) ?? {};
+    // Somebody else may have asked meanwhile, and that backup is as good.
+    if (
+      request === schedule.metadata.annotations?.[backupNowAnnotation] ||
+      (reason === "ClockNotSet" && running === undefined)
+    ) {
+      if (status !== "True") throw new UsageError(message ?? "the request was withdrawn");
+      return io.out(`Backup ${lastBackup}: ${message}.\n`);
+    }
+    if (running !== undefined && running !== said) io.err(`${running}\n`);
+    said = running;
+    await io.pause(askEveryMs);
+  }
+}
+
+/** Lets the schedule's rules remove a backup that stays for the sake of former data. Throws `UsageError`. */
+export async function releaseBackup(
+  session: ObjectSession,
+  id: string,
+  scheduleName: string | undefined,
+): Promise<void> {
+  const { metadata, status } = await scheduleCalled(session, scheduleName);
+  const pinned = Array.from(entriesOf(status).values()).flatMap(({ formerBackups = [] }) => formerBackups);
+  if (!pinned.includes(id))
+    throw new UsageError(
+      `the backup ${id} does not stay for the sake of former data: see formerBackups in \`bramble get backupschedule ${metadata.name} -o yaml\``,
+    );
+  const earlier = metadata.annotations?.[releasedBackupsAnnotation]?.split(",") ?? [];
+  const annotations = { [releasedBackupsAnnotation]: [...earlier, id].slice(-releasedMax).join() };
+  await patch(session, backupScheduleResource, metadata, { metadata: { annotations } });
+  session.io.out(`The backup ${id} goes with the next run, unless spec.keep keeps it.\n`);
+}

@@ -1,0 +1,213 @@
+/**
+ * The backups in a restic repository, as its snapshots' tags describe them.
+ *
+ * A backup is a snapshot of the fleet's state whose tags name the snapshots of the claims. It is written last, so a claim's
+ * snapshot that no backup names is a first pass, or the rest of an interrupted run.
+ */
+import { z } from "zod";
+import { UsageError } from "../../../lib/errors.ts";
+
+export const resticSnapshotSchema = z.object({
+  id: z.string().regex(/^[0-9a-f]{64}$/),
+  time: z.string(),
+  tags: z.array(z.string()).nullish(),
+});
+export type ResticSnapshot = z.infer<typeof resticSnapshotSchema>;
+
+export const snapshotListSchema = z.object({
+  snapshots: z.array(resticSnapshotSchema),
+  /** The IDs of further snapshots, which could not be loaded. A board of 0.6.0 does not tell. */
+  unreadable: z.array(z.string()).optional(),
+});
+export type SnapshotList = z.infer<typeof snapshotListSchema>;
+
+/** The cause and the remedy; undefined if no snapshot is known to be missing from the list. */
+export function unreadableText({ unreadable = [] }: Pick<SnapshotList, "unreadable">): string | undefined {
+  const [first] = unreadable;
+  if (first === undefined) return undefined;
+  const more = unreadable.length > 1 ? ` and ${unreadable.length - 1} more` : "";
+  return `the snapshot ${first}${more} cannot be read: check the repository's server or disk; if \`restic snapshots\` shows damage, move the file snapshots/${first}* out of the repository`;
+}
+
+const savedClaimSchema = z.object({
+  /** `<namespace>/<name>`, or for a path of a board `<board>:<path>`. */
+  claim: z.string(),
+  snapshot: z.string(),
+  files: z.number(),
+  bytes: z.number(),
+  /** Differs between backups that do not continue the same data. */
+  origin: z.string().optional(),
+});
+export type SavedClaim = z.infer<typeof savedClaimSchema>;
+
+const backupSchema = z.object({
+  id: z.string(),
+  timeMs: z.number(),
+  fleet: z.string(),
+  /** The first digits of the SHA-256 of the fleet's CA: a new fleet may have the name of a lost one. */
+  authority: z.string(),
+  schedule: z.string(),
+  claims: z.array(savedClaimSchema),
+  /** The claims and paths that pods used together, also those that could not be saved. 0.6.0 recorded none. */
+  groups: z.array(z.array(z.string())).optional(),
+  /** Stands in for `timeMs` in the order of backups, if the clock was behind the time of an earlier backup. */
+  orderMs: z.number().optional(),
+  /** By the clock, the backup before it was very old. */
+  isAfterLeap: z.boolean().optional(),
+});
+export type Backup = z.infer<typeof backupSchema>;
+export type BackupOwner = Pick<Backup, "fleet" | "authority" | "schedule">;
+
+/** As restic shows and accepts IDs. */
+export function shortId(id: string): string {
+  return id.slice(0, 8);
+}
+
+/** On every snapshot that a schedule writes. No other snapshot is ever removed. */
+export function ownerTag({ fleet, authority, schedule }: BackupOwner): string {
+  return `bramble=${fleet}/${authority}/${schedule}`;
+}
+
+export function claimTags(owner: BackupOwner, claim: string): string[] {
+  return [ownerTag(owner), `claim=${escaped(claim)}`];
+}
+
+/** 0.6.0 ignores all tags but `holds`. Paths are among those, so that it does not remove their snapshots. */
+export function stateTags(
+  owner: BackupOwner,
+  claims: readonly SavedClaim[],
+  { groups = [], orderMs, isAfterLeap }: Pick<Backup, "groups" | "orderMs" | "isAfterLeap"> = {},
+): string[] {
+  return [
+    ownerTag(owner),
+    "state",
+    ...claims.map(({ claim, snapshot, files, bytes }) => `holds=${escaped(claim)}:${snapshot}:${files}:${bytes}`),
+    ...claims.flatMap(({ snapshot, origin }) => (origin === undefined ? [] : [`origin=${snapshot}:${origin}`])),
+    ...groups.map((group) => `together=${group.map(escaped).join("+")}`),
+    ...(orderMs === undefined ? [] : [`order=${orderMs}`]),
+    ...(isAfterLeap === true ? ["leap"] : []),
+  ];
+}
+
+/** restic splits a tag at commas. */
+function escaped(key: string): string {
+  return key.replaceAll(/[%,+\s]/g, encodeURIComponent);
+}
+
+function unescaped(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
+
+/** Newest first. Claims whose snapshots somebody has removed are left out. */
+export function backupsOf(snapshots: readonly ResticSnapshot[]): Backup[] {
+  const present = new Set(snapshots.map(({ id }) => shortId(id)));
+  const backups = snapshots.flatMap(({ id, time, tags }): Backup[] => {
+    const matches = (pattern: RegExp) => (tags ?? []).map((tag) => pattern.exec(tag)).filter((found) => found !== null);
+    const [, fleet, authority = "", schedule = ""] = matches(/^bramble=(.+)\/(.+)\/(.+)$/)[0] ?? [];
+    if (fleet === undefined || tags?.includes("state") !== true) return [];
+    const origins = new Map(matches(/^origin=(\w+):(\w+)$/).map(([, snapshot, origin]) => [snapshot, origin]));
+    const claims = matches(/^holds=(.+):(\w+):(\d+):(\d+)$/)
+      .map(([, claim = "", snapshot = "", files, bytes]) => ({
+        claim: unescaped(claim),
+        snapshot,
+        files: Number(files),
+        bytes: Number(bytes),
+        origin: origins.get(snapshot),
+      }))
+      .filter(({ snapshot }) => present.has(snapshot));
+    const groups = matches(/^together=(.+)$/).map(([, keys = ""]) => keys.split("+").map(unescaped));
+    const [, order] = matches(/^order=(\d+)$/)[0] ?? [];
+    const backup = { id: shortId(id), timeMs: Date.parse(time), fleet, authority, schedule, claims, groups };
+    return [
+      {
+        ...backup,
+        ...(order !== undefined && { orderMs: Number(order) }),
+        ...(tags.includes("leap") && { isAfterLeap: true }),
+      },
+    ];
+  });
+  return backups.sort((one, other) => orderOf(other) - orderOf(one));
+}
+
+export function orderOf({ orderMs, timeMs }: Backup): number {
+  return orderMs ?? timeMs;
+}
+
+export function savedIn({ claims }: Backup, key: string): SavedClaim | undefined {
+  return claims.find(({ claim }) => claim === key);
+}
+
+export function holdsAll(backup: Backup, keys: readonly string[]): boolean {
+  return keys.every((key) => savedIn(backup, key) !== undefined);
+}
+
+/** The claims and paths that belong together with `key` in this backup, which is one of them. */
+export function groupIn({ groups = [] }: Backup, key: string): readonly string[] {
+  return groups.find((group) => group.includes(key)) ?? [key];
+}
+
+export function isOwnedBy(owner: BackupOwner): (backup: Backup) => boolean {
+  return (backup) => ownerTag(backup) === ownerTag(owner);
+}
+
+/** By default the newest, if all are of one fleet. Throws `UsageError`. */
+export function chooseBackup(backups: readonly Backup[], id: string | undefined): Backup {
+  const chosen = id === undefined ? backups[0] : backups.find((backup) => backup.id === shortId(id).toLowerCase());
+  if (chosen === undefined)
+    throw new UsageError(
+      `the repository has no backup${id === undefined ? "" : ` ${id}`}: see \`bramble backup list\``,
+    );
+  if (id !== undefined || backups.every(isOwnedBy(chosen))) return chosen;
+  throw new UsageError(
+    "the repository has backups of several fleets or schedules: choose one with --backup, from `bramble backup list`",
+  );
+}
+
+export interface ClaimInBackup {
+  readonly backup: Backup;
+  readonly saved: SavedClaim;
+}
+
+/** The backup `id`, and those of its schedule before it. */
+export function backupsUpTo(backups: readonly Backup[], id: string): Backup[] {
+  const chosen = backups.find((backup) => backup.id === id);
+  return chosen === undefined ? [] : backups.slice(backups.indexOf(chosen)).filter(isOwnedBy(chosen));
+}
+
+/** The data of a claim as of the backup `id`: from that one, or the last one of its schedule before it that has the claim. */
+export function claimAsOf(backups: readonly Backup[], id: string, claim: string): ClaimInBackup | undefined {
+  for (const backup of backupsUpTo(backups, id)) {
+    const saved = savedIn(backup, claim);
+    if (saved !== undefined) return { backup, saved };
+  }
+  return undefined;
+}
+
+/** The last backup up to `id` that has the claim with all of its group, or else the last one that has the claim. */
+export function momentAsOf(backups: readonly Backup[], id: string, claim: string): Backup | undefined {
+  const history = backupsUpTo(backups, id);
+  // Each member must arrive at the same group, also one that the newest backups lack.
+  const newest = history.find((backup) => groupIn(backup, claim).length > 1 || savedIn(backup, claim) !== undefined);
+  const group = newest === undefined ? [claim] : groupIn(newest, claim);
+  return history.find((backup) => holdsAll(backup, group)) ?? claimAsOf(backups, id, claim)?.backup;
+}
+
+/** POST: the administrator asks for the backups in the repository of a schedule. */
+export const backupListPath = "/bramble/v1/backups/list";
+export const backupListRequestSchema = z.object({ schedule: z.string().min(1) });
+export const backupListSchema = z.object({
+  backups: z.array(backupSchema),
+  unreadable: z.array(z.string()).optional(),
+});
+export type BackupList = z.infer<typeof backupListSchema>;
+
+/** POST: the administrator asks for a namespace and its objects, as a backup has them. */
+export const backupObjectsPath = "/bramble/v1/backups/objects";
+export const backupObjectsRequestSchema = backupListRequestSchema.extend({
+  backup: z.string().regex(/^[0-9a-f]{8}$/),
+  namespace: z.string().min(1),
+});

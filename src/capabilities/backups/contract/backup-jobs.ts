@@ -1,0 +1,142 @@
+/**
+ * What a voter asks of a board for backups, on a stream of the type `backup`: one job as a line of JSON on channel 0, and its
+ * outcome as one on channel 1. Channel 2 carries the fleet's state. The end of the stream ends the job.
+ *
+ * A job carries the repository's credentials, so a board has them only while it works for a backup, and only in memory.
+ */
+import { z } from "zod";
+import { jsonLines } from "../../../protocol/json-lines.ts";
+import { snapshotListSchema } from "./backup-catalogue.ts";
+
+const jobLineBytesMax = 16 * 1024 * 1024;
+
+/** The keys of a schedule's Secret. */
+export const credentialKeys = [
+  "password",
+  "ssh-privatekey",
+  "known_hosts",
+  "access-key-id",
+  "secret-access-key",
+  "region",
+  "ca.crt",
+] as const;
+
+const repositorySchema = z.object({
+  /** In restic's notation. */
+  address: z.string(),
+  /** For messages. */
+  place: z.string(),
+  allowSystemDisk: z.boolean(),
+  credentials: z.partialRecord(z.enum(credentialKeys), z.string()),
+});
+export type Repository = z.infer<typeof repositorySchema>;
+
+const repository = repositorySchema;
+const snapshot = z.string().regex(/^[0-9a-f]{8}$/);
+/** A PersistentVolume, and its `spec.local.path`. */
+const volume = { volume: z.string(), path: z.string() };
+const labels = z.object({ host: z.string(), timeMs: z.number(), tags: z.array(z.string()) });
+export type SnapshotLabels = z.infer<typeof labels>;
+
+const claim = z.object({ namespace: z.string(), name: z.string() });
+/** A path of the board, and the entry of `spec.hostPaths` that has it. */
+const chosenPath = { path: z.string(), root: z.string() };
+const saving = {
+  labels,
+  /** The last snapshot, or null if there is none. If this is absent, restic searches for it. */
+  parent: snapshot.nullish(),
+  mayBeEmpty: z.boolean(),
+};
+
+const groupMemberSchema = z.discriminatedUnion("type", [
+  z.object({ type: z.literal("claim"), claim, ...volume, ...saving }),
+  /** `claim`: pods reach the path through it. */
+  z.object({ type: z.literal("path"), ...chosenPath, claim: claim.optional(), ...saving }),
+]);
+export type GroupMember = z.infer<typeof groupMemberSchema>;
+
+export const backupJobSchema = z.discriminatedUnion("type", [
+  /** Removes stale locks and lists the snapshots. */
+  z.object({ type: z.literal("open"), repository, mayCreate: z.boolean() }),
+  /** Writes nothing. Fails over an unreadable snapshot unless `mayBePartial`: a leader of 0.6.0 takes every list for complete. */
+  z.object({ type: z.literal("list"), repository, timeoutMs: z.number(), mayBePartial: z.boolean().optional() }),
+  /** Lets other boards read the repository on this board's disk, and add to it, until the stream ends. */
+  z.object({ type: z.literal("serve"), repository }),
+  z.object({ type: z.literal("saveClaim"), repository, ...saving, claim, ...volume, pauseMsMax: z.number() }),
+  /** In one pause, each as a snapshot of its own. With `needsAll`, the job ends at the first member that fails. Since 0.7.0. */
+  z.object({
+    type: z.literal("saveGroup"),
+    repository,
+    members: z.array(groupMemberSchema),
+    needsAll: z.boolean(),
+    pauseMsMax: z.number(),
+  }),
+  /** The present data of each path is put aside, under a name with that number. Since 0.7.0. */
+  z.object({
+    type: z.literal("restorePaths"),
+    repository,
+    /** `isUsed`: a pod mounts the path, or something in it. The leader restarts such pods afterwards. */
+    paths: z.array(z.object({ ...chosenPath, snapshot, bytes: z.number(), isUsed: z.boolean() })),
+    aside: z.int(),
+  }),
+  /** The volume's present data is put aside, under a name with that number (`asideName`). */
+  z.object({ type: z.literal("restoreClaim"), repository, snapshot, ...volume, bytes: z.number(), aside: z.int() }),
+  z.object({ type: z.literal("saveState"), repository, labels, keys: z.string().optional() }),
+  z.object({ type: z.literal("readState"), repository, snapshot }),
+  /** Removes snapshots, and the data that no other one needs. */
+  z.object({ type: z.literal("forget"), repository, snapshots: z.array(snapshot) }),
+  z.object({ type: z.literal("check"), repository, readsAll: z.boolean() }),
+]);
+export type BackupJob = z.infer<typeof backupJobSchema>;
+export type JobOf<Type extends BackupJob["type"]> = Extract<BackupJob, { readonly type: Type }>;
+
+const taken = { snapshot, files: z.number(), bytes: z.number() };
+const failure = z.object({ type: z.literal("failed"), reason: z.string(), message: z.string() });
+const memberOutcome = z.discriminatedUnion("type", [
+  z.object({ type: z.literal("saved"), ...taken, origin: z.string().optional() }),
+  failure,
+  /** For the sake of another member. */
+  z.object({ type: z.literal("leftOut") }),
+]);
+
+export const jobResultSchemas = {
+  open: snapshotListSchema,
+  list: snapshotListSchema,
+  serve: z.object({ address: z.string() }),
+  saveClaim: z.object({ ...taken, pausedMs: z.number() }),
+  saveGroup: z.object({ members: z.array(memberOutcome), pausedMs: z.number() }),
+  restorePaths: z.object({ asides: z.array(z.string()) }),
+  restoreClaim: z.object({ hadData: z.boolean() }),
+  saveState: z.object({ snapshot }),
+  readState: z.object({ keys: z.string().optional() }),
+  forget: z.object({}),
+  check: z.object({}),
+} as const satisfies Record<BackupJob["type"], z.ZodType>;
+export type JobResult<Type extends BackupJob["type"]> = z.infer<(typeof jobResultSchemas)[Type]>;
+
+export const jobOutcomeSchema = z.discriminatedUnion("type", [
+  z.object({ type: z.literal("done"), result: z.unknown() }),
+  failure,
+]);
+export type JobOutcome = z.infer<typeof jobOutcomeSchema>;
+
+/** `reason` is one word, for conditions. `message` has the cause and the remedy, and no credentials. */
+export class BackupError extends Error {
+  override readonly name = "BackupError";
+  readonly reason: string;
+  constructor(reason: string, message: string) {
+    super(message);
+    this.reason = reason;
+  }
+}
+
+export function jobLine(value: BackupJob | JobOutcome): Uint8Array {
+  return new TextEncoder().encode(`${JSON.stringify(value)}\n`);
+}
+
+/** Reads a channel to its end; undefined if the stream has ended before its line. */
+export async function readJobLine(channel: AsyncIterable<Uint8Array>): Promise<unknown> {
+  let last: unknown;
+  for await (const line of jsonLines(channel, jobLineBytesMax)) last = line;
+  return last;
+}

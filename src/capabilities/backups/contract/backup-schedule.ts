@@ -1,0 +1,237 @@
+import { z } from "zod";
+import { defineResource } from "../../../api/define-resource.ts";
+import { parseCronSchedule } from "../../../api/kinds/batch/cron-schedule.ts";
+import { conditionSchema, findCondition } from "../../../api/meta/condition.ts";
+import { labelSelectorSchema } from "../../../api/meta/label-selector.ts";
+import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
+import {
+  define,
+  definitionPrefix,
+  flag,
+  int32,
+  int32Value,
+  int64,
+  mapList,
+  requiredText,
+  text,
+  textList,
+} from "../../../api/meta/schema.ts";
+import { time } from "../../../api/meta/time.ts";
+import { typeMeta } from "../../../api/meta/type-meta.ts";
+import { age, ageColumn, nameColumn } from "../../../api/printing.ts";
+import type { Resource } from "../../../api/resource.ts";
+import { nextTime } from "../../../api/rules/cron-job/schedule-times.ts";
+import { isTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import { type Cause, forbidden, invalid, required } from "../../../api/validation/cause.ts";
+import { validateEach, validateText } from "../../../api/validation/checks.ts";
+import { validateLabelSelector } from "../../../api/validation/label-selector.ts";
+import { dnsLabel, dnsSubdomain } from "../../../api/validation/names.ts";
+import { brambleGroup, destinationNamespace } from "../../monitoring/contract/destination.ts";
+import { parseRepository } from "./repository-address.ts";
+
+const prefix = definitionPrefix.bramble;
+
+/** True if the last run saved everything. Otherwise its message has the cause and the remedy. */
+export const backedUpCondition = "BackedUp";
+/** The result of the last check of the repository. */
+export const readableCondition = "Readable";
+/** On a schedule: each new value starts a backup. */
+export const backupNowAnnotation = "bramble.io/backup-now";
+/** On a schedule: the IDs of backups, with commas between them, that need not stay for the sake of former data. */
+export const releasedBackupsAnnotation = "bramble.io/released-backups";
+
+const specSchema = define(
+  `${prefix}.BackupScheduleSpec`,
+  "What is saved, where and when.",
+  {
+    repository: requiredText,
+    board: text,
+    allowSystemDisk: flag,
+    secretName: requiredText,
+    schedule: requiredText.default("0 3 * * *"),
+    timeZone: text,
+    suspend: flag,
+    keep: define(
+      `${prefix}.BackupRetention`,
+      "How many backups are kept, of the state and of each claim. A backup stays if any of the rules keeps it.",
+      { last: int32Value.default(7), daily: int32, weekly: int32, monthly: int32 },
+      {
+        last: "The newest backups.",
+        daily: "The last backup of so many days that have one.",
+        weekly: "The same for weeks.",
+        monthly: "The same for months.",
+      },
+    ).prefault({}),
+    claims: define(
+      `${prefix}.BackupClaims`,
+      "The claims that are saved.",
+      { namespaces: textList, selector: labelSelectorSchema.optional() },
+      { namespaces: "Only claims of these namespaces.", selector: "Only claims with these labels." },
+    ).optional(),
+    hostPaths: textList,
+    maxPauseSeconds: int32Value.default(30),
+    checkEveryDays: int32Value.default(7),
+  },
+  {
+    repository:
+      "A restic repository: `/mnt/usb/backups`, `sftp:user@nas:/backups` or `s3:https://server/bucket`. It is created if there is none.",
+    board: "The board with the disk. For a server: the board that saves the state and tends the repository.",
+    allowSystemDisk: "Allows a path on the disk that has the board's system or its volumes.",
+    secretName: `A Secret in ${destinationNamespace} with the key \`password\`. SFTP also needs \`ssh-privatekey\` and \`known_hosts\`; S3 needs \`access-key-id\` and \`secret-access-key\`, and may have \`region\` and \`ca.crt\`.`,
+    schedule: "Minute, hour, day, month and weekday, as for a CronJob.",
+    timeZone: "The zone of the schedule, such as `Europe/Berlin`; UTC by default.",
+    suspend: "Makes backups only on request.",
+    keep: "How many backups are kept.",
+    claims: "The claims that are saved; all by default.",
+    hostPaths:
+      "Directories of the boards, such as `/srv` or `shed:/srv`. Writable hostPaths of pods, and volumes that were created by hand, are saved if they are at or below one of these; by default none are.",
+    maxPauseSeconds: "The longest time for which a claim's pods are paused. With 0 they never are.",
+    checkEveryDays: "The time between two checks of the repository.",
+  },
+);
+export type BackupScheduleSpec = z.infer<typeof specSchema>;
+
+const sourceFields = { time, bytes: int64, pausedMs: int64, reason: text, message: text, formerBackups: textList };
+const sourceDescriptions = {
+  time: "Its newest backup has everything that was written before this time.",
+  pausedMs: "How long its pods were paused for that backup.",
+  reason: "Why the last run did not save it.",
+  formerBackups: "Backups that stay because they have the data from before it began anew.",
+};
+export type BackedUpSource = z.infer<z.ZodObject<typeof sourceFields>>;
+
+const claimStatusSchema = define(
+  `${prefix}.BackedUpClaim`,
+  "A chosen claim.",
+  { namespace: requiredText, name: requiredText, ...sourceFields },
+  sourceDescriptions,
+);
+
+const pathStatusSchema = define(
+  `${prefix}.BackedUpPath`,
+  "A chosen path of a board.",
+  { board: requiredText, path: requiredText, ...sourceFields },
+  sourceDescriptions,
+);
+
+const backupScheduleSchema = define(
+  `${prefix}.BackupSchedule`,
+  "Backups of the fleet's state and of claims, in a restic repository.",
+  {
+    ...typeMeta("bramble.io/v1", "BackupSchedule"),
+    metadata: objectMetaSchema,
+    spec: specSchema,
+    status: define(
+      `${prefix}.BackupScheduleStatus`,
+      "What has been saved.",
+      {
+        observedGeneration: int64,
+        request: text,
+        repository: text,
+        board: text,
+        running: text,
+        lastBackup: text,
+        lastBackupTime: time,
+        staleTime: time,
+        lastCheckTime: time,
+        claims: z.array(claimStatusSchema).optional(),
+        hostPaths: z.array(pathStatusSchema).optional(),
+        conditions: mapList(conditionSchema, "type").optional(),
+      },
+      {
+        request: `The last value of the annotation \`${backupNowAnnotation}\` that was acted on.`,
+        repository: "The place at which a repository was found. No new one is created there.",
+        board: "The board that tends the repository.",
+        running: "The current step of a run.",
+        lastBackup: "The ID of the newest backup.",
+        lastBackupTime: "When the last run over all claims began that ended with a backup.",
+        staleTime: "From this time on, that backup is too old.",
+        conditions: "`BackedUp` and `Readable`.",
+      },
+    ).default({}),
+  },
+  { spec: "What is saved, where and when.", status: "What has been saved." },
+);
+export type BackupSchedule = z.infer<typeof backupScheduleSchema>;
+
+/** `shed:/mnt/usb/backups`, or the address of the server. */
+export function placeOfRepository({ repository, board }: Pick<BackupScheduleSpec, "repository" | "board">): string {
+  return repository.startsWith("/") ? `${board}:${repository}` : repository;
+}
+
+/** The condition that has failed, or else `BackedUp`. */
+export function decidingCondition({ status: { conditions } }: BackupSchedule) {
+  const [backedUp, readable] = [backedUpCondition, readableCondition].map((type) => findCondition(conditions, type));
+  return backedUp?.status !== "False" && readable?.status === "False" ? readable : backedUp;
+}
+
+export const backupScheduleResource: Resource<BackupSchedule> = defineResource<BackupSchedule>({
+  ...brambleGroup,
+  kind: "BackupSchedule",
+  plural: "backupschedules",
+  namespaced: false,
+  schema: backupScheduleSchema,
+  columns: [
+    nameColumn,
+    { name: "Schedule", description: "When backups are made.", cell: ({ spec }) => spec.schedule },
+    { name: "Repository", description: "Where they go.", wide: true, cell: ({ spec }) => placeOfRepository(spec) },
+    {
+      name: "Last Backup",
+      description: "The time since the last backup.",
+      cell: ({ status }, nowMs) => (status.lastBackupTime === undefined ? "<none>" : age(status.lastBackupTime, nowMs)),
+    },
+    {
+      name: "State",
+      description: "In one word.",
+      cell: (each) => (each.status.running === undefined ? (decidingCondition(each)?.reason ?? "Pending") : "Running"),
+    },
+    ageColumn,
+    {
+      name: "Message",
+      description: "What was done, or what to do.",
+      cell: (each) => each.status.running ?? decidingCondition(each)?.message ?? "",
+    },
+  ],
+  desired: ({ spec }) => spec,
+  initialStatus: () => ({}),
+  validate: ({ spec }) => validateSpec(spec),
+});
+
+function validateSpec(spec: BackupScheduleSpec): Cause[] {
+  const { keep, claims, timeZone } = spec;
+  const address = parseRepository(spec.repository);
+  const within = (path: string, value: number | undefined, min: number, max: number) =>
+    value !== undefined && (value < min || value > max) ? [invalid(path, value, `must be ${min} to ${max}`)] : [];
+  return [
+    ...(typeof address === "string" ? [forbidden("spec.repository", address)] : []),
+    ...(spec.repository.startsWith("/") && spec.board === undefined
+      ? [required("spec.board", "the board that has the disk")]
+      : []),
+    ...validateText(spec.board, dnsSubdomain, "spec.board"),
+    ...validateText(spec.secretName, dnsSubdomain, "spec.secretName"),
+    ...validateText(spec.schedule, scheduleFault, "spec.schedule"),
+    ...(timeZone === undefined || isTimeZone(timeZone)
+      ? []
+      : [invalid("spec.timeZone", timeZone, "unknown time zone")]),
+    ...within("spec.keep.last", keep.last, 1, 1_000),
+    ...(["daily", "weekly", "monthly"] as const).flatMap((rule) => within(`spec.keep.${rule}`, keep[rule], 0, 1_000)),
+    ...validateEach(claims?.namespaces, "spec.claims.namespaces", (name, path) => validateText(name, dnsLabel, path)),
+    ...validateLabelSelector(claims?.selector, "spec.claims.selector"),
+    ...validateEach(spec.hostPaths, "spec.hostPaths", (entry, path) => validateText(entry, hostPathFault, path)),
+    ...within("spec.maxPauseSeconds", spec.maxPauseSeconds, 0, 55),
+    ...within("spec.checkEveryDays", spec.checkEveryDays, 1, 365),
+  ];
+}
+
+function hostPathFault(entry: string): string | undefined {
+  const [, board, path = ""] = /^(?:([^:/]+):)?(.*)$/s.exec(entry) ?? [];
+  if (!path.startsWith("/") || path.split("/").includes(".."))
+    return 'must be an absolute path without "..", perhaps after the name of a board and a colon';
+  return board === undefined ? undefined : dnsSubdomain(board);
+}
+
+function scheduleFault(text: string): string | undefined {
+  const schedule = parseCronSchedule(text);
+  if (typeof schedule === "string") return schedule;
+  return nextTime(schedule, () => 0, 0) === undefined ? "names a day that never comes" : undefined;
+}

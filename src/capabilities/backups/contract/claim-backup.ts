@@ -1,0 +1,60 @@
+/** Which claims and paths are in backups. */
+
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { controllerOf } from "../../../api/meta/owner.ts";
+import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
+import { asideOfAnnotation, boardLabel } from "../../../api/volume-names.ts";
+import type { BackedUpSource, BackupSchedule, BackupScheduleSpec } from "./backup-schedule.ts";
+import { type BoardPath, handMadePathsOf } from "./host-paths.ts";
+
+/** The claim of an ephemeral volume, or of data that was put aside. It is neither saved nor restored. */
+export function isPassingClaim(claim: PersistentVolumeClaim): boolean {
+  return controllerOf(claim)?.kind === "Pod" || claim.metadata.annotations?.[asideOfAnnotation] !== undefined;
+}
+
+export function isChosen({ claims }: BackupScheduleSpec, claim: PersistentVolumeClaim): boolean {
+  const { namespace = "", labels } = claim.metadata;
+  return (
+    !isPassingClaim(claim) &&
+    (claims?.namespaces?.includes(namespace) ?? true) &&
+    (claims?.selector === undefined || matchesLabelSelector(claims.selector, labels))
+  );
+}
+
+/** The time of the claim's newest backup that would outlive the board of its volume. */
+export function backupTimeOf(
+  { metadata: { namespace, name } }: PersistentVolumeClaim,
+  volume: PersistentVolume | undefined,
+  pods: Iterable<Pod>,
+  schedules: readonly BackupSchedule[],
+): string | undefined {
+  const times = (volume === undefined ? [] : handMadePathsOf(volume, pods)).map((place) =>
+    pathBackupTimeOf(place, schedules),
+  );
+  // A volume that was created by hand is as safe as the worst of its paths.
+  if (times.length > 0) return times.includes(undefined) ? undefined : times.sort()[0];
+  return newestTime(volume?.metadata.labels?.[boardLabel], schedules, ({ claims }) =>
+    claims?.find((entry) => entry.namespace === namespace && entry.name === name),
+  );
+}
+
+/** The time of the path's newest backup that would outlive its board. */
+export function pathBackupTimeOf({ board, path }: BoardPath, schedules: readonly BackupSchedule[]): string | undefined {
+  return newestTime(board, schedules, ({ hostPaths }) =>
+    hostPaths?.find((entry) => entry.board === board && entry.path === path),
+  );
+}
+
+function newestTime(
+  board: string | undefined,
+  schedules: readonly BackupSchedule[],
+  entryIn: (status: BackupSchedule["status"]) => BackedUpSource | undefined,
+): string | undefined {
+  const times = schedules.flatMap(({ spec, status }) => {
+    const sharesDisk = spec.allowSystemDisk === true && spec.board === board;
+    return sharesDisk ? [] : (entryIn(status)?.time ?? []);
+  });
+  return times.sort().at(-1);
+}

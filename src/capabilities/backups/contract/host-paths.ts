@@ -1,0 +1,154 @@
+/** The paths of boards that applications write to: `hostPath`s, and volumes that were created by hand. */
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { containersOf, isPodFinished } from "../../../api/kinds/pod-state.ts";
+import type { Volume } from "../../../api/kinds/volume.ts";
+import { claimsOfPod } from "../../../api/pod-claims.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+
+export interface BoardPath {
+  readonly board: string;
+  /** Absolute, and without a slash at its end. */
+  readonly path: string;
+}
+
+/** Nothing at or below these is an application's data. */
+const systemTrees = [
+  "/dev",
+  "/proc",
+  "/sys",
+  "/run",
+  "/var/run",
+  "/var/lock",
+  "/tmp/.X11-unix",
+  "/bin",
+  "/sbin",
+  "/lib",
+  "/usr/bin",
+  "/usr/sbin",
+  "/usr/lib",
+  "/usr/src",
+  "/usr/share/zoneinfo",
+  "/boot",
+  "/etc/localtime",
+  "/etc/timezone",
+  "/etc/machine-id",
+  "/etc/hosts",
+  "/etc/hostname",
+  "/etc/resolv.conf",
+  "/etc/os-release",
+  "/etc/ssl/certs",
+  "/var/lib/dbus",
+  "/var/log/pods",
+  "/var/log/containers",
+  "/var/log/journal",
+  "/var/lib/bramble",
+  "/var/lib/kubelet",
+  "/var/lib/docker",
+  "/var/lib/containerd",
+  "/var/lib/containers",
+];
+/** Tools mount these to look at the board. Directories below them may have data. */
+const systemDirectories = ["/", "/etc", "/usr", "/var", "/var/lib", "/var/log", "/tmp"];
+const specialTypes = ["Socket", "CharDevice", "BlockDevice"];
+
+/** `shed:/srv/data`. No claim's key has a colon. */
+export function pathKey({ board, path }: BoardPath): string {
+  return `${board}:${path}`;
+}
+
+/** Undefined for the key of a claim. */
+export function parsePathKey(key: string): BoardPath | undefined {
+  const [, board, path] = /^([^:/]+):(\/.*)$/s.exec(key) ?? [];
+  return board === undefined || path === undefined ? undefined : { board, path };
+}
+
+/** Undefined for a path that is relative, or has `..`. */
+export function normalPath(path: string): string | undefined {
+  const names = path.split("/").filter((name) => name !== "" && name !== ".");
+  return path.startsWith("/") && !names.includes("..") ? `/${names.join("/")}` : undefined;
+}
+
+/** Whether `path` is `directory`, or lies below it. */
+export function isWithin(path: string, directory: string): boolean {
+  return path === directory || path.startsWith(directory === "/" ? directory : `${directory}/`);
+}
+
+/** The path of a `hostPath` that can hold data, if a container of the pod may write to it. */
+export function writtenPathOf(pod: Pod, { name, hostPath }: Volume): string | undefined {
+  if (hostPath === undefined) return undefined;
+  const isWritten = containersOf(pod).some(({ volumeMounts = [] }) =>
+    volumeMounts.some((mount) => mount.name === name && mount.readOnly !== true),
+  );
+  return isWritten ? dataPathOf(hostPath.path, hostPath.type) : undefined;
+}
+
+/** None for a pod without a board. */
+export function writtenPathsOf(pod: Pod): BoardPath[] {
+  const { nodeName: board, volumes = [] } = pod.spec;
+  if (board === undefined) return [];
+  return Array.from(new Set(volumes.flatMap((volume) => writtenPathOf(pod, volume) ?? [])), (path) => ({
+    board,
+    path,
+  }));
+}
+
+/** Where a volume that was created by hand has data: on the one board that it names, or else on those of its claim's pods. */
+export function handMadePathsOf({ metadata, spec }: PersistentVolume, pods: Iterable<Pod>): BoardPath[] {
+  const isOwn = metadata.labels?.[boardLabel] !== undefined;
+  const path = isOwn ? undefined : dataPathOf((spec.hostPath ?? spec.local)?.path ?? "", spec.hostPath?.type);
+  if (path === undefined || spec.volumeMode === "Block") return [];
+  const named = (spec.nodeAffinity?.required?.nodeSelectorTerms ?? [])
+    .flatMap(({ matchExpressions = [] }) => matchExpressions)
+    .flatMap(({ key, operator, values = [] }) => (key === "kubernetes.io/hostname" && operator === "In" ? values : []));
+  const users = Array.from(pods).filter(
+    (pod) =>
+      pod.metadata.namespace === spec.claimRef?.namespace &&
+      claimsOfPod(pod).some(({ name, readOnly }) => name === spec.claimRef?.name && !readOnly),
+  );
+  const used = users.flatMap((pod) => pod.spec.nodeName ?? []);
+  const boards = used.length === 0 && named.length === 1 ? named : used;
+  return Array.from(new Set(boards), (board) => ({ board, path }));
+}
+
+/** The board's pods that have not finished, and mount a path that `matches`: as a `hostPath`, or through a claim. */
+export function podsMounting(
+  board: string,
+  matches: (path: string) => boolean,
+  pods: readonly Pod[],
+  volumes: readonly PersistentVolume[],
+): Pod[] {
+  const isMatch = (text: string | undefined) => {
+    const path = dataPathOf(text ?? "", undefined);
+    return path !== undefined && matches(path);
+  };
+  const claims = volumes.flatMap(({ spec }) =>
+    isMatch((spec.hostPath ?? spec.local)?.path) ? (spec.claimRef ?? []) : [],
+  );
+  const hasClaim = (pod: Pod) =>
+    claimsOfPod(pod).some((used) =>
+      claims.some(({ namespace, name }) => namespace === pod.metadata.namespace && name === used.name),
+    );
+  return pods
+    .filter((pod) => pod.spec.nodeName === board && !isPodFinished(pod))
+    .filter((pod) => hasClaim(pod) || pod.spec.volumes?.some(({ hostPath }) => isMatch(hostPath?.path)) === true);
+}
+
+/** The longest entry of the schedule's `hostPaths` that has the path; undefined if the schedule does not save it. */
+export function chosenRootOf(
+  { hostPaths = [] }: { readonly hostPaths?: readonly string[] | undefined },
+  { board, path }: BoardPath,
+): string | undefined {
+  const roots = hostPaths.flatMap((entry) => {
+    const chosen = parsePathKey(entry) ?? { board, path: entry };
+    const root = normalPath(chosen.path);
+    return chosen.board === board && root !== undefined && isWithin(path, root) ? [root] : [];
+  });
+  return roots.sort((one, other) => other.length - one.length)[0];
+}
+
+function dataPathOf(text: string, type: string | undefined): string | undefined {
+  const path = normalPath(text);
+  if (path === undefined || specialTypes.includes(type ?? "") || /\.sock(et)?$/.test(path)) return undefined;
+  return systemDirectories.includes(path) || systemTrees.some((tree) => isWithin(path, tree)) ? undefined : path;
+}

@@ -1,0 +1,30 @@
+/** The entries of claims and paths in a schedule's status, by their keys: `shop/db`, or `shed:/srv/data`. */
+import type { BackedUpSource, BackupSchedule } from "./backup-schedule.ts";
+import { parsePathKey, pathKey } from "./host-paths.ts";
+
+type Lists = Pick<BackupSchedule["status"], "claims" | "hostPaths">;
+export type Entries = ReadonlyMap<string, BackedUpSource>;
+
+export function entriesOf({ claims = [], hostPaths = [] }: Lists): Entries {
+  return new Map<string, BackedUpSource>([
+    ...claims.map((entry) => [`${entry.namespace}/${entry.name}`, entry] as const),
+    ...hostPaths.map((entry) => [pathKey(entry), entry] as const),
+  ]);
+}
+
+export function listsOf(entries: Entries): Lists {
+  const claims: NonNullable<Lists["claims"]> = [];
+  const hostPaths: NonNullable<Lists["hostPaths"]> = [];
+  for (const [key, entry] of Array.from(entries).sort(([one], [other]) => (one < other ? -1 : 1))) {
+    const place = parsePathKey(key);
+    const [namespace = "", name = ""] = key.split("/");
+    if (place === undefined) claims.push({ namespace, name, ...entry });
+    else hostPaths.push({ ...place, ...entry });
+  }
+  return { claims, hostPaths: hostPaths.length === 0 ? undefined : hostPaths };
+}
+
+/** `the claim shop/db`, `the path shed:/srv/data` */
+export function sourceText(key: string): string {
+  return `the ${parsePathKey(key) === undefined ? "claim" : "path"} ${key}`;
+}

@@ -1,0 +1,48 @@
+/** The paths of boards that pods write to, with their backups. */
+import { Ago } from "../../../dashboard/parts/figures.tsx";
+import { LongName } from "../../../dashboard/parts/long-name.tsx";
+import { hrefOf } from "../../../dashboard/routes.ts";
+import { sorted } from "../../../dashboard/state/by-name.ts";
+import { counted } from "../../../dashboard/state/format-values.ts";
+import { pods } from "../../../dashboard/store.ts";
+
+export function HostPaths() {
+  const written = Array.from(pods.value.values()).flatMap(({ node = "", hostPaths = [] }) =>
+    hostPaths.map((each) => ({ ...each, node, key: `${each.path} ${node}` })),
+  );
+  const rows = sorted(new Map(written.map((row) => [row.key, row])).values(), ({ key }) => key);
+  if (rows.length === 0) return null;
+  return (
+    <section class="card" aria-labelledby="host-paths">
+      <h2 id="host-paths">{counted(rows.length, "writable host path")}</h2>
+      <table class="rows claims" aria-labelledby="host-paths">
+        <thead>
+          <tr>
+            <th scope="col">Path</th>
+            <th scope="col">Node</th>
+            <th scope="col">Backup</th>
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map(({ key, path, node, backupTime }) => (
+            <tr key={key}>
+              <td class="cell-name">
+                <LongName name={path} />
+              </td>
+              <td class="cell-board" data-label="Node">
+                <a href={hrefOf({ view: "board", node })}>{node}</a>
+              </td>
+              <td class="cell-backup" data-label="Backup">
+                {backupTime === undefined ? (
+                  "none: everything is lost with the node"
+                ) : (
+                  <Ago atMs={Date.parse(backupTime)} />
+                )}
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </section>
+  );
+}

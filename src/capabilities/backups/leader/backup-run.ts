@@ -1,0 +1,311 @@
+/** One run of a schedule: the claims and paths, then the fleet's state, then the care of the repository. */
+
+import type { Node } from "../../../api/kinds/node.ts";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { findCondition, withCondition } from "../../../api/meta/condition.ts";
+import { formatTime } from "../../../api/meta/time.ts";
+import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import type { ApiClient } from "../../../client/api-client.ts";
+import { type ObjectCache, objectKey } from "../../../client/object-cache.ts";
+import type { Clock } from "../../../lib/clock.ts";
+import { isBeforeGroupBackups } from "../../upgrades/contract/release-features.ts";
+import { copyEmptyAnnotation } from "../../volumes/contract/copy-settings.ts";
+import {
+  type Backup,
+  type BackupOwner,
+  backupsOf,
+  type ClaimInBackup,
+  claimAsOf,
+  claimTags,
+  isOwnedBy,
+  type SavedClaim,
+  stateTags,
+  unreadableText,
+} from "../contract/backup-catalogue.ts";
+import { BackupError, type SnapshotLabels } from "../contract/backup-jobs.ts";
+import {
+  type BackedUpSource,
+  type BackupSchedule,
+  backedUpCondition,
+  placeOfRepository,
+  readableCondition,
+  releasedBackupsAnnotation,
+} from "../contract/backup-schedule.ts";
+import { isChosen } from "../contract/claim-backup.ts";
+import { chosenRootOf, parsePathKey } from "../contract/host-paths.ts";
+import { pathRestoreOf } from "../contract/path-restore.ts";
+import { restoreFailureAnnotation, restoreRequestOf } from "../contract/restoring.ts";
+import { type Entries, entriesOf, listsOf, sourceText } from "../contract/source-entries.ts";
+import { doubtText, placeAmong } from "./backup-times.ts";
+import { formerBackupsOf } from "./former-data.ts";
+import { isCheckDue, isRetried, notPrunedReason, type Scope } from "./plan.ts";
+import type { BackupPorts } from "./ports.ts";
+import { RepositorySession } from "./repository-session.ts";
+import { snapshotsToForget } from "./retention.ts";
+import { failedSources, successText } from "./run-messages.ts";
+import { type SaveOutcome, saveGroup } from "./save-claim.ts";
+import { claimSources, groupsToSave, type Source } from "./sources.ts";
+
+type Status = BackupSchedule["status"];
+
+export interface RunContext {
+  readonly client: ApiClient;
+  readonly clock: Clock;
+  readonly ports: BackupPorts;
+  readonly claims: ObjectCache<PersistentVolumeClaim>;
+  readonly volumes: ObjectCache<PersistentVolume>;
+  readonly pods: ObjectCache<Pod>;
+  readonly nodes: ObjectCache<Node>;
+  /** The schedule as it is now. */
+  readonly current: () => BackupSchedule | undefined;
+  readonly timeZone: TimeZone;
+  /** Shows the status on the schedule while the run goes on. */
+  readonly report: (status: Status) => Promise<void>;
+  readonly signal: AbortSignal;
+}
+
+const listMsMax = 600_000;
+
+export class BackupRun {
+  readonly #context: RunContext;
+  readonly #schedule: BackupSchedule;
+  readonly #scope: Scope;
+  readonly #owner: BackupOwner;
+  readonly #startMs: number;
+  #status: Status;
+  /** Why the times of some backups are doubted. */
+  #doubt: string | undefined;
+
+  constructor(context: RunContext, schedule: BackupSchedule, scope: Scope, startMs: number) {
+    const { fleet, authority } = context.ports;
+    this.#context = context;
+    this.#schedule = schedule;
+    this.#scope = scope;
+    this.#owner = { fleet, authority, schedule: schedule.metadata.name };
+    this.#startMs = startMs;
+    this.#status = schedule.status;
+  }
+
+  /** Returns the schedule's new status, which has the cause of any failure. Rejects if it is aborted. */
+  async run(): Promise<Status> {
+    const { client, ports, signal } = this.#context;
+    const failure = await failureOf(async () => {
+      using session = await RepositorySession.open(client, ports, this.#schedule, signal);
+      const earlier = await this.#open(session);
+      const unsaved = await failureOf(() => this.#save(session, earlier));
+      // Removing old backups may mend a full disk.
+      if (unsaved !== undefined && unsaved.reason !== "DiskFull") throw unsaved;
+      if (isCheckDue(this.#schedule, this.#scope, this.#startMs)) await this.#check(session);
+      const unpruned = await failureOf(() => this.#forget(session));
+      const problem = unsaved ?? failedSources(entriesOf(this.#status)) ?? (unpruned && notPruned(unpruned));
+      if (problem !== undefined) throw problem;
+    });
+    const success = [successText(entriesOf(this.#status)), this.#doubt ?? []].flat().join("; ");
+    this.#setCondition(backedUpCondition, failure, "Saved", success);
+    return { ...this.#status, running: undefined };
+  }
+
+  /** Returns the schedule's backups. */
+  async #open(session: RepositorySession): Promise<Backup[]> {
+    const place = placeOfRepository(this.#schedule.spec);
+    await this.#step("opening the repository");
+    const isNew = this.#status.repository !== place;
+    const { snapshots } = (await session.tend({ type: "open", mayCreate: isNew })).result;
+    // What is known of another repository says nothing about this one.
+    const conditions = this.#status.conditions?.filter(({ type }) => type !== readableCondition);
+    this.#status = {
+      ...this.#status,
+      ...(isNew && { conditions, lastCheckTime: undefined }),
+      repository: place,
+      board: session.keeper,
+    };
+    return backupsOf(snapshots).filter(isOwnedBy(this.#owner));
+  }
+
+  async #save(session: RepositorySession, earlier: readonly Backup[]): Promise<void> {
+    const known = entriesOf(this.#status);
+    const entries = new Map<string, BackedUpSource>();
+    const saved: SavedClaim[] = [];
+    const groups: string[][] = [];
+    for (const group of this.#groups()) {
+      const keys = group.map(({ key }) => key);
+      const isDue = this.#scope === "all" || keys.some((key) => isRetried(known.get(key)?.reason));
+      const outcomes = isDue ? await this.#saveGroup(session, group, earlier, known) : undefined;
+      for (const key of keys) {
+        const outcome = outcomes?.get(key);
+        const entry =
+          outcome === undefined ? known.get(key) : this.#entryOf(outcome, lastOf(earlier, key), known.get(key));
+        if (entry !== undefined) entries.set(key, entry);
+        if (outcome !== undefined && !(outcome instanceof BackupError)) saved.push(outcome.saved);
+      }
+      if (isDue && keys.length > 1) groups.push(keys);
+    }
+    if (this.#scope === "all" || saved.length > 0) {
+      await this.#step("saving the fleet's state");
+      const { parts, keys } = await this.#context.ports.takeState();
+      const labels = this.#labels(stateTags(this.#owner, saved, { groups, ...placeAmong(earlier, this.#startMs) }));
+      const { snapshot } = await session.use(session.keeper, { type: "saveState", labels, keys }, parts);
+      this.#status = {
+        ...this.#status,
+        lastBackup: snapshot,
+        ...(this.#scope === "all" && { lastBackupTime: formatTime(this.#startMs) }),
+      };
+    }
+    this.#status = { ...this.#status, ...listsOf(entries) };
+  }
+
+  /** Each group's claims are as they are when its turn comes: the run may have begun hours ago. */
+  *#groups(): Iterable<Source[]> {
+    const { claims, volumes, pods } = this.#context;
+    const volumeNamed = (name: string) => volumes.get(name);
+    const objects = { claims: Array.from(claims.values()), volumeNamed, pods: Array.from(pods.values()) };
+    for (const planned of groupsToSave(this.#schedule.spec, objects)) {
+      const present = planned.flatMap((source): Source[] => {
+        if (source.type === "path") return [source];
+        const claim = claims.get(source.key);
+        return claim === undefined ? [] : claimSources(claim, volumeNamed);
+      });
+      yield* Map.groupBy(present, ({ board }) => board).values();
+    }
+  }
+
+  async #saveGroup(session: RepositorySession, group: readonly Source[], earlier: readonly Backup[], known: Entries) {
+    const { spec, metadata } = this.#schedule;
+    await this.#step(`saving ${group.map(({ key }) => sourceText(key)).join(", ")}`);
+    const node = this.#context.nodes.get(group[0]?.board ?? "");
+    const isOlderBoard = node !== undefined && isBeforeGroupBackups(node);
+    const members = group.map((source) => {
+      const last = lastOf(earlier, source.key)?.saved;
+      // The status still tells of a backup that cannot be read at the moment.
+      const hadFiles = (last?.files ?? known.get(source.key)?.bytes ?? 0) > 0;
+      return { source, parent: last?.snapshot, hadFiles, labels: this.#labels(claimTags(this.#owner, source.key)) };
+    });
+    // Repeated runs would otherwise pause the pods each hour, and fill the history of the other members.
+    const failed = members.filter(({ source }) => isRetried(known.get(source.key)?.reason));
+    const needsAll = this.#scope === "rest" && failed.length < members.length;
+    const due = needsAll && isOlderBoard ? failed : members;
+    const allowsEmptyPaths = metadata.annotations?.[copyEmptyAnnotation] === "true";
+    return saveGroup(session, { spec, members: due, needsAll, isOlderBoard, allowsEmptyPaths });
+  }
+
+  #entryOf(outcome: SaveOutcome, last: ClaimInBackup | undefined, known: BackedUpSource | undefined): BackedUpSource {
+    const { formerBackups } = known ?? {};
+    if (!(outcome instanceof BackupError))
+      return { time: formatTime(this.#startMs), bytes: outcome.saved.bytes, pausedMs: outcome.pausedMs, formerBackups };
+    const before = last && { time: formatTime(last.backup.timeMs), bytes: last.saved.bytes };
+    return { ...before, reason: outcome.reason, message: outcome.message, formerBackups };
+  }
+
+  async #check(session: RepositorySession): Promise<void> {
+    await this.#step("checking the repository");
+    // Another sample could miss the damage that the last one has found.
+    const readsAll = this.#isDamaged();
+    const failure = await failureOf(() => session.tend({ type: "check", readsAll }));
+    if (readsAll && failure !== undefined && failure.reason !== "CheckFailed") return;
+    this.#setCondition(readableCondition, failure, "Checked", "the repository has passed its check");
+    this.#status = { ...this.#status, lastCheckTime: formatTime(this.#startMs) };
+  }
+
+  async #forget(session: RepositorySession): Promise<void> {
+    const { claims, clock, timeZone } = this.#context;
+    const waiting = Array.from(claims.values()).flatMap((claim) => {
+      const request = restoreRequestOf(claim);
+      const isUnderWay =
+        claim.spec.volumeName !== undefined && claim.metadata.annotations?.[restoreFailureAnnotation] === undefined;
+      return request === undefined ? [] : [{ ...request, claim: objectKey(claim), isUnderWay }];
+    });
+    // The old backups may be the intact ones, and a restore that is under way takes no lock.
+    const restoresPaths = pathRestoreOf(this.#context.current() ?? this.#schedule) !== undefined;
+    if (this.#isDamaged() || restoresPaths || waiting.some(({ isUnderWay }) => isUnderWay)) return;
+    const present = await session.list(listMsMax);
+    const unreadable = unreadableText(present);
+    if (unreadable !== undefined) throw new BackupError("SnapshotUnreadable", unreadable);
+    const own = backupsOf(present.snapshots).filter(isOwnedBy(this.#owner));
+    const nowMs = clock.nowMs();
+    this.#doubt = doubtText(own, nowMs);
+    const snapshots = snapshotsToForget(present, {
+      owner: this.#owner,
+      keep: this.#schedule.spec.keep,
+      claims: this.#chosenKeys(own),
+      pinned: this.#pinFormerData(own),
+      awaited: waiting,
+      nowMs,
+      timeZone,
+    });
+    if (snapshots.length === 0) return;
+    await this.#step("removing old backups");
+    await session.tend({ type: "forget", snapshots });
+  }
+
+  /** Returns the IDs of the backups that stay for the sake of former data, and shows them in the status. */
+  #pinFormerData(own: readonly Backup[]): string[] {
+    const released = this.#schedule.metadata.annotations?.[releasedBackupsAnnotation]?.split(",") ?? [];
+    const entries = new Map(entriesOf(this.#status));
+    // Also of claims that do not exist: one may have been deleted in order to restore it.
+    const pinned = keysIn(own).flatMap((key) => {
+      const former = formerBackupsOf(own, key, this.#context.claims.get(key));
+      const ids = former.map(({ id }) => id).filter((id) => !released.includes(id));
+      const entry = entries.get(key);
+      if (entry !== undefined) entries.set(key, { ...entry, formerBackups: ids.length === 0 ? undefined : ids });
+      return ids;
+    });
+    this.#status = { ...this.#status, ...listsOf(entries) };
+    return pinned;
+  }
+
+  #isDamaged(): boolean {
+    return findCondition(this.#status.conditions, readableCondition)?.reason === "CheckFailed";
+  }
+
+  /** Also claims without a volume, and paths that no pod uses at the moment: their board may be away. */
+  #chosenKeys(own: readonly Backup[]): string[] {
+    const { spec } = this.#schedule;
+    const claims = Array.from(this.#context.claims.values()).filter((claim) => isChosen(spec, claim));
+    const paths = keysIn(own).filter((key) => {
+      const place = parsePathKey(key);
+      return place !== undefined && chosenRootOf(spec, place) !== undefined;
+    });
+    return [...claims.map(objectKey), ...paths];
+  }
+
+  #labels(tags: string[]): SnapshotLabels {
+    return { host: this.#owner.fleet, timeMs: this.#startMs, tags };
+  }
+
+  #step(running: string): Promise<void> {
+    return this.#context.report({ ...this.#status, running });
+  }
+
+  #setCondition(type: string, failure: BackupError | undefined, reason: string, message: string): void {
+    const condition =
+      failure === undefined
+        ? { type, status: "True" as const, reason, message }
+        : { type, status: "False" as const, reason: failure.reason, message: failure.message };
+    const now = formatTime(this.#context.clock.nowMs());
+    this.#status = { ...this.#status, conditions: withCondition(this.#status.conditions, condition, now) };
+  }
+}
+
+async function failureOf(work: () => Promise<unknown>): Promise<BackupError | undefined> {
+  try {
+    await work();
+    return undefined;
+  } catch (thrown) {
+    if (thrown instanceof BackupError) return thrown;
+    throw thrown;
+  }
+}
+
+function notPruned({ message }: BackupError): BackupError {
+  return new BackupError(notPrunedReason, `the backup was made, but old ones were not removed: ${message}`);
+}
+
+function lastOf(own: readonly Backup[], key: string): ClaimInBackup | undefined {
+  return claimAsOf(own, own[0]?.id ?? "", key);
+}
+
+function keysIn(backups: readonly Backup[]): string[] {
+  return Array.from(new Set(backups.flatMap(({ claims }) => claims.map(({ claim }) => claim))));
+}

@@ -1,0 +1,46 @@
+/** Keeps a wrong clock from confusing the order of backups, and from pushing good ones out. Pure. */
+import { formatTime } from "../../../api/meta/time.ts";
+import { type Backup, orderOf } from "../contract/backup-catalogue.ts";
+
+const dayMs = 86_400_000;
+/** More than a monthly schedule leaves between two backups. */
+const leapMs = 35 * dayMs;
+/** The time for somebody to notice a wrong clock. */
+const doubtMs = 7 * dayMs;
+
+/** What a backup of this time records about its place among `own`, the schedule's backups with the newest first. */
+export function placeAmong([previous]: readonly Backup[], timeMs: number): Pick<Backup, "orderMs" | "isAfterLeap"> {
+  if (previous === undefined) return {};
+  // restic keeps whole seconds.
+  const nextMs = orderOf(previous) + 1_000;
+  return {
+    ...(timeMs < nextMs && { orderMs: nextMs }),
+    ...(timeMs - previous.timeMs > leapMs && { isAfterLeap: true }),
+  };
+}
+
+/**
+ * The backups whose times may be wrong: those from the future, and for a week those since the clock has leapt ahead. A fleet that
+ * was switched off for so long looks the same, and only keeps a few more backups for that week.
+ */
+export function doubtedBackups(own: readonly Backup[], nowMs: number): Backup[] {
+  const leap = recentLeap(own, nowMs);
+  return own.filter(({ timeMs }) => timeMs > nowMs || (leap !== undefined && timeMs >= leap.timeMs));
+}
+
+/** For the schedule's condition; undefined if no time is doubted. */
+export function doubtText(own: readonly Backup[], nowMs: number): string | undefined {
+  const remedy = "check the time with `date` on the voters";
+  const leap = recentLeap(own, nowMs);
+  if (leap !== undefined)
+    return `by the leader's clock, the backup ${leap.id} came more than ${leapMs / dayMs} days after the one before, so no earlier one makes room until ${formatTime(leap.timeMs + doubtMs)}: ${remedy}`;
+  const future = own.find(({ timeMs }) => timeMs > nowMs);
+  return (
+    future &&
+    `the backup ${future.id} is dated ${formatTime(future.timeMs)}, and stays until then, because a clock is or was wrong: ${remedy}`
+  );
+}
+
+function recentLeap(own: readonly Backup[], nowMs: number): Backup | undefined {
+  return own.find(({ isAfterLeap, timeMs }) => isAfterLeap === true && timeMs <= nowMs && nowMs < timeMs + doubtMs);
+}

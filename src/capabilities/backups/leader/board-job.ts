@@ -1,0 +1,73 @@
+/** The voter's end of one job on a board (`protocol/backup-jobs.ts`). */
+
+import { type BoardStream, BoardStreamError, type BoardStreams } from "../../../protocol/board-stream.ts";
+import {
+  BackupError,
+  type BackupJob,
+  type JobResult,
+  jobLine,
+  jobOutcomeSchema,
+  jobResultSchemas,
+  readJobLine,
+} from "../contract/backup-jobs.ts";
+
+export interface FinishedJob<Job extends BackupJob> extends Disposable {
+  readonly result: JobResult<Job["type"]>;
+  /** The fleet's state, if the job reads it. */
+  readonly output: readonly Uint8Array[];
+  /** Resolves when the stream has ended. */
+  readonly ended: Promise<unknown>;
+}
+
+/** Resolves with the board's answer. Disposing of that ends the stream. Throws `BackupError`, and the reason of an abort. */
+export async function runJob<Job extends BackupJob>(
+  boards: BoardStreams,
+  node: string,
+  job: Job,
+  signal: AbortSignal,
+  input: readonly Uint8Array[] = [],
+): Promise<FinishedJob<Job>> {
+  let stream: BoardStream | undefined;
+  try {
+    stream = await boards.open(node, { type: "backup" }, signal);
+    // A board that refuses the job stops reading, and its answer says why.
+    send(stream, job, input).catch(() => {});
+    const [output, outcome] = await Promise.all([outputOf(stream), outcomeOf(stream)]);
+    if (outcome.type === "failed") throw new BackupError(outcome.reason, outcome.message);
+    const result = jobResultSchemas[job.type].parse(outcome.result) as JobResult<Job["type"]>;
+    return { result, output, ended: stream.ended, [Symbol.dispose]: () => stream?.close() };
+  } catch (thrown) {
+    stream?.close();
+    signal.throwIfAborted();
+    if (!(thrown instanceof BoardStreamError)) throw thrown;
+    if (thrown.reason !== "Unavailable") throw new BackupError("BoardFailed", thrown.message);
+    throw boardAway(node);
+  }
+}
+
+export function boardAway(node: string): BackupError {
+  return new BackupError(
+    "BoardAway",
+    `board ${node} is not connected, or was cut off meanwhile: check its power and network`,
+  );
+}
+
+async function send(stream: BoardStream, job: BackupJob, input: readonly Uint8Array[]): Promise<void> {
+  await stream.write(0, jobLine(job));
+  stream.finish(0);
+  for (const part of input) await stream.write(2, part);
+  stream.finish(2);
+}
+
+async function outputOf(stream: BoardStream): Promise<Uint8Array[]> {
+  const parts: Uint8Array[] = [];
+  for await (const part of stream.read(2)) parts.push(part);
+  return parts;
+}
+
+async function outcomeOf(stream: BoardStream) {
+  const line = await readJobLine(stream.read(1));
+  if (line !== undefined) return jobOutcomeSchema.parse(line);
+  const end = await stream.ended;
+  throw end.type === "failed" ? new BoardStreamError(end.reason, end.message) : new BoardStreamError("Unavailable", "");
+}

@@ -1,0 +1,483 @@
+/** Both controllers with a real API server, in virtual time. The claim `a` is on b2, `b` on b3, and the disk on b1. */
+import { setImmediate as turn } from "node:timers/promises";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import { administrator, type Loose, TestApi } from "../../../apiserver/testing/test-api.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { SharedInformers } from "../../../client/shared-informers.ts";
+import { runControllers } from "../../../controllers/start-controllers.ts";
+import { silentLogger } from "../../../lib/logger.ts";
+import { seededRandom } from "../../../lib/random.ts";
+import { keepAside } from "../../volumes/leader/copies/aside.ts";
+import { backupsOf, momentAsOf } from "../contract/backup-catalogue.ts";
+import { backupScheduleResource } from "../contract/backup-schedule.ts";
+import { backupTrouble } from "./backup-troubles.ts";
+import { pathRestoreController } from "./path-restore-controller.ts";
+import { claimRestoreController } from "./restore-controller.ts";
+import { backupScheduleController } from "./schedule-controller.ts";
+import { SimulatedBoards } from "./testing/simulated-boards.ts";
+
+const schedulePath = "/apis/bramble.io/v1/backupschedules/nightly";
+const claimsPath = "/api/v1/namespaces/default/persistentvolumeclaims";
+const [minuteMs, dayMs] = [60_000, 86_400_000];
+let api: TestApi;
+let boards: SimulatedBoards;
+let ending: AbortController;
+let isClockSet: boolean;
+/** How far the leader's clock is ahead. */
+let skewMs: number;
+
+async function send(method: "POST" | "PATCH", path: string, body: object): Promise<void> {
+  const reply = await api.send(method, path, body, method === "PATCH" ? "application/merge-patch+json" : undefined);
+  expect(reply.status, reply.body.message).toBeLessThan(300);
+}
+
+/** The second step makes the controllers look at the time to which the first has led. */
+async function pass(ms = 0): Promise<void> {
+  for (const stepMs of [ms, 10_000]) {
+    api.clock.advance(stepMs);
+    for (let count = 0; count < 30; count += 1) await turn().then(vi.dynamicImportSettled);
+  }
+}
+
+const status = async (): Promise<Loose> => (await api.get(schedulePath)).body.status;
+const reasons = async () =>
+  Object.fromEntries((await status()).conditions.map(({ type, reason }: Loose) => [type, reason]));
+const backups = () =>
+  backupsOf(boards.snapshots).map(({ claims }) =>
+    claims.map(({ claim, files }) => `${claim.at(-1)}${files}`).join(" "),
+  );
+const annotate = (claim: string, annotations: object) =>
+  send("PATCH", `${claimsPath}/${claim}`, { metadata: { annotations } });
+const annotationsOf = async (claim: string) => (await api.get(`${claimsPath}/${claim}`)).body.metadata.annotations;
+const jobsOf = (type: string) => boards.jobs.filter(({ job }) => job.type === type);
+const trouble = async () =>
+  backupTrouble(backupScheduleResource.schema.parse((await api.get(schedulePath)).body), api.clock.nowMs()).trouble;
+
+async function createSchedule(spec: object = {}): Promise<void> {
+  const usual = { repository: "/mnt/usb/backups", board: "b1", secretName: "backups", keep: { last: 2 } };
+  await send("POST", "/apis/bramble.io/v1/backupschedules", {
+    metadata: { name: "nightly" },
+    spec: { ...usual, ...spec },
+  });
+  await pass();
+}
+
+async function createClaim(name: string, board: string): Promise<void> {
+  const accessModes = ["ReadWriteOnce"];
+  const storage = { storage: "1Gi" };
+  const nodeAffinity = {
+    required: {
+      nodeSelectorTerms: [{ matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: [board] }] }],
+    },
+  };
+  await send("POST", "/api/v1/persistentvolumes", {
+    metadata: { name, labels: { "bramble.io/board": board } },
+    spec: {
+      accessModes,
+      capacity: storage,
+      local: { path: name },
+      nodeAffinity,
+      claimRef: { namespace: "default", name },
+    },
+  });
+  await send("POST", claimsPath, {
+    metadata: { name, labels: { app: name } },
+    spec: { accessModes, resources: { requests: storage }, volumeName: name },
+  });
+  boards.files.set(name, 1);
+}
+
+function createPod(name: string, nodeName: string, sources: readonly object[]): Promise<void> {
+  const volumes = sources.map((source, index) => ({ name: `v${index}`, ...source }));
+  const volumeMounts = volumes.map((volume) => ({ name: volume.name, mountPath: `/${volume.name}` }));
+  const spec = { nodeName, volumes, containers: [{ name: "app", image: "app", volumeMounts }] };
+  return send("POST", "/api/v1/namespaces/default/pods", { metadata: { name }, spec });
+}
+
+const claimed = (claimName: string) => ({ persistentVolumeClaim: { claimName } });
+const message = async (): Promise<string> =>
+  (await status()).conditions.find(({ type }: Loose) => type === "BackedUp").message;
+
+beforeEach(async () => {
+  [api, boards, ending, isClockSet] = [await TestApi.open(), new SimulatedBoards(), new AbortController(), true];
+  skewMs = 0;
+  await send("POST", "/api/v1/nodes", { metadata: { name: "b1" } });
+  await send("POST", "/api/v1/namespaces/kube-system/secrets", {
+    metadata: { name: "backups" },
+    stringData: { password: "pw\r\n" },
+  });
+  await createClaim("a", "b2");
+  await createClaim("b", "b3");
+  const client = new ApiClient(api.api.asTransport(administrator));
+  const clock = {
+    nowMs: () => api.clock.nowMs() + skewMs,
+    monotonicMs: () => api.clock.monotonicMs(),
+    after: (delayMs: number, action: () => void) => api.clock.after(delayMs, action),
+  };
+  const environment = { clock, random: seededRandom(1), log: silentLogger };
+  const context = { ...environment, client, informers: new SharedInformers(client, environment) };
+  const ports = {
+    ...{ boards, node: "b1", fleet: "home", authority: "ca", timeZones: runtimeTimeZone, keepAside },
+    timeMs: () => (isClockSet ? clock.nowMs() : undefined),
+    takeState: async () => ({ parts: [], keys: undefined }),
+  };
+  void runControllers(
+    context,
+    [
+      backupScheduleController(context, ports),
+      claimRestoreController(context, ports),
+      pathRestoreController(context, ports),
+    ],
+    ending.signal,
+  );
+});
+afterEach(() => ending.abort());
+
+it("saves at once and then by the schedule, keeps so many, and writes nothing in between", async () => {
+  await createSchedule();
+  expect(await reasons()).toEqual({ BackedUp: "Saved", Readable: "Checked" });
+  const { revision } = api.store.reader;
+  await pass(60 * minuteMs);
+  expect(api.store.reader.revision).toBe(revision);
+  for (const files of [2, 3]) {
+    boards.files.set("a", files);
+    await pass(dayMs);
+  }
+  expect(backups()).toEqual(["a3 b1", "a2 b1"]);
+  expect(boards.snapshots).toHaveLength(6);
+  expect(jobsOf("check")).toHaveLength(1);
+  expect(await trouble()).toBeUndefined();
+});
+
+it("gives the password only to the boards of the disk and of chosen claims", async () => {
+  await createSchedule({ claims: { selector: { matchLabels: { app: "a" } } } });
+  expect(new Set(boards.jobs.map(({ node }) => node))).toEqual(new Set(["b1", "b2"]));
+  expect(boards.jobs[0]?.job.repository.credentials).toEqual({ password: "pw" });
+});
+
+it("keeps the backups of a board that is away, and saves only its claims when it is back", async () => {
+  await createSchedule();
+  boards.away.add("b3");
+  for (let day = 0; day < 4; day += 1) await pass(dayMs);
+  await pass(60 * minuteMs);
+  expect(backups()).toEqual(["a1", "a1", "a1 b1"]);
+  expect(await trouble()).toMatchObject({
+    severity: "warning",
+    advice: expect.stringContaining("default/b was not saved: board b3 is not connected"),
+  });
+  boards.away.clear();
+  await pass(60 * minuteMs);
+  expect(backups()).toEqual(["b1", "a1", "a1", "a1 b1"]);
+  expect(await trouble()).toBeUndefined();
+});
+
+it("saves a volume that has come up empty only if its claim allows that", async () => {
+  await createSchedule({ keep: { last: 1 } });
+  boards.files.set("a", 0);
+  await pass(dayMs);
+  expect(backups()).toEqual(["b1", "a1 b1"]);
+  await annotate("a", { "bramble.io/copy-empty": "true" });
+  await pass(minuteMs);
+  expect(backups()).toEqual(["a0", "b1"]);
+});
+
+it("tries again ever more slowly, at once with a new Secret, and calls an old backup critical", async () => {
+  await createSchedule();
+  boards.failures.set("open", "WrongPassword");
+  await pass(dayMs);
+  for (let minute = 0; minute < 8; minute += 1) await pass(minuteMs);
+  expect(jobsOf("open").map(({ job }) => job.type === "open" && job.mayCreate)).toEqual([
+    true,
+    false,
+    false,
+    false,
+    false,
+  ]);
+  await pass(dayMs);
+  expect(await trouble()).toMatchObject({ severity: "critical", advice: "it is WrongPassword" });
+  boards.failures.clear();
+  await send("PATCH", "/api/v1/namespaces/kube-system/secrets/backups", { stringData: { password: "right" } });
+  await pass();
+  expect(await trouble()).toBeUndefined();
+});
+
+it("does not pause an application again after a pause that was too long, before the next run", async () => {
+  boards.failures.set("saveClaim", "PauseTooLong");
+  await createSchedule();
+  await pass(120 * minuteMs);
+  expect(jobsOf("saveClaim")).toHaveLength(2);
+});
+
+it("makes no second backup because old ones could not be removed", async () => {
+  boards.failures.set("forget", "Locked");
+  await createSchedule();
+  expect(await reasons()).toMatchObject({ BackedUp: "NotPruned" });
+  boards.failures.clear();
+  await pass(minuteMs);
+  expect([backups(), await reasons()]).toMatchObject([["a1 b1"], { BackedUp: "Saved" }]);
+});
+
+it("removes nothing from a damaged repository, and reads all of it the next time", async () => {
+  boards.failures.set("check", "CheckFailed");
+  await createSchedule({ keep: { last: 1 } });
+  await pass(dayMs);
+  expect(jobsOf("check").map(({ job }) => job.type === "check" && job.readsAll)).toEqual([false, true]);
+  expect(backups()).toHaveLength(2);
+  expect((await trouble())?.title).toContain("has failed its check");
+});
+
+it("removes nothing while a snapshot cannot be read, and still refuses an empty volume", async () => {
+  await createSchedule({ keep: { last: 3 } });
+  boards.unreadable = [(await status()).lastBackup];
+  await pass(dayMs);
+  expect((await trouble())?.advice).toContain(`not removed: the snapshot ${boards.unreadable[0]} cannot be read`);
+  boards.unreadable.push((await status()).lastBackup);
+  boards.files.set("a", 0);
+  await pass(dayMs);
+  expect(backups()).toEqual(["b1", "a1 b1", "a1 b1"]);
+});
+
+it("names the parent of each snapshot, so that restic need not load all of them", async () => {
+  await createSchedule();
+  const first = backupsOf(boards.snapshots)[0]?.claims.map(({ snapshot }) => snapshot) ?? [];
+  await pass(dayMs);
+  expect(jobsOf("saveClaim").map(({ job }) => job.type === "saveClaim" && job.parent)).toEqual([null, null, ...first]);
+});
+
+it("waits for the clock, and says so", async () => {
+  isClockSet = false;
+  await createSchedule();
+  await pass(3 * minuteMs);
+  expect([backups(), await reasons()]).toEqual([[], { BackedUp: "ClockNotSet" }]);
+  isClockSet = true;
+  await pass(minuteMs);
+  expect(backups()).toHaveLength(1);
+});
+
+it("runs a suspended schedule only on request", async () => {
+  await createSchedule({ suspend: true });
+  await pass(3 * dayMs);
+  expect([backups(), await trouble()]).toEqual([[], undefined]);
+  await send("PATCH", schedulePath, { metadata: { annotations: { "bramble.io/backup-now": "1" } } });
+  await pass();
+  expect([backups(), (await status()).request]).toEqual([["a1 b1"], "1"]);
+});
+
+it("holds a claim until its data is back, and saves nothing of it meanwhile", async () => {
+  await createSchedule({ keep: { last: 1 } });
+  boards.files.set("a", 7);
+  boards.failures.set("restoreClaim", "DiskFull");
+  await annotate("a", { "bramble.io/copying": `restoring from backup nightly/${(await status()).lastBackup}` });
+  await pass(dayMs);
+  expect(await annotationsOf("a")).toMatchObject({
+    "bramble.io/copying": expect.any(String),
+    "bramble.io/restore-failure": "it is DiskFull",
+  });
+  expect(backups()).toEqual(["b1", "a1 b1"]);
+  boards.failures.clear();
+  await pass(minuteMs);
+  expect(Object.keys(await annotationsOf("a"))).toEqual(["bramble.io/restored"]);
+  expect(boards.files.get("a")).toBe(1);
+  const [, aside] =
+    /its former data is in the claim (\S+)$/.exec((await annotationsOf("a"))["bramble.io/restored"]) ?? [];
+  expect(await annotationsOf(aside ?? "")).toEqual({ "bramble.io/aside-of": "a" });
+});
+
+it("keeps a claim waiting that no backup has", async () => {
+  await createSchedule({ claims: { selector: { matchLabels: { app: "a" } } } });
+  await annotate("b", { "bramble.io/copying": `restoring from backup nightly/${(await status()).lastBackup}` });
+  await pass();
+  expect((await annotationsOf("b"))["bramble.io/restore-failure"]).toContain("nor an earlier one has default/b");
+  expect(jobsOf("restoreClaim")).toEqual([]);
+});
+
+it("neither saves nor replaces the volume of another claim for a claim that names it", async () => {
+  await createSchedule();
+  const { spec } = (await api.get(`${claimsPath}/b`)).body;
+  await api.send("DELETE", `${claimsPath}/a`);
+  await send("POST", claimsPath, { metadata: { name: "a" }, spec });
+  boards.files.set("b", 7);
+  await pass(dayMs);
+  expect(backups()[0]).toBe("b7");
+  expect((await status()).claims[0]).toMatchObject({ name: "a", reason: "VolumeMissing" });
+  await annotate("a", { "bramble.io/copying": `restoring from backup nightly/${(await status()).lastBackup}` });
+  await pass(minuteMs);
+  expect([jobsOf("restoreClaim"), boards.files.get("b")]).toEqual([[], 7]);
+});
+
+describe("claims that pods use together", () => {
+  const saves = () =>
+    boards.jobs.flatMap(({ job }) => {
+      if (job.type === "saveGroup") return job.members.map(({ path }) => path).join("+");
+      return job.type === "saveClaim" ? job.path : [];
+    });
+
+  beforeEach(async () => {
+    await createClaim("c", "b2");
+    await createClaim("d", "b2");
+    await createPod("one", "b2", [claimed("a"), claimed("c")]);
+    await createPod("other", "b2", [claimed("c"), claimed("d")]);
+  });
+
+  it("are saved in one job", async () => {
+    await createSchedule();
+    expect(saves()).toEqual(["a+c+d", "b"]);
+    expect(backupsOf(boards.snapshots)[0]?.groups).toEqual([["default/a", "default/c", "default/d"]]);
+  });
+
+  it("are saved one by one on a board of 0.6.0, which gets no path", async () => {
+    const nodeInfo = { kubeletVersion: "v1.34.0+bramble.0.6.0" };
+    await send("POST", "/api/v1/nodes", { metadata: { name: "b2" } });
+    await send("PATCH", "/api/v1/nodes/b2/status", { status: { nodeInfo } });
+    await createPod("third", "b2", [{ hostPath: { path: "/srv/x" } }]);
+    await createSchedule({ hostPaths: ["/srv"] });
+    expect(saves()).toEqual(["a", "c", "d", "b"]);
+    expect(await message()).toContain("the path b2:/srv/x was not saved: board b2 has a release that saves no paths");
+  });
+
+  it("keep their last whole moment, and repeated runs save all of them or none", async () => {
+    await createSchedule({ keep: { last: 1 } });
+    boards.files.set("a", 0);
+    await pass(dayMs);
+    await pass(60 * minuteMs);
+    expect(backups()).toEqual(["c1 d1 b1", "a1 c1 d1 b1"]);
+    boards.files.set("a", 2).set("c", 0);
+    await pass(dayMs);
+    expect(backups()).toEqual(["a2 d1 b1", "c1 d1 b1", "a1 c1 d1 b1"]);
+    const all = backupsOf(boards.snapshots);
+    for (const claim of ["default/a", "default/c"]) expect(momentAsOf(all, all[0]?.id ?? "", claim)).toBe(all[2]);
+    boards.files.set("c", 3);
+    await pass(60 * minuteMs);
+    expect(backups()[0]).toBe("a2 c3 d1");
+  });
+});
+
+describe("the last backup of former data stays", () => {
+  async function expectKeptUntilReleased(): Promise<void> {
+    const { lastBackup } = await status();
+    boards.files.set("a", 2);
+    for (let day = 0; day < 2; day += 1) await pass(dayMs);
+    expect(backups()).toEqual(["a2 b1", "a1 b1"]);
+    expect(await message()).toContain(`default/a has begun anew, so the backup ${lastBackup} stays`);
+    await send("PATCH", schedulePath, { metadata: { annotations: { "bramble.io/released-backups": lastBackup } } });
+    await pass(dayMs);
+    expect(backups()).toEqual(["a2 b1"]);
+  }
+
+  it("when a claim starts empty again", async () => {
+    await createSchedule({ keep: { last: 1 } });
+    await annotate("a", { "bramble.io/started-empty": new Date(api.clock.nowMs()).toISOString() });
+    await expectKeptUntilReleased();
+  });
+
+  it("when a claim is created anew under its name, also after a backup of 0.6.0", async () => {
+    await createSchedule({ keep: { last: 1 } });
+    for (const snapshot of boards.snapshots) snapshot.tags = snapshot.tags?.filter((tag) => !tag.startsWith("origin="));
+    for (const path of [`${claimsPath}/a`, "/api/v1/persistentvolumes/a"]) {
+      await send("PATCH", path, { metadata: { finalizers: null } });
+      await api.send("DELETE", path);
+    }
+    await createClaim("a", "b2");
+    await expectKeptUntilReleased();
+  });
+});
+
+describe("with a wrong clock", () => {
+  const nightWith = async (files: number) => {
+    boards.files.set("a", files);
+    await pass(dayMs);
+  };
+
+  /** The jump itself makes a run due. */
+  const jumpWith = async (files: number, toSkewMs: number) => {
+    boards.files.set("a", files);
+    skewMs = toSkewMs;
+    await pass(minuteMs);
+  };
+
+  it("a year ahead, no good backup goes, and the newest one is still the last one made", async () => {
+    await createSchedule({ keep: { last: 2, monthly: 1 } });
+    await nightWith(2);
+    await jumpWith(3, 365 * dayMs);
+    await nightWith(4);
+    expect(backups()).toEqual(["a4 b1", "a3 b1", "a2 b1", "a1 b1"]);
+    expect(await message()).toMatch(/more than 35 days after the one before.*check the time/);
+    await jumpWith(5, 0);
+    expect(backups()).toEqual(["a5 b1", "a4 b1", "a3 b1", "a2 b1"]);
+    expect(await message()).toContain("because a clock is or was wrong");
+  });
+
+  it("back in 1970, nothing is saved or removed until it is set", async () => {
+    await createSchedule({ keep: { last: 1 } });
+    skewMs = -api.clock.nowMs();
+    await nightWith(2);
+    expect([backups(), await message()]).toEqual([["a1 b1"], expect.stringContaining("set the clock with date -s")]);
+    skewMs = 0;
+    await pass(60 * minuteMs);
+    expect([backups(), await reasons()]).toMatchObject([["a2 b1"], { BackedUp: "Saved" }]);
+  });
+});
+
+it("loses no backup while the disk is absent for weeks", async () => {
+  await createSchedule({ keep: { last: 1, daily: 2 } });
+  boards.failures.set("open", "DiskMissing");
+  for (let week = 0; week < 4; week += 1) await pass(7 * dayMs);
+  expect(await trouble()).toMatchObject({ severity: "critical", advice: "it is DiskMissing" });
+  expect(jobsOf("open").filter(({ job }) => job.type === "open" && job.mayCreate)).toHaveLength(1);
+  boards.failures.clear();
+  boards.files.set("a", 2);
+  await pass(60 * minuteMs);
+  expect([backups(), await trouble()]).toEqual([["a2 b1", "a1 b1"], undefined]);
+});
+
+describe("paths of boards", () => {
+  const path = "/srv/my, 100%+x";
+  const keysOf = () => backupsOf(boards.snapshots).map(({ claims }) => claims.map(({ claim }) => claim));
+
+  beforeEach(async () => {
+    const paths = [`${path}/`, "/media", "/srv/docker.sock"].map((each) => ({ hostPath: { path: each } }));
+    await createPod("app", "b2", [claimed("a"), ...paths]);
+    boards.files.set(path, 1);
+  });
+
+  it("are saved only where the schedule says so, in one pause with their pod's claims", async () => {
+    await createSchedule({ keep: { last: 1 }, hostPaths: ["b3:/media"] });
+    expect(keysOf()).toEqual([["default/a", "default/b"]]);
+    await send("PATCH", schedulePath, { spec: { hostPaths: ["/srv"] } });
+    await pass();
+    expect(backupsOf(boards.snapshots)[0]?.groups).toEqual([[`b2:${path}`, "default/a"]]);
+    expect((await status()).hostPaths).toMatchObject([{ board: "b2", path, bytes: 1_000 }]);
+  });
+
+  it("keep their backups when they come up empty, or as a new directory", async () => {
+    boards.origins.set(path, "first");
+    await createSchedule({ keep: { last: 1 }, hostPaths: ["/srv"] });
+    boards.files.set(path, 0);
+    await pass(dayMs);
+    expect(await message()).toContain(`bramble backup restore path ${path} --board b2`);
+    boards.files.set(path, 2);
+    boards.origins.set(path, "second");
+    await pass(dayMs);
+    expect(backups()).toEqual(["x2 a1 b1", "x1 a1 b1"]);
+  });
+
+  it("come back on the schedule's request, and their pods start again", async () => {
+    await createSchedule({ hostPaths: ["/srv"] });
+    boards.files.set(path, 7);
+    const request = { id: "1", backup: (await status()).lastBackup, board: "b2", to: "b2", paths: [path] };
+    const restore = async () => {
+      await send("PATCH", schedulePath, {
+        metadata: { annotations: { "bramble.io/restore-paths": JSON.stringify(request) } },
+      });
+      await pass();
+      return (await api.get(schedulePath)).body.metadata.annotations["bramble.io/restored-paths"];
+    };
+    await createPod("above", "b2", [{ hostPath: { path: "/srv" } }]);
+    expect(await restore()).toContain("the pod default/above mounts a directory above");
+    await api.send("DELETE", "/api/v1/namespaces/default/pods/above", { gracePeriodSeconds: 0 });
+    expect(await restore()).toContain(`the former data is in ${path}.aside-`);
+    expect(boards.files.get(path)).toBe(1);
+    expect((await api.get("/api/v1/namespaces/default/pods/app")).body.metadata.deletionTimestamp).toBeDefined();
+  });
+});

@@ -1,0 +1,83 @@
+/**
+ * Changes the volumes and claims that stay in a restored state. Their boards have gone on since the backup, so a decision
+ * in that state may be long done, or undone. None that removes or replaces data is carried out again. Pure.
+ */
+
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
+import {
+  beginWithAnnotation,
+  boardLabel,
+  copyingAnnotation,
+  createdAnnotation,
+  moveToAnnotation,
+  promoteToAnnotation,
+} from "../../../api/volume-names.ts";
+import { type CopyPlan, copyPlanAnnotation, copyPlanOf } from "../../volumes/contract/copy-plan.ts";
+import { boardsToReclaim } from "../../volumes/contract/reclaiming.ts";
+import type { BackupSchedule } from "../contract/backup-schedule.ts";
+import { restorePathsAnnotation } from "../contract/path-restore.ts";
+import { restoreFailureAnnotation } from "../contract/restoring.ts";
+
+/** Those of the volumes that stay, and of their claims, that need a change. */
+export function keptObjects(
+  volumes: readonly PersistentVolume[],
+  claims: readonly PersistentVolumeClaim[],
+): ApiObject[] {
+  const named = new Map(volumes.map((volume) => [volume.metadata.name, volume]));
+  const bound = claims.filter((claim) => volumeOfClaim(claim, (name) => named.get(name)) !== undefined);
+  return [
+    ...volumes.flatMap((volume) => keptVolume(volume) ?? []),
+    ...bound.flatMap((claim) => keptClaim(claim) ?? []),
+  ];
+}
+
+/** A restore of paths that was under way would replace newer data. */
+export function keptSchedule(schedule: BackupSchedule): BackupSchedule {
+  const { metadata } = schedule;
+  if (metadata.annotations?.[restorePathsAnnotation] === undefined) return schedule;
+  return {
+    ...schedule,
+    metadata: { ...metadata, annotations: without(metadata.annotations, [restorePathsAnnotation]) },
+  };
+}
+
+/** Undefined if the volume needs no change. */
+function keptVolume(volume: PersistentVolume): PersistentVolume | undefined {
+  const { metadata, spec } = volume;
+  // By now its directory may have the data of another claim.
+  if (boardsToReclaim(volume).length > 0)
+    return { ...volume, spec: { ...spec, persistentVolumeReclaimPolicy: "Retain" } };
+  if (metadata.labels?.[boardLabel] === undefined) return undefined;
+  const plan = copyPlanOf(volume);
+  const annotations = {
+    ...without(metadata.annotations, [moveToAnnotation, promoteToAnnotation, beginWithAnnotation]),
+    // It may have got data since, and that may have moved away: a missing directory is no new one.
+    [createdAnnotation]: "true",
+    ...(plan !== undefined && { [copyPlanAnnotation]: JSON.stringify(withoutRemovals(plan)) }),
+  };
+  return { ...volume, metadata: { ...metadata, annotations } };
+}
+
+/** The command or the restore that held the claim is over. Undefined if the claim needs no change. */
+function keptClaim(claim: PersistentVolumeClaim): PersistentVolumeClaim | undefined {
+  const { metadata } = claim;
+  if (metadata.annotations?.[copyingAnnotation] === undefined) return undefined;
+  const annotations = without(metadata.annotations, [copyingAnnotation, restoreFailureAnnotation]);
+  return { ...claim, metadata: { ...metadata, annotations } };
+}
+
+/** The volume may have returned to a board that was to remove its directory or its copy. */
+function withoutRemovals(plan: CopyPlan): CopyPlan {
+  const former = plan.former.map((entry) => ({ ...entry, fate: "aside" as const }));
+  return { ...plan, former, dropped: [], stage: undefined, moveTo: undefined };
+}
+
+function without(
+  annotations: Readonly<Record<string, string>> | undefined,
+  keys: readonly string[],
+): Record<string, string> {
+  return Object.fromEntries(Object.entries(annotations ?? {}).filter(([key]) => !keys.includes(key)));
+}

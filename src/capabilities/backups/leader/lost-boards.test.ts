@@ -1,0 +1,137 @@
+import { expect, it } from "vitest";
+import type { Loose } from "../../../apiserver/testing/test-api.ts";
+import { type NewFleet, planLostBoards } from "./lost-boards.ts";
+import { namespaceObjects } from "./namespace-objects.ts";
+
+const objectOf = (kind: string, name: string, rest: object = {}, metadata: object = {}): Loose => ({
+  ...{ apiVersion: "v1", kind, metadata: { name, namespace: "shop", ...metadata }, spec: {}, status: {} },
+  ...rest,
+});
+const ownedBy = (kind: string) => ({ ownerReferences: [{ kind, name: "x", uid: "x", controller: true }] });
+const claimRefOf = (volume: string) => ({ namespace: "shop", name: `on-${volume}` });
+const volumeOn = (board: string) =>
+  objectOf(
+    "PersistentVolume",
+    board,
+    { spec: { claimRef: claimRefOf(board) } },
+    { labels: { "bramble.io/board": board } },
+  );
+const claimOn = (volumeName: string) =>
+  objectOf("PersistentVolumeClaim", `on-${volumeName}`, { spec: { volumeName, dataSource: {} } });
+const namesOf = (objects: readonly Loose[]) => objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
+
+const objects = {
+  nodes: ["lost", "kept"].map((name) => objectOf("Node", name)),
+  volumes: [
+    volumeOn("lost"),
+    volumeOn("kept"),
+    objectOf("PersistentVolume", "hand", { spec: { hostPath: {}, claimRef: claimRefOf("hand") } }),
+  ],
+  claims: ["lost", "kept", "hand"].map(claimOn),
+  pods: [
+    objectOf("Pod", "web", { spec: { nodeName: "lost" } }, ownedBy("ReplicaSet")),
+    objectOf("Pod", "alone", { spec: { nodeName: "lost" } }),
+    objectOf("Pod", "running", { spec: { nodeName: "kept" } }, ownedBy("ReplicaSet")),
+  ],
+  schedules: [objectOf("BackupSchedule", "nightly", { spec: { repository: "/mnt/old", board: "lost" } })],
+};
+const fleet: NewFleet = {
+  backup: { id: "0000000a", timeMs: 0, fleet: "home", authority: "ca", schedule: "nightly", claims: [] },
+  backups: [],
+  ...{ node: "new", repository: "/mnt/new", allowSystemDisk: false, keptBoards: ["kept"], isCopy: false },
+};
+
+it("frees what lost boards had, and leaves kept boards alone", () => {
+  const { put, remove, waiting, byHand } = planLostBoards(objects, fleet);
+  expect(namesOf(remove)).toEqual(["Node lost", "Pod web", "PersistentVolume lost"]);
+  expect(namesOf(put)).toEqual([
+    "Pod alone",
+    "PersistentVolumeClaim on-lost",
+    "PersistentVolume kept",
+    "BackupSchedule nightly",
+  ]);
+  const [pod, claim, volume, schedule]: readonly Loose[] = put;
+  expect([pod.spec, claim.spec, schedule.spec]).toEqual([{}, {}, { repository: "/mnt/new", board: "new" }]);
+  expect(claim.metadata.annotations).toEqual({ "bramble.io/copying": "restoring from backup nightly/0000000a" });
+  expect(volume.metadata.annotations).toEqual({ "bramble.io/created": "true" });
+  expect([waiting, byHand]).toEqual([["shop/on-lost"], ["shop/on-hand"]]);
+});
+
+const plan = {
+  source: "lost",
+  epoch: 2,
+  intervalMs: 1,
+  mayBeEmpty: false,
+  wasCopied: false,
+  round: 0,
+  keepers: ["kept"],
+  dropped: [],
+  former: [],
+  passedOver: [],
+  behind: [],
+};
+function annotated(object: Loose, annotations: object): Loose {
+  return { ...object, metadata: { ...object.metadata, annotations } };
+}
+
+it.each([
+  ["is unfinished", { isKept: true }, "waiting"],
+  ["is complete", { isKept: true, copy: { epoch: 2 } }, "copied"],
+  ["is empty", { isKept: true, copy: { epoch: 2, isEmpty: true } }, "waiting"],
+  ["is older than the backup", { isKept: true, copy: { epoch: 2, isStale: true } }, "waiting"],
+] as const)("counts on a kept board's copy only if it is reported complete: one that %s", (_, report, outcome) => {
+  const reports = { "bramble.io/volume-copies": JSON.stringify([["lost", report]]) };
+  const volume = annotated(volumeOn("lost"), { "bramble.io/copy-plan": JSON.stringify(plan) });
+  const copied = {
+    ...objects,
+    nodes: [objectOf("Node", "lost"), annotated(objectOf("Node", "kept"), reports)],
+    volumes: [{ ...volume, spec: { claimRef: { namespace: "shop", name: "on-lost" } } }],
+  };
+  const claims = [{ claim: "shop/on-lost", snapshot: "0000000c", files: 1, bytes: 1 }];
+  const changes = planLostBoards(copied, { ...fleet, backup: { ...fleet.backup, claims } });
+  expect({ waiting: changes.waiting, copied: changes.copied }).toEqual({
+    waiting: [],
+    copied: [],
+    [outcome]: ["shop/on-lost"],
+  });
+});
+
+it("repeats no old decision on the newer data of a kept board", () => {
+  const former = [{ board: "kept", epoch: 2, fate: "remove" }];
+  const moving = { ...plan, former, dropped: ["kept"], stage: "lastPass", moveTo: "lost" };
+  const volume = annotated(volumeOn("kept"), {
+    "bramble.io/copy-plan": JSON.stringify(moving),
+    "bramble.io/promote-to": "b",
+  });
+  const recycled = { spec: { hostPath: {}, persistentVolumeReclaimPolicy: "Recycle" }, status: { phase: "Released" } };
+  const old = {
+    nodes: objects.nodes,
+    pods: [],
+    schedules: [],
+    volumes: [volume, annotated(objectOf("PersistentVolume", "hand", recycled), { "bramble.io/used-on": "kept" })],
+    claims: [annotated(claimOn("kept"), { "bramble.io/copying": "restoring from backup nightly/00000009" })],
+  };
+  const [own, byHand, claim]: readonly Loose[] = planLostBoards(old, fleet).put;
+  const { "bramble.io/copy-plan": text, ...others } = own.metadata.annotations;
+  expect(JSON.parse(text)).toEqual({ ...plan, former: [{ board: "kept", epoch: 2, fate: "aside" }] });
+  expect([others, claim.metadata.annotations]).toEqual([{ "bramble.io/created": "true" }, {}]);
+  expect(byHand.spec.persistentVolumeReclaimPolicy).toBe("Retain");
+});
+
+it("suspends the schedules of a copy, which would write to the original's repository", () => {
+  expect(planLostBoards(objects, { ...fleet, isCopy: true }).put.at(-1)).toMatchObject({ spec: { suspend: true } });
+});
+
+it("brings a namespace back without what controllers make, but with their Secrets", () => {
+  const stored = [
+    ...objects.pods,
+    objectOf("Secret", "certificate", {}, ownedBy("Ingress")),
+    objectOf("Job", "migrate"),
+    objectOf("Service", "web", { spec: { clusterIP: "10.43.0.7", clusterIPs: ["10.43.0.7"] } }),
+    objectOf("ConfigMap", "other", {}, { namespace: "other" }),
+    objectOf("Namespace", "shop", {}, { namespace: undefined, uid: "old" }),
+  ];
+  const manifests = namespaceObjects(stored, "shop", { schedule: "nightly", backup: "0000000a" });
+  expect(namesOf(manifests)).toEqual(["Namespace shop", "Secret certificate", "Service web", "Pod alone"]);
+  expect(JSON.stringify(manifests)).not.toMatch(/uid|ownerReferences|clusterIP|nodeName|status/);
+});

@@ -1,0 +1,138 @@
+/** Changes a restored state so that it fits new boards, whatever their names and their number. Pure. */
+
+import { isMirrorPod } from "../../../api/kinds/mirror-pod.ts";
+import type { Node } from "../../../api/kinds/node.ts";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { controllerOf } from "../../../api/meta/owner.ts";
+import { formatTime } from "../../../api/meta/time.ts";
+import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+import { objectKey } from "../../../client/object-cache.ts";
+import { copyPlanOf } from "../../volumes/contract/copy-plan.ts";
+import { copyReportsOf } from "../../volumes/contract/copy-report.ts";
+import { type Backup, momentAsOf } from "../contract/backup-catalogue.ts";
+import {
+  type BackupSchedule,
+  backedUpCondition,
+  backupNowAnnotation,
+  placeOfRepository,
+} from "../contract/backup-schedule.ts";
+import { isPassingClaim } from "../contract/claim-backup.ts";
+import { listsOf } from "../contract/source-entries.ts";
+import { waitingClaim } from "../contract/waiting-claim.ts";
+import { keptObjects, keptSchedule } from "./kept-volumes.ts";
+
+export interface RestoredObjects {
+  readonly nodes: readonly Node[];
+  readonly pods: readonly Pod[];
+  readonly claims: readonly PersistentVolumeClaim[];
+  readonly volumes: readonly PersistentVolume[];
+  readonly schedules: readonly BackupSchedule[];
+}
+
+export interface NewFleet {
+  readonly backup: Backup;
+  /** All that the repository has, newest first. */
+  readonly backups: readonly Backup[];
+  /** The board of the only voter. */
+  readonly node: string;
+  /** Where the repository is now. */
+  readonly repository: string;
+  readonly allowSystemDisk: boolean;
+  /** Boards that still have their data. */
+  readonly keptBoards: readonly string[];
+  /** The old fleet may still be running. */
+  readonly isCopy: boolean;
+}
+
+export interface FleetChanges {
+  readonly put: readonly ApiObject[];
+  readonly remove: readonly ApiObject[];
+  readonly lostBoards: readonly string[];
+  /** `<namespace>/<name>` of the claims that wait for their data. */
+  readonly waiting: readonly string[];
+  /** Of the claims of lost boards that have a complete copy on a kept one. They keep their volumes. */
+  readonly copied: readonly string[];
+  /** Of the claims whose volumes were made by hand on a board. */
+  readonly byHand: readonly string[];
+}
+
+/**
+ * The Nodes of lost boards go, so that their names are free, and with them their pods and volumes. The claims stay, and wait
+ * for their data wherever their pods are placed.
+ */
+export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): FleetChanges {
+  const { backup, keptBoards } = fleet;
+  const isLost = (board: string | undefined) => board !== undefined && !keptBoards.includes(board);
+  const nodes = objects.nodes.filter(({ metadata }) => isLost(metadata.name));
+  const pods = objects.pods.filter((pod) => isLost(pod.spec.nodeName) && !isPodFinished(pod));
+  // No controller would create these again.
+  const isAlone = (pod: Pod) => controllerOf(pod) === undefined && !isMirrorPod(pod) && !isTerminating(pod);
+  const claimsOn = (volumes: readonly PersistentVolume[]) =>
+    objects.claims.filter(
+      (claim) => volumeOfClaim(claim, (name) => volumes.find(({ metadata }) => metadata.name === name)) !== undefined,
+    );
+  const stranded = objects.volumes.filter(({ metadata }) => isLost(metadata.labels?.[boardLabel]));
+  const keptNodes = objects.nodes.filter((node) => !nodes.includes(node));
+  const isCopied = (volume: PersistentVolume) => keptNodes.some((node) => hasBetterCopy(node, volume, backup));
+  const volumes = stranded.filter((volume) => !isCopied(volume));
+  const byHand = objects.volumes.filter(
+    ({ metadata, spec }) => metadata.labels?.[boardLabel] === undefined && (spec.local ?? spec.hostPath) !== undefined,
+  );
+  const kept = objects.volumes.filter((volume) => !volumes.includes(volume));
+  const waiting = claimsOn(volumes).filter((claim) => !isPassingClaim(claim));
+  const momentOf = (claim: PersistentVolumeClaim) =>
+    (momentAsOf(fleet.backups, backup.id, objectKey(claim)) ?? backup).id;
+  return {
+    put: [
+      ...pods
+        .filter(isAlone)
+        .map((pod) => ({ ...pod, spec: { ...pod.spec, nodeName: undefined }, status: { phase: "Pending" } })),
+      ...waiting.map((claim) => waitingClaim(claim, { schedule: backup.schedule, backup: momentOf(claim) })),
+      ...keptObjects(kept, objects.claims),
+      ...objects.schedules.map((schedule) => restoredSchedule(keptSchedule(schedule), fleet)),
+    ],
+    remove: [...nodes, ...pods.filter((pod) => !isAlone(pod)), ...volumes, ...claimsOn(volumes).filter(isPassingClaim)],
+    lostBoards: nodes.map(({ metadata }) => metadata.name),
+    waiting: waiting.map(objectKey),
+    copied: claimsOn(stranded.filter(isCopied)).map(objectKey),
+    byHand: claimsOn(byHand).map(objectKey),
+  };
+}
+
+/** Whether the board has reported a complete copy, and the backup has nothing newer. To be named as a keeper is not enough. */
+function hasBetterCopy(node: Node, volume: PersistentVolume, { claims }: Backup): boolean {
+  const plan = copyPlanOf(volume);
+  const copy = copyReportsOf(node).get(volume.metadata.name)?.copy;
+  if (copy === undefined || copy.damage !== undefined || plan?.keepers.includes(node.metadata.name) !== true)
+    return false;
+  if (copy.epoch === plan.epoch && copy.isStale !== true && copy.isEmpty !== true) return true;
+  const { namespace, name } = volume.spec.claimRef ?? {};
+  return copy.isEmpty !== true && !claims.some(({ claim }) => claim === `${namespace}/${name}`);
+}
+
+/** The state was saved in the middle of its schedule's run, and knows nothing of that run's end. */
+function restoredSchedule(schedule: BackupSchedule, fleet: NewFleet): BackupSchedule {
+  const { backup, node, repository, isCopy } = fleet;
+  const spec = { ...schedule.spec, ...(isCopy && { suspend: true }) };
+  if (schedule.metadata.name !== backup.schedule) return { ...schedule, spec };
+  const isOnDisk = repository.startsWith("/");
+  const board = isOnDisk ? node : undefined;
+  const allowSystemDisk = isOnDisk && fleet.allowSystemDisk ? true : undefined;
+  const { generation: observedGeneration } = schedule.metadata;
+  const [time, message] = [formatTime(backup.timeMs), `the fleet was restored from the backup ${backup.id}`];
+  return {
+    ...schedule,
+    spec: { ...spec, repository, board, allowSystemDisk },
+    status: {
+      ...{ observedGeneration, request: schedule.metadata.annotations?.[backupNowAnnotation] },
+      ...{ repository: placeOfRepository({ repository, board }), lastBackup: backup.id, lastBackupTime: time },
+      ...listsOf(new Map(backup.claims.map(({ claim, bytes }) => [claim, { time, bytes }]))),
+      conditions: [{ type: backedUpCondition, status: "True", reason: "Restored", message, lastTransitionTime: time }],
+    },
+  };
+}

@@ -1,0 +1,53 @@
+/** Carries out the requests to restore paths (`api/rules/backup/path-restore.ts`). Each is tried once. */
+
+import { eventResource } from "../../../api/kinds/event.ts";
+import { type Controller, done, type Outcome } from "../../../client/controller.ts";
+import type { ControllerContext } from "../../../client/controller-context.ts";
+import { defineController, watch } from "../../../client/define-controller.ts";
+import { EventRecorder } from "../../../client/event-recorder.ts";
+import { backupScheduleResource } from "../contract/backup-schedule.ts";
+import { pathRestoreOf, restoredPathsAnnotation, restorePathsAnnotation } from "../contract/path-restore.ts";
+import { Cancellations } from "./cancellations.ts";
+import type { JobPorts } from "./ports.ts";
+
+export function pathRestoreController(context: ControllerContext, ports: JobPorts): Controller {
+  const { client, informers, clock } = context;
+  const schedules = informers.for(backupScheduleResource);
+  const recorder = new EventRecorder(client, eventResource, "backup-controller", context);
+  const restores = new Cancellations();
+
+  async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
+    const schedule = schedules.cache.get(name);
+    const request = schedule && pathRestoreOf(schedule);
+    if (schedule === undefined || request === undefined) return done;
+    const order = { ...request, schedule, nowMs: clock.nowMs() };
+    const outcome = await restores.run(name, signal, async (ended) =>
+      (await import("./restore-paths.ts")).restorePaths(client, ports, order, ended),
+    );
+    if (outcome === undefined) return done;
+    const annotations = {
+      [restorePathsAnnotation]: null,
+      [restoredPathsAnnotation]: JSON.stringify({ id: request.id, ...outcome }),
+    };
+    const patch = { metadata: { uid: schedule.metadata.uid, annotations } };
+    const written = await client.mergePatch(backupScheduleResource, { name }, patch, signal);
+    await schedules.caughtUp(written.metadata.resourceVersion, signal);
+    const { message, failure } = outcome;
+    if (failure === undefined) recorder.record(schedule, { type: "Normal", reason: "Restored", message });
+    else recorder.record(schedule, { type: "Warning", reason: "RestoreFailed", message });
+    return done;
+  }
+
+  return defineController(context, {
+    name: "path-restore",
+    concurrency: 1,
+    watches: [
+      watch(schedules, (change) => {
+        if (change.type === "updated" && pathRestoreOf(change.old)?.id === pathRestoreOf(change.object)?.id) return [];
+        restores.cancel(change.key);
+        return [change.key];
+      }),
+    ],
+    reconcile,
+  });
+}

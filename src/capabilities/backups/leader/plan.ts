@@ -1,0 +1,86 @@
+/** Decides when a schedule runs. Pure. */
+import { parseCronSchedule } from "../../../api/kinds/batch/cron-schedule.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
+import { parseTime } from "../../../api/meta/time.ts";
+import { nextTime } from "../../../api/rules/cron-job/schedule-times.ts";
+import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import {
+  type BackupSchedule,
+  type BackupScheduleSpec,
+  backedUpCondition,
+  backupNowAnnotation,
+  readableCondition,
+} from "../contract/backup-schedule.ts";
+
+/** Of `BackedUp`: a backup was made, but some claims are not in it, or old backups were not removed. */
+export const [claimsFailedReason, notPrunedReason] = ["ClaimsFailed", "NotPruned"];
+
+/** Of claims: they were left out on purpose. */
+export const [restoringReason, byHandReason] = ["Restoring", "CreatedByHand"];
+
+/** `rest` is what the last run has left undone. */
+export type Scope = "all" | "rest";
+
+export interface Failures {
+  readonly count: number;
+  readonly lastMs: number;
+}
+
+const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000];
+
+/** Undefined if nothing is due. `failures`: the failed runs in a row, since the last change that might mend them. */
+export function planRun(
+  schedule: BackupSchedule,
+  failures: Failures | undefined,
+  nowMs: number,
+  timeZone: TimeZone,
+): Scope | undefined {
+  const { metadata, spec, status } = schedule;
+  const request = metadata.annotations?.[backupNowAnnotation];
+  if (request !== undefined && request !== status.request) return "all";
+  if (spec.suspend === true) return undefined;
+  if (metadata.generation !== status.observedGeneration) return "all";
+  const isDueSince = (ms: number) =>
+    ms > nowMs + hourMs || (timeAfter(spec, timeZone, ms) ?? Number.POSITIVE_INFINITY) <= nowMs;
+  if (failures !== undefined && !isDueSince(failures.lastMs)) {
+    if (nowMs < failures.lastMs + Math.min(2 ** (failures.count - 1) * minuteMs, hourMs)) return undefined;
+  }
+  const lastMs = parseTime(status.lastBackupTime ?? "");
+  if (lastMs === undefined || isDueSince(lastMs)) return "all";
+  const condition = findCondition(status.conditions, backedUpCondition);
+  if (condition?.status === "True") return undefined;
+  if (condition?.reason === notPrunedReason) return "rest";
+  if (condition?.reason !== claimsFailedReason) return "all";
+  const sources = [...(status.claims ?? []), ...(status.hostPaths ?? [])];
+  return sources.some(({ reason }) => isRetried(reason)) ? "rest" : undefined;
+}
+
+export function isFailure(reason: string | undefined): boolean {
+  return reason !== undefined && reason !== restoringReason && reason !== byHandReason;
+}
+
+/** An application is not paused in vain again and again: such a claim waits for the next regular run. */
+export function isRetried(reason: string | undefined): boolean {
+  return isFailure(reason) && reason !== "PauseTooLong";
+}
+
+/** A backup is too old when the next one is overdue by a whole interval, but by at least an hour and at most a day. */
+export function staleMs({ metadata, spec, status }: BackupSchedule, timeZone: TimeZone): number | undefined {
+  const lastMs = parseTime(status.lastBackupTime ?? metadata.creationTimestamp ?? "");
+  const dueMs = lastMs === undefined ? undefined : timeAfter(spec, timeZone, lastMs);
+  if (dueMs === undefined || spec.suspend === true) return undefined;
+  const intervalMs = (timeAfter(spec, timeZone, dueMs) ?? dueMs) - dueMs;
+  return dueMs + Math.min(Math.max(intervalMs, hourMs), dayMs);
+}
+
+export function isCheckDue({ spec, status }: BackupSchedule, scope: Scope, nowMs: number): boolean {
+  const lastMs = parseTime(status.lastCheckTime ?? "") ?? Number.NEGATIVE_INFINITY;
+  const hasFailed = findCondition(status.conditions, readableCondition)?.status === "False";
+  // An hour early, or a weekly check would miss its day by seconds.
+  return scope === "all" && (hasFailed || Math.abs(nowMs - lastMs) >= spec.checkEveryDays * dayMs - hourMs);
+}
+
+function timeAfter({ schedule }: BackupScheduleSpec, timeZone: TimeZone, afterMs: number): number | undefined {
+  const parsed = parseCronSchedule(schedule);
+  return typeof parsed === "string" ? undefined : nextTime(parsed, timeZone, afterMs);
+}

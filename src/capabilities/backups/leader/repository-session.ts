@@ -1,0 +1,106 @@
+/** The repository of a schedule, as a voter reaches it: by jobs on boards. */
+
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { secretResource } from "../../../api/kinds/secret.ts";
+import { isConditionTrue } from "../../../api/meta/condition.ts";
+import type { ApiClient } from "../../../client/api-client.ts";
+import { ownValue } from "../../../lib/own-value.ts";
+import { destinationNamespace } from "../../monitoring/contract/destination.ts";
+import type { SnapshotList } from "../contract/backup-catalogue.ts";
+import { type CredentialKey, readCredentials } from "../contract/backup-credentials.ts";
+import { BackupError, type BackupJob, type JobOf, type JobResult, type Repository } from "../contract/backup-jobs.ts";
+import { type BackupSchedule, placeOfRepository } from "../contract/backup-schedule.ts";
+import { boardAway, runJob } from "./board-job.ts";
+import type { JobPorts } from "./ports.ts";
+
+type Order<Type extends BackupJob["type"]> = { readonly type: Type } & Omit<JobOf<Type>, "repository">;
+
+export class RepositorySession implements Disposable {
+  /** The board that has the disk, or tends the repository on a server. */
+  readonly keeper: string;
+  readonly #repository: Repository;
+  readonly #ports: JobPorts;
+  readonly #signal: AbortSignal;
+  readonly #opened = new DisposableStack();
+  /** Without the keeper, restic on another board would go on trying for a quarter of an hour. */
+  readonly #keeperLost = new AbortController();
+  #served: Repository | undefined;
+
+  private constructor(keeper: string, repository: Repository, ports: JobPorts, signal: AbortSignal) {
+    this.keeper = keeper;
+    this.#repository = repository;
+    this.#ports = ports;
+    this.#signal = AbortSignal.any([signal, this.#keeperLost.signal]);
+  }
+
+  /** Throws `BackupError`, like all methods. */
+  static async open(client: ApiClient, ports: JobPorts, schedule: BackupSchedule, signal: AbortSignal) {
+    const { repository: address, secretName: name, allowSystemDisk = false } = schedule.spec;
+    const secret = await client.find(secretResource, { namespace: destinationNamespace, name }, signal);
+    const where = `the Secret ${name} in ${destinationNamespace}`;
+    if (secret === undefined)
+      throw new BackupError("CredentialsMissing", `${where} does not exist: create it, with the key password`);
+    const bytesOf = (key: CredentialKey) =>
+      Uint8Array.from(atob(ownValue(secret.data, key) ?? ""), (char) => char.charCodeAt(0));
+    const credentials = readCredentials(address, bytesOf, (key) => `the key ${key} of ${where}`);
+    const repository = { address, place: placeOfRepository(schedule.spec), allowSystemDisk, credentials };
+    return new RepositorySession(await keeperOf(client, schedule, ports.node, signal), repository, ports, signal);
+  }
+
+  /** Runs a job on the keeper, with all rights in the repository. */
+  async tend<Type extends "open" | "list" | "readState" | "forget" | "check">(order: Order<Type>) {
+    return this.#run(this.keeper, order, this.#repository, []);
+  }
+
+  /** Runs a job on any board. A repository on a disk is reached through its keeper, which lets nothing be removed. */
+  async use<Type extends "saveClaim" | "saveGroup" | "restoreClaim" | "restorePaths" | "saveState">(
+    node: string,
+    order: Order<Type>,
+    input: readonly Uint8Array[] = [],
+  ) {
+    return (await this.#run(node, order, await this.#shared(), input)).result;
+  }
+
+  async list(timeoutMs: number): Promise<SnapshotList> {
+    return (await this.tend({ type: "list", timeoutMs, mayBePartial: true })).result;
+  }
+
+  [Symbol.dispose](): void {
+    this.#opened.dispose();
+  }
+
+  async #shared(): Promise<Repository> {
+    const repository = this.#repository;
+    if (!repository.address.startsWith("/")) return repository;
+    if (this.#served === undefined) {
+      const job = await runJob(this.#ports.boards, this.keeper, { type: "serve", repository }, this.#signal);
+      this.#served = { ...repository, address: this.#opened.use(job).result.address };
+      void job.ended.then(() => this.#keeperLost.abort(boardAway(this.keeper)));
+    }
+    return this.#served;
+  }
+
+  async #run<Type extends BackupJob["type"]>(
+    node: string,
+    order: Order<Type>,
+    repository: Repository,
+    input: readonly Uint8Array[],
+  ) {
+    using job = await runJob(this.#ports.boards, node, { ...order, repository } as BackupJob, this.#signal, input);
+    return { result: job.result as JobResult<Type>, output: job.output };
+  }
+}
+
+/** It stays the same as long as it can, so that few boards ever get the credentials. */
+async function keeperOf(
+  client: ApiClient,
+  { spec, status }: BackupSchedule,
+  own: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const name = spec.board ?? status.board ?? own;
+  const node = await client.find(nodeResource, { name }, signal);
+  if (spec.board === undefined) return isConditionTrue(node?.status.conditions, "Ready") ? name : own;
+  if (node === undefined) throw new BackupError("BoardAway", `the fleet has no board ${name}: correct spec.board`);
+  return name;
+}

@@ -1,0 +1,85 @@
+/** Brings the data of one claim back from a backup, onto the board that has its volume. */
+
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { formatTime } from "../../../api/meta/time.ts";
+import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
+import type { ApiClient } from "../../../client/api-client.ts";
+import { backupsOf, claimAsOf, unreadableText } from "../contract/backup-catalogue.ts";
+import { BackupError } from "../contract/backup-jobs.ts";
+import { backupScheduleResource } from "../contract/backup-schedule.ts";
+import type { RestoreRequest } from "../contract/restoring.ts";
+import type { RestorePorts } from "./ports.ts";
+import { RepositorySession } from "./repository-session.ts";
+
+export interface ClaimRestore extends RestoreRequest {
+  /** `<namespace>/<name>`. A claim gets no data but that of its own name. */
+  readonly claim: string;
+  readonly volume: PersistentVolume;
+  readonly nowMs: number;
+}
+
+export type RestoreOutcome = { readonly message: string; readonly failure?: string };
+
+const listMsMax = 600_000;
+
+/** `failure` is the reason of one. Rejects if it is aborted. */
+export async function restoreClaim(
+  client: ApiClient,
+  ports: RestorePorts,
+  order: ClaimRestore,
+  signal: AbortSignal,
+): Promise<RestoreOutcome> {
+  try {
+    return { message: await restore(client, ports, order, signal) };
+  } catch (thrown) {
+    if (thrown instanceof BackupError) return { message: thrown.message, failure: thrown.reason };
+    throw thrown;
+  }
+}
+
+async function restore(
+  client: ApiClient,
+  ports: RestorePorts,
+  order: ClaimRestore,
+  signal: AbortSignal,
+): Promise<string> {
+  const {
+    claim,
+    volume: { metadata, spec },
+  } = order;
+  const missing = (what: string) =>
+    new BackupError(
+      "BackupMissing",
+      `${what}; to use the claim without that data, remove its annotation ${copyingAnnotation}`,
+    );
+  const [board, path] = [metadata.labels?.[boardLabel], spec.local?.path];
+  if (board === undefined || path === undefined)
+    throw missing("its volume was created by hand, and cannot be restored");
+  const schedule = await client.find(backupScheduleResource, { name: order.schedule }, signal);
+  if (schedule === undefined) throw missing(`there is no BackupSchedule ${order.schedule}: create it`);
+  using session = await RepositorySession.open(client, ports, schedule, signal);
+  const list = await session.list(listMsMax);
+  const found = claimAsOf(backupsOf(list.snapshots), order.backup, claim);
+  // An earlier backup does not stand in for one that may only be unreadable.
+  const unreadable = found?.backup.id === order.backup ? undefined : unreadableText(list);
+  if (unreadable !== undefined) throw new BackupError("SnapshotUnreadable", unreadable);
+  if (found === undefined) throw missing(`neither the backup ${order.backup} nor an earlier one has ${claim}`);
+  const { snapshot, bytes } = found.saved;
+  const aside = asideNumber(order.nowMs);
+  const { hadData } = await session.use(board, {
+    type: "restoreClaim",
+    volume: metadata.name,
+    path,
+    snapshot,
+    bytes,
+    aside,
+  });
+  const text = `its volume on ${board} has the data of ${formatTime(found.backup.timeMs)}, from the backup ${found.backup.id}`;
+  if (!hadData) return text;
+  return `${text}; its former data is in ${await ports.keepAside(client, order.volume, { board, epoch: aside, fate: "aside" }, signal)}`;
+}
+
+/** The time as a number that people can read: 20260102030405. */
+export function asideNumber(nowMs: number): number {
+  return Number(formatTime(nowMs).replaceAll(/\D/g, ""));
+}

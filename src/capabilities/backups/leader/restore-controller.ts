@@ -1,0 +1,106 @@
+/** Restores the claims that wait for a backup (`api/rules/backup/restoring.ts`), and then lets their pods start. */
+
+import { eventResource } from "../../../api/kinds/event.ts";
+import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaimResource,
+} from "../../../api/kinds/persistent-volume-claim.ts";
+import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
+import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
+import { type Controller, done, type Outcome } from "../../../client/controller.ts";
+import type { ControllerContext } from "../../../client/controller-context.ts";
+import { defineController, watch } from "../../../client/define-controller.ts";
+import { EventRecorder } from "../../../client/event-recorder.ts";
+import { restoredAnnotation, restoreFailureAnnotation, restoreRequestOf } from "../contract/restoring.ts";
+import { Cancellations } from "./cancellations.ts";
+import type { RestorePorts } from "./ports.ts";
+
+const retryMs = 30_000;
+/** Only a person can mend that. */
+const missingRetryMs = 600_000;
+
+export function claimRestoreController(context: ControllerContext, ports: RestorePorts): Controller {
+  const { client, informers } = context;
+  const [claims, volumes] = [informers.for(persistentVolumeClaimResource), informers.for(persistentVolumeResource)];
+  const recorder = new EventRecorder(client, eventResource, "backup-controller", context);
+  const restores = new Cancellations();
+
+  async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    const claim = claims.cache.get(key);
+    if (claim === undefined) return done;
+    const request = restoreRequestOf(claim);
+    const volume = volumeOfClaim(claim, (name) => volumes.cache.get(name));
+    if (request === undefined) {
+      if (claim.metadata.annotations?.[restoreFailureAnnotation] !== undefined)
+        await annotate(claim, { [restoreFailureAnnotation]: null }, signal);
+      return done;
+    }
+    // It gets a volume with its first pod.
+    if (volume === undefined) return done;
+    const outcome = await restores.run(key, signal, async (ended) =>
+      (await import("./restore-claim.ts")).restoreClaim(
+        client,
+        ports,
+        { ...request, claim: key, volume, nowMs: context.clock.nowMs() },
+        ended,
+      ),
+    );
+    if (outcome === undefined) return done;
+    const { message, failure } = outcome;
+    if (failure === undefined) {
+      const annotations = {
+        [copyingAnnotation]: null,
+        [restoreFailureAnnotation]: null,
+        [restoredAnnotation]: message,
+      };
+      await annotate(claim, annotations, signal);
+      recorder.record(claim, { type: "Normal", reason: "Restored", message });
+      return done;
+    }
+    await annotate(claim, { [restoreFailureAnnotation]: message }, signal);
+    recorder.record(claim, { type: "Warning", reason: "RestoreFailed", message });
+    return { kind: "after", delayMs: failure === "BackupMissing" ? missingRetryMs : retryMs };
+  }
+
+  async function annotate(
+    { metadata }: PersistentVolumeClaim,
+    annotations: Record<string, string | null>,
+    signal: AbortSignal,
+  ) {
+    const patch = { metadata: { uid: metadata.uid, annotations } };
+    const written = await client.mergePatch(persistentVolumeClaimResource, metadata, patch, signal);
+    await claims.caughtUp(written.metadata.resourceVersion, signal);
+  }
+
+  function beginAgain(key: string): string[] {
+    restores.cancel(key);
+    return [key];
+  }
+
+  return defineController(context, {
+    name: "claim-restore",
+    concurrency: 2,
+    watches: [
+      watch(claims, (change) =>
+        change.type === "updated" && ordersOf(change.old) === ordersOf(change.object) ? [] : beginAgain(change.key),
+      ),
+      watch(volumes, (change) => {
+        const {
+          metadata,
+          spec: { claimRef },
+        } = change.object;
+        const hasStayed =
+          change.type === "updated" &&
+          change.old.metadata.labels?.[boardLabel] === metadata.labels?.[boardLabel] &&
+          change.old.spec.claimRef?.uid === claimRef?.uid;
+        return hasStayed || claimRef === undefined ? [] : beginAgain(`${claimRef.namespace}/${claimRef.name}`);
+      }),
+    ],
+    reconcile,
+  });
+}
+
+function ordersOf({ metadata: { uid, annotations }, spec }: PersistentVolumeClaim): string {
+  return `${uid} ${spec.volumeName} ${annotations?.[copyingAnnotation]}`;
+}

@@ -1,0 +1,95 @@
+/** Brings paths of a board back from a backup, and then starts their pods again. */
+
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import { podResource } from "../../../api/kinds/pod.ts";
+import { formatTime } from "../../../api/meta/time.ts";
+import type { ApiClient } from "../../../client/api-client.ts";
+import { objectKey } from "../../../client/object-cache.ts";
+import { isNotFound } from "../../../client/refusal.ts";
+import { isBeforeGroupBackups } from "../../upgrades/contract/release-features.ts";
+import { backupsOf, savedIn, unreadableText } from "../contract/backup-catalogue.ts";
+import { BackupError } from "../contract/backup-jobs.ts";
+import type { BackupSchedule } from "../contract/backup-schedule.ts";
+import { chosenRootOf, isWithin, pathKey, podsMounting } from "../contract/host-paths.ts";
+import type { PathRestoreRequest } from "../contract/path-restore.ts";
+import type { JobPorts } from "./ports.ts";
+import { RepositorySession } from "./repository-session.ts";
+import { asideNumber, type RestoreOutcome } from "./restore-claim.ts";
+
+export interface PathRestore extends PathRestoreRequest {
+  readonly schedule: BackupSchedule;
+  readonly nowMs: number;
+}
+
+const listMsMax = 600_000;
+
+/** Rejects if it is aborted. */
+export async function restorePaths(
+  client: ApiClient,
+  ports: JobPorts,
+  order: PathRestore,
+  signal: AbortSignal,
+): Promise<RestoreOutcome> {
+  try {
+    const message = await restore(client, ports, order, signal);
+    await restartPods(client, order, signal);
+    return { message };
+  } catch (thrown) {
+    if (thrown instanceof BackupError) return { message: thrown.message, failure: thrown.reason };
+    throw thrown;
+  }
+}
+
+async function restore(client: ApiClient, ports: JobPorts, order: PathRestore, signal: AbortSignal): Promise<string> {
+  const { schedule, board, to } = order;
+  const { spec } = schedule;
+  const node = await client.find(nodeResource, { name: to }, signal);
+  if (node !== undefined && isBeforeGroupBackups(node))
+    throw new BackupError("BoardTooOld", `board ${to} has a release that restores no paths: run \`bramble upgrade\``);
+  using session = await RepositorySession.open(client, ports, schedule, signal);
+  const list = await session.list(listMsMax);
+  const backup = backupsOf(list.snapshots).find(({ id }) => id === order.backup);
+  const missing = (key: string) =>
+    new BackupError(
+      "BackupMissing",
+      unreadableText(list) ?? `the backup ${order.backup} does not have ${key}: see \`bramble backup list\``,
+    );
+  const users = await usersOn(client, to, signal);
+  const paths = order.paths.map((path) => {
+    const saved = backup && savedIn(backup, pathKey({ board, path }));
+    if (saved === undefined) throw missing(pathKey({ board, path }));
+    if (to === spec.board && isWithin(spec.repository, path))
+      throw new BackupError("HasRepository", `the repository lies in ${path}: move it first`);
+    // It could turn the way to the path into a link while the data arrives, and so have it written elsewhere.
+    const [above] = users((mounted) => mounted !== path && isWithin(path, mounted));
+    if (above !== undefined)
+      throw new BackupError(
+        "PathInUse",
+        `the pod ${objectKey(above)} mounts a directory above ${path}: stop its workload, or restore that directory`,
+      );
+    const isUsed = users((mounted) => isWithin(mounted, path)).length > 0;
+    const root = chosenRootOf(spec, { board: to, path }) ?? chosenRootOf(spec, { board, path }) ?? "/";
+    return { path, root, snapshot: saved.snapshot, bytes: saved.bytes, isUsed };
+  });
+  const { asides } = await session.use(to, { type: "restorePaths", paths, aside: asideNumber(order.nowMs) });
+  const text = `${order.paths.join(", ")} on ${to} has the data of ${formatTime(backup?.timeMs ?? 0)}, from the backup ${order.backup}`;
+  return asides.length === 0 ? text : `${text}; the former data is in ${asides.join(", ")}`;
+}
+
+/** Their containers still have the former directories, under the new names. */
+async function restartPods(client: ApiClient, { to, paths }: PathRestore, signal: AbortSignal): Promise<void> {
+  const users = await usersOn(client, to, signal);
+  for (const { metadata } of users((mounted) => paths.some((path) => isWithin(mounted, path)))) {
+    await client.delete(podResource, metadata, {}, signal).catch((thrown: unknown) => {
+      if (!isNotFound(thrown)) throw thrown;
+    });
+  }
+}
+
+/** Returns a search among the board's pods as they are now. */
+async function usersOn(client: ApiClient, board: string, signal: AbortSignal) {
+  const { items: pods } = await client.list(podResource, { fieldSelector: `spec.nodeName=${board}` }, signal);
+  const { items: volumes } = await client.list(persistentVolumeResource, {}, signal);
+  return (matches: (mounted: string) => boolean) => podsMounting(board, matches, pods, volumes);
+}

@@ -1,0 +1,83 @@
+import { expect, it } from "vitest";
+import { type BackupOwner, claimTags, type ResticSnapshot, shortId, stateTags } from "../contract/backup-catalogue.ts";
+import { type Retention, snapshotsToForget } from "./retention.ts";
+
+const owner = { fleet: "home", authority: "ca", schedule: "nightly" };
+const idOf = (day: string, kind: "a" | "c") => `${kind}${day.replaceAll(/\D/g, "").slice(-7).padStart(7, "0")}`;
+
+/** `day`: `03-01`, of 2026, perhaps with its hour: `03-01T23`. */
+function backupAt(day: string, of: BackupOwner = owner): ResticSnapshot[] {
+  const time = `2026-${day.includes("T") ? day : `${day}T03`}:00:00Z`;
+  const saved = { claim: "default/db", snapshot: idOf(day, "c"), files: 1, bytes: 1 };
+  return [
+    { id: saved.snapshot.padEnd(64, "0"), time, tags: claimTags(of, saved.claim) },
+    { id: idOf(day, "a").padEnd(64, "0"), time, tags: stateTags(of, [saved]) },
+  ];
+}
+
+function keptOf(days: readonly string[], retention: Partial<Retention>): string[] {
+  const usual = {
+    owner,
+    keep: { last: 1 },
+    claims: ["default/db"],
+    pinned: [],
+    awaited: [],
+    nowMs: Date.UTC(2026, 5, 1),
+    timeZone: () => 0,
+  };
+  const forgotten = snapshotsToForget(
+    { snapshots: days.flatMap((day) => backupAt(day)), unreadable: [] },
+    { ...usual, ...retention },
+  );
+  const kept = days.filter((day) => !forgotten.includes(idOf(day, "a")));
+  expect(days.filter((day) => !forgotten.includes(idOf(day, "c")))).toEqual(kept);
+  return kept;
+}
+
+// 1 March 2026 is a Sunday.
+const days = ["01-30", "01-31", "02-27", "02-28", "03-01", "03-02T01", "03-02T02"];
+
+it.each<[Retention["keep"], string[]]>([
+  [{ last: 2 }, ["03-02T01", "03-02T02"]],
+  [{ last: 1, daily: 3 }, ["02-28", "03-01", "03-02T02"]],
+  [{ last: 1, weekly: 3 }, ["01-31", "03-01", "03-02T02"]],
+  [{ last: 1, monthly: 12 }, ["01-31", "02-28", "03-02T02"]],
+])("%j keeps %j", (keep, kept) => expect(keptOf(days, { keep })).toEqual(kept));
+
+it("counts days in the schedule's zone", () => {
+  const timeZone = () => 2 * 3_600_000;
+  expect(keptOf(["03-01T21", "03-01T23"], { keep: { last: 1, daily: 2 }, timeZone })).toHaveLength(2);
+});
+
+it("lets no backup from the future push out today's", () => {
+  expect(keptOf(["03-01", "03-02", "12-24"], {})).toEqual(["03-02", "12-24"]);
+});
+
+it("keeps the backup that a claim waits for", () => {
+  const awaited = [{ claim: "default/db", backup: idOf("01-31", "a") }];
+  expect(keptOf(days, { awaited })).toEqual(["01-31", "03-02T02"]);
+});
+
+it("removes first passes, and nothing of other programs, schedules, or an earlier fleet of the same name", () => {
+  const [firstPass] = backupAt("03-05");
+  const snapshots = [
+    ...backupAt("03-01", { ...owner, authority: "lost" }),
+    ...backupAt("03-02", { ...owner, schedule: "hourly" }),
+    { id: "f".repeat(64), time: "2026-03-03T00:00:00Z" },
+    ...backupAt("03-04"),
+    ...(firstPass === undefined ? [] : [firstPass]),
+  ];
+  const retention = {
+    owner,
+    keep: { last: 1 },
+    claims: [],
+    pinned: [],
+    awaited: [],
+    nowMs: Date.UTC(2026, 5, 1),
+    timeZone: () => 0,
+  };
+  expect(snapshotsToForget({ snapshots, unreadable: [] }, retention)).toEqual([shortId(firstPass?.id ?? "")]);
+  // The state of that run may be the unreadable snapshot, or one that a board of 0.6.0 has left out.
+  expect(snapshotsToForget({ snapshots, unreadable: ["0000000a"] }, retention)).toEqual([]);
+  expect(snapshotsToForget({ snapshots }, retention)).toEqual([]);
+});

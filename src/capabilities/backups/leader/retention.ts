@@ -1,0 +1,84 @@
+/** Decides which snapshots a repository no longer needs. Pure. */
+
+import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import {
+  type Backup,
+  type BackupOwner,
+  backupsOf,
+  claimAsOf,
+  holdsAll,
+  isOwnedBy,
+  ownerTag,
+  type SnapshotList,
+  shortId,
+} from "../contract/backup-catalogue.ts";
+import type { BackupScheduleSpec } from "../contract/backup-schedule.ts";
+import { doubtedBackups } from "./backup-times.ts";
+
+export interface Retention {
+  readonly owner: BackupOwner;
+  readonly keep: BackupScheduleSpec["keep"];
+  /** The keys of the chosen claims and paths. */
+  readonly claims: readonly string[];
+  /** The IDs of backups that stay in any case. */
+  readonly pinned: readonly string[];
+  /** Claims that wait for their data, with the backups that they name. */
+  readonly awaited: readonly { readonly claim: string; readonly backup: string }[];
+  readonly nowMs: number;
+  readonly timeZone: TimeZone;
+}
+
+const dayMs = 86_400_000;
+
+/**
+ * The rules count for each claim and each group by itself, so runs that could not save a claim push out neither its good
+ * backups, nor those that have its whole group. Backups whose times may be wrong count for nothing and stay. Nothing goes
+ * while a snapshot is unreadable: it may be a backup that names others.
+ */
+export function snapshotsToForget({ snapshots, unreadable }: SnapshotList, retention: Retention): string[] {
+  if (unreadable !== undefined && unreadable.length > 0) return [];
+  const { owner, claims, awaited, nowMs } = retention;
+  const all = backupsOf(snapshots);
+  const own = all.filter(isOwnedBy(owner));
+  const doubted = doubtedBackups(own, nowMs);
+  const past = own.filter((backup) => !doubted.includes(backup));
+  const groups = new Map(own.flatMap(({ groups = [] }) => groups).map((group) => [group.join(), group]));
+  const chosenGroups = Array.from(groups.values(), (group) => group.filter((key) => claims.includes(key)));
+  const histories = [...claims.map((claim) => [claim]), ...chosenGroups].map((keys) =>
+    past.filter((backup) => holdsAll(backup, keys)),
+  );
+  const kept = [
+    ...doubted,
+    ...own.filter(({ id }) => retention.pinned.includes(id)),
+    ...[past, ...histories].flatMap((history) => keptOf(history, retention)),
+    ...own.filter(({ id }) => awaited.some(({ backup }) => backup === id)),
+    ...awaited.flatMap(({ backup, claim }) => claimAsOf(all, backup, claim)?.backup ?? []),
+  ];
+  const needed = new Set(kept.flatMap(({ id, claims }) => [id, ...claims.map(({ snapshot }) => snapshot)]));
+  // All snapshots of a run have its time. If the list may be partial, a run without a backup may have one all the same.
+  const isAccountedFor = (time: string) =>
+    unreadable !== undefined || own.some(({ timeMs }) => timeMs === Date.parse(time));
+  return snapshots
+    .filter(({ id, tags }) => tags?.includes(ownerTag(owner)) === true && !needed.has(shortId(id)))
+    .filter(({ time }) => isAccountedFor(time))
+    .map(({ id }) => shortId(id));
+}
+
+/** `history` has the newest first. */
+function keptOf(history: readonly Backup[], { keep, timeZone }: Retention): Backup[] {
+  // A backup with a wrong time competes only within the period that it names.
+  const byTime = history.toSorted((one, other) => other.timeMs - one.timeMs);
+  const lastOfEach = (count: number | undefined, periodOf: (day: number) => number | string) => {
+    const periods = Map.groupBy(byTime, ({ timeMs }) => periodOf(Math.floor((timeMs + timeZone(timeMs)) / dayMs)));
+    return Array.from(periods.values())
+      .slice(0, count ?? 0)
+      .flatMap((backups) => backups.slice(0, 1));
+  };
+  return [
+    ...history.slice(0, keep.last),
+    ...lastOfEach(keep.daily, (day) => day),
+    // 1970 began on a Thursday.
+    ...lastOfEach(keep.weekly, (day) => Math.floor((day + 3) / 7)),
+    ...lastOfEach(keep.monthly, (day) => new Date(day * dayMs).toISOString().slice(0, 7)),
+  ];
+}

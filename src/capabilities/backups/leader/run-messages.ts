@@ -1,0 +1,38 @@
+/** What a schedule's condition says about its claims and paths. Pure. */
+
+import { BackupError } from "../contract/backup-jobs.ts";
+import { parsePathKey } from "../contract/host-paths.ts";
+import { type Entries, sourceText } from "../contract/source-entries.ts";
+import { claimsFailedReason, isFailure } from "./plan.ts";
+
+export function failedSources(entries: Entries): BackupError | undefined {
+  const [first, ...others] = Array.from(entries).filter(([, { reason }]) => isFailure(reason));
+  if (first === undefined) return undefined;
+  const [key, { message }] = first;
+  const more = others.length === 0 ? "" : ` (the schedule's status has ${others.length} more)`;
+  return new BackupError(claimsFailedReason, `${sourceText(key)} was not saved${more}: ${message}`);
+}
+
+export function successText(entries: Entries): string {
+  const left = Array.from(entries).filter(([, { reason }]) => reason !== undefined);
+  const saved = Array.from(entries).filter(([, { reason }]) => reason === undefined);
+  const paths = saved.filter(([key]) => parsePathKey(key) !== undefined).length;
+  const claims = counted(saved.length - paths, "claim");
+  const parts = [
+    `the fleet's state${paths === 0 ? ` and ${claims}` : `, ${claims} and ${counted(paths, "path")}`} are saved`,
+  ];
+  const [first] = left;
+  if (first !== undefined)
+    parts.push(`${first[0]}${left.length > 1 ? ` and ${left.length - 1} more are` : " is"} not: ${first[1].message}`);
+  const [key, entry] = Array.from(entries).find(([, { formerBackups }]) => formerBackups !== undefined) ?? [];
+  const [former] = entry?.formerBackups ?? [];
+  if (former !== undefined)
+    parts.push(
+      `${key} has begun anew, so the backup ${former} stays until you run \`bramble backup release ${former}\``,
+    );
+  return parts.join("; ");
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}

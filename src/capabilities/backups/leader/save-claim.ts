@@ -1,0 +1,135 @@
+/** Has a board save one group of claims and paths in one pause, or tells for each why that is not done. */
+
+import { copyingAnnotation } from "../../../api/volume-names.ts";
+import { copyEmptyAnnotation, copySettingsOf } from "../../volumes/contract/copy-settings.ts";
+import type { SavedClaim } from "../contract/backup-catalogue.ts";
+import { BackupError, type GroupMember, type JobResult, type SnapshotLabels } from "../contract/backup-jobs.ts";
+import type { BackupScheduleSpec } from "../contract/backup-schedule.ts";
+import { isWithin } from "../contract/host-paths.ts";
+import { restoreRequestOf } from "../contract/restoring.ts";
+import { originOf } from "./former-data.ts";
+import { byHandReason, restoringReason } from "./plan.ts";
+import type { RepositorySession } from "./repository-session.ts";
+import { type ClaimSource, nameOf, type PathSource, type Source } from "./sources.ts";
+
+export interface SourceSave {
+  readonly source: Source;
+  /** Its newest snapshot so far. */
+  readonly parent: string | undefined;
+  /** Its newest backup has files. */
+  readonly hadFiles: boolean;
+  readonly labels: SnapshotLabels;
+}
+
+export interface GroupSave {
+  readonly spec: BackupScheduleSpec;
+  readonly members: readonly SourceSave[];
+  /** Nothing is saved, and nobody is paused, unless all members can be saved. */
+  readonly needsAll: boolean;
+  /** The board is of 0.6.0: it saves claim by claim, and no paths. */
+  readonly isOlderBoard: boolean;
+  /** The schedule has the annotation that a claim would have for this. */
+  readonly allowsEmptyPaths: boolean;
+}
+
+export type SaveOutcome = { readonly saved: SavedClaim; readonly pausedMs: number } | BackupError;
+
+/** By the members' keys. With `needsAll`, those that only wait for another member have no outcome. Rejects if it is aborted. */
+export async function saveGroup(session: RepositorySession, order: GroupSave): Promise<Map<string, SaveOutcome>> {
+  const outcomes = new Map<string, SaveOutcome>();
+  const ready: { readonly source: Source; readonly member: GroupMember }[] = [];
+  for (const each of order.members) {
+    const member = memberOf(each, order);
+    if (member instanceof BackupError) outcomes.set(each.source.key, member);
+    else ready.push({ source: each.source, member });
+  }
+  if (order.needsAll && outcomes.size > 0) return outcomes;
+  for (const batch of order.isOlderBoard ? ready.map((each) => [each]) : [ready]) {
+    const board = batch[0]?.source.board;
+    if (board === undefined) continue;
+    const members = batch.map(({ member }) => member);
+    const result = await runSave(session, board, members, order);
+    for (const [index, { source }] of batch.entries()) {
+      const outcome = result.members[index];
+      if (outcome?.type === "failed") outcomes.set(source.key, withRemedy(source, outcome));
+      if (outcome?.type !== "saved") continue;
+      const { snapshot, files, bytes } = outcome;
+      const origin = source.type === "claim" ? originOf(source.claim) : outcome.origin;
+      outcomes.set(source.key, {
+        saved: { claim: source.key, snapshot, files, bytes, origin },
+        pausedMs: result.pausedMs,
+      });
+    }
+  }
+  return outcomes;
+}
+
+/** A single claim gets the job that boards of every release know. */
+async function runSave(
+  session: RepositorySession,
+  board: string,
+  members: GroupMember[],
+  { spec, needsAll }: GroupSave,
+): Promise<JobResult<"saveGroup">> {
+  const pauseMsMax = spec.maxPauseSeconds * 1_000;
+  const [first] = members;
+  try {
+    if (members.length > 1 || first?.type !== "claim")
+      return await session.use(board, { type: "saveGroup", members, needsAll, pauseMsMax });
+    const { pausedMs, ...taken } = await session.use(board, { ...first, type: "saveClaim", pauseMsMax });
+    return { members: [{ type: "saved", ...taken }], pausedMs };
+  } catch (thrown) {
+    if (!(thrown instanceof BackupError)) throw thrown;
+    const { reason, message } = thrown;
+    return { members: members.map(() => ({ type: "failed", reason, message })), pausedMs: 0 };
+  }
+}
+
+function memberOf({ source, parent, hadFiles, labels }: SourceSave, order: GroupSave): GroupMember | BackupError {
+  const target = source.type === "claim" ? claimTarget(source) : pathTarget(source, order);
+  if (target instanceof BackupError) return target;
+  const isEmptyAllowed =
+    source.type === "claim" ? copySettingsOf(source.claim, undefined).mayBeEmpty : order.allowsEmptyPaths;
+  return { ...target, labels, parent: parent ?? null, mayBeEmpty: !hadFiles || isEmptyAllowed };
+}
+
+function claimTarget(source: ClaimSource) {
+  const { claim, volume, board } = source;
+  const copying = claim.metadata.annotations?.[copyingAnnotation];
+  if (restoreRequestOf(claim) !== undefined)
+    return new BackupError(restoringReason, "it waits for its data from a backup");
+  if (copying !== undefined)
+    return new BackupError("ClaimBusy", `it is being copied (${copying}): wait for the end of that`);
+  if (volume === undefined)
+    return new BackupError(
+      "VolumeMissing",
+      "its PersistentVolume is gone, or serves another claim: delete the claim, and restore it",
+    );
+  const path = volume.spec.local?.path;
+  if (board === undefined || path === undefined)
+    return new BackupError(
+      byHandReason,
+      "its volume was created by hand: add its directory to the schedule's spec.hostPaths, or save its data yourself",
+    );
+  return { type: "claim" as const, claim: nameOf(source), volume: volume.metadata.name, path };
+}
+
+function pathTarget({ board, path, root, claim }: PathSource, { spec, isOlderBoard }: GroupSave) {
+  if (isOlderBoard)
+    return new BackupError("BoardTooOld", `board ${board} has a release that saves no paths: run \`bramble upgrade\``);
+  if (board === spec.board && isWithin(spec.repository, path))
+    return new BackupError("HasRepository", "the repository lies in it: move that, or narrow spec.hostPaths");
+  return { type: "path" as const, path, root, claim };
+}
+
+function withRemedy(source: Source, { reason, message }: Pick<BackupError, "reason" | "message">): BackupError {
+  if (reason !== "VolumeEmpty" && reason !== "PathMissing") return new BackupError(reason, message);
+  if (source.type === "claim") {
+    const { name, namespace } = nameOf(source);
+    const remedy = `restore it with \`bramble backup restore claim ${name} -n ${namespace}\`, or annotate it with ${copyEmptyAnnotation}=true`;
+    return new BackupError(reason, `${message}: ${remedy}`);
+  }
+  const remedy = `mount its disk, or restore it with \`bramble backup restore path ${source.path} --board ${source.board}\``;
+  const allowing = reason === "VolumeEmpty" ? `, or annotate the schedule with ${copyEmptyAnnotation}=true` : "";
+  return new BackupError(reason, `${message}: ${remedy}${allowing}`);
+}

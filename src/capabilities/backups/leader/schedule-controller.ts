@@ -1,0 +1,156 @@
+/** Runs each BackupSchedule when it is due. The code of a run is loaded with the first one. */
+
+import { eventResource } from "../../../api/kinds/event.ts";
+import { type Node, nodeResource } from "../../../api/kinds/node.ts";
+import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
+import { podResource } from "../../../api/kinds/pod.ts";
+import { secretResource } from "../../../api/kinds/secret.ts";
+import { findCondition, isConditionTrue, withCondition } from "../../../api/meta/condition.ts";
+import { formatTime } from "../../../api/meta/time.ts";
+import { type Controller, done, type Outcome } from "../../../client/controller.ts";
+import type { ControllerContext } from "../../../client/controller-context.ts";
+import { defineController, watch } from "../../../client/define-controller.ts";
+import { EventRecorder } from "../../../client/event-recorder.ts";
+import { sameJson } from "../../../lib/same-json.ts";
+import { destinationNamespace } from "../../monitoring/contract/destination.ts";
+import {
+  type BackupSchedule,
+  backedUpCondition,
+  backupNowAnnotation,
+  backupScheduleResource,
+} from "../contract/backup-schedule.ts";
+import { Cancellations } from "./cancellations.ts";
+import { type Failures, planRun, type Scope, staleMs } from "./plan.ts";
+import type { BackupPorts } from "./ports.ts";
+
+type Status = BackupSchedule["status"];
+
+/** No timer notices when the wall clock is set. */
+const recheck: Outcome = { kind: "after", delayMs: 10_000 };
+/** A board that has just started may need this long to learn the time. */
+const clockMsMax = 120_000;
+/** A clock that shows an earlier time has been reset, even if it was certain before. */
+const earliestMs = Date.UTC(2020, 0, 1);
+
+export function backupScheduleController(context: ControllerContext, ports: BackupPorts): Controller {
+  const { client, informers, clock } = context;
+  const schedules = informers.for(backupScheduleResource);
+  const [claims, volumes] = [informers.for(persistentVolumeClaimResource), informers.for(persistentVolumeResource)];
+  const pods = informers.for(podResource);
+  const nodes = informers.for(nodeResource);
+  const recorder = new EventRecorder(client, eventResource, "backup-controller", context);
+  const failures = new Map<string, Failures>();
+  const runs = new Cancellations();
+  const ledSinceMs = clock.monotonicMs();
+  const zoneOf = ({ spec }: BackupSchedule) => ports.timeZones(spec.timeZone ?? "UTC");
+
+  async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
+    const schedule = schedules.cache.get(name);
+    if (schedule === undefined) return done;
+    const shownMs = ports.timeMs();
+    const nowMs = shownMs !== undefined && shownMs >= earliestMs ? shownMs : undefined;
+    const scope = nowMs === undefined ? undefined : planRun(schedule, failures.get(name), nowMs, zoneOf(schedule));
+    if (nowMs !== undefined && scope !== undefined)
+      await runs.run(name, signal, (ended) => run(schedule, scope, nowMs, ended));
+    else {
+      const lacksTime = nowMs === undefined && clock.monotonicMs() - ledSinceMs > clockMsMax;
+      await write(
+        schedule,
+        { ...(lacksTime ? withoutClock(schedule.status, clock.nowMs()) : schedule.status), running: undefined },
+        signal,
+      );
+    }
+    return recheck;
+  }
+
+  async function run(schedule: BackupSchedule, scope: Scope, nowMs: number, signal: AbortSignal): Promise<void> {
+    const { name, generation, annotations } = schedule.metadata;
+    const { BackupRun } = await import("./backup-run.ts");
+    const report = (status: Status) => write(schedule, status, signal);
+    const caches = { claims: claims.cache, volumes: volumes.cache, pods: pods.cache, nodes: nodes.cache };
+    const runContext = {
+      ...caches,
+      client,
+      clock,
+      ports,
+      timeZone: zoneOf(schedule),
+      report,
+      signal,
+      current: () => schedules.cache.get(name),
+    };
+    // Before the run: a change that comes during it, and may mend it, clears the count.
+    failures.set(name, { count: (failures.get(name)?.count ?? 0) + 1, lastMs: nowMs });
+    const status = await new BackupRun(runContext, schedule, scope, nowMs).run();
+    await report({ ...status, observedGeneration: generation, request: annotations?.[backupNowAnnotation] });
+    const { status: isSaved, reason = "", message = "" } = findCondition(status.conditions, backedUpCondition) ?? {};
+    const counted = failures.get(name);
+    if (isSaved === "True") failures.delete(name);
+    else if (counted !== undefined) failures.set(name, { ...counted, lastMs: clock.nowMs() });
+    recorder.record(schedule, { type: isSaved === "True" ? "Normal" : "Warning", reason, message });
+  }
+
+  async function write(schedule: BackupSchedule, wanted: Status, signal: AbortSignal): Promise<void> {
+    const { name, uid } = schedule.metadata;
+    const fromMs = staleMs({ ...schedule, status: wanted }, zoneOf(schedule));
+    const status = Object.entries({ ...wanted, staleTime: fromMs === undefined ? undefined : formatTime(fromMs) });
+    const present = Object.fromEntries(status.filter(([, value]) => value !== undefined));
+    if (sameJson(present, schedules.cache.get(name)?.status)) return;
+    // A patch, because the schedule may be annotated during a run.
+    const patch = { metadata: { uid }, status: Object.fromEntries(status.map(([key, value]) => [key, value ?? null])) };
+    const written = await client.mergePatchStatus(backupScheduleResource, { name }, patch, signal);
+    await schedules.caughtUp(written.metadata.resourceVersion, signal);
+  }
+
+  /** A failed run is repeated at once after a change that may mend it. */
+  function retried(isConcerned: (schedule: BackupSchedule) => boolean): string[] {
+    const names = Array.from(schedules.cache.values())
+      .filter(isConcerned)
+      .map(({ metadata }) => metadata.name);
+    return names.filter((name) => failures.delete(name));
+  }
+
+  return defineController(context, {
+    name: "backup-schedule",
+    // One at a time: restic needs memory, and two schedules may share a repository.
+    concurrency: 1,
+    watches: [
+      watch(schedules, (change) => {
+        const { key } = change;
+        if (change.type === "updated" && change.old.metadata.generation === change.object.metadata.generation) {
+          const [before, now] = [change.old, change.object].map(
+            ({ metadata }) => metadata.annotations?.[backupNowAnnotation],
+          );
+          return before === now ? [] : [key];
+        }
+        runs.cancel(key);
+        failures.delete(key);
+        return [key];
+      }),
+      watch(informers.for(secretResource), ({ object: { metadata } }) =>
+        metadata.namespace === destinationNamespace ? retried(({ spec }) => spec.secretName === metadata.name) : [],
+      ),
+      watch(nodes, (change) =>
+        change.type === "updated" && !isReady(change.old) && isReady(change.object) ? retried(waitsForBoard) : [],
+      ),
+    ],
+    reconcile,
+  });
+}
+
+function isReady({ status }: Node): boolean {
+  return isConditionTrue(status.conditions, "Ready");
+}
+
+function waitsForBoard({ status }: BackupSchedule): boolean {
+  return [...(status.conditions ?? []), ...(status.claims ?? []), ...(status.hostPaths ?? [])].some(
+    ({ reason }) => reason === "BoardAway",
+  );
+}
+
+function withoutClock(status: Status, nowMs: number): Status {
+  const message =
+    "no backup is made while the clock may be wrong: connect the boards to a time server, or set the clock with date -s";
+  const condition = { type: backedUpCondition, status: "False" as const, reason: "ClockNotSet", message };
+  return { ...status, conditions: withCondition(status.conditions, condition, formatTime(nowMs)) };
+}

@@ -1,0 +1,102 @@
+/** What a schedule saves, in groups that have one moment: the claims and paths that pods use together. Pure. */
+
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { claimsOfPod } from "../../../api/pod-claims.ts";
+import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+import { objectKey } from "../../../client/object-cache.ts";
+import { type ClaimName, claimGroups } from "../../volumes/contract/claim-groups.ts";
+import type { BackupScheduleSpec } from "../contract/backup-schedule.ts";
+import { isChosen } from "../contract/claim-backup.ts";
+import { type BoardPath, chosenRootOf, handMadePathsOf, pathKey, writtenPathsOf } from "../contract/host-paths.ts";
+import { restoreRequestOf } from "../contract/restoring.ts";
+
+export interface ClaimSource {
+  readonly type: "claim";
+  readonly key: string;
+  readonly board: string | undefined;
+  readonly claim: PersistentVolumeClaim;
+  readonly volume: PersistentVolume | undefined;
+}
+
+export interface PathSource extends BoardPath {
+  readonly type: "path";
+  readonly key: string;
+  /** The entry of `spec.hostPaths` that has it. */
+  readonly root: string;
+  /** The claim of the volume that was created by hand at this path. */
+  readonly claim?: ClaimName;
+}
+
+export type Source = ClaimSource | PathSource;
+
+export interface FleetObjects {
+  readonly claims: readonly PersistentVolumeClaim[];
+  readonly volumeNamed: (name: string) => PersistentVolume | undefined;
+  readonly pods: readonly Pod[];
+}
+
+/** Each group is on one board. A board's groups follow each other, so that they share restic's cache. */
+export function groupsToSave(spec: BackupScheduleSpec, objects: FleetObjects): Source[][] {
+  const { pods } = objects;
+  const [claims, paths] = sourcesOf(spec, objects);
+  let groups: Source[][] = [...claimGroups(claims, nameOf, pods), ...paths.map((path) => [path])];
+  // A path joins the groups of the pods that use it.
+  for (const pod of paths.length === 0 ? [] : pods) {
+    const uses = usesOf(pod);
+    const used = groups.filter((group) => group.some((source) => namesOf(source).some((name) => uses.has(name))));
+    if (used.length > 1) groups = [...groups.filter((group) => !used.includes(group)), used.flat()];
+  }
+  const placeOf = ([first]: readonly Source[]) => `${first?.board ?? ""} ${first?.key}`;
+  return groups
+    .flatMap((group) => Array.from(Map.groupBy(group, ({ board }) => board).values()))
+    .map((group) => group.toSorted((one, other) => (one.key < other.key ? -1 : 1)))
+    .sort((one, other) => (placeOf(one) < placeOf(other) ? -1 : 1));
+}
+
+function sourcesOf(
+  spec: BackupScheduleSpec,
+  { claims, volumeNamed, pods }: FleetObjects,
+): [ClaimSource[], PathSource[]] {
+  const chosen = (place: BoardPath): PathSource[] => {
+    const root = chosenRootOf(spec, place);
+    return root === undefined ? [] : [{ type: "path", key: pathKey(place), ...place, root }];
+  };
+  const paths = new Map(
+    pods
+      .flatMap(writtenPathsOf)
+      .flatMap(chosen)
+      .map((source) => [source.key, source]),
+  );
+  const own: ClaimSource[] = [];
+  for (const claim of claims) {
+    const volume = volumeOfClaim(claim, volumeNamed);
+    const handMade = volume === undefined ? [] : handMadePathsOf(volume, pods).flatMap(chosen);
+    for (const source of handMade) paths.set(source.key, { ...source, claim: nameOf({ claim }) });
+    if (handMade.length === 0 && isChosen(spec, claim)) own.push(...claimSources(claim, volumeNamed));
+  }
+  return [own, Array.from(paths.values())];
+}
+
+/** None for a claim that has never had data. */
+export function claimSources(claim: PersistentVolumeClaim, volumeNamed: FleetObjects["volumeNamed"]): ClaimSource[] {
+  if (claim.spec.volumeName === undefined && restoreRequestOf(claim) === undefined) return [];
+  const volume = volumeOfClaim(claim, volumeNamed);
+  return [{ type: "claim", key: objectKey(claim), board: volume?.metadata.labels?.[boardLabel], claim, volume }];
+}
+
+export function nameOf({ claim: { metadata } }: Pick<ClaimSource, "claim">): ClaimName {
+  return { namespace: metadata.namespace ?? "", name: metadata.name };
+}
+
+function usesOf(pod: Pod): ReadonlySet<string> {
+  const claims = claimsOfPod(pod).map(({ name }) => `${pod.metadata.namespace}/${name}`);
+  return new Set([...claims, ...writtenPathsOf(pod).map(pathKey)]);
+}
+
+function namesOf(source: Source): string[] {
+  const claim = source.type === "path" ? source.claim : undefined;
+  return claim === undefined ? [source.key] : [source.key, objectKey({ metadata: claim })];
+}

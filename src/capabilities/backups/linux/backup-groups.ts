@@ -1,0 +1,106 @@
+/** This board's jobs for several claims and paths at once: saves them in one pause, and restores paths together. */
+import { mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
+import { isThere } from "../../../agent/volumes/own-directory.ts";
+import { withDiskRemedy } from "../../../lib/disk-faults.ts";
+import { Semaphore } from "../../../lib/semaphore.ts";
+import type { HeldData } from "../../volumes/board/claim-holds.ts";
+import { BackupError, type GroupMember, type JobOf, type JobResult } from "../contract/backup-jobs.ts";
+import { type BackupVolumes, existingDirectoryOf } from "./backup-volumes.ts";
+import { clearIncoming, findPath, incomingPlace, replacePath } from "./restic/board-paths.ts";
+import { fetchVolume } from "./restic/fetch-volume.ts";
+import type { Restic } from "./restic/restic.ts";
+import { saveVolumes } from "./restic/save-volume.ts";
+
+type MemberOutcome = JobResult<"saveGroup">["members"][number];
+
+/** A restore that was broken off may still be clearing up when the next one begins. */
+const pathRestores = new Semaphore(1);
+
+/** A member that cannot be saved harms only itself, unless the job needs all. Throws `BackupError`. */
+export async function saveGroup(
+  restic: Restic,
+  job: JobOf<"saveGroup">,
+  volumes: BackupVolumes,
+): Promise<JobResult<"saveGroup">> {
+  const members: MemberOutcome[] = job.members.map(() => ({ type: "leftOut" }));
+  const ready = [];
+  for (const [index, member] of job.members.entries()) {
+    try {
+      ready.push({ ...member, ...(await locate(member, volumes)), index });
+    } catch (thrown) {
+      members[index] = failed(thrown);
+    }
+  }
+  if (job.needsAll && ready.length < members.length) return { members, pausedMs: 0 };
+  const held = ready.flatMap(heldFor);
+  const { outcomes, pausedMs } = await saveVolumes(restic, ready, {
+    ...job,
+    holdStill: (lastPass) => volumes.holdStill(held, lastPass),
+  });
+  for (const [volume, outcome] of outcomes)
+    members[volume.index] =
+      outcome instanceof BackupError ? failed(outcome) : { type: "saved", ...outcome, origin: volume.origin };
+  return { members, pausedMs };
+}
+
+/** No path changes until the data of all is on the disk. Their former data is put aside. Throws `BackupError`. */
+export function restorePaths(
+  restic: Restic,
+  job: JobOf<"restorePaths">,
+  { directories }: BackupVolumes,
+  signal: AbortSignal,
+): Promise<JobResult<"restorePaths">> {
+  return pathRestores.run(async () => {
+    await using clearing = new AsyncDisposableStack();
+    const arrived = [];
+    for (const chosen of job.paths) {
+      const found = await findPath(chosen);
+      if (found.type === "mountPoint" && chosen.isUsed)
+        throw new BackupError(
+          "PathInUse",
+          `${chosen.path} is a mount point, which cannot be exchanged under running pods: stop the workloads that use it, then run this again`,
+        );
+      const place = incomingPlace(found);
+      // The path may belong on a disk that is not mounted.
+      if (!(await isThere(dirname(place))))
+        throw new BackupError(
+          "DiskMissing",
+          `${dirname(place)} does not exist on the board: mount the disk, or create it`,
+        );
+      await clearIncoming(found);
+      const shortage = await directories.makeSpace(dirname(place), chosen.bytes);
+      if (shortage !== undefined) throw new BackupError("DiskFull", shortage);
+      await mkdir(place, 0o700);
+      clearing.defer(() => clearIncoming(found));
+      arrived.push({ chosen, fetched: await fetchVolume(restic, chosen.snapshot, place, { mayBeFile: true }) });
+    }
+    signal.throwIfAborted();
+    const asides: string[] = [];
+    for (const { chosen, fetched } of arrived) {
+      // Again, because a pod may have created the path meanwhile.
+      const aside = await replacePath(await findPath(chosen), fetched, job.aside);
+      if (aside !== undefined) asides.push(aside);
+    }
+    return { asides };
+  });
+}
+
+async function locate(
+  member: GroupMember,
+  volumes: BackupVolumes,
+): Promise<{ directory: string; origin?: string | undefined }> {
+  if (member.type === "claim") return { directory: await existingDirectoryOf(member, volumes) };
+  const { real, type, origin } = await findPath(member);
+  if (type === "missing") throw new BackupError("PathMissing", "it does not exist");
+  return { directory: real, origin };
+}
+
+function heldFor({ type, path, claim }: GroupMember): HeldData[] {
+  return [...(type === "path" ? [{ hostPath: path }] : []), ...(claim === undefined ? [] : [claim])];
+}
+
+function failed(thrown: unknown): MemberOutcome {
+  if (thrown instanceof BackupError) return { type: "failed", reason: thrown.reason, message: thrown.message };
+  return { type: "failed", reason: "BoardFailed", message: withDiskRemedy(thrown) };
+}

@@ -1,0 +1,46 @@
+/** Opens a repository of backups on this machine, without a fleet. */
+import { readFile } from "node:fs/promises";
+import type { RepositoryOptions } from "../../../cli/cli-actions.ts";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { type BackupList, backupsOf } from "../contract/backup-catalogue.ts";
+import { type CredentialKey, readCredentials } from "../contract/backup-credentials.ts";
+import { listSnapshots } from "./restic/repository-work.ts";
+import { Restic } from "./restic/restic.ts";
+
+const variables: Partial<Record<CredentialKey, string>> = {
+  password: "RESTIC_PASSWORD",
+  "access-key-id": "AWS_ACCESS_KEY_ID",
+  "secret-access-key": "AWS_SECRET_ACCESS_KEY",
+  region: "AWS_DEFAULT_REGION",
+};
+
+/** Throws `UsageError` and `BackupError`, like the next. */
+export async function openRepository(options: RepositoryOptions, signal: AbortSignal): Promise<Restic> {
+  const { repository: address, passwordFile, sshKey, knownHosts, caFile } = options;
+  const files: Partial<Record<CredentialKey, { flag: string; bytes: Uint8Array | undefined }>> = {
+    password: await fileOf("--password-file", passwordFile),
+    "ssh-privatekey": await fileOf("--ssh-key", sshKey),
+    known_hosts: await fileOf("--known-hosts", knownHosts),
+    "ca.crt": await fileOf("--ca-file", caFile),
+  };
+  const credentials = readCredentials(
+    address,
+    (key) => files[key]?.bytes ?? Buffer.from(process.env[variables[key] ?? ""] ?? ""),
+    (key) => files[key]?.flag ?? `the variable ${variables[key]}`,
+  );
+  return Restic.open({ address, place: address, allowSystemDisk: true, credentials }, "command", signal);
+}
+
+export async function listRepository(options: RepositoryOptions, signal: AbortSignal): Promise<BackupList> {
+  await using restic = await openRepository(options, signal);
+  const { snapshots, unreadable } = await listSnapshots(restic);
+  return { backups: backupsOf(snapshots), unreadable };
+}
+
+async function fileOf(flag: string, path: string | undefined) {
+  try {
+    return { flag, bytes: path === undefined ? undefined : await readFile(path) };
+  } catch (cause) {
+    throw new UsageError(`${flag} cannot be read (${messageOf(cause)})`, { cause });
+  }
+}

@@ -1,0 +1,65 @@
+/** Answers the administrator's questions about backups. A board reads the repository. Loaded with the first question. */
+import type { z } from "zod";
+import { ApiError } from "../../../api/api-error.ts";
+import { parseBody } from "../../../api/parse-object.ts";
+import { causesText } from "../../../api/validation/cause.ts";
+import { objectsOfNamespace } from "../../../apiserver/operations/snapshot-objects.ts";
+import type { ApiClient } from "../../../client/api-client.ts";
+import { backupListRequestSchema, backupObjectsRequestSchema, backupsOf } from "../contract/backup-catalogue.ts";
+import { BackupError } from "../contract/backup-jobs.ts";
+import { backupScheduleResource } from "../contract/backup-schedule.ts";
+import { namespaceObjects } from "../leader/namespace-objects.ts";
+import type { JobPorts } from "../leader/ports.ts";
+import { RepositorySession } from "../leader/repository-session.ts";
+
+/** The command waits 30 s for an answer. */
+const [listMsMax, answerMsMax] = [20_000, 28_000];
+
+/** Throws `ApiError`, like the next. */
+export function listBackups(client: ApiClient, ports: JobPorts, body: unknown) {
+  const { schedule } = parsed(backupListRequestSchema, body);
+  return inSession(client, ports, schedule, async (session) => {
+    const { snapshots, unreadable } = await session.list(listMsMax);
+    return { backups: backupsOf(snapshots), unreadable };
+  });
+}
+
+export function readBackupObjects(client: ApiClient, ports: JobPorts, body: unknown) {
+  const request = parsed(backupObjectsRequestSchema, body);
+  const { schedule, backup, namespace } = request;
+  return inSession(client, ports, schedule, async (session) => {
+    const { result, output } = await session.tend({ type: "readState", snapshot: backup });
+    return {
+      metadata: {},
+      items: namespaceObjects(objectsOfNamespace(Buffer.concat(output), result.keys, namespace), namespace, request),
+    };
+  });
+}
+
+async function inSession<T>(
+  client: ApiClient,
+  ports: JobPorts,
+  name: string,
+  work: (session: RepositorySession) => Promise<T>,
+): Promise<T> {
+  const signal = AbortSignal.timeout(answerMsMax);
+  try {
+    using session = await RepositorySession.open(
+      client,
+      ports,
+      await client.get(backupScheduleResource, { name }),
+      signal,
+    );
+    return await work(session);
+  } catch (thrown) {
+    if (thrown instanceof BackupError) throw ApiError.serviceUnavailable(thrown.message);
+    if (signal.aborted) throw ApiError.serviceUnavailable("the repository does not answer in time: try again");
+    throw thrown;
+  }
+}
+
+function parsed<T>(schema: z.ZodType<T>, body: unknown): T {
+  const result = parseBody(schema, body);
+  if (!result.ok) throw ApiError.badRequest(`the request is malformed: ${causesText(result.causes)}`);
+  return result.value;
+}

@@ -1,0 +1,110 @@
+/** Paths of this board in backups: where they really are, and how their content is replaced. */
+import { chmod, chown, lstat, mkdir, readdir, readFile, realpath, rename } from "node:fs/promises";
+import { basename, dirname, join, relative } from "node:path";
+import { hasErrorCode } from "../../../../lib/errors.ts";
+import { boardMounts } from "../../../../platform/host/volumes/board-mounts.ts";
+import { mountsBelow, parseMountTable } from "../../../../platform/host/volumes/mount-table.ts";
+import { removeTree } from "../../../../platform/host/volumes/remove-tree.ts";
+import { syncDirectory } from "../../../../platform/host/write-durably.ts";
+import { BackupError } from "../../contract/backup-jobs.ts";
+
+export interface ChosenPath {
+  readonly path: string;
+  /** The directory that the administrator has chosen. `path` is this, or lies below it. */
+  readonly root: string;
+}
+
+export interface FoundPath {
+  /** Without links. */
+  readonly real: string;
+  readonly type: "directory" | "mountPoint" | "file" | "missing";
+  /** Of a directory, if its file system knows when it was created. Another directory at the same path has another. */
+  readonly origin?: string;
+}
+
+/** Only `root` may lead through links: a pod may have made one below it. Throws `BackupError`. */
+export async function findPath({ path, root }: ChosenPath): Promise<FoundPath> {
+  await boardMounts.requireAnswer(path);
+  const expected = join(await realPathOf(root), relative(root, path));
+  const real = await realPathOf(path);
+  const found = await lstat(expected).catch(unlessMissing);
+  if (real !== expected || found?.isSymbolicLink() === true)
+    throw new BackupError(
+      "PathIsLink",
+      `${path} leads through a link, which a pod may have made: if it is yours, add the path itself to spec.hostPaths`,
+    );
+  if (found === undefined) return { real, type: "missing" };
+  if (found.isFile()) return { real, type: "file" };
+  if (!found.isDirectory())
+    throw new BackupError("PathIsSpecial", `${path} is a socket or a device: give its hostPath that type`);
+  const mounts = parseMountTable(await readFile("/proc/self/mountinfo", "utf8"));
+  const [inner] = mountsBelow(real, mounts);
+  if (inner !== undefined)
+    throw new BackupError(
+      "DiskInside",
+      `another file system is mounted at ${inner.path}, within ${path}: give the pod a hostPath for each, or narrow spec.hostPaths`,
+    );
+  const type = mounts.some((mount) => mount.path === real) ? "mountPoint" : "directory";
+  return { real, type, ...(found.birthtimeMs > 0 && { origin: Math.round(found.birthtimeMs).toString(36) }) };
+}
+
+/** Where the data for a path arrives: on its file system. A restore that was broken off may have left it. */
+export function incomingPlace({ real, type }: FoundPath): string {
+  return join(type === "mountPoint" ? real : dirname(real), `.bramble-incoming-${basename(real)}`);
+}
+
+/** Removes only what a restore has fetched, which the repository still has. */
+export function clearIncoming(found: FoundPath): Promise<void> {
+  return removeTree(incomingPlace(found));
+}
+
+/** Puts `fetched` in the path's place. Returns where the former data is, which has `mark` in its name; undefined if there was none. */
+export async function replacePath(found: FoundPath, fetched: string, mark: number): Promise<string | undefined> {
+  const { real, type } = found;
+  if (type === "mountPoint") return replaceEntries(found, fetched, mark);
+  // An empty directory goes aside, too: a running pod may be about to write to it.
+  const aside = type === "missing" ? undefined : await freeName(`${real}.aside-${mark}`);
+  if (aside !== undefined) await rename(real, aside);
+  await rename(fetched, real);
+  await syncDirectory(dirname(real));
+  return aside;
+}
+
+/** A mount point cannot be renamed, so its entries are. No pod may use it meanwhile. */
+async function replaceEntries(found: FoundPath, fetched: string, mark: number): Promise<string> {
+  const { real } = found;
+  const aside = await freeName(join(real, `.aside-${mark}`));
+  await mkdir(aside, 0o700);
+  const staying = [basename(aside), basename(incomingPlace(found))];
+  await moveEntries(real, aside, staying);
+  await moveEntries(fetched, real, staying);
+  const { uid, gid, mode } = await lstat(fetched);
+  await chown(real, uid, gid);
+  await chmod(real, mode);
+  await syncDirectory(aside);
+  await syncDirectory(real);
+  return aside;
+}
+
+/** Names are bytes: they need not be UTF-8. */
+async function moveEntries(from: string, to: string, staying: readonly string[]): Promise<void> {
+  const within = (directory: string, name: Buffer) => Buffer.concat([Buffer.from(`${directory}/`), name]);
+  for (const name of await readdir(from, "buffer")) {
+    if (!staying.includes(name.toString())) await rename(within(from, name), within(to, name));
+  }
+}
+
+/** A rename would replace a file of that name. */
+async function freeName(path: string): Promise<string> {
+  return (await lstat(path).catch(unlessMissing)) === undefined ? path : freeName(`${path}-1`);
+}
+
+/** The part that does not exist stays as it is written. */
+async function realPathOf(path: string): Promise<string> {
+  return (await realpath(path).catch(unlessMissing)) ?? join(await realPathOf(dirname(path)), basename(path));
+}
+
+function unlessMissing(thrown: unknown): undefined {
+  if (hasErrorCode(thrown, "ENOENT")) return undefined;
+  throw thrown;
+}

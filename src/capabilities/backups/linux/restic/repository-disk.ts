@@ -1,0 +1,43 @@
+/** Whether a directory of this board may hold a repository. */
+import { stat } from "node:fs/promises";
+import { dirname } from "node:path";
+import { hasErrorCode } from "../../../../lib/errors.ts";
+import { boardMounts } from "../../../../platform/host/volumes/board-mounts.ts";
+import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
+
+/**
+ * While its disk is not mounted, a path leads to the card below the mount point. The repository's own directory may be
+ * missing, but not its parent. Throws `BackupError`.
+ */
+export async function requireRepositoryDisk(repository: Repository, dataDirectory: string): Promise<void> {
+  const { address: path, place, allowSystemDisk } = repository;
+  // It may be a server's directory.
+  await boardMounts.requireAnswer(dirname(path));
+  if ((await deviceOf(dirname(path))) === undefined)
+    throw new BackupError(
+      "DiskMissing",
+      `${dirname(path)} does not exist for ${place}: mount the disk, or create the directory on it, then run \`bramble backup now\``,
+    );
+  if (allowSystemDisk || !(await isOnSystemDisk(path, dataDirectory))) return;
+  throw new BackupError(
+    "DiskMissing",
+    `${place} is on the board's own disk: mount the disk for the backups and run \`bramble backup now\`, or set spec.allowSystemDisk if this is intended`,
+  );
+}
+
+/** Whether the path is on the file system of the board's programs or of its volumes. */
+export async function isOnSystemDisk(path: string, dataDirectory: string): Promise<boolean> {
+  const device = (await deviceOf(path)) ?? (await deviceOf(dirname(path)));
+  return [await deviceOf("/"), (await deviceOf(dataDirectory)) ?? (await deviceOf(dirname(dataDirectory)))].includes(
+    device,
+  );
+}
+
+async function deviceOf(path: string): Promise<number | undefined> {
+  try {
+    return (await stat(path)).dev;
+  } catch (thrown) {
+    if (hasErrorCode(thrown, "ENOENT")) return undefined;
+    throw thrown;
+  }
+}

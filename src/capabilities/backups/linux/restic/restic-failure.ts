@@ -1,0 +1,162 @@
+/**
+ * Explains why restic has failed. Versions from 0.17 on have exit statuses for the common causes; earlier ones end with 1,
+ * and only their wording tells.
+ */
+import { z } from "zod";
+import { jsonOf } from "../../../../lib/json-of.ts";
+import { oneLine } from "../../../../lib/one-line.ts";
+import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
+
+export interface ResticEnd {
+  /** restic's first argument, such as `backup`. */
+  readonly command: string;
+  /** Undefined if a signal ended it. */
+  readonly status: number | undefined;
+  readonly stderr: string;
+  /** The messages of the ssh that restic has started. */
+  readonly sshLog?: string;
+}
+
+/** `backup` has written a snapshot that lacks some files. */
+export const incompleteStatus = 3;
+const [lockedStatus, wrongPasswordStatus] = [11, 12];
+
+const shortRetriesMax = 3;
+const fullPattern = /no space left|insufficient storage|quota ?exceeded|XMinioStorageFull|storage cap exceeded/i;
+/** Backblaze's limits for one day. */
+const capPattern = /cap[ _]exceeded/i;
+const deniedPattern =
+  /permission denied|access ?denied|access key|signature|forbidden|unauthorized|host key verification|certificate/i;
+/** What `check` says of data that it has received, or that the server does not have. */
+const damagePattern =
+  /ciphertext verification|does not match|invalid data|not found in (index|repo)|unexpected file size|does not exist|no such file/i;
+const transportPattern =
+  /connection (refused|reset|lost|closed)|broken pipe|time(d )?out|unreachable|no route|no such host|dial tcp|unexpected EOF|: EOF|HTTP response|server response|internal ?error|unavailable|slow ?down|reduce your request|ssh command exited/i;
+/** Linux takes no longer path. */
+const pathBytesMax = 4_096;
+
+/** From 0.17 on, restic tries a failed request again for a quarter of an hour. A short command is not worth that. */
+export function isHopeless(stderr: string, isShort: boolean): boolean {
+  return (
+    fullPattern.test(stderr) ||
+    capPattern.test(stderr) ||
+    (isShort && stderr.split("retrying after").length > shortRetriesMax)
+  );
+}
+
+/** `scratch` is the start of the paths of restic's temporary files. */
+export function resticFailure(end: ResticEnd, repository: Repository, scratch: string): BackupError {
+  const { command, status, stderr, sshLog = "" } = end;
+  const ofSsh = (sshLog.match(/[^\r\n]+/g) ?? []).map((line) => `subprocess ssh: ${line}`);
+  const lines = [...ofSsh, ...stderr.split("\n")]
+    .flatMap(textOf)
+    .filter((line) => !/context canceled|signal interrupt/.test(line));
+  const find = (pattern: RegExp) => lines.find((line) => pattern.test(line));
+  const quote = (line: string | undefined) => quoted(line, repository);
+  const at = `the repository ${repository.place}`;
+  const [full, denied] = [find(fullPattern), find(deniedPattern)];
+  if (status === wrongPasswordStatus || find(/wrong password/))
+    return new BackupError("WrongPassword", `the password does not open ${at}: use the one that it was created with`);
+  if (status === lockedStatus || find(/already locked/))
+    return new BackupError(
+      "Locked",
+      `${at} is locked (${quote(find(/by PID/)?.replace(/.*by PID/, "by PID"))}): let the other program finish; a lock that was left behind is removed after 30 minutes`,
+    );
+  if (find(/out of memory|cannot allocate memory/) || full?.includes(scratch) || status === undefined)
+    return new BackupError(
+      "OutOfMemory",
+      "restic has run out of memory, or was killed: free memory on the board, or spread the claims over several repositories",
+    );
+  if (full !== undefined)
+    return new BackupError("DiskFull", `a disk is full (${quote(full)}): free space for ${at}, or keep fewer backups`);
+  if (command === "backup" && status === incompleteStatus)
+    return (
+      tooLongPath(stderr) ??
+      new BackupError(
+        "FilesUnreadable",
+        `files cannot be read (${quote(lines[0])}): see dmesg on the board, and check its disk`,
+      )
+    );
+  const damaged = (line: string | undefined) =>
+    new BackupError(
+      "CheckFailed",
+      `${at} is damaged (${quote(line)}): \`restic check --read-data\` tells which files are concerned`,
+    );
+  // A refused signature "does not match", too.
+  const damage = lines.find((line) => damagePattern.test(line) && !deniedPattern.test(line));
+  if (command === "check" && damage !== undefined) return damaged(damage);
+  const cap = find(capPattern);
+  if (cap !== undefined)
+    return new BackupError(
+      "CapExceeded",
+      `${at} has reached a limit of its account (${quote(cap)}): raise the cap at the provider, or wait for the next day`,
+    );
+  if (command === "forget" && denied?.startsWith("Remove(<snapshot")) return deletionRefused(denied, repository);
+  if (denied !== undefined)
+    return new BackupError(
+      "AccessDenied",
+      `${at} cannot be entered (${quote(denied)}): check the credentials, and the rights on the server`,
+    );
+  const transport = find(transportPattern);
+  // `check` ends in the same way for damage and for data that it could not fetch.
+  if (command === "check" && transport === undefined) return damaged(find(/^Fatal: /) ?? lines.at(-1));
+  // ssh tells the cause before restic tells of its end.
+  const cause =
+    find(/^subprocess /) ??
+    (command === "check" ? transport : find(/^Fatal: /)) ??
+    find(/retrying after/) ??
+    lines.at(-1);
+  return new BackupError(
+    "RepositoryFailed",
+    `${at} cannot be used (${quote(cause)}): check its address, and its server or disk`,
+  );
+}
+
+/** `stderr` is that of `forget` or `prune`. */
+export function deletionRefused(stderr: string, repository: Repository): BackupError {
+  const [cause] = stderr.split("\n").flatMap(textOf);
+  return new BackupError(
+    "DeletionRefused",
+    `the repository ${repository.place} does not let files be deleted (${quoted(cause, repository)}): give its key or user that right`,
+  );
+}
+
+/** `stderr` is that of `backup`. restic 0.14 gives only the error's number. */
+export function tooLongPath(stderr: string): BackupError | undefined {
+  const line = stderr.split("\n").find((each) => /file name too long|"Err":36\b/.test(each) && each.startsWith("{"));
+  if (line === undefined) return undefined;
+  const item = jsonLineSchema.safeParse(jsonOf(line)).data?.item ?? "";
+  return new BackupError(
+    "PathTooLong",
+    `restic cannot read a path of more than ${pathBytesMax} bytes (${oneLine(item, 200)}): shorten the names of its folders, or move them up`,
+  );
+}
+
+function quoted(line: string | undefined, repository: Repository): string {
+  return oneLine(
+    withoutCredentials((line ?? "no message").replace(/^Fatal: |^.* retrying after \S+ /, ""), repository),
+    300,
+  );
+}
+
+const jsonLineSchema = z.object({
+  message: z.string().optional(),
+  item: z.string().optional(),
+  error: z.object({ message: z.string().optional() }).optional(),
+});
+
+/** With `--json`, some of the messages are JSON. */
+function textOf(line: string): string[] {
+  if (!line.startsWith("{")) return line.trim() === "" ? [] : [line.trim()];
+  try {
+    const { message, item, error } = jsonLineSchema.parse(JSON.parse(line));
+    return (message ?? error?.message ?? item ?? line).split("\n");
+  } catch {
+    return [line];
+  }
+}
+
+function withoutCredentials(line: string, { credentials }: Repository): string {
+  const secrets = [credentials["access-key-id"], credentials["secret-access-key"]].filter((each) => each !== undefined);
+  return secrets.reduce((text, secret) => text.replaceAll(secret, "***"), line).replaceAll(/\/\/[^/@\s]*@/g, "//");
+}

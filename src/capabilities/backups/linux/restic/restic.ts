@@ -1,0 +1,193 @@
+/** Runs restic on one repository, within limits that suit a small board. */
+import { spawn } from "node:child_process";
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { totalmem } from "node:os";
+import { join } from "node:path";
+import { endGroup } from "../../../../platform/host/end-group.ts";
+import { installProgram } from "../../../../platform/host/install-program.ts";
+import { isInstalled, searchPath } from "../../../../platform/host/run-command.ts";
+import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
+import { type ResticAccess, resticAccess } from "./restic-access.ts";
+import { isHopeless, type ResticEnd, resticFailure } from "./restic-failure.ts";
+
+/** In memory: neither restic's cache, nor the packs that it assembles, nor a key is written to the card. */
+const scratchParent = "/dev/shm";
+const scratchName = "bramble-restic";
+const errorLengthMax = 32_768;
+/** After SIGINT, restic removes its lock. */
+const graceMs = 5_000;
+const proxyVariables = ["https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY"];
+const mebibyte = 1024 * 1024;
+
+export interface ResticRun {
+  readonly cwd?: string;
+  /** A command that runs restic, which is appended to it. */
+  readonly behind?: readonly string[];
+  readonly timeoutMs?: number;
+  /** Ends this run only. */
+  readonly signal?: AbortSignal;
+  /** An exit status that is no failure, besides 0. */
+  readonly tolerates?: number;
+}
+
+export interface ResticOutcome {
+  readonly output: Buffer;
+  /** Its last part. */
+  readonly stderr: string;
+  readonly status: number;
+}
+
+export class Restic implements AsyncDisposable {
+  readonly repository: Repository;
+  /** A directory in memory that lasts as long as this object. */
+  readonly scratch: string;
+  readonly #access: ResticAccess;
+  readonly #signal: AbortSignal;
+  readonly #cache: string;
+
+  private constructor(repository: Repository, scratch: string, signal: AbortSignal, cache: string | undefined) {
+    this.#cache = cache ?? join(scratch, "cache");
+    this.repository = repository;
+    this.scratch = scratch;
+    this.#access = resticAccess(repository, scratch);
+    this.#signal = signal;
+  }
+
+  /**
+   * Installs restic if it is missing; throws `UsageError` if that fails. `user` names who may `removeScratch` afterwards.
+   * Without `cache`, a directory, restic's cache lasts as long as this object.
+   */
+  static async open(repository: Repository, user: string, signal: AbortSignal, cache?: string): Promise<Restic> {
+    if (!isInstalled("restic")) await installProgram("restic");
+    if (repository.address.startsWith("sftp:") && !isInstalled("ssh")) await installProgram("ssh", "openssh-client");
+    const restic = new Restic(repository, await makeScratch(user), signal, cache);
+    try {
+      // restic 0.14 does not create it for a check, and then fetches each listing of a directory by itself.
+      await mkdir(restic.#cache, { recursive: true });
+      for (const [path, text] of Object.entries(restic.#access.files)) await writeFile(path, text, { mode: 0o600 });
+      return restic;
+    } catch (thrown) {
+      await restic[Symbol.asyncDispose]();
+      throw thrown;
+    }
+  }
+
+  /** Throws `BackupError`, and the reason of an abort. */
+  async run(args: readonly string[], run: ResticRun = {}): Promise<ResticOutcome> {
+    const signal = AbortSignal.any([this.#signal, run.signal ?? this.#signal]);
+    signal.throwIfAborted();
+    const { output, isLate, ...end } = await this.#spawn(args, run, signal);
+    const sshLog = await this.#takeSshLog();
+    signal.throwIfAborted();
+    if (end.status !== undefined && [0, run.tolerates].includes(end.status))
+      return { output, stderr: end.stderr, status: end.status };
+    // What it has said until then may name the cause.
+    if (!isLate || end.stderr.includes("retrying"))
+      throw resticFailure(
+        { ...end, sshLog, command: args[0] ?? "" },
+        this.repository,
+        join(scratchParent, scratchName),
+      );
+    const message = `the repository ${this.repository.place} does not answer in time: check its server or disk`;
+    throw new BackupError("RepositoryFailed", message);
+  }
+
+  /** The IDs of the files of that type. Fails if the listing does. */
+  async list(type: "snapshots" | "locks", timeoutMs: number): Promise<string[]> {
+    const { output } = await this.run(["list", type, "--quiet", "--no-lock"], { timeoutMs });
+    return output.toString().match(/^[0-9a-f]{64}$/gm) ?? [];
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await rm(this.scratch, { recursive: true, force: true });
+  }
+
+  /** What ssh has said since the last call. */
+  async #takeSshLog(): Promise<string> {
+    const path = this.#access.sshLog;
+    if (path === undefined) return "";
+    const text = await readFile(path, "utf8").catch(() => "");
+    await rm(path, { force: true });
+    return text.slice(-errorLengthMax);
+  }
+
+  #spawn(args: readonly string[], { cwd = this.scratch, behind = [], timeoutMs }: ResticRun, signal: AbortSignal) {
+    const [file = "", ...rest] = [...behind, ...limitedCommand(), "restic", ...this.#access.options, ...args];
+    // A group of its own, so that ssh ends with it.
+    const child = spawn(file, rest, {
+      cwd,
+      detached: true,
+      env: this.#environment(),
+      stdio: ["ignore", "pipe", "pipe"],
+    });
+    const output: Buffer[] = [];
+    let [stderr, isLate] = ["", false];
+    let killing: NodeJS.Timeout | undefined;
+    const end = () => {
+      if (killing !== undefined) return;
+      child.kill("SIGINT");
+      killing = setTimeout(() => endGroup(child), graceMs);
+    };
+    const giveUp = () => {
+      isLate = true;
+      end();
+    };
+    const timer = timeoutMs === undefined ? undefined : setTimeout(giveUp, timeoutMs);
+    signal.addEventListener("abort", end);
+    child.stdout.on("data", (part: Buffer) => output.push(part));
+    child.stderr.setEncoding("utf8").on("data", (text: string) => {
+      stderr = (stderr + text).slice(-errorLengthMax);
+      if (isHopeless(stderr, timeoutMs !== undefined)) end();
+    });
+    child.on("error", (error) => {
+      stderr = `Fatal: ${error.message}`;
+    });
+    return new Promise<Omit<ResticEnd, "command"> & { output: Buffer; isLate: boolean }>((resolve) => {
+      child.on("close", (code) => {
+        clearTimeout(timer);
+        clearTimeout(killing);
+        signal.removeEventListener("abort", end);
+        // An interrupted restic may end with any status, also with 0.
+        const status = killing === undefined ? (code ?? undefined) : 1;
+        resolve({ status, stderr, output: Buffer.concat(output), isLate });
+      });
+    });
+  }
+
+  #environment(): NodeJS.ProcessEnv {
+    const { scratch } = this;
+    const isServer = !this.repository.address.startsWith("rest:");
+    return {
+      ...(isServer && Object.fromEntries(proxyVariables.map((name) => [name, process.env[name]]))),
+      ...{ PATH: searchPath(), LC_ALL: "C", TZ: "UTC", HOME: scratch, TMPDIR: scratch },
+      ...{ RESTIC_CACHE_DIR: this.#cache, RESTIC_PACK_SIZE: "8" },
+      // Go's collector would let the heap double, and each processor gets buffers for compression.
+      ...{ GOGC: "20", GOMAXPROCS: "2" },
+      ...this.#access.environment,
+    };
+  }
+}
+
+/** restic ends with this process, may take half of the memory, and is the first whom the kernel kills for lack of it. */
+function limitedCommand(): string[] {
+  const dataBytes = Math.max(256 * mebibyte, Math.floor(totalmem() / 2));
+  return [
+    ...["setpriv", "--pdeathsig=INT", "choom", "--adjust=1000", "--"],
+    ...["prlimit", `--data=${dataBytes}`, "--core=0"],
+  ];
+}
+
+function scratchPrefix(user: string): string {
+  return `${scratchName}.${user}.`;
+}
+
+/** Returns a new directory in memory. */
+export function makeScratch(user: string): Promise<string> {
+  return mkdtemp(join(scratchParent, scratchPrefix(user)));
+}
+
+/** Removes what a killed process of that user has left. */
+export async function removeScratch(user: string): Promise<void> {
+  const names = (await readdir(scratchParent)).filter((name) => name.startsWith(scratchPrefix(user)));
+  for (const name of names) await rm(join(scratchParent, name), { recursive: true, force: true });
+}

@@ -1,0 +1,215 @@
+/**
+ * Saves directories that are being written to. The first passes run beside the writers. If anything has changed meanwhile,
+ * second passes read the changed files while the writers are held still, once for all. The result is what a power cut would
+ * have left.
+ */
+import { randomUUID } from "node:crypto";
+import { constants } from "node:fs";
+import { open, utimes, writeFile } from "node:fs/promises";
+import { totalmem } from "node:os";
+import { basename, dirname, join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { assert } from "../../../../lib/assert.ts";
+import { hasErrorCode, messageOf } from "../../../../lib/errors.ts";
+import { untilAborted } from "../../../../lib/until-aborted.ts";
+import { runCommand, runLongCommand } from "../../../../platform/host/run-command.ts";
+import type { HoldStill } from "../../../volumes/board/transfer/ports.ts";
+import { BackupError, type JobOf, type JobResult } from "../../contract/backup-jobs.ts";
+import type { Restic, ResticRun } from "./restic.ts";
+import { incompleteStatus } from "./restic-failure.ts";
+import { parentOptions, type TakenSnapshot, takeSnapshot } from "./take-snapshot.ts";
+
+/** Some file systems round times to seconds, and a write gets its time before it is carried out. */
+const marginMs = 2_000;
+const gateCheckMs = 20;
+
+/** A restic that waits for the pause keeps about 70 MB. Further ones start within the pause. */
+const waitingMax = Math.max(1, Math.floor(totalmem() / (256 * 1024 * 1024)));
+
+interface SavedVolume extends Pick<JobOf<"saveClaim">, "labels" | "parent" | "mayBeEmpty"> {
+  /** Or a single file. */
+  readonly directory: string;
+}
+
+interface Pause {
+  readonly pauseMsMax: number;
+  readonly holdStill: HoldStill;
+}
+
+type Taken = Omit<TakenSnapshot, "isComplete">;
+
+/** A volume after its first pass. */
+interface Begun {
+  readonly first: TakenSnapshot;
+  readonly needsSecond: () => Promise<boolean>;
+  readonly mark: () => Promise<unknown>;
+  readonly second: (options: readonly string[], signal?: AbortSignal) => Promise<TakenSnapshot>;
+}
+
+/** Throws `BackupError`. */
+export async function saveVolume(
+  restic: Restic,
+  directory: string,
+  request: Omit<SavedVolume, "directory"> & Pause,
+): Promise<JobResult<"saveClaim">> {
+  const { outcomes, pausedMs } = await saveVolumes(restic, [{ ...request, directory }], { ...request, needsAll: true });
+  const [outcome] = outcomes.values();
+  assert(outcome !== undefined, "a single volume waits for no other");
+  if (outcome instanceof BackupError) throw outcome;
+  return { ...outcome, pausedMs };
+}
+
+/**
+ * A volume whose first pass fails has that failure as its outcome. With `needsAll`, the others then have none. Throws
+ * `BackupError` if the pause fails.
+ */
+export async function saveVolumes<Volume extends SavedVolume>(
+  restic: Restic,
+  volumes: readonly Volume[],
+  request: Pause & { readonly needsAll: boolean },
+): Promise<{ outcomes: Map<Volume, Taken | BackupError>; pausedMs: number }> {
+  const outcomes = new Map<Volume, Taken | BackupError>();
+  const begun = new Map<Volume, Begun>();
+  for (const volume of volumes) {
+    try {
+      begun.set(volume, await firstPass(restic, volume));
+    } catch (thrown) {
+      if (!(thrown instanceof BackupError)) throw thrown;
+      outcomes.set(volume, thrown);
+      if (request.needsAll) return { outcomes, pausedMs: 0 };
+    }
+  }
+  const { seconds, pausedMs } = await secondPasses(restic, Array.from(begun.values()), request);
+  for (const [volume, each] of begun) {
+    const { snapshot, files, bytes } = seconds.get(each) ?? each.first;
+    outcomes.set(volume, { snapshot, files, bytes });
+  }
+  return { outcomes, pausedMs };
+}
+
+async function firstPass(restic: Restic, { directory, labels, parent, mayBeEmpty }: SavedVolume): Promise<Begun> {
+  const place = { cwd: dirname(directory), behind: confinedTo(directory) };
+  const pass = async (options: readonly string[], run: ResticRun) => {
+    const args = ["--one-file-system", ...options, "--", basename(directory)];
+    const taken = await takeSnapshot(restic, labels, args, { ...place, ...run });
+    if (taken.files > 0 || mayBeEmpty) return taken;
+    throw new BackupError("VolumeEmpty", "its volume has no files, but its last backup has");
+  };
+  const changes = await watchChanges(directory, restic.scratch);
+  // Files that vanish while they are read are no failure of this pass.
+  const first = await pass(parentOptions(parent), { tolerates: incompleteStatus });
+  return {
+    first,
+    needsSecond: async () => !first.isComplete || (await changes.exist()),
+    mark: changes.mark,
+    second: (options, signal) => pass([...parentOptions(first.snapshot), ...options], { ...(signal && { signal }) }),
+  };
+}
+
+async function secondPasses(restic: Restic, all: readonly Begun[], request: Pause) {
+  const seconds = new Map<Begun, TakenSnapshot>();
+  if (request.pauseMsMax === 0) {
+    for (const each of all) if (!each.first.isComplete) seconds.set(each, await each.second([]));
+    return { seconds, pausedMs: 0 };
+  }
+  // After all first passes: volumes that have not changed by now have their snapshots of one moment.
+  const changed: Begun[] = [];
+  for (const each of all) if (await each.needsSecond()) changed.push(each);
+  if (changed.length === 0) return { seconds, pausedMs: 0 };
+
+  const ending = new AbortController();
+  const running: Promise<unknown>[] = [];
+  const start = (each: Begun, options: readonly string[]) => {
+    const pass = each.second(options, ending.signal);
+    running.push(pass.catch(() => {}));
+    return pass;
+  };
+  const gates = new AsyncDisposableStack();
+  try {
+    const waiting = new Map<Begun, () => Promise<TakenSnapshot>>();
+    for (const each of changed.slice(0, waitingMax)) {
+      const gate = join(restic.scratch, `gate-${randomUUID()}`);
+      await runCommand(["mkfifo", gate]);
+      // restic waits for the end of its list of exclusions. By then it has derived its key and locked the repository, which
+      // takes seconds on a board and need not be part of the pause.
+      const pass = start(each, [`--exclude-file=${gate}`]);
+      const opened = gates.use(await openGate(gate, pass));
+      waiting.set(each, () => opened.close().then(() => pass));
+    }
+    const pausedMs = await heldPass(request, async () => {
+      for (const each of all) {
+        if (!changed.includes(each) && !(await each.needsSecond())) continue;
+        await each.mark();
+        seconds.set(each, await (waiting.get(each)?.() ?? start(each, [])));
+      }
+    });
+    return { seconds, pausedMs };
+  } finally {
+    ending.abort(new Error("the pass is over"));
+    await gates.disposeAsync();
+    await Promise.all(running);
+  }
+}
+
+/** Returns the length of the pause. */
+async function heldPass({ holdStill, pauseMsMax }: Pause, pass: () => Promise<void>): Promise<number> {
+  try {
+    return await holdStill(async () => {
+      const startMs = performance.now();
+      const late = AbortSignal.timeout(pauseMsMax);
+      await untilAborted(pass(), late).catch((thrown: unknown) => {
+        throw late.aborted ? pauseTooLong(pauseMsMax) : thrown;
+      });
+      return Math.round(performance.now() - startMs);
+    });
+  } catch (thrown) {
+    if (thrown instanceof BackupError) throw thrown;
+    throw new BackupError("HoldFailed", `its pods could not be held still (${messageOf(thrown)}): see their events`);
+  }
+}
+
+function pauseTooLong(pauseMsMax: number): BackupError {
+  return new BackupError(
+    "PauseTooLong",
+    `the files that changed during the backup could not be saved in a pause of ${pauseMsMax / 1_000} s: raise spec.maxPauseSeconds, or choose a quieter time or a nearer repository`,
+  );
+}
+
+/** Resolves when restic reads the pipe; rejects if it fails before. */
+async function openGate(gate: string, restic: Promise<unknown>) {
+  for (;;) {
+    await Promise.race([restic, pause(gateCheckMs)]);
+    try {
+      return await open(gate, constants.O_WRONLY | constants.O_NONBLOCK);
+    } catch (thrown) {
+      if (!hasErrorCode(thrown, "ENXIO")) throw thrown;
+    }
+  }
+}
+
+/**
+ * A write through a memory map changes a file's times only if the page was clean. So all pages are written out first, and a
+ * file whose time has changed since then may change again unseen: `mark` makes restic read it in any case.
+ */
+async function watchChanges(directory: string, scratch: string) {
+  const [reference, since] = [join(scratch, `since-${randomUUID()}`), new Date(Date.now() - marginMs)];
+  await writeFile(reference, "");
+  await utimes(reference, since, since);
+  await runLongCommand(["sync", "--file-system", directory]);
+  const find = (...action: string[]) =>
+    runLongCommand(["env", "PATH=/usr/bin:/bin", "find", directory, "-xdev", "-cnewer", reference, ...action]);
+  return {
+    // It fails over a file that has just been removed.
+    exist: () =>
+      find("-print", "-quit").then(
+        (found) => found !== "",
+        () => true,
+      ),
+    mark: () => find("-type", "f", "-execdir", "touch", "-a", "--no-create", "--no-dereference", "{}", "+"),
+  };
+}
+
+/** A mount on which no link is followed, even if a pod replaces a directory by one while restic is in it. */
+function confinedTo(directory: string): string[] {
+  return ["unshare", "--mount", "sh", "-c", 'mount --bind -o ro,nosymfollow "$0" "$0" && exec "$@"', directory];
+}

@@ -1,0 +1,127 @@
+/**
+ * Serves a repository on this board's disk to the restic of other boards, by version 2 of restic's REST protocol. Clients
+ * can read and add files, and remove none but locks.
+ */
+import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
+import { once } from "node:events";
+import { mkdir, open, readdir, rename, rm, stat, statfs } from "node:fs/promises";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { dirname, join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { hasErrorCode } from "../../../../lib/errors.ts";
+import { syncDirectory } from "../../../../platform/host/write-durably.ts";
+
+/** Stays free, because removing old backups has to write, too. */
+const reservedBytes = 32 * 1024 * 1024;
+const connectionsMax = 32;
+const namePattern = /^[0-9a-f]{64}$/;
+const pathPattern = /^\/(?:config|(data|index|keys|locks|snapshots)\/([0-9a-f]{64})?)$/;
+
+export interface ServedRepository extends Disposable {
+  /** In restic's notation, with a password that is valid for this server only. */
+  readonly address: string;
+}
+
+/** Listens at a free port of `host`. */
+export async function serveRepository(directory: string, host: string): Promise<ServedRepository> {
+  const login = `bramble:${randomBytes(24).toString("hex")}`;
+  const expected = sha256(`Basic ${btoa(login)}`);
+  // A pack may take long on a thin link.
+  const server = createServer({ requestTimeout: 0 }, (request, response) => {
+    const end = (status: number) => response.writeHead(status, { "content-length": 0 }).end();
+    if (!timingSafeEqual(sha256(request.headers.authorization ?? ""), expected)) return void end(401);
+    answer(directory, request, response).then(
+      (status) => status !== undefined && end(status),
+      (thrown: unknown) => (response.headersSent ? response.destroy() : end(statusOf(thrown))),
+    );
+  });
+  server.maxConnections = connectionsMax;
+  await once(server.listen(0, host), "listening");
+  const bound = server.address();
+  return {
+    address: `rest:http://${login}@${host}:${typeof bound === "object" ? bound?.port : ""}/`,
+    [Symbol.dispose]() {
+      server.close();
+      server.closeAllConnections();
+    },
+  };
+}
+
+/** Returns the status of an answer without a body; undefined if it has answered. */
+async function answer(root: string, request: IncomingMessage, response: ServerResponse): Promise<number | undefined> {
+  const [isKnown, type, name] = pathPattern.exec(request.url ?? "") ?? [];
+  if (isKnown === undefined) return 404;
+  const { method } = request;
+  if (type !== undefined && name === undefined) return method === "GET" ? list(join(root, type), response) : 405;
+  const path = join(root, type ?? "config", type === "data" ? (name?.slice(0, 2) ?? "") : "", name ?? "");
+  if (method === "GET" || method === "HEAD") return send(path, request, response);
+  if (method === "POST" && name !== undefined && type !== "keys") {
+    const { bavail, bsize } = await statfs(root);
+    const isFull = bavail * bsize < reservedBytes + Number(request.headers["content-length"] ?? 0);
+    if (!isFull || type === "locks") return save(path, name, request);
+    // A client that is still sending would see a broken connection instead of the status.
+    await once(request.resume(), "end");
+    return 507;
+  }
+  if (method !== "DELETE" || type !== "locks") return 403;
+  await rm(path);
+  return 200;
+}
+
+async function list(directory: string, response: ServerResponse): Promise<undefined> {
+  const files: { name: string; size: number }[] = [];
+  for (const { name, parentPath } of await readdir(directory, { recursive: true, withFileTypes: true })) {
+    // A lock may be gone by now.
+    const found = namePattern.test(name) ? await stat(join(parentPath, name)).catch(() => undefined) : undefined;
+    if (found !== undefined) files.push({ name, size: found.size });
+  }
+  response.writeHead(200, { "content-type": "application/vnd.x.restic.rest.v2" }).end(JSON.stringify(files));
+}
+
+async function send(path: string, request: IncomingMessage, response: ServerResponse): Promise<number | undefined> {
+  await using file = await open(path);
+  const { size } = await file.stat();
+  const [isPart, from = "0", to = ""] = /^bytes=(\d+)-(\d*)$/.exec(request.headers.range ?? "") ?? [];
+  const [start, end] = [Number(from), Math.min(to === "" ? size : Number(to), size - 1)];
+  if (start > end) return size === 0 ? 200 : 416;
+  const range = isPart !== undefined && { "content-range": `bytes ${start}-${end}/${size}` };
+  response.writeHead(range ? 206 : 200, { "content-length": end - start + 1, ...range });
+  if (request.method === "HEAD") response.end();
+  else await pipeline(file.createReadStream({ start, end, autoClose: false }), response);
+  return undefined;
+}
+
+/** A file's name is the SHA-256 of its content, so no client can replace one by something else. */
+async function save(path: string, name: string, body: AsyncIterable<Buffer>): Promise<number> {
+  // Not recursively: the disk may have been unmounted.
+  await mkdir(dirname(path), 0o700).catch((thrown: unknown) => {
+    if (!hasErrorCode(thrown, "EEXIST")) throw thrown;
+  });
+  const aside = `${path}-tmp-${randomBytes(4).toString("hex")}`;
+  try {
+    const hash = createHash("sha256");
+    {
+      await using file = await open(aside, "wx", 0o400);
+      for await (const chunk of body) {
+        hash.update(chunk);
+        await file.writeFile(chunk);
+      }
+      await file.sync();
+    }
+    if (hash.digest("hex") !== name) return 400;
+    await rename(aside, path);
+    await syncDirectory(dirname(path));
+    return 200;
+  } finally {
+    await rm(aside, { force: true });
+  }
+}
+
+function statusOf(thrown: unknown): number {
+  if (hasErrorCode(thrown, "ENOENT")) return 404;
+  return hasErrorCode(thrown, "ENOSPC") || hasErrorCode(thrown, "EDQUOT") ? 507 : 500;
+}
+
+function sha256(text: string): Buffer {
+  return createHash("sha256").update(text).digest();
+}

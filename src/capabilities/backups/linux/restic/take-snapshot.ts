@@ -1,0 +1,53 @@
+/** One run of `restic backup`. */
+import { z } from "zod";
+import { shortId } from "../../contract/backup-catalogue.ts";
+import type { SnapshotLabels } from "../../contract/backup-jobs.ts";
+import type { Restic, ResticRun } from "./restic.ts";
+import { tooLongPath } from "./restic-failure.ts";
+
+const summarySchema = z.object({
+  snapshot_id: z.string(),
+  total_files_processed: z.number(),
+  total_bytes_processed: z.number(),
+});
+
+export interface TakenSnapshot {
+  readonly snapshot: string;
+  readonly files: number;
+  readonly bytes: number;
+  /** False only if `tolerates` allows it. */
+  readonly isComplete: boolean;
+}
+
+/** Without them, restic loads every snapshot to find the parent. `null`: there is none. */
+export function parentOptions(parent: string | null | undefined): string[] {
+  if (parent === undefined) return [];
+  return [parent === null ? "--force" : `--parent=${parent}`];
+}
+
+/** `args` ends with the names in `run.cwd` that are saved. Throws `BackupError`. */
+export async function takeSnapshot(
+  restic: Restic,
+  { host, timeMs, tags }: SnapshotLabels,
+  args: readonly string[],
+  run: ResticRun,
+): Promise<TakenSnapshot> {
+  // The leader's time: this board's clock may be wrong.
+  const time = new Date(timeMs).toISOString().slice(0, 19).replace("T", " ");
+  const labels = [`--host=${host}`, `--time=${time}`, ...tags.map((tag) => `--tag=${tag}`)];
+  // Each connection holds a pack in memory.
+  const connections = ["rest", "sftp", "s3"].flatMap((backend) => ["-o", `${backend}.connections=2`]);
+  const { output, stderr, status } = await restic.run(
+    ["backup", "--json", "--quiet", ...connections, ...labels, ...args],
+    run,
+  );
+  const tooLong = status === 0 ? undefined : tooLongPath(stderr);
+  if (tooLong !== undefined) throw tooLong;
+  const line = output
+    .toString()
+    .split("\n")
+    .findLast((each) => each.includes('"message_type":"summary"'));
+  const summary = summarySchema.parse(JSON.parse(line ?? "{}"));
+  const [files, bytes] = [summary.total_files_processed, summary.total_bytes_processed];
+  return { snapshot: shortId(summary.snapshot_id), files, bytes, isComplete: status === 0 };
+}

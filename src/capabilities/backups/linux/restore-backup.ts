@@ -1,0 +1,96 @@
+/** Restores a whole fleet from a repository: its state now, and each claim when its first pod has a board. */
+import { randomUUID } from "node:crypto";
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { formatTime } from "../../../api/meta/time.ts";
+import type { EncryptionKey } from "../../../apiserver/encryption/keyring.ts";
+import { readPrimary } from "../../../apiserver/encryption/primary-key.ts";
+import { decryptValue, encryptValue } from "../../../apiserver/encryption/value-cipher.ts";
+import { decodeObject, encodeObject } from "../../../apiserver/storage/object-codec.ts";
+import { objectKey } from "../../../apiserver/storage/object-key.ts";
+import type { BackupRestoreOptions, FleetFromBackup } from "../../../cli/cli-actions.ts";
+import { restoreFleet } from "../../../daemon/commands/restore.ts";
+import { deleting, putting, readObjects } from "../../../daemon/commands/restored-objects.ts";
+import { assert } from "../../../lib/assert.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
+import type { Mutation, StoreReader } from "../../../store/types.ts";
+import { destinationNamespace } from "../../monitoring/contract/destination.ts";
+import { backupsOf, chooseBackup, momentAsOf, unreadableText } from "../contract/backup-catalogue.ts";
+import type { Repository } from "../contract/backup-jobs.ts";
+import { type FleetChanges, planLostBoards } from "../leader/lost-boards.ts";
+import { openRepository } from "./open-repository.ts";
+import { fetchState } from "./restic/fleet-state.ts";
+import { isOnSystemDisk } from "./restic/repository-disk.ts";
+import { listSnapshots } from "./restic/repository-work.ts";
+
+/** Throws `UsageError` and `BackupError`, having founded nothing. */
+export async function restoreFleetFromBackup(
+  options: BackupRestoreOptions,
+  progress: (line: string) => void,
+  signal: AbortSignal,
+): Promise<FleetFromBackup> {
+  const { repository, keptBoards, dataDir } = options;
+  await new FleetDirectory(dataDir).requireEmpty();
+  await using restic = await openRepository(options, signal);
+  const list = await listSnapshots(restic);
+  const unreadable = unreadableText(list);
+  if (unreadable !== undefined && options.backup === undefined)
+    throw new UsageError(`the newest backup is not known, because ${unreadable}; or choose a backup with --backup`);
+  const backups = backupsOf(list.snapshots);
+  const backup = chooseBackup(backups, options.backup);
+  const { path } = await fetchState(restic, backup.id);
+  const allowSystemDisk = repository.startsWith("/") && (await isOnSystemDisk(repository, dataDir));
+  const isCopy = (options.fleet ?? backup.fleet) !== backup.fleet;
+  let changes: FleetChanges | undefined;
+  const restored = await restoreFleet({ ...options, path }, progress, {
+    title: `the backup ${backup.id}`,
+    async amend(reader, node, keys) {
+      const objects = await readObjects(reader);
+      const stranger = keptBoards.find(
+        (name) => name === node || !objects.nodes.some(({ metadata }) => metadata.name === name),
+      );
+      if (stranger !== undefined)
+        throw new UsageError(`--keep-board ${stranger} is no other board of the backup: correct the name`);
+      changes = planLostBoards(objects, { backup, backups, node, repository, allowSystemDisk, keptBoards, isCopy });
+      const { secretName = "" } =
+        objects.schedules.find(({ metadata }) => metadata.name === backup.schedule)?.spec ?? {};
+      const own = options.cordon ? [cordonedNode(node, backup.timeMs)] : [];
+      const mutations: Mutation[] = [
+        ...changes.remove.map(deleting),
+        ...[...changes.put, ...own].map(putting),
+        ...(await renewSecret(reader, secretName, restic.repository, keys)),
+      ];
+      // This board may have the name of a lost one.
+      return Array.from(new Map(mutations.map((mutation) => [mutation.key, mutation])).values());
+    },
+  });
+  assert(changes !== undefined, "a restored state has been amended");
+  const { lostBoards, waiting, copied, byHand } = changes;
+  const claims = waiting.map((claim) => ({ claim, timeMs: momentAsOf(backups, backup.id, claim)?.timeMs }));
+  return { ...restored, backup, lostBoards, claims, copied, byHand };
+}
+
+/** The credentials that have just opened the repository may be newer than those in the backup. */
+async function renewSecret(
+  reader: StoreReader,
+  name: string,
+  { credentials }: Repository,
+  keys: readonly EncryptionKey[],
+): Promise<Mutation[]> {
+  const key = objectKey(secretResource, { namespace: destinationNamespace, name });
+  const stored = await reader.get(key);
+  if (stored === undefined) return [];
+  const find = (id: string | undefined) => keys.find((each) => each.id === id);
+  const secret = decodeObject(decryptValue(key, stored.value, { find }), stored.modRevision) as Secret;
+  const given = Object.entries(credentials).map(([name, text]) => [name, Buffer.from(text).toString("base64")]);
+  const renewed: Secret = { ...secret, data: { ...secret.data, ...Object.fromEntries(given) } };
+  const [value, primary] = [encodeObject(renewed), find(await readPrimary(reader))];
+  return [{ type: "put", key, value: primary === undefined ? value : encryptValue(key, value, primary) }];
+}
+
+function cordonedNode(name: string, createdMs: number): ApiObject {
+  const metadata = { name, uid: randomUUID(), creationTimestamp: formatTime(createdMs) };
+  return nodeResource.schema.parse({ apiVersion: "v1", kind: "Node", metadata, spec: { unschedulable: true } });
+}

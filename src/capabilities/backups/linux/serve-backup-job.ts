@@ -1,0 +1,136 @@
+/** Carries out a voter's job for a backup on this board (`protocol/backup-jobs.ts`). Loaded with the first one. */
+
+import type { BoardPartContext } from "../../../daemon/board/board-part.ts";
+import { unreachable } from "../../../lib/assert.ts";
+import { withDiskRemedy } from "../../../lib/disk-faults.ts";
+import { gatewayOf } from "../../../network/render/links.ts";
+import { readLargeFile } from "../../../platform/host/large-files.ts";
+import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
+import type { BoardStream } from "../../../protocol/board-stream.ts";
+import { unreadableText } from "../contract/backup-catalogue.ts";
+import {
+  BackupError,
+  type BackupJob,
+  backupJobSchema,
+  type JobOutcome,
+  type JobResult,
+  jobLine,
+  readJobLine,
+} from "../contract/backup-jobs.ts";
+import { restorePaths, saveGroup } from "./backup-groups.ts";
+import { type BackupVolumes, restoreClaim, saveClaim } from "./backup-volumes.ts";
+import { fetchState, saveState } from "./restic/fleet-state.ts";
+import { requireRepositoryDisk } from "./restic/repository-disk.ts";
+import { checkRepository, forgetSnapshots, listSnapshots, openRepository } from "./restic/repository-work.ts";
+import { Restic, removeScratch } from "./restic/restic.ts";
+import { serveRepository } from "./restic/serve-repository.ts";
+import { SharedCache } from "./restic/shared-cache.ts";
+
+export interface BackupBoard extends BackupVolumes {
+  readonly dataDirectory: string;
+  /** Tells this board's temporary files from those of other boards on the same machine. */
+  readonly id: string;
+  readonly cache: SharedCache;
+  /** The board's address in the mesh; undefined before it has one. */
+  readonly meshAddress: () => string | undefined;
+}
+
+type JobStream = Pick<BoardStream, "read" | "write" | "finish">;
+export type BackupJobServer = (stream: JobStream, signal: AbortSignal) => Promise<void>;
+
+export async function openBackupJobs(context: BoardPartContext): Promise<BackupJobServer> {
+  const { node, board, directories, desired, found } = context;
+  const view = () => desired.slice.value.view;
+  const pods = () => {
+    if (found.pods.value === undefined) throw new BackupError("BoardAway", `board ${node} is starting: wait for it`);
+    return found.pods.value;
+  };
+  const id = `${node}-${certificateSha256(board.credentials.current.caPem).slice(0, 8)}`;
+  const self: BackupBoard = {
+    node,
+    directories,
+    dataDirectory: board.directory.path,
+    id,
+    cache: new SharedCache(id),
+    meshAddress() {
+      const podCidr = view().node(node)?.spec.podCIDR;
+      return podCidr === undefined ? undefined : gatewayOf(podCidr).address;
+    },
+    isUsed: (volume) => pods().isVolumeUsed(volume),
+    holdStill: (claims, lastPass) => pods().holdStill(claims, lastPass),
+  };
+  await removeScratch(self.id);
+  return (stream, signal) => serveBackupJob(self, stream, signal);
+}
+
+/** Resolves when the job is over. */
+async function serveBackupJob(board: BackupBoard, stream: JobStream, signal: AbortSignal): Promise<void> {
+  const job = backupJobSchema.parse(await readJobLine(stream.read(0)));
+  using served = new DisposableStack();
+  const outcome = await carryOut(board, job, { stream, served, signal }).then(
+    (result): JobOutcome => ({ type: "done", result }),
+    (thrown: unknown): JobOutcome =>
+      thrown instanceof BackupError
+        ? { type: "failed", reason: thrown.reason, message: thrown.message }
+        : { type: "failed", reason: "BoardFailed", message: `on board ${board.node}: ${withDiskRemedy(thrown)}` },
+  );
+  stream.finish(2);
+  await stream.write(1, jobLine(outcome));
+  stream.finish(1);
+  if (job.type === "serve" && !signal.aborted)
+    await new Promise((resolve) => signal.addEventListener("abort", resolve));
+}
+
+async function carryOut(
+  board: BackupBoard,
+  job: BackupJob,
+  { stream, served, signal }: { stream: JobStream; served: DisposableStack; signal: AbortSignal },
+): Promise<JobResult<BackupJob["type"]>> {
+  const { repository } = job;
+  if (repository.address.startsWith("/")) await requireRepositoryDisk(repository, board.dataDirectory);
+  if (job.type === "serve") {
+    const host = board.meshAddress();
+    if (host === undefined)
+      throw new BackupError(
+        "BoardAway",
+        `board ${board.node} has no network for pods yet: see \`bramble status\` on it`,
+      );
+    return { address: served.use(await serveRepository(repository.address, host)).address };
+  }
+  // The jobs that tend the repository must see its files, and not those of a cache.
+  using cache = job.type.startsWith("save") ? await board.cache.use() : undefined;
+  await using restic = await Restic.open(repository, board.id, signal, cache?.path);
+  switch (job.type) {
+    case "open":
+      return await openRepository(restic, job.mayCreate);
+    case "list": {
+      const list = await listSnapshots(restic, job.timeoutMs);
+      const problem = job.mayBePartial === true ? undefined : unreadableText(list);
+      if (problem !== undefined) throw new BackupError("SnapshotUnreadable", problem);
+      return list;
+    }
+    case "saveClaim":
+      return await saveClaim(restic, job, board);
+    case "saveGroup":
+      return await saveGroup(restic, job, board);
+    case "restorePaths":
+      return await restorePaths(restic, job, board, signal);
+    case "restoreClaim":
+      return await restoreClaim(restic, job, board, signal);
+    case "saveState":
+      return { snapshot: await saveState(restic, job.labels, { state: stream.read(2), keys: job.keys }) };
+    case "readState": {
+      const { path, keys } = await fetchState(restic, job.snapshot);
+      for await (const chunk of readLargeFile(path)) await stream.write(2, chunk);
+      return { keys };
+    }
+    case "forget":
+      await forgetSnapshots(restic, job.snapshots);
+      return {};
+    case "check":
+      await checkRepository(restic, job.readsAll);
+      return {};
+    default:
+      return unreachable(job);
+  }
+}

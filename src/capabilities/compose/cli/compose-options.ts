@@ -1,0 +1,24 @@
+/** The options of commands that take Compose files. */
+import type { Command } from "commander";
+import type { PlaceFlags } from "../../../cli/objects/object-options.ts";
+import { nameValue } from "../../../cli/option-values.ts";
+
+export interface ComposeFlags extends PlaceFlags {
+  readonly projectName?: string;
+  readonly profile?: readonly string[];
+  readonly envFile?: readonly string[];
+  readonly board?: string;
+}
+
+export function composeOptions(command: Command): Command {
+  const repeated = (text: string, earlier: readonly string[] = []) => [...earlier, text];
+  return command
+    .option("-p, --project-name <name>", "Compose: the project's name; by default the file's, or its folder's")
+    .option("--profile <name>", "Compose: also the services of this profile; may be repeated", repeated)
+    .option("--env-file <file>", "Compose: read variables from this file instead of .env; may be repeated", repeated)
+    .option(
+      "--board <board>",
+      "Compose: the board that has the file's absolute paths and devices",
+      nameValue("--board"),
+    );
+}

@@ -1,0 +1,194 @@
+/** Compose files with the command, against an API server in this process. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { changeFiles } from "../../../../test/support/git-server.ts";
+import type { ApiTransport } from "../../../api/exchange.ts";
+import { administrator, TestApi } from "../../../apiserver/testing/test-api.ts";
+import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
+
+let home: string;
+let fleet: TestApi;
+
+const web = "  web: {image: web, ports: [80:80], volumes: [./data:/data], logging: {driver: none}}\n";
+const db = "  db: {image: db, volumes: [db:/db], devices: [/dev/ttyUSB0], environment: [PASSWORD=$PASSWORD_OF_DB]}\n";
+const file = (...services: string[]) => ({
+  "compose.yaml": `name: shop\nservices:\n${services.join("")}volumes: {db: }\n`,
+});
+const changes = (out: string) => out.split("\n").filter((line) => line !== "" && !line.endsWith("unchanged"));
+
+function bramble(line: string, board?: string) {
+  const connect = async () => connectionTo(fleet.api.asTransport(administrator));
+  const boardOfFleet = async () =>
+    board === undefined ? undefined : { name: board, isRoot: true, namespace: "default" };
+  return brambleCommand(`${line} -f ${home}`, { actions: { connect, boardOfFleet } });
+}
+
+beforeEach(async () => {
+  fleet = await TestApi.open();
+  home = mkdtempSync(join(tmpdir(), "bramble-compose-"));
+  changeFiles(home, { ...file(web, db), ".env": "PASSWORD_OF_DB=1", "settings.yaml": "not: a manifest" });
+});
+afterEach(() => rmSync(home, { recursive: true }));
+
+it("applies with notes, changes only what has changed, and removes services but no claim", async () => {
+  expect(await bramble("apply")).toMatchObject({
+    code: 0,
+    err: expect.stringContaining("compose.yaml:3: logging has no effect"),
+  });
+  expect(changes((await bramble("apply")).out)).toEqual([]);
+  changeFiles(home, { ".env": "PASSWORD_OF_DB=2" });
+  expect((await bramble("diff")).code).toBe(1);
+  expect(changes((await bramble("apply")).out)).toEqual([
+    "secret/db-environment configured",
+    "deployment.apps/db configured",
+  ]);
+  changeFiles(home, file(web));
+  const { out, err } = await bramble("apply");
+  expect(changes(out).sort()).toEqual(
+    ["deployment.apps/db", "device.bramble.io/shop-db-ttyusb0", "secret/db-environment", "service/db"].map(
+      (name) => `${name} pruned`,
+    ),
+  );
+  expect(err).toContain("persistentvolumeclaim/db has left the manifests, and is not pruned");
+  await bramble("delete --wait=false");
+  expect((await fleet.get("/apis/apps/v1/namespaces/shop/deployments")).body.items).toEqual([]);
+  expect((await fleet.get("/api/v1/namespaces/shop/persistentvolumeclaims")).body.items).toHaveLength(2);
+});
+
+it("leaves the services of a profile that this apply does not choose", async () => {
+  changeFiles(home, file(web, "  tool: {image: tool, profiles: [tools]}\n"));
+  expect((await bramble("apply --profile tools")).out).toContain("deployment.apps/tool created");
+  expect(changes((await bramble("apply")).out)).toEqual([]);
+});
+
+it("does not move a service away from the folder that it uses in place", async () => {
+  await bramble("apply", "shed");
+  const { code, out, err } = await bramble("apply");
+  expect({ code, out }).toEqual({ code: 1, out: "" });
+  expect(err).toContain(
+    `compose.yaml:3: web would lose sight of its data, which would change from ${home} of the board shed`,
+  );
+});
+
+it("prints the manifests that an apply makes", async () => {
+  await bramble("apply");
+  const { out } = await bramble("convert");
+  changeFiles(home, { "compose.yaml": null, "settings.yaml": out });
+  expect(await bramble("diff")).toMatchObject({ code: 0, out: "" });
+});
+
+const apps = "/apis/apps/v1/namespaces";
+const claimOf = async (name: string) =>
+  (await fleet.get(`${apps}/default/deployments/${name}`)).body.spec.template.spec.volumes[0].persistentVolumeClaim
+    .claimName;
+
+it("gives each project in a namespace its own claims, and lets none replace another's service", async () => {
+  changeFiles(home, file(web));
+  await bramble("apply -n default");
+  const { code, err } = await bramble("apply -n default -p blog");
+  expect({ code, err }).toEqual({ code: 1, err: expect.stringContaining("the project shop has a service web, too") });
+  changeFiles(home, {
+    ...file("  page: {image: web, volumes: [./data:/data]}\n"),
+    "data/large": "x".repeat(1_100_000),
+  });
+  expect((await bramble("apply -n default -p blog")).err).toContain("restore -n default blog-folder-data data.tar");
+  expect(changes((await bramble("apply -n default -p blog")).out)).toEqual([]);
+  expect((await bramble("apply -n default -p diary --force-conflicts")).code).toBe(0);
+  expect([await claimOf("web"), await claimOf("page")]).toEqual(["folder-data", "blog-folder-data"]);
+});
+
+it("warns that a folder of a board has no copy and no backup", async () => {
+  changeFiles(home, file("  web: {image: web, volumes: [./data:/data, ./site:/site:ro, /run/dbus:/run/dbus]}\n"));
+  expect((await bramble("apply", "shed")).err).toContain(
+    `compose.yaml:3: the data in ${home}/data is on one board only, with no copy, and by default in no backup: list such paths in spec.hostPaths`,
+  );
+});
+
+it.each([
+  ["volumes: [db:/data]", "/data of web is now the claim db. Its data stays in the claim folder-data"],
+  ["tmpfs: /data", "/data of web is no longer kept. Its data stays in the claim folder-data"],
+])("says where the data stays when a mount changes to %s", async (mount, warning) => {
+  await bramble("apply");
+  changeFiles(home, file(`  web: {image: web, ${mount}}\n`));
+  expect((await bramble("diff")).err).toContain(warning);
+  await bramble("apply");
+  expect((await bramble("apply")).err).not.toContain("Its data stays");
+});
+
+it("says where the data of an image's VOLUME stays when its service is renamed, or gets a mount there", async () => {
+  changeFiles(home, file("  web: {image: web}\n"));
+  await bramble("apply");
+  await fleet.send("POST", "/api/v1/namespaces/shop/persistentvolumeclaims", {
+    metadata: {
+      name: "web-data-1",
+      labels: { "bramble.io/compose-project": "shop", "app.kubernetes.io/name": "web" },
+      annotations: { "bramble.io/image-volume": '{"container": "web", "path": "/data", "replica": "1"}' },
+    },
+    spec: { accessModes: ["ReadWriteOncePod"], resources: { requests: { storage: "1Mi" } } },
+  });
+  expect((await bramble("diff")).err).not.toContain("web-data-1");
+  for (const service of ["site: {image: web}", "web: {image: web, volumes: [db:/data]}"]) {
+    changeFiles(home, file(`  ${service}\n`));
+    expect((await bramble("diff")).err).toContain("Its data stays in the claim web-data-1");
+  }
+});
+
+it("does not restart a service whose data no claim has, unless it is forced to", async () => {
+  await bramble("apply");
+  const pods = "/api/v1/namespaces/shop/pods";
+  await fleet.send("POST", "/api/v1/namespaces/shop/serviceaccounts", { metadata: { name: "default" } });
+  const metadata = { name: "db-1", labels: { "app.kubernetes.io/name": "db" } };
+  const { body: pod } = await fleet.send("POST", pods, {
+    metadata,
+    spec: { containers: [{ name: "db", image: "db" }] },
+  });
+  const condition = { type: "bramble.io/ImageVolumesKept", status: "False", reason: "StartedWithoutClaims" };
+  await fleet.send("PUT", `${pods}/db-1/status`, {
+    ...pod,
+    status: { conditions: [{ ...condition, message: "it is lost" }] },
+  });
+  expect(await bramble("apply")).toMatchObject({ code: 0, err: expect.stringContaining("Warning: db: it is lost") });
+  changeFiles(home, { ".env": "PASSWORD_OF_DB=2" });
+  expect(await bramble("apply")).toMatchObject({
+    code: 1,
+    out: "",
+    err: expect.stringContaining("db would be restarted"),
+  });
+  expect((await bramble("apply --force-conflicts")).out).toContain("deployment.apps/db configured");
+});
+
+it("an account that may not list claims applies a project, which keeps its own claim", async () => {
+  const api = fleet.api.asTransport(administrator);
+  const withoutList: ApiTransport = {
+    watch: (...request) => api.watch(...request),
+    request: async (request, signal) =>
+      request.method === "GET" && request.path.endsWith("/persistentvolumeclaims")
+        ? {
+            status: 403,
+            body: {
+              apiVersion: "v1",
+              kind: "Status",
+              status: "Failure",
+              code: 403,
+              reason: "Forbidden",
+              message: "no list",
+            },
+          }
+        : api.request(request, signal),
+  };
+  const claims = "/api/v1/namespaces/shop/persistentvolumeclaims";
+  changeFiles(home, file(db));
+  await bramble("apply");
+  const { metadata, spec } = (await fleet.get(`${claims}/db`)).body;
+  const annotations = { "bramble.io/compose-claim": "db" };
+  await fleet.send("POST", claims, { metadata: { name: "shop-db", labels: metadata.labels, annotations }, spec });
+  const actions = { connect: async () => connectionTo(withoutList), boardOfFleet: async () => undefined };
+  expect(await brambleCommand(`apply -f ${home}`, { actions })).toMatchObject({
+    code: 0,
+    err: expect.stringContaining("may not list"),
+  });
+  const { template } = (await fleet.get("/apis/apps/v1/namespaces/shop/deployments/db")).body.spec;
+  expect(template.spec.volumes[0].persistentVolumeClaim.claimName).toBe("shop-db");
+});

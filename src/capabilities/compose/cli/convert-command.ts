@@ -1,0 +1,36 @@
+/** `bramble convert`: prints the manifests of a Compose project, without a fleet. */
+import type { Command } from "commander";
+import { yamlText } from "../../../api-machinery/yaml/yaml-text.ts";
+import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { readInput } from "../../../cli/objects/manifests.ts";
+import { administratorOptions } from "../../../cli/shared-options.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { type ComposeFlags, composeOptions } from "./compose-options.ts";
+
+export function addConvertCommand(program: Command, actions: CliActions, io: CliContext): void {
+  const command = program
+    .command("convert")
+    .description("print the manifests that apply makes of a Compose file")
+    .argument("[files...]", "as with -f")
+    .option(
+      "-f, --filename <files...>",
+      "a Compose file and its overrides, a folder, or - for standard input; by default this folder",
+    )
+    .option("-n, --namespace <namespace>", "an existing namespace; by default one with the project's name");
+  administratorOptions(composeOptions(command)).action(
+    async (words: string[], flags: ComposeFlags & { readonly filename?: string[] }) => {
+      const named = [...(flags.filename ?? []), ...words];
+      const { projects } = readInput(named.length > 0 ? named : ["."], { onlyCompose: true });
+      if (projects.length === 0)
+        throw new UsageError(`there is no compose.yaml in ${named.join(", ") || "this folder"}: name the file with -f`);
+      const { printNotes, readProject } = await import("./read-project.ts");
+      const texts: string[] = [];
+      for (const project of projects) {
+        const converted = (await readProject(project, flags, actions)).convert();
+        printNotes(converted, io);
+        texts.push(...converted.objects.map(({ object }) => yamlText(object)));
+      }
+      io.out(texts.join("---\n"));
+    },
+  );
+}

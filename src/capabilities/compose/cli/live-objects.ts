@@ -1,0 +1,41 @@
+/** Reads the claims and workloads of a project's namespace. */
+import { ApiError } from "../../../api/api-error.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { type PlainObject, plainList, plainObject } from "../../../cli/objects/plain-object.ts";
+import { successBody } from "../../../client/reply.ts";
+import type { Converted } from "../contract/convert/convert-project.ts";
+import { possibleClaimNames } from "../contract/separate-project.ts";
+import { isClaimObject, workloadKinds } from "../contract/workload-data.ts";
+
+export async function liveObjects(session: ObjectSession, project: Converted): Promise<PlainObject[]> {
+  const list = async (kind: string, apiVersion: string) => {
+    const path = session.pathOf({ kind: session.kinds.ofObject(apiVersion, kind), name: undefined }, project.namespace);
+    return plainList(await session.ask({ method: "GET", path })).items;
+  };
+  const lists = await Promise.all([
+    unlessForbidden(list("PersistentVolumeClaim", "v1")).then((claims) => claims ?? claimsByName(session, project)),
+    ...Array.from(workloadKinds, ([kind, apiVersion]) => unlessForbidden(list(kind, apiVersion))),
+  ]);
+  return lists.flatMap((items) => items ?? []);
+}
+
+/** For an account that may get claims, but not list them. Without either right, nobody knows whose they are. */
+async function claimsByName(session: ObjectSession, { namespace, key, objects }: Converted): Promise<PlainObject[]> {
+  const kind = session.kinds.ofObject("v1", "PersistentVolumeClaim");
+  const names = objects
+    .filter(({ object }) => isClaimObject(object))
+    .flatMap(({ object }) => possibleClaimNames(object.metadata.name ?? "", key));
+  const replies = await Promise.all(
+    [...new Set(names)].map((name) =>
+      session.reply({ method: "GET", path: session.pathOf({ kind, name }, namespace) }),
+    ),
+  );
+  return replies.filter(({ status }) => status !== 404).map((reply) => plainObject(successBody(reply)));
+}
+
+export function unlessForbidden<T>(request: Promise<T>): Promise<T | undefined> {
+  return request.catch((thrown: unknown) => {
+    if (thrown instanceof ApiError && thrown.reason === "Forbidden") return undefined;
+    throw thrown;
+  });
+}

@@ -1,0 +1,76 @@
+/** Converts Compose files of this machine. */
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { resolve } from "node:path";
+import { cwd, env } from "node:process";
+import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import type { ProjectPaths } from "../../../cli/objects/manifests.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { type Converted, convertProject } from "../contract/convert/convert-project.ts";
+import { type Build, buildOf } from "../contract/convert/image.ts";
+import { loadProject } from "../contract/load/load-project.ts";
+import { noteText } from "../contract/notes.ts";
+import type { ProjectFiles } from "../contract/project-files.ts";
+import type { ComposeFlags } from "./compose-options.ts";
+import { projectPath, systemPath } from "./project-paths.ts";
+
+export interface ReadProject {
+  readonly builds: readonly Build[];
+  convert(builds?: ReadonlyMap<string, string>): Converted;
+}
+
+/** Throws `UsageError`. On a board of the fleet, the project's folder is used in place. */
+export async function readProject(
+  { paths, input }: ProjectPaths,
+  flags: ComposeFlags,
+  actions: CliActions,
+): Promise<ReadProject> {
+  const own = await actions.boardOfFleet(flags);
+  const board = flags.board ?? own?.name;
+  const isOnBoard = own !== undefined && board === (own.name ?? board);
+  const absolute = (path: string) => projectPath(resolve(path === "-" ? "standard input" : path));
+  const load = () =>
+    loadProject({
+      files: filesOnDisk(absolute("-"), input),
+      paths: [absolute(paths[0]), ...paths.slice(1).map(absolute)],
+      workingFolder: projectPath(cwd()),
+      // The shell's own folder need not be the project's.
+      environment: (name) => (name !== "PWD" && Object.hasOwn(env, name) ? env[name] : undefined),
+      envFiles: flags.envFile?.map(absolute),
+      profiles: flags.profile,
+      name: flags.projectName,
+    });
+  const project = load();
+  const hasBindMounts = project.services.some((service) =>
+    service.all("volumes").some((mount) => mount.get("source")?.isRelativePath),
+  );
+  if (isOnBoard && board === undefined && hasBindMounts)
+    throw new UsageError(
+      "only root can read this board's name, which the project's folders need: use sudo, or name this board with --board",
+    );
+  return {
+    builds: project.services.flatMap((service) => buildOf(service, project) ?? []).map(withSystemPaths),
+    convert: (builds) => convertProject(load(), { namespace: flags.namespace, board, isOnBoard, builds }),
+  };
+}
+
+/** Those of the Dockerfile and of the context. */
+function withSystemPaths(build: Build): Build {
+  const args = build.args.map((word) => word.replace(/(?<=^|^--file=)\/.*/s, (path) => systemPath(path)));
+  return { ...build, args };
+}
+
+export function printNotes({ notes }: Converted, io: CliContext): void {
+  for (const note of notes) io.err(`Warning: ${noteText(note)}\n`);
+}
+
+function filesOnDisk(inputPath: string, input: Uint8Array | undefined): ProjectFiles {
+  return {
+    stat(path) {
+      if (path === inputPath && input !== undefined) return { type: "file", size: input.length };
+      const found = statSync(systemPath(path), { throwIfNoEntry: false });
+      return found && { type: found.isFile() ? "file" : found.isDirectory() ? "folder" : "other", size: found.size };
+    },
+    read: (path) => (path === inputPath && input !== undefined ? input : readFileSync(systemPath(path))),
+    list: (path) => readdirSync(systemPath(path)),
+  };
+}

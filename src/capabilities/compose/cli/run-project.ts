@@ -1,0 +1,108 @@
+/** What `apply`, `diff` and `delete` do with a Compose project before they treat its objects like any others. */
+
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
+import type { CliActions } from "../../../cli/cli-actions.ts";
+import type { ProjectPaths } from "../../../cli/objects/manifests.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import type { PlainObject } from "../../../cli/objects/plain-object.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { contentVersion } from "../../../lib/content-version.ts";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { untilAborted } from "../../../lib/until-aborted.ts";
+import { loadImage } from "../../images/cli/load-images.ts";
+import { loadedImageResource } from "../../images/contract/loaded-image.ts";
+import { fitProject } from "../contract/convert/fit-project.ts";
+import type { Build } from "../contract/convert/image.ts";
+import { ComposeError } from "../contract/notes.ts";
+import type { ComposeFlags } from "./compose-options.ts";
+import { liveObjects } from "./live-objects.ts";
+import { printNotes, readProject } from "./read-project.ts";
+import { refuseLosingData, warnOfOlderBoards } from "./unkept-data.ts";
+
+interface ProjectFlags extends ComposeFlags {
+  readonly forceConflicts: boolean;
+  readonly fieldManager: string;
+  readonly selector?: string;
+  /** Whether to build images. Otherwise the loaded ones count. */
+  readonly builds: boolean;
+}
+
+/**
+ * Builds and loads the project's images. Returns its objects, and the flags that remove the services that have left it.
+ * `earlier` is what the same command applies before.
+ */
+export async function prepareProject(
+  session: ObjectSession,
+  paths: ProjectPaths,
+  flags: ProjectFlags,
+  actions: CliActions,
+  earlier: readonly PlainObject[],
+) {
+  if (flags.selector !== undefined)
+    throw new UsageError("-l does not select within a Compose file: give its services profiles");
+  const client = new ApiClient(session.api);
+  const project = await readProject(paths, flags, actions);
+  // Before minutes are spent on builds.
+  let converted = project.convert();
+  if (flags.board !== undefined && (await client.find(nodeResource, { name: flags.board })) === undefined)
+    throw new UsageError(`there is no board ${flags.board}: see \`bramble get nodes\``);
+  const live = await liveObjects(session, converted);
+  const options = { live, earlier, isForced: flags.forceConflicts, force: "--force-conflicts" };
+  converted = fitProject(converted, options);
+  const versions = new Map<string, string>();
+  for (const build of project.builds) {
+    if (flags.builds) await buildAndLoad(session, build, flags, actions);
+    const loaded = await client.find(loadedImageResource, { name: loadedImageName(build.image) });
+    if (loaded !== undefined) versions.set(build.service, contentVersion(loaded.spec.platforms));
+  }
+  if (versions.size > 0) converted = fitProject(project.convert(versions), options);
+  await refuseLosingData(session, converted, flags);
+  await warnOfOlderBoards(session);
+  printNotes(converted, session.io);
+  const objects = converted.objects.map(({ object }) => object);
+  return { objects, pruning: { prune: true, all: false, selector: converted.selector, isProject: true } };
+}
+
+/** As `docker compose down`, it leaves the data. */
+export async function objectsToDelete(
+  paths: ProjectPaths,
+  flags: ComposeFlags,
+  actions: CliActions,
+): Promise<PlainObject[]> {
+  const { objects } = (await readProject(paths, flags, actions)).convert();
+  return objects
+    .map(({ object }) => object)
+    .filter(({ kind }) => kind !== "Namespace" && kind !== "PersistentVolumeClaim")
+    .toReversed();
+}
+
+async function buildAndLoad(
+  { api, io }: ObjectSession,
+  build: Build,
+  flags: ComposeFlags,
+  actions: CliActions,
+): Promise<void> {
+  const client = new ApiClient(api);
+  const { items: nodes } = await client.list(nodeResource);
+  const [usual] = [...Map.groupBy(nodes, ({ status }) => status.nodeInfo.architecture)].sort(
+    ([, one], [, other]) => other.length - one.length,
+  );
+  const platform = build.platform ?? `linux/${usual?.[0] ?? "arm64"}`;
+  io.err(`Building ${build.image} for ${platform}\n`);
+  await io.interruptible(async (signal) => {
+    const args = [`--tag=${build.image}`, `--platform=${platform}`, ...build.args];
+    await actions.buildImage(args, build.input, signal).catch((error: unknown) => {
+      throw new ComposeError(build.at, `${build.image} cannot be built: ${messageOf(error)}`);
+    });
+    // With its tag, so that a folder of the same name is not taken for it.
+    await using images = await actions.openImages(
+      [/:[^/]*$/.test(build.image) ? build.image : `${build.image}:latest`],
+      undefined,
+      signal,
+    );
+    const { board: _, ...files } = flags;
+    for (const name of images.names)
+      await untilAborted(loadImage(client, images, name, { ...files, restartsPods: true }, io), signal);
+  });
+}

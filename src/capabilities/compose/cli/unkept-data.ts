@@ -1,0 +1,67 @@
+/** What an apply says about the `VOLUME`s of images whose data the fleet does not keep. */
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { podResource } from "../../../api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
+import { applyObject } from "../../../cli/objects/apply-command.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { sameJson } from "../../../lib/same-json.ts";
+import { compareVersions, versionOfKubelet } from "../../upgrades/contract/versions.ts";
+import { appNameLabel } from "../contract/annotations.ts";
+import type { Converted } from "../contract/convert/convert-project.ts";
+import { imageVolumesKeptCondition, startedWithoutClaims } from "../contract/image-volumes.ts";
+import { ComposeError } from "../contract/notes.ts";
+import { type DataWorkload, workloadsAmong } from "../contract/workload-data.ts";
+import { unlessForbidden } from "./live-objects.ts";
+
+const keepsVolumesSince = "0.7.0";
+
+export async function warnOfOlderBoards({ api, io }: ObjectSession): Promise<void> {
+  const nodes = await unlessForbidden(new ApiClient(api).list(nodeResource));
+  const older = (nodes?.items ?? []).filter(({ status }) => {
+    const version = versionOfKubelet(status.nodeInfo.kubeletVersion);
+    return version !== undefined && compareVersions(version, keepsVolumesSince) < 0;
+  });
+  if (older.length === 0) return;
+  const names = older.slice(0, 3).map(({ metadata }) => metadata.name);
+  io.err(
+    `Warning: boards with a release before ${keepsVolumesSince} (${names.join(", ")}${older.length > 3 ? ", …" : ""}) do not keep what a service writes to a VOLUME of its image: upgrade them, or mount a volume there\n`,
+  );
+}
+
+/** Throws `ComposeError` if the apply would replace a pod that has started without claims. Warns of other unkept data. */
+export async function refuseLosingData(
+  session: ObjectSession,
+  { namespace, objects }: Converted,
+  flags: { readonly fieldManager: string; readonly forceConflicts: boolean },
+): Promise<void> {
+  const pods = await unlessForbidden(
+    new ApiClient(session.api).list(podResource, { namespace, labelSelector: appNameLabel }),
+  );
+  for (const { object, at } of objects) {
+    const [workload] = workloadsAmong([object]);
+    const [unkept] = (pods?.items ?? [])
+      .filter((pod) => workload !== undefined && pod.metadata.labels?.[appNameLabel] === workload.service)
+      .filter((pod) => !isPodFinished(pod) && !isTerminating(pod))
+      .flatMap(({ status }) => findCondition(status.conditions, imageVolumesKeptCondition) ?? []);
+    if (workload === undefined || unkept === undefined) continue;
+    const isAsked = unkept.reason === startedWithoutClaims && !flags.forceConflicts;
+    if (isAsked && (await replacesPods(session, workload, flags.fieldManager)))
+      throw new ComposeError(
+        at,
+        `${workload.service} would be restarted, but ${unkept.message}. To give it up, use --force-conflicts`,
+      );
+    session.io.err(`Warning: ${workload.service}: ${unkept.message}\n`);
+  }
+}
+
+async function replacesPods(session: ObjectSession, { object }: DataWorkload, fieldManager: string): Promise<boolean> {
+  const { before, after } = await applyObject(session, object, [], {
+    fieldManager,
+    dryRun: true,
+    forceConflicts: true,
+  });
+  const templateOf = (spec: unknown) => (spec instanceof Object && "template" in spec ? spec.template : undefined);
+  return !sameJson(templateOf(before?.["spec"]), templateOf(after["spec"]));
+}

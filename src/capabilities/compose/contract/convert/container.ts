@@ -1,0 +1,182 @@
+/** A service's container: image, command, variables, health check, limits and devices. */
+
+import { configKey, envVarName } from "../../../../api/validation/names.ts";
+import { devicePath, devicePathAnnotation, deviceResourceName } from "../../../devices/contract/device-names.ts";
+import { lastName, resolvePath } from "../project-files.ts";
+import { bytesOf, secondsOf } from "../units.ts";
+import type { Value } from "../value.ts";
+import { byteQuantity, type Conversion, type Fields, filled, kubernetesName } from "./conversion.ts";
+import type { DraftPod } from "./draft-pod.ts";
+import { base64 } from "./file-volumes.ts";
+import { imageOf } from "./image.ts";
+import { mountsOf } from "./mounts.ts";
+import { containerSecurity } from "./security.ts";
+
+export function containerOf(service: Value, pod: DraftPod, conversion: Conversion): Fields {
+  const stopSignal = service.get("stop_signal")?.text().toUpperCase();
+  return {
+    name: kubernetesName(service.key),
+    ...imageOf(service, pod, conversion),
+    ...commandOf(service, conversion),
+    workingDir: service.get("working_dir")?.text() || undefined,
+    ...environmentOf(service, pod, conversion),
+    volumeMounts: filled(mountsOf(service, pod, conversion)),
+    readinessProbe: probeOf(service.get("healthcheck")),
+    resources: resourcesOf(service, pod, conversion),
+    securityContext: containerSecurity(service, pod, conversion),
+    lifecycle: filled({
+      postStart: hookOf(service.all("post_start")),
+      preStop: hookOf(service.all("pre_stop")),
+      stopSignal: stopSignal && signalName(stopSignal),
+    }),
+    stdin: service.get("stdin_open")?.flag() || undefined,
+    tty: service.get("tty")?.flag() || undefined,
+  };
+}
+
+function signalName(signal: string): string {
+  const numbered: Readonly<Record<string, string>> = {
+    1: "HUP",
+    2: "INT",
+    3: "QUIT",
+    9: "KILL",
+    10: "USR1",
+    12: "USR2",
+    15: "TERM",
+  };
+  return `SIG${numbered[signal] ?? signal.replace(/^SIG/, "")}`;
+}
+
+/** Kubernetes would expand `$(NAME)`, and read `$$` as `$`. */
+function literal(text: string): string {
+  return text.replaceAll(/\$(?=[$(])/g, "$$$$");
+}
+
+function commandOf(service: Value, conversion: Conversion): Fields {
+  const [entrypoint, command] = [service.get("entrypoint"), service.get("command")];
+  const [program, args] = [entrypoint, command].map((words) =>
+    filled(words?.items().map((word) => literal(word.text()))),
+  );
+  const isCleared = entrypoint !== undefined && (program ?? []).join("") === "";
+  if (!isCleared) return { command: program, args };
+  if (args === undefined)
+    conversion.note(entrypoint, "an empty entrypoint has no effect without a command: give the command");
+  return { command: args };
+}
+
+/** Names and values that look like credentials stay out of the workload, which more people may read. */
+function isCredential(name: string, value: string): boolean {
+  if (name.endsWith("_FILE")) return false;
+  return /PASS|PWD|SECRET|TOKEN|KEY|CREDENTIAL|SALT/i.test(name) || /:\/\/[^/\s:]*:[^/\s@]+@/.test(value);
+}
+
+function environmentOf(service: Value, pod: DraftPod, conversion: Conversion): Fields {
+  const env: Fields[] = [];
+  const hidden = new Map<string, string>();
+  for (const [name, value] of service.get("environment")?.entries() ?? []) {
+    if (value.data === null) continue;
+    if (name === "" || envVarName(name) !== undefined)
+      conversion.note(value, `the variable ${JSON.stringify(name)} is left out: use only ASCII in its name`);
+    else if (isCredential(name, value.text()) && configKey(name) === undefined) hidden.set(name, value.text());
+    else env.push({ name, value: literal(value.text()) });
+  }
+  if (hidden.size === 0) return { env: filled(env) };
+  const name = `${kubernetesName(service.key)}-environment`;
+  const data = Object.fromEntries(hidden);
+  const origin = `the service ${service.key}`;
+  conversion.add(
+    { apiVersion: "v1", kind: "Secret", name, origin, at: service.at, app: pod.name },
+    { data: encoded(data) },
+  );
+  pod.contents.push(data);
+  return { env: filled(env), envFrom: [{ secretRef: { name } }] };
+}
+
+/** Not `stringData`: an apply would keep the keys that have left it. */
+function encoded(texts: Readonly<Record<string, string>>): Fields {
+  return Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, base64(new TextEncoder().encode(text))]));
+}
+
+/** Docker does not restart an unhealthy container, so there is no liveness probe. */
+function probeOf(check: Value | undefined): Fields | undefined {
+  if (check === undefined) return undefined;
+  const [kind, ...words] = check.all("test").map((word) => word.text());
+  if (check.get("disable")?.flag() || kind === "NONE") return void check.plain();
+  if (kind === undefined) return undefined;
+  if ((kind !== "CMD" && kind !== "CMD-SHELL") || words.length === 0)
+    throw check.need("test").error("test must be CMD or CMD-SHELL and a command, or NONE");
+  // A pod is not ready before its first success anyway.
+  check.get("start_period");
+  const [interval, timeout] = ["interval", "timeout"]
+    .map((key) => check.get(key))
+    .map((time) => time && secondsOf(time));
+  return {
+    exec: { command: kind === "CMD" ? words : ["/bin/sh", "-c", words.join(" ")] },
+    periodSeconds: interval || 30,
+    timeoutSeconds: timeout || 30,
+    failureThreshold: check.get("retries")?.count() || 3,
+  };
+}
+
+function hookOf(hooks: readonly Value[]): Fields | undefined {
+  const commands = hooks.map((hook) =>
+    hook
+      .need("command")
+      .items()
+      .map((word) => word.text()),
+  );
+  if (commands.length <= 1) return commands[0] && { exec: { command: commands[0] } };
+  const line = (words: readonly string[]) => words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ");
+  return { exec: { command: ["/bin/sh", "-c", commands.map(line).join(" && ")] } };
+}
+
+function resourcesOf(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {
+  const read = (section: string, key: string, older?: string) =>
+    [service.get("deploy", "resources", section, key), older ? service.get(older) : undefined].find(Boolean);
+  const bytes = (value: Value | undefined) => Math.max(0, value === undefined ? 0 : bytesOf(value));
+  const milli = (value: Value | undefined) => Math.max(0, Math.ceil((value?.number() ?? 0) * 1_000));
+  const [memoryMax, cpuMax] = [bytes(read("limits", "memory", "mem_limit")), milli(read("limits", "cpus", "cpus"))];
+  const memory = Math.min(
+    bytes(read("reservations", "memory", "mem_reservation")),
+    memoryMax || Number.POSITIVE_INFINITY,
+  );
+  const cpu = Math.min(milli(read("reservations", "cpus")), cpuMax || Number.POSITIVE_INFINITY);
+  const devices = service.all("devices").flatMap((device) => deviceOf(device, pod, conversion) ?? []);
+  return filled({
+    limits: filled({
+      cpu: cpuMax > 0 ? `${cpuMax}m` : undefined,
+      memory: memoryMax > 0 ? byteQuantity(memoryMax) : undefined,
+      ...Object.fromEntries(devices.map((name) => [deviceResourceName(name), 1])),
+    }),
+    // Kubernetes would reserve the whole limit, which Compose does not.
+    requests: filled({
+      cpu: cpu + cpuMax > 0 ? `${cpu}m` : undefined,
+      memory: memory + memoryMax > 0 ? byteQuantity(memory) : undefined,
+    }),
+  });
+}
+
+/** Returns the name of the Device. */
+function deviceOf(device: Value, pod: DraftPod, conversion: Conversion): string | undefined {
+  const written = device.need("source").text();
+  const [source = "", target = ""] = [written, device.get("target")?.text() ?? written].map((path) =>
+    resolvePath("/", path),
+  );
+  const permissions = device.get("permissions")?.text() ?? "rwm";
+  const fault = devicePath(source) ?? devicePath(target);
+  if (fault !== undefined) return void conversion.note(device, `the device ${written} is left out: its path ${fault}`);
+  if (!permissions.includes("w")) conversion.note(device, `${source} can also be written: a Device has no permissions`);
+  const { namespace, options } = conversion;
+  const name = kubernetesName(
+    `${namespace}-${pod.name}-${source.startsWith("/dev/serial/") ? lastName(target) : source.slice(5)}`,
+  );
+  // Such a name means the same device on every board, so that the pod can follow it.
+  const isOwn = !pod.isGlobal && !source.includes("/by-id/");
+  pod.namesBoardsOwn ||= isOwn;
+  conversion.add(
+    { apiVersion: "bramble.io/v1", kind: "Device", name, origin: `the device ${source}`, at: device.at, app: pod.name },
+    { spec: { path: source, nodeName: isOwn ? options.board : undefined, shared: true, namespaces: [namespace] } },
+  );
+  pod.annotations.set(devicePathAnnotation(name), target);
+  return name;
+}

@@ -1,0 +1,110 @@
+/** What the steps of a conversion share: the project, its settings, and the objects so far. */
+
+import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
+import { hashName } from "../../../../lib/hash-name.ts";
+import { appNameLabel, projectLabel } from "../annotations.ts";
+import type { Project } from "../load/load-project.ts";
+import { ComposeError, type Place } from "../notes.ts";
+import type { SharedVolume } from "../separate-project.ts";
+import type { Value } from "../value.ts";
+
+export interface ConvertOptions {
+  /** An existing namespace. By default the project gets one of its own name. */
+  readonly namespace?: string | undefined;
+  /** The board that has the file's absolute paths and devices. */
+  readonly board?: string | undefined;
+  /** Whether that board has the project's folder too, which is then used in place. */
+  readonly isOnBoard?: boolean;
+  /** Identifies the image of each service that was built, so that a new build replaces its pods. */
+  readonly builds?: ReadonlyMap<string, string> | undefined;
+}
+
+export interface ConvertedObject {
+  readonly object: PlainObject;
+  readonly at: Place;
+}
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+interface NewObject {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly name: string;
+  /** What it is made of, such as `the service my_db`. Only the same origin may make the same object again. */
+  readonly origin: string;
+  readonly at: Place;
+  /** The workload that it belongs to. */
+  readonly app?: string;
+  readonly annotations?: Fields | undefined;
+}
+
+export class Conversion {
+  readonly project: Project;
+  readonly options: ConvertOptions;
+  readonly namespace: string;
+  /** The value of `projectLabel`. It has the namespace too, because Devices are in none. */
+  readonly projectKey: string;
+  /** The volumes that other projects may use, by the names of their claims. */
+  readonly shared = new Map<string, SharedVolume>();
+  /** The paths of boards that services write to, each with one of its mounts. */
+  readonly writtenPaths = new Map<string, Value>();
+  readonly #objects = new Map<string, ConvertedObject & { readonly origin: string }>();
+
+  constructor(project: Project, options: ConvertOptions) {
+    this.project = project;
+    this.options = options;
+    const name = kubernetesName(project.name);
+    this.namespace = options.namespace ?? name;
+    this.projectKey = this.namespace === name ? name : shortened(`${this.namespace}.${name}`, 63);
+  }
+
+  note({ at }: Value, text: string): void {
+    this.project.notes.add(at, text);
+  }
+
+  /** Undefined fields are left out. */
+  add({ apiVersion, kind, name, origin, at, app, annotations }: NewObject, fields: Fields): void {
+    const twin = this.#objects.get(`${kind} ${name}`);
+    if (twin !== undefined && twin.origin !== origin)
+      throw new ComposeError(
+        at,
+        `${origin} and ${twin.origin} (${twin.at.file}:${twin.at.line}) would both be the ${kind} ${name}: rename one`,
+      );
+    const namespace = kind === "Namespace" || kind === "Device" ? undefined : this.namespace;
+    const labels = { [appNameLabel]: app, [projectLabel]: this.projectKey };
+    const metadata = { name, namespace, labels, annotations: filled(annotations) };
+    const object: PlainObject = JSON.parse(JSON.stringify({ apiVersion, kind, metadata, ...fields }));
+    this.#objects.set(`${kind} ${name}`, twin ?? { object, at, origin });
+  }
+
+  objects(): readonly ConvertedObject[] {
+    return [...this.#objects.values()];
+  }
+}
+
+/** Leaves space for the suffixes of pods and Services. */
+const nameLengthMax = 46;
+
+/** `My_App` becomes `my-app`. A Service's name must begin with a letter. */
+export function kubernetesName(text: string): string {
+  const name = text
+    .toLowerCase()
+    .replaceAll(/[^a-z\d]+/g, "-")
+    .replaceAll(/^-|-$/g, "");
+  return shortened(/^[a-z]/.test(name) ? name : `x-${name || hashName(text)}`, nameLengthMax);
+}
+
+function shortened(name: string, lengthMax: number): string {
+  return name.length <= lengthMax ? name : `${name.slice(0, lengthMax - 11).replace(/\W+$/, "")}-${hashName(name)}`;
+}
+
+/** Undefined for a list or mapping with nothing in it, which would only clutter a manifest. */
+export function filled<T extends object>(value: T | undefined): T | undefined {
+  return value !== undefined && Object.values(value).some((item) => item !== undefined) ? value : undefined;
+}
+
+/** `512Mi` */
+export function byteQuantity(bytes: number): string {
+  const power = [3, 2, 1].find((each) => bytes > 0 && bytes % 1024 ** each === 0) ?? 0;
+  return `${bytes / 1024 ** power}${["", "Ki", "Mi", "Gi"][power]}`;
+}

@@ -1,0 +1,102 @@
+/** Converts a resolved project into manifests and notes. */
+
+import { rankOf } from "../../../../api/rules/manifests/plan-prune.ts";
+import { appNameLabel, projectLabel } from "../annotations.ts";
+import type { Project } from "../load/load-project.ts";
+import type { Note, Place } from "../notes.ts";
+import type { SharedVolume } from "../separate-project.ts";
+import { containerOf } from "./container.ts";
+import { Conversion, type ConvertedObject, type ConvertOptions, filled, kubernetesName } from "./conversion.ts";
+import { type DraftPod, draftPods } from "./draft-pod.ts";
+import { noteWrittenPaths } from "./mounts.ts";
+import { addNames, noteNetworks, portsOf, publishPorts } from "./network.ts";
+import { placementFields, placePods } from "./placement.ts";
+import { addIngresses, isReplacedProxy } from "./traefik.ts";
+import { noteUnreadKeys } from "./without-effect.ts";
+import { addWorkload, refuseWaitingInCircle } from "./workload.ts";
+
+export interface Converted {
+  readonly namespace: string;
+  /** The value of its objects' `projectLabel`. */
+  readonly key: string;
+  /** Where the project begins. */
+  readonly at: Place;
+  /** The volumes that other projects may use, by the names of their claims. */
+  readonly shared: ReadonlyMap<string, SharedVolume>;
+  /** The services of other profiles. */
+  readonly inactive: readonly string[];
+  /** Each after those that it needs. */
+  readonly objects: readonly ConvertedObject[];
+  readonly notes: readonly Note[];
+  /** Selects the objects that an apply removes unless they are among `objects`. Services of other profiles stay. */
+  readonly selector: string;
+}
+
+/** Throws `ComposeError`. A project can be converted only once, because reading marks its keys. */
+export function convertProject(project: Project, options: ConvertOptions): Converted {
+  const conversion = new Conversion(project, options);
+  const { namespace, projectKey } = conversion;
+  if (options.namespace === undefined)
+    conversion.add(
+      { apiVersion: "v1", kind: "Namespace", name: namespace, origin: "the project", at: project.model.at },
+      {},
+    );
+  const pods = draftPods(runningServices(conversion));
+  const hasHostNetwork = pods.some((pod) => pod.isOnHostNetwork && !pod.isGlobal);
+  const drafts = pods.map((pod) => {
+    addNames(pod, conversion);
+    const ports = portsOf(pod, conversion);
+    pod.meetsAtLocalhost =
+      hasHostNetwork && !pod.isGlobal && (pod.isOnHostNetwork || (ports.length > 0 && pod.replicas <= 1));
+    pod.namesBoardsOwn = ports.some(({ address }) => address !== undefined);
+    return { pod, ports, containers: pod.services.map((service) => containerOf(service, pod, conversion)) };
+  });
+  const placements = placePods(pods, conversion);
+  for (const {
+    pod,
+    ports,
+    containers: [main, ...others],
+  } of drafts) {
+    const placement = placements.get(pod) ?? { rules: [], isFixed: false };
+    const containers = [{ ...main, ports: filled(publishPorts(ports, placement.isFixed, pod, conversion)) }, ...others];
+    for (const service of pod.services) addIngresses(service, pod, conversion);
+    addWorkload(pod, { containers, placement: placementFields(pod, placement, conversion) }, pods, conversion);
+  }
+  refuseEqualNames(pods);
+  refuseWaitingInCircle(pods);
+  noteNetworks(conversion);
+  noteWrittenPaths(conversion);
+  noteUnreadKeys(conversion);
+  const inactive = project.inactive.map(kubernetesName).filter((name) => !pods.some((pod) => pod.name === name));
+  return {
+    namespace,
+    key: projectKey,
+    at: project.model.at,
+    shared: conversion.shared,
+    inactive,
+    objects: conversion.objects().toSorted((one, other) => rankOf(one.object) - rankOf(other.object)),
+    notes: project.notes.sorted(),
+    selector: `${projectLabel}=${projectKey}${inactive.length > 0 ? `,${appNameLabel} notin (${inactive.join(",")})` : ""}`,
+  };
+}
+
+function runningServices(conversion: Conversion) {
+  const { services } = conversion.project;
+  return services.filter((service) => {
+    if (!isReplacedProxy(service, services)) return true;
+    service.plain();
+    conversion.note(
+      service,
+      `the service ${service.key} is left out, because the boards' own proxy serves the hosts of Traefik's labels: remove it`,
+    );
+    return false;
+  });
+}
+
+/** Of the containers in a pod; equal pods have been refused with their Services. */
+function refuseEqualNames(pods: readonly DraftPod[]): void {
+  for (const { services } of pods)
+    for (const [name, [first, second]] of Map.groupBy(services, ({ key }) => kubernetesName(key)))
+      if (second !== undefined)
+        throw second.error(`${second.key} and ${first?.key} would both be the container ${name}: rename one`);
+}

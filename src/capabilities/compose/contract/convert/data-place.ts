@@ -1,0 +1,30 @@
+/** Where a service's bind mounts are depends on where its file is applied. A second apply must not change that by accident. */
+import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
+import type { Conversion } from "./conversion.ts";
+import type { DraftPod } from "./draft-pod.ts";
+
+/** On a workload with bind mounts: `BOARD:FOLDER` for a folder in place, `BOARD` for absolute paths, or `claims`. */
+export const dataPlaceAnnotation = "bramble.io/compose-data";
+
+export function dataPlaceOf(pod: DraftPod, { options, project }: Conversion): string | undefined {
+  if (pod.isGlobal) return undefined;
+  if (pod.dataPaths.values().some((mount) => mount.get("source")?.isRelativePath))
+    return `${options.board}:${project.folder}`;
+  if (pod.dataPaths.size > 0) return options.board ?? "claims";
+  return pod.hasFolderClaim ? "claims" : undefined;
+}
+
+/** With the remedy; undefined if applying `next` leaves the data where `live` has it. */
+export function whyDataWouldMove(live: PlainObject, next: PlainObject): string | undefined {
+  const [before, after] = [live, next].map(({ metadata }) => metadata.annotations?.[dataPlaceAnnotation]);
+  if (before === undefined || after === undefined || before === after) return undefined;
+  // A first relative path beside absolute ones moves nothing.
+  if (after.startsWith(`${before}:`) || before.startsWith(`${after}:`)) return undefined;
+  const words = (place: string) => {
+    const [board, ...folder] = place.split(":");
+    return place === "claims"
+      ? "the fleet's choice of a board"
+      : `${folder.length > 0 ? `${folder.join(":")} of ` : ""}the board ${board}`;
+  };
+  return `${next.metadata.name} would lose sight of its data, which would change from ${words(before)} to ${words(after)}: apply the file from where it was applied before`;
+}

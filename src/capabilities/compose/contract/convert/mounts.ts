@@ -1,0 +1,344 @@
+/** A service's mounts: named volumes, bind mounts and memory. */
+import { composeClaimSpec, copyAnnotation, eachBoardFolder, fillAnnotation } from "../annotations.ts";
+import { isWithin, lastName, relativePath, resolvePath } from "../project-files.ts";
+import { bytesOf } from "../units.ts";
+import type { Value } from "../value.ts";
+import { byteQuantity, type Conversion, type Fields, kubernetesName } from "./conversion.ts";
+import type { DraftPod } from "./draft-pod.ts";
+import { addFileVolume, externalName, grantedFile, projectFile, smallFolder } from "./file-volumes.ts";
+
+interface Mount {
+  readonly value: Value;
+  readonly mountPath: string;
+  readonly readOnly: true | undefined;
+  readonly pod: DraftPod;
+  readonly conversion: Conversion;
+}
+
+/** Paths that every board has, and that hold no data of an application. */
+const systemPath =
+  /^\/($|(dev|proc|sys|run|lib|boot|usr\/(lib|bin|share)|var\/(run|log|lib\/(docker|dbus)))(\/|$)|etc($|\/(localtime|timezone|machine-id|os-release|hostname|hosts|passwd|group|ssl\/certs)(\/|$)))/;
+
+export function isEngineSocket(path: string): boolean {
+  return /\/(docker|podman)\.sock$/.test(path);
+}
+
+export function mountsOf(service: Value, pod: DraftPod, conversion: Conversion): Fields[] {
+  const shm = service.get("shm_size");
+  const mounts = [
+    ...volumesOf(service, conversion).map(({ value, owner, isReadOnly }) => {
+      const readOnly = value.get("read_only")?.flag() || isReadOnly || undefined;
+      return mountOf({ value, mountPath: value.need("target").text(), readOnly, pod, conversion }, owner);
+    }),
+    ...service.all("tmpfs").map((tmpfs) => {
+      const [path = "", options = ""] = tmpfs.text().split(":");
+      const [, size] = /(?:^|,)size=(\d+[kmg]?)b?(?:,|$)/i.exec(options) ?? [];
+      const others = options.split(",").filter((option) => !/^(|rw|exec|mode=1?777|size=\d+[kmg]?b?)$/i.test(option));
+      if (others.length > 0)
+        conversion.note(
+          tmpfs,
+          `the tmpfs options ${others.join(",")} have no effect: remove them; any user can write there`,
+        );
+      return inMemory(resolvePath("/", path), size === undefined ? 0 : bytesOf(tmpfs, size), pod);
+    }),
+    ...(shm === undefined ? [] : [inMemory("/dev/shm", bytesOf(shm), pod)]),
+    ...(["secrets", "configs"] as const).flatMap((key) =>
+      service.all(key).map((grant) => grantedFile(key, grant, pod, conversion)),
+    ),
+  ];
+  return [...new Map(mounts.map((mount) => [mount["mountPath"], mount])).values()];
+}
+
+interface ServiceVolume {
+  readonly value: Value;
+  readonly owner: Value;
+  readonly isReadOnly: boolean;
+}
+
+/** By service: a chain of `volumes_from` may reach one in many ways. */
+const knownVolumes = new WeakMap<Value, readonly ServiceVolume[]>();
+
+/** With those of `volumes_from`. */
+function volumesOf(service: Value, conversion: Conversion): readonly ServiceVolume[] {
+  const known = knownVolumes.get(service);
+  if (known !== undefined) return known;
+  const inherited = service.all("volumes_from").flatMap((from) => {
+    const [name, mode] = from.text().split(":");
+    const other = conversion.project.services.find(({ key }) => key === name);
+    if (other === undefined)
+      throw from.error(`volumes_from names ${from.quoted()}, which is no service: use a named volume`);
+    conversion.note(
+      from,
+      `volumes_from brings the mounts of ${name}, but not the VOLUMEs of its image: list those under its volumes, too`,
+    );
+    return volumesOf(other, conversion).map((each) => ({ ...each, isReadOnly: each.isReadOnly || mode === "ro" }));
+  });
+  const all = [...inherited, ...service.all("volumes").map((value) => ({ value, owner: service, isReadOnly: false }))];
+  const unique = [...new Map(all.map((each) => [each.value.need("target").text(), each])).values()];
+  knownVolumes.set(service, unique);
+  return unique;
+}
+
+function mountOf(mount: Mount, owner: Value): Fields {
+  const { value, mountPath, pod } = mount;
+  const type = value.need("type").text();
+  // Both concern only other systems than the boards'.
+  value.get("consistency");
+  value.get("bind", "selinux");
+  if (type === "bind") return bindMount(mount, value.need("source").text());
+  if (type === "volume") return volumeMount(mount, owner);
+  if (type === "image") {
+    const name = pod.addVolume(lastName(mountPath), { image: { reference: value.need("source").text() } });
+    return { name, mountPath, subPath: value.get("image", "subpath")?.text() };
+  }
+  if (type !== "tmpfs")
+    throw value.error(`a mount of type ${type} is not possible on a board: use volume, bind, tmpfs or image`);
+  const size = value.get("tmpfs", "size");
+  return inMemory(mountPath, size === undefined ? 0 : bytesOf(size), pod);
+}
+
+function inMemory(mountPath: string, bytes: number, pod: DraftPod): Fields {
+  let name = kubernetesName(mountPath);
+  while (pod.volumes.has(name)) name = kubernetesName(`${name}-memory`);
+  pod.volumes.set(name, { emptyDir: { medium: "Memory", sizeLimit: bytes > 0 ? byteQuantity(bytes) : undefined } });
+  return { name, mountPath };
+}
+
+function volumeMount(mount: Mount, owner: Value): Fields {
+  const { value, mountPath, readOnly, pod, conversion } = mount;
+  const source = value.get("source")?.text() || undefined;
+  const declared = (source && conversion.project.model.need("volumes").get(source)) || value.with({}, source);
+  const subPath = value.get("volume", "subpath")?.text();
+  const copies = value.get("volume", "nocopy")?.flag() !== true && subPath === undefined;
+  const external = externalName(declared);
+  const elsewhere = driverVolume(mount, declared);
+  if (elsewhere !== undefined) return { ...elsewhere, subPath };
+  const claim = external ?? kubernetesName(source ?? `${owner.key}${mountPath}`);
+  if (external !== undefined) conversion.shared.set(claim, { name: claim, isExternal: true });
+  if (pod.isGlobal) return { ...onEachBoard(mount, claim), subPath };
+  if (source === undefined && pod.replicas > 1)
+    conversion.note(
+      value,
+      `all replicas share the volume at ${mountPath}, on one board: to give each its own, remove this mount and name the path as a VOLUME of the image`,
+    );
+  const written = source === undefined || external !== undefined ? undefined : declared.get("name");
+  if (written !== undefined) {
+    conversion.shared.set(claim, { name: kubernetesName(written.text()), isExternal: false });
+    if (conversion.options.namespace === undefined)
+      conversion.note(
+        written,
+        "only projects in one namespace share a volume by its name: to share it, apply them with the same -n",
+      );
+  }
+  const origin = source === undefined ? `${mountPath} of ${owner.key}` : `the volume ${source}`;
+  addClaim(claim, origin, declared, conversion);
+  if (external !== undefined)
+    conversion.note(
+      declared,
+      `${source} is the claim ${claim} of this namespace, which begins empty, and not Docker's external volume: fill it with \`bramble volume restore\``,
+    );
+  if (source !== undefined) noteDockerVolume(declared, claim, conversion);
+  const name = pod.addClaim(claim);
+  if (copies) pod.addToAnnotation(fillAnnotation, name);
+  return { name, mountPath, subPath, readOnly };
+}
+
+/** A volume that `driver_opts` place elsewhere than in a folder of its own. */
+function driverVolume(mount: Mount, declared: Value): Fields | undefined {
+  const { mountPath, readOnly, pod, conversion } = mount;
+  const driver = declared.get("driver");
+  if (driver !== undefined && driver.text() !== "local")
+    throw driver.error(
+      `boards have no volume driver ${driver.text()}: mount the storage on a board, and use a bind mount`,
+    );
+  const options = declared.get("driver_opts");
+  if (options === undefined || options.map().size === 0) return undefined;
+  const [type = "", device = "", flags = ""] = ["type", "device", "o"].map((key) => options.get(key)?.text());
+  if (/\br?bind\b/.test(flags)) return boardPath(mount, resolvePath(conversion.project.folder, device));
+  const [, size] = /\bsize=(\d+[kmg]?)/i.exec(flags) ?? [];
+  if (type === "tmpfs") return inMemory(mountPath, size === undefined ? 0 : bytesOf(options, size), pod);
+  const server = /\baddr=([^,]+)/.exec(flags)?.[1] ?? device.split(":")[0];
+  if (!type.startsWith("nfs") || !server)
+    throw options.error(
+      `boards cannot mount this volume of type ${type}: mount it in /etc/fstab of a board, and use a bind mount`,
+    );
+  const others = flags.split(",").filter((flag) => !/^(|rw|ro|addr=.*)$/.test(flag));
+  if (others.length > 0)
+    conversion.note(
+      options,
+      `the NFS options ${others.join(",")} have no effect: a PersistentVolume can have mountOptions`,
+    );
+  const nfs = {
+    server,
+    path: device.slice(device.indexOf(":") + 1),
+    readOnly: flags.split(",").includes("ro") || undefined,
+  };
+  return { name: pod.addVolume(declared.key, { nfs }), mountPath, readOnly };
+}
+
+/** People who move to Bramble on the same board would otherwise wonder where their data is. */
+function noteDockerVolume(declared: Value, claim: string, conversion: Conversion): void {
+  const { project, options, namespace } = conversion;
+  if (options.isOnBoard !== true) return;
+  const name =
+    declared.map().get("name")?.text() ?? (declared.get("external") ? declared.key : `${project.name}_${declared.key}`);
+  const folder = `/var/lib/docker/volumes/${name}/_data`;
+  try {
+    if (project.reader.files.stat(folder) === undefined) return;
+  } catch {
+    // Only root can look there.
+    return;
+  }
+  conversion.note(
+    declared,
+    `Docker's volume ${name} is not used. To take its data over: ${restoreCommand(folder, claim, namespace)}`,
+  );
+}
+
+function restoreCommand(folder: string, claim: string, namespace: string): string {
+  return `tar -C ${JSON.stringify(folder)} -cf data.tar . && bramble volume restore -n ${namespace} ${claim} data.tar`;
+}
+
+export function addClaim(name: string, origin: string, { at }: Value, conversion: Conversion): void {
+  conversion.add({ apiVersion: "v1", kind: "PersistentVolumeClaim", name, origin, at }, { spec: composeClaimSpec });
+}
+
+/** A claim is on one board, and a global service on all. */
+function onEachBoard({ value, mountPath, readOnly, pod, conversion }: Mount, name: string): Fields {
+  const path = eachBoardFolder(conversion.namespace, name);
+  if (!readOnly) conversion.writtenPaths.set(path, value);
+  conversion.note(value, `each board has its own ${mountPath}, in ${path}, which belongs to root at first`);
+  return { name: pod.addVolume(name, { hostPath: { path, type: "DirectoryOrCreate" } }), mountPath, readOnly };
+}
+
+function bindMount(mount: Mount, written: string): Fields {
+  const source = resolvePath("/", written);
+  const { value, pod, conversion } = mount;
+  const { folder, home } = conversion.project;
+  const isOfProject =
+    value.need("source").isRelativePath || (folder !== "/" && isWithin(folder, source) && !systemPath.test(source));
+  const isInPlace = conversion.options.isOnBoard === true && !pod.isGlobal;
+  if (isInPlace || !isOfProject) return boardPath(mount, source);
+  const isOfHome = !isWithin(resolvePath(folder, ".."), source) && isWithin(home, source);
+  // With the whole folder mounted, all that is below it must be in the same claim.
+  const isWhole = conversion.project.services.some((service) =>
+    service.all("volumes").some((other) => other.get("source")?.text() === folder && !other.get("read_only")?.flag()),
+  );
+  if (isWhole && source !== folder && isWithin(folder, source))
+    return projectPath(mount, source, `./${relativePath(folder, source)}`);
+  return projectPath(mount, source, isOfHome ? `home/${relativePath(home, source)}` : relativePath(folder, source));
+}
+
+function boardPath({ value, mountPath, readOnly, pod, conversion }: Mount, path: string): Fields {
+  if (isEngineSocket(path))
+    conversion.note(
+      value,
+      "Docker's socket makes this service root on its board. It sees only that board's containers, and Bramble undoes changes to them: remove the service if it updates or restarts containers",
+    );
+  else if (
+    path.startsWith("/dev/") &&
+    !/^\/dev\/(shm|log|u?random|null)/.test(path) &&
+    !pod.services.some((service) => service.get("privileged")?.flag())
+  )
+    conversion.note(value, `a mount does not let the container open ${path}: list it under devices`);
+  if (!systemPath.test(path)) pod.dataPaths.set(path, value);
+  if (!systemPath.test(path) && !readOnly && !isEngineSocket(path)) conversion.writtenPaths.set(path, value);
+  if (value.get("bind", "create_host_path")?.flag() === false)
+    conversion.note(
+      value,
+      `create_host_path has no effect: ${path} is created if it is missing, so make sure that it exists`,
+    );
+  const propagation = value.get("bind", "propagation")?.text() ?? "";
+  const isPrivileged = pod.services.every((service) => service.get("privileged")?.flag());
+  if (/shared/.test(propagation) && !isPrivileged)
+    conversion.note(value, "mounts that the container makes do not reach the board: that needs privileged: true");
+  const mountPropagation =
+    /shared/.test(propagation) && isPrivileged
+      ? "Bidirectional"
+      : /shared|slave/.test(propagation)
+        ? "HostToContainer"
+        : undefined;
+  const hostPath = { path, type: isEngineSocket(path) ? "Socket" : undefined };
+  return { name: pod.addVolume(lastName(path) || "root", { hostPath }), mountPath, readOnly, mountPropagation };
+}
+
+/** One note for all: a project may have dozens. */
+export function noteWrittenPaths(conversion: Conversion): void {
+  const paths = [...conversion.writtenPaths.keys()];
+  const [first] = conversion.writtenPaths.values();
+  if (first === undefined) return;
+  const shown = paths.slice(0, 3).join(", ") + (paths.length > 3 ? ` and ${paths.length - 3} more` : "");
+  conversion.note(
+    first,
+    `the data in ${shown} is on one board only, with no copy, and by default in no backup: list such paths in spec.hostPaths of a BackupSchedule, or use named volumes`,
+  );
+}
+
+/** A path of a machine that is not the pod's board: files travel as a ConfigMap, and data lives in a claim. */
+function projectPath(mount: Mount, source: string, shown: string): Fields {
+  const { value, mountPath, readOnly, pod, conversion } = mount;
+  const { reader } = conversion.project;
+  const type = reader.stat(source, value.at)?.type;
+  if (type === undefined) {
+    if (/\w\.(?!d$)[a-z]\w{0,4}$/.test(shown) || !isWritten(source, conversion))
+      conversion.note(
+        value,
+        `${shown} does not exist, so an empty folder is mounted: if it should have content, create it and apply again`,
+      );
+    return dataFolder(mount, shown).fields;
+  }
+  value.get("bind", "create_host_path");
+  const isFile = type !== "folder";
+  const files = isFile
+    ? [projectFile(lastName(source), reader.bytes(source, value.at))]
+    : smallFolder(source, value, conversion);
+  const volume = { kind: "ConfigMap", source: shown === "." ? "files" : shown, files: files ?? [] } as const;
+  // Nothing can be mounted within a read-only folder that lacks the place.
+  const hasInner = pod.services.some((service) =>
+    service.all("volumes").some((other) => other.need("target").text().startsWith(`${mountPath}/`)),
+  );
+  if (files?.length && (isFile || pod.isGlobal || !(hasInner || isWritten(source, conversion)))) {
+    if (!readOnly)
+      conversion.note(
+        value,
+        `${shown} is read-only for the service: add :ro, or if the service must change it, mount its folder`,
+      );
+    const name = addFileVolume(volume, value, pod, conversion);
+    return { name, mountPath, subPath: isFile ? lastName(source) : undefined, readOnly: true };
+  }
+  const { fields, claim, subPath } = dataFolder(mount, shown);
+  if (files === undefined) {
+    const top = subPath === undefined ? source : source.slice(0, -subPath.length - 1);
+    conversion.note(
+      value,
+      `${shown} has more than 1 MB or 500 files, so it is not sent. To fill its claim: ${restoreCommand(top, claim, conversion.namespace)}`,
+    );
+  } else if (files.length > 0) {
+    const name = addFileVolume({ ...volume, below: subPath }, value, pod, conversion);
+    pod.addToAnnotation(copyAnnotation, `${name}=${pod.addClaim(claim)}`);
+  }
+  return fields;
+}
+
+/** Whether any service can write in the folder. */
+function isWritten(folder: string, { project }: Conversion): boolean {
+  return project.services.some((service) =>
+    service.all("volumes").some((mount) => {
+      const source = mount.get("type")?.text() === "bind" ? resolvePath("/", mount.need("source").text()) : "/";
+      return (
+        source !== "/" && !mount.get("read_only")?.flag() && (isWithin(source, folder) || isWithin(folder, source))
+      );
+    }),
+  );
+}
+
+/** One claim for each folder beside the Compose file, so that `./app` and `./app/data` see the same files. */
+function dataFolder(mount: Mount, shown: string) {
+  const { value, mountPath, readOnly, pod, conversion } = mount;
+  const [, top = shown, subPath] = /^((?:\.\.\/)*[^/]+)(?:\/(.+))?$/s.exec(shown) ?? [];
+  const claim = kubernetesName(top === "." ? "folder" : `folder-${top.replaceAll("..", "up")}`);
+  if (pod.isGlobal) return { claim, subPath, fields: { ...onEachBoard(mount, claim), subPath } };
+  pod.hasFolderClaim = true;
+  addClaim(claim, `the folder ${top}`, value, conversion);
+  return { claim, subPath, fields: { name: pod.addClaim(claim), mountPath, subPath, readOnly } };
+}

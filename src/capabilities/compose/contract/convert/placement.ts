@@ -1,0 +1,193 @@
+/** Which boards may run a pod, and which pods must stay together on the board with their data. */
+
+import { labelKey, labelValue } from "../../../../api/validation/names.ts";
+import { hashName } from "../../../../lib/hash-name.ts";
+import { ownValue } from "../../../../lib/own-value.ts";
+import { hostnameLabel } from "../../../rollouts/contract/values/variant.ts";
+import { appNameLabel } from "../annotations.ts";
+import { isWithin } from "../project-files.ts";
+import type { Value } from "../value.ts";
+import { type Conversion, type Fields, filled } from "./conversion.ts";
+import type { DraftPod } from "./draft-pod.ts";
+import { addClaim } from "./mounts.ts";
+
+interface Rule {
+  readonly key: string;
+  readonly operator: "In" | "NotIn" | "Exists" | "DoesNotExist";
+  readonly values?: readonly [string];
+  readonly from: Value;
+}
+
+export interface Placement {
+  readonly rules: readonly Rule[];
+  /** Whether its board is named, or holds a service that looks for it at localhost. */
+  readonly isFixed: boolean;
+}
+
+const nodeLabels: Readonly<Record<string, string>> = {
+  "node.hostname": hostnameLabel,
+  "node.platform.arch": "kubernetes.io/arch",
+  "node.platform.os": "kubernetes.io/os",
+};
+
+function architectureOf(name: string): string {
+  return ownValue({ x86_64: "amd64", aarch64: "arm64", armv7l: "arm", armhf: "arm" }, name) ?? name;
+}
+
+/**
+ * Every pod of a group lists all claims of the group, also those that it does not mount. So whichever pod is placed first,
+ * it goes to the board with the group's data, and the others follow it.
+ */
+export function placePods(pods: readonly DraftPod[], conversion: Conversion): ReadonlyMap<DraftPod, Placement> {
+  const placements = new Map<DraftPod, Placement>();
+  for (const group of groupsOf(pods)) {
+    const rules = group.flatMap((pod) => pod.services.flatMap((service) => rulesOf(service, conversion)));
+    const paths = group.flatMap((pod) => (pod.isGlobal ? [] : [...pod.dataPaths]));
+    const { board } = conversion.options;
+    const [first] = paths;
+    const bound = group.find((pod) => pod.namesBoardsOwn && !pod.isGlobal);
+    const from = first?.[1] ?? bound?.main;
+    if (board !== undefined && from !== undefined)
+      rules.push({ key: hostnameLabel, operator: "In", values: [board], from });
+    const unique = [...new Map(rules.map((rule) => [ruleText(rule), rule])).values()];
+    refuseContradictions(unique);
+    const isNamed = unique.some(({ key, operator }) => key === hostnameLabel && operator === "In");
+    const claims = new Set(group.flatMap((pod) => [...pod.claims]));
+    if (!isNamed && (first !== undefined || (group.length > 1 && group.some((pod) => pod.meetsAtLocalhost)))) {
+      const claim = ["same-board", ...(unique.length > 0 ? [hashName(unique.map(ruleText).sort().join())] : [])].join(
+        "-",
+      );
+      addClaim(claim, "the board's paths", from ?? conversion.project.model, conversion);
+      claims.add(claim);
+      // It is empty, and a path is the same for all projects.
+      conversion.shared.set(claim, { name: claim, isExternal: true });
+      if (first !== undefined)
+        conversion.note(
+          first[1],
+          `${first[0]} is a path of the board that first runs the service, which then stays there: to choose the board, use --board`,
+        );
+    }
+    for (const pod of group) {
+      if (!isNamed) for (const claim of [...claims].sort()) pod.addClaim(claim);
+      placements.set(pod, { rules: unique, isFixed: isNamed || pod.meetsAtLocalhost });
+    }
+  }
+  return placements;
+}
+
+function groupsOf(pods: readonly DraftPod[]): DraftPod[][] {
+  const hasCommon = (one: ReadonlySet<string>, other: ReadonlySet<string>) =>
+    one.values().some((item) => other.has(item));
+  const areTied = (one: DraftPod, other: DraftPod) =>
+    !(one.isGlobal || other.isGlobal) &&
+    (hasCommon(one.claims, other.claims) ||
+      (one.meetsAtLocalhost && other.meetsAtLocalhost) ||
+      one.dataPaths
+        .keys()
+        .some((path) => other.dataPaths.keys().some((second) => isWithin(path, second) || isWithin(second, path))));
+  const left = new Set(pods);
+  const groups: DraftPod[][] = [];
+  for (const start of left) {
+    const group = [start];
+    left.delete(start);
+    for (const member of group)
+      group.push(...[...left].filter((other) => areTied(member, other) && left.delete(other)));
+    groups.push(group);
+  }
+  return groups;
+}
+
+function ruleText({ key, operator, values }: Rule): string {
+  return `${key} ${operator} ${values?.[0] ?? ""}`;
+}
+
+function refuseContradictions(rules: readonly Rule[]): void {
+  const wanted = rules.filter(({ operator }) => operator === "In");
+  for (const rule of wanted) {
+    const other = wanted.find(({ key }) => key === rule.key);
+    if (other !== undefined && other !== rule)
+      throw rule.from.error(
+        `this needs a board with ${rule.key}=${rule.values?.[0]}, but ${other.from.at.file}:${other.from.at.line} one with ${other.values?.[0]}, and services that share data run on one board: change one of them`,
+      );
+  }
+}
+
+function rulesOf(service: Value, conversion: Conversion): Rule[] {
+  const platform = service.get("platform");
+  const architecture = platform?.text().split("/")[1];
+  const rules = (service.get("deploy", "placement")?.all("constraints") ?? []).flatMap((from): Rule[] => {
+    const [, name = "", sign, value = ""] = /^\s*([\w./-]+)\s*([=!]=)\s*(.*)$/.exec(from.text().trim()) ?? [];
+    if (name === "node.role")
+      return [
+        {
+          key: "node-role.kubernetes.io/voter",
+          operator: (value === "manager") === (sign === "==") ? "Exists" : "DoesNotExist",
+          from,
+        },
+      ];
+    const key = ownValue(nodeLabels, name) ?? /^node\.labels\.(.+)/.exec(name)?.[1];
+    if (key === undefined || labelKey(key) !== undefined || labelValue(value) !== undefined)
+      throw from.error(
+        `the constraint ${from.quoted()} cannot be met: compare node.hostname, node.role, node.platform.arch or node.labels.NAME with == or !=`,
+      );
+    return [
+      {
+        key,
+        operator: sign === "==" ? "In" : "NotIn",
+        values: [name.endsWith(".arch") ? architectureOf(value) : value],
+        from,
+      },
+    ];
+  });
+  if (platform === undefined || !architecture) return rules;
+  // An arm64 board also runs images for arm.
+  if (architectureOf(architecture) === "arm") {
+    conversion.note(
+      platform,
+      "platform has no effect: boards take the build that suits them best, so name the image by its digest if it must be this one",
+    );
+    return rules;
+  }
+  return [
+    ...rules,
+    { key: "kubernetes.io/arch", operator: "In", values: [architectureOf(architecture)], from: platform },
+  ];
+}
+
+/** The fields of a pod's spec that choose its board. */
+export function placementFields(pod: DraftPod, { rules }: Placement, conversion: Conversion): Fields {
+  const matchExpressions = filled(
+    rules.filter(({ operator }) => operator !== "In").map(({ from: _, ...rule }) => rule),
+  );
+  const placement = pod.main.get("deploy", "placement");
+  const labelSelector = { matchLabels: { [appNameLabel]: pod.name } };
+  const most = placement?.get("max_replicas_per_node");
+  if (most !== undefined && most.count() > 1)
+    conversion.note(
+      most,
+      "max_replicas_per_node has an effect only if it is 1: replicas are spread over the boards anyway",
+    );
+  const spread = (placement?.all("preferences") ?? []).map((each) =>
+    each
+      .need("spread")
+      .text()
+      .replace(/^node\.labels\./, ""),
+  );
+  return {
+    nodeSelector: filled(
+      Object.fromEntries(rules.flatMap(({ key, operator, values }) => (operator === "In" ? [[key, values?.[0]]] : []))),
+    ),
+    affinity: filled({
+      nodeAffinity: matchExpressions && {
+        requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] },
+      },
+      podAntiAffinity:
+        most?.count() === 1
+          ? { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: hostnameLabel, labelSelector }] }
+          : undefined,
+    }),
+    topologySpreadConstraints: filled(
+      spread.map((topologyKey) => ({ maxSkew: 1, topologyKey, whenUnsatisfiable: "ScheduleAnyway", labelSelector })),
+    ),
+  };
+}

@@ -1,0 +1,86 @@
+/** Names every key that the conversion has not read, with what to do instead. */
+import { nearestWord } from "../../../../lib/nearest-word.ts";
+import type { Value } from "../value.ts";
+import type { Conversion } from "./conversion.ts";
+
+/** The keys of a service that have an effect, for suggestions. */
+const servedKeys = `annotations build cap_add cap_drop command configs container_name cpus depends_on deploy devices dns
+dns_opt dns_search entrypoint env_file environment expose extends extra_hosts group_add healthcheck hostname image init ipc
+label_file labels links mem_limit mem_reservation network_mode networks pid platform ports post_start pre_stop privileged
+profiles pull_policy read_only restart scale secrets security_opt shm_size stdin_open stop_grace_period stop_signal sysctls
+tmpfs tty user volumes volumes_from working_dir`.split(/\s+/);
+
+/** Paths below a service, and their remedy. With `servedKeys`, they are all keys of the specification. */
+const remedies: readonly (readonly [string, string])[] = [
+  ["logging", "boards keep and rotate the logs themselves; read them with `bramble logs`"],
+  ["ulimits", "containers get the engine's limits; set default-ulimits in the board's /etc/docker/daemon.json"],
+  ["cpu_count cpu_percent cpu_quota cpu_period cpu_rt_period cpu_rt_runtime cpuset", "limit the processor with cpus"],
+  ["cpu_shares", "give the service its share with deploy.resources.reservations.cpus"],
+  [
+    "memswap_limit mem_swappiness oom_kill_disable oom_score_adj",
+    "protect the service with mem_reservation, or limit it with mem_limit",
+  ],
+  ["device_cgroup_rules", "list each device under devices; it is found again after replugging"],
+  ["gpus deploy.resources.reservations.devices", "list the graphics chip under devices, as /dev/dri"],
+  ["runtime", "create a RuntimeClass, and name it in the converted manifest"],
+  ["mac_address networks.mac_address", "use network_mode: host if the LAN must see the service"],
+  ["networks", "pods get their addresses from their boards, so use the service's name"],
+  ["domainname", "give the program its domain in its own settings"],
+  ["external_links", "reach a service of another project as SERVICE.PROJECT"],
+  ["develop", "apply the file again after a change"],
+  ["pre_start", "make it a service, and depend on that with service_completed_successfully"],
+  ["post_start pre_stop", "a hook runs with the container's own user, folder and variables; change its command"],
+  ["healthcheck.start_interval", "checks are as frequent at the start as later, so shorten interval"],
+  ["healthcheck", "the check of the image is not run, so give a test"],
+  ["secrets configs", "the file belongs to root, and every user of the container can read it; remove the key"],
+  ["deploy.update_config deploy.rollback_config", "give the converted workload a rollout policy"],
+  ["deploy.endpoint_mode", "a service's name always resolves to its pods, so remove it"],
+  ["deploy.restart_policy", "boards wait from 10 s to 5 min between restarts; remove the key"],
+  ["build", "build the image with `docker build`, load it with `bramble image load`, and keep only the key image"],
+  ["use_api_socket", "mount /var/run/docker.sock if the service must control its board's engine"],
+  ["models provider", "run it as a service with an image"],
+  [
+    "attach blkio_config cgroup cgroup_parent credential_spec isolation pids_limit deploy.resources.limits.pids pull_refresh_after storage_opt userns_mode uts",
+    "pods have no such setting, so remove it",
+  ],
+];
+
+const outerRemedies = new Map([
+  ["networks", "all pods share one network, so remove it"],
+  ["version", "Docker Compose ignores it too, so remove it"],
+]);
+
+export function noteUnreadKeys(conversion: Conversion): void {
+  const { model, services } = conversion.project;
+  const known = [...servedKeys, ...remedies.flatMap(([paths]) => paths.split(" "))].filter(
+    (path) => !path.includes("."),
+  );
+  for (const service of services) {
+    service.get("profiles");
+    for (const { path, value } of service.unread()) {
+      if (!path.includes(".") && !known.includes(path)) throw unknownKey(value, nearestWord(path, known));
+      const general = path.replace(/^networks\.[^.]+/, "networks");
+      const found = remedies.find(([paths]) =>
+        paths.split(" ").some((each) => general === each || general.startsWith(`${each}.`)),
+      );
+      conversion.note(value, `${path} has no effect: ${found?.[1] ?? "check its spelling, or remove it"}`);
+    }
+    service.plain();
+  }
+  model.get("name");
+  for (const { path, value } of model.unread()) {
+    const [section = "", name, key] = path.split(".");
+    const isUnused = key === undefined && ["volumes", "secrets", "configs"].includes(section);
+    if (isUnused && name === undefined && value.map().size === 0) continue;
+    const remedy =
+      outerRemedies.get(section) ??
+      (key === "name" ? "objects are named after the key above it, so remove it" : "remove it");
+    conversion.note(value, `${path} has no effect: ${isUnused ? "no running service uses it, so " : ""}${remedy}`);
+  }
+}
+
+function unknownKey(value: Value, nearest: string | undefined) {
+  const remedy =
+    nearest === undefined ? `check the indentation, or call it x-${value.key}` : `did you mean ${nearest}?`;
+  return value.error(`${value.key} is not a key of a service: ${remedy}`);
+}

@@ -1,0 +1,220 @@
+/** The workload of a pod: a Deployment, a DaemonSet or a Job, by the service's `deploy` and restart policy. */
+
+import { labelKey } from "../../../../api/validation/names.ts";
+import { contentVersion } from "../../../../lib/content-version.ts";
+import { appNameLabel, startsAfterAnnotation } from "../annotations.ts";
+import { secondsOf } from "../units.ts";
+import type { Value } from "../value.ts";
+import { type Conversion, type Fields, filled } from "./conversion.ts";
+import { dataPlaceAnnotation, dataPlaceOf } from "./data-place.ts";
+import type { DraftPod } from "./draft-pod.ts";
+import { podNetwork } from "./network.ts";
+import { podSecurity } from "./security.ts";
+
+const conditions: ReadonlyMap<string, string> = new Map([
+  ["service_started", "started"],
+  ["service_healthy", "healthy"],
+  ["service_completed_successfully", "completed"],
+]);
+
+interface PodFields {
+  readonly containers: readonly Fields[];
+  readonly placement: Fields;
+}
+
+export function addWorkload(pod: DraftPod, fields: PodFields, pods: readonly DraftPod[], conversion: Conversion): void {
+  addDependencies(pod, pods, conversion);
+  const retries = retriesOf(pod, pods, conversion);
+  const template = templateOf(
+    pod,
+    fields,
+    conversion,
+    retries === undefined ? undefined : retries > 0 ? "OnFailure" : "Never",
+  );
+  const { main, name, replicas } = pod;
+  const annotations = {
+    ...Object.fromEntries(labelsOf(main.get("deploy", "labels"), conversion)),
+    [dataPlaceAnnotation]: dataPlaceOf(pod, conversion),
+  };
+  const object = { origin: `the service ${main.key}`, at: main.at, app: name, annotations };
+  if (retries !== undefined) {
+    const count = replicas === 1 ? undefined : replicas;
+    const spec = { backoffLimit: retries, completions: count, parallelism: count, template };
+    // A Job cannot be changed, so a changed one is another one.
+    const version = contentVersion(JSON.stringify(spec)).slice(0, 6);
+    conversion.add({ apiVersion: "batch/v1", kind: "Job", name: `${name}-${version}`, ...object }, { spec });
+    return;
+  }
+  const selector = { matchLabels: { [appNameLabel]: name } };
+  if (pod.isGlobal)
+    conversion.add({ apiVersion: "apps/v1", kind: "DaemonSet", name, ...object }, { spec: { selector, template } });
+  else
+    conversion.add(
+      { apiVersion: "apps/v1", kind: "Deployment", name, ...object },
+      { spec: { replicas, strategy: strategyOf(pod), selector, template } },
+    );
+}
+
+/** As with Compose, the old container ends before the new one starts, unless `update_config` says otherwise. */
+function strategyOf({ main, replicas }: DraftPod): Fields {
+  const update = main.get("deploy", "update_config");
+  const batch = update?.get("parallelism")?.count() ?? 1;
+  const count = batch === 0 ? "100%" : batch;
+  if (update?.get("order")?.text() === "start-first")
+    return { type: "RollingUpdate", rollingUpdate: { maxSurge: count, maxUnavailable: 0 } };
+  return replicas <= 1
+    ? { type: "Recreate" }
+    : { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: count } };
+}
+
+/** Undefined for a service that always runs; otherwise how often its Job tries again. */
+function retriesOf(pod: DraftPod, pods: readonly DraftPod[], conversion: Conversion): number | undefined {
+  const { main } = pod;
+  const policies = pod.services.map((service) =>
+    [service.get("deploy", "restart_policy", "condition"), service.get("restart")].find(Boolean),
+  );
+  const [policy] = policies;
+  const [, word = "", attempts] = /^([a-z-]+)(?::(\d+))?$/.exec(policy?.text() ?? "") ?? [];
+  if (policy?.text() && !["always", "unless-stopped", "any", "no", "none", "false", "on-failure"].includes(word))
+    throw policy.error(`${policy.key} is ${policy.quoted()}: write always, unless-stopped, on-failure or "no"`);
+  const mode = main.get("deploy", "mode");
+  if (mode !== undefined && !/^(replicated(-job)?|global)$/.test(mode.text()))
+    throw mode.error(`the mode ${mode.quoted()} is not possible: write replicated, replicated-job or global`);
+  const isAwaited = pods.some((other) =>
+    other.services.some(
+      (service) => service.get("depends_on", main.key, "condition")?.text() === "service_completed_successfully",
+    ),
+  );
+  const mayEnd = ["no", "none", "false", "on-failure"].includes(word);
+  const isServer = pod.isOnHostNetwork || ["ports", "expose", "healthcheck"].some((key) => main.map().has(key));
+  const isJob =
+    !pod.isGlobal &&
+    pod.services.length === 1 &&
+    (isAwaited || mode?.text() === "replicated-job" || (mayEnd && !isServer));
+  if (!isJob) {
+    if (isAwaited)
+      throw main.error(
+        `${main.key} never completes, because it is global or shares its network: depend on service_started`,
+      );
+    for (const each of policies)
+      if (each !== undefined && /^(no|none|false|on-failure)/.test(each.text()))
+        conversion.note(
+          each,
+          `${each.key}: ${each.text()} counts as always, because this service is a server: stop it with \`bramble scale\``,
+        );
+    return undefined;
+  }
+  if (word !== "on-failure" && (mayEnd || word === "")) return 0;
+  return main.get("deploy", "restart_policy", "max_attempts")?.count() ?? Number(attempts ?? 1_000_000);
+}
+
+function addDependencies(pod: DraftPod, pods: readonly DraftPod[], conversion: Conversion): void {
+  const waits = new Map<string, string>();
+  for (const [name, dependency] of pod.services.flatMap((service) => service.get("depends_on")?.entries() ?? [])) {
+    const written = dependency.need("condition");
+    const condition = conditions.get(written.text());
+    if (condition === undefined)
+      throw written.error(`the condition ${written.quoted()} is none of ${[...conditions.keys()].join(", ")}`);
+    const other = pods.find(({ services }) => services.some(({ key }) => key === name));
+    const service = other?.services.find(({ key }) => key === name);
+    const restart = dependency.get("restart");
+    // Those that links imply have the line of the link.
+    if (restart?.flag() && restart.at.line !== dependency.at.line)
+      conversion.note(
+        restart,
+        `restart has no effect: after a change of ${name}, use \`bramble rollout restart\` for ${pod.name}`,
+      );
+    dependency.get("required");
+    if (other === undefined || other.replicas === 0) continue;
+    if (other === pod) {
+      if (condition !== "started")
+        conversion.note(
+          written,
+          `the service starts together with ${name}, because they share a network: let it try again until ${name} answers`,
+        );
+      continue;
+    }
+    if (condition === "healthy" && service?.get("healthcheck")?.map().has("test") !== true)
+      conversion.note(
+        written,
+        `${name} counts as healthy once it runs, because the check of its image is not run: give it a healthcheck with a test`,
+      );
+    if (condition !== "started" || !waits.has(other.name)) waits.set(other.name, condition);
+  }
+  for (const [name, condition] of waits) pod.addToAnnotation(startsAfterAnnotation, `${name}=${condition}`);
+}
+
+/** Pods that share a network can wait for one another although their services do not. */
+export function refuseWaitingInCircle(pods: readonly DraftPod[]): void {
+  const awaited = (pod: DraftPod) =>
+    (pod.annotations.get(startsAfterAnnotation) ?? "").split(",").map((item) => item.split("=")[0]);
+  const left = new Set(pods);
+  const isFree = (pod: DraftPod) => !left.values().some(({ name }) => awaited(pod).includes(name));
+  for (let free = pods.find(isFree); free !== undefined; free = left.values().find(isFree)) left.delete(free);
+  const [stuck] = left;
+  if (stuck !== undefined)
+    throw stuck.main.error(
+      `depends_on has a cycle among ${[...left].map(({ name }) => name).join(", ")}, because services that share a network start together: remove a dependency`,
+    );
+}
+
+function templateOf(
+  pod: DraftPod,
+  { containers, placement }: PodFields,
+  conversion: Conversion,
+  restartPolicy: string | undefined,
+): Fields {
+  const all = (key: string) => pod.services.flatMap((service) => service.get(key) ?? []);
+  const shares = (key: string) =>
+    all(key).filter((mode) => {
+      if (!/^(|host|private|shareable)$/.test(mode.text()))
+        conversion.note(mode, `${key}: ${mode.text()} has no effect between pods: use host for both services`);
+      return mode.text() === "host";
+    }).length > 0 || undefined;
+  const hostPID = shares("pid");
+  const graces = all("stop_grace_period").map(secondsOf);
+  const annotations = {
+    ...Object.fromEntries([...all("labels"), ...all("annotations")].flatMap((labels) => labelsOf(labels, conversion))),
+    ...Object.fromEntries(pod.annotations),
+    "bramble.io/content":
+      pod.contents.length > 0 ? contentVersion(JSON.stringify(pod.contents)).slice(0, 8) : undefined,
+  };
+  return {
+    metadata: { labels: { [appNameLabel]: pod.name }, annotations: filled(annotations) },
+    spec: {
+      containers,
+      volumes: filled([...pod.volumes].map(([name, source]) => ({ name, ...source }))),
+      restartPolicy,
+      ...placement,
+      ...podNetwork(pod, conversion),
+      hostPID,
+      hostIPC: shares("ipc"),
+      // The sandbox's process reaps children, as Docker's init does.
+      shareProcessNamespace: (all("init").filter((init) => init.flag()).length > 0 && !hostPID) || undefined,
+      securityContext: podSecurity(pod, conversion),
+      os: all("stop_signal").length > 0 ? { name: "linux" } : undefined,
+      terminationGracePeriodSeconds: graces.length > 0 ? Math.max(...graces) : 10,
+      // Variables such as REDIS_PORT=tcp://… would be taken for settings.
+      enableServiceLinks: false,
+      automountServiceAccountToken: false,
+    },
+  };
+}
+
+/** As annotations. Those for Traefik have become an Ingress. */
+function labelsOf(labels: Value | undefined, conversion: Conversion): [string, string][] {
+  return (labels?.entries() ?? []).flatMap(([key, value]): [string, string][] => {
+    if (/^traefik\./i.test(key)) return [];
+    if (/^(com\.centurylinklabs\.|caddy|homepage\.|diun\.|autoheal|ofelia\.|wud\.)/.test(key))
+      conversion.note(
+        labels ?? value,
+        "labels become annotations of the pod, which programs that ask Docker do not see: use that program's own settings",
+      );
+    if (labelKey(key) === undefined) return [[key, value.text()]];
+    conversion.note(
+      value,
+      `the label ${JSON.stringify(key)} is left out: use at most 63 letters, digits and . _ - in its name`,
+    );
+    return [];
+  });
+}

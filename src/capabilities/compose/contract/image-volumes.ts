@@ -1,0 +1,108 @@
+/**
+ * What the leader and a board tell each other about the `VOLUME`s of a Compose service's image (docs/design/compose.md).
+ * All of it is on pods and claims, and nothing in a template, so it starts no rollout.
+ */
+
+import { z } from "zod";
+import type { Container } from "../../../api/kinds/container.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import type { Annotated } from "./annotations.ts";
+
+/**
+ * On a pod, from the leader. With `claims`, a container's first start waits until each VOLUME has a mount. With `pod`, the
+ * VOLUMEs last as long as the pod.
+ */
+export const imageVolumesAnnotation = "bramble.io/image-volumes";
+/** Begins the names of the pod's volumes that the leader has added. */
+export const imageVolumePrefix = "bramble-image-volume-";
+/** The reason of a container that waits for claims. */
+export const needsClaimsReason = "ImageVolumesNeedClaims";
+/** `False` on a pod with data in a VOLUME that no claim holds. Other pods do not have it. */
+export const imageVolumesKeptCondition = "bramble.io/ImageVolumesKept";
+/** The reason of that condition if the next pod gets claims. */
+export const startedWithoutClaims = "StartedWithoutClaims";
+
+/** On a claim: the container, path and replica whose data it has, as JSON. */
+export const keptAnnotation = "bramble.io/image-volume";
+
+const keptSchema = z.object({ container: z.string(), path: z.string(), replica: z.string() });
+export type Kept = z.infer<typeof keptSchema>;
+
+/** Undefined for other claims. */
+export function keptIn({ metadata }: { readonly metadata: Annotated }): Kept | undefined {
+  const text = metadata.annotations?.[keptAnnotation];
+  try {
+    return text === undefined ? undefined : keptSchema.parse(JSON.parse(text));
+  } catch {
+    return undefined;
+  }
+}
+
+/** An image with more gets claims for the first ones. */
+export const imageVolumesMax = 16;
+
+/** As an engine reads it: `data/` is `/data`. */
+export function cleanPath(path: string): string {
+  const names: string[] = [];
+  for (const name of path.split("/")) {
+    if (name === "..") names.pop();
+    else if (name !== "" && name !== ".") names.push(name);
+  }
+  return `/${names.join("/")}`;
+}
+
+/** A mount above a VOLUME does not cover it: the engine would put a volume of its own on top. */
+export function uncoveredPaths({ volumeMounts = [] }: Container, volumes: readonly string[] = []): readonly string[] {
+  const covered = new Set(["/", ...volumeMounts.map(({ mountPath }) => cleanPath(mountPath))]);
+  return [...new Set(volumes.map(cleanPath))].filter((path) => !covered.has(path)).sort();
+}
+
+const needsClaims =
+  "the leader replaces this pod by one with claims; if it does not, delete the pod. The image's VOLUMEs are ";
+const pathsSchema = z.array(z.string().startsWith("/").max(1_024)).max(imageVolumesMax);
+
+export function needsClaimsMessage(paths: readonly string[]): string {
+  return needsClaims + JSON.stringify(paths);
+}
+
+export interface ImageVolume {
+  readonly container: string;
+  readonly path: string;
+}
+
+/** The VOLUMEs for which the pod's containers wait. */
+export function awaitedVolumes({ spec, status }: Pod): readonly ImageVolume[] {
+  return spec.containers.flatMap((container) => {
+    const waiting = status.containerStatuses?.find(({ name }) => name === container.name)?.state.waiting;
+    if (waiting?.reason !== needsClaimsReason) return [];
+    return uncoveredPaths(container, pathsIn(waiting.message ?? "")).map((path) => ({
+      container: container.name,
+      path,
+    }));
+  });
+}
+
+function pathsIn(message: string): readonly string[] {
+  try {
+    return pathsSchema.parse(JSON.parse(message.slice(message.indexOf("["))));
+  } catch {
+    return [];
+  }
+}
+
+/** The condition of a pod that has written to `unkept` without claims; undefined if there are none. */
+export function unkeptCondition({ metadata }: Pod, unkept: readonly ImageVolume[]) {
+  const [first] = unkept;
+  if (first === undefined) return undefined;
+  const paths = oneLine(unkept.map(({ path }) => path).join(", "), 300);
+  const loss = `the data in the image's VOLUME ${paths} is in no claim, and is lost when this pod is replaced`;
+  const condition = { type: imageVolumesKeptCondition, status: "False" } as const;
+  if (metadata.annotations?.[imageVolumesAnnotation] !== "claims") {
+    const message = `${loss}, because the old and the new pod of an update run at once. To keep it, remove \`order: start-first\` or mount a volume there`;
+    return { ...condition, reason: "PodsOverlap", message };
+  }
+  const save = `bramble exec -n ${metadata.namespace} ${metadata.name} -c ${first.container} -- tar -C ${oneLine(first.path, 200)} -cf - . >data.tar`;
+  const message = `${loss}; the next pod gets an empty claim. To keep the data, save it with \`${save}\`, delete the pod, and fill the new claim with \`bramble volume restore\``;
+  return { ...condition, reason: startedWithoutClaims, message };
+}

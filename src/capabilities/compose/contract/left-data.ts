@@ -1,0 +1,64 @@
+/** Finds the data that the services of a Compose project no longer see after an apply. It stays, but they start without it. */
+import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { appNameLabel } from "./annotations.ts";
+import { cleanPath, keptIn } from "./image-volumes.ts";
+import { type DataWorkload, isClaimObject, projectOf, workloadsAmong } from "./workload-data.ts";
+
+interface Change {
+  readonly key: string;
+  /** As they are applied. */
+  readonly objects: readonly PlainObject[];
+  /** Services that stay although they are not among the objects. */
+  readonly inactive: readonly string[];
+  /** The claims and workloads of the namespace. */
+  readonly live: readonly PlainObject[];
+}
+
+/** Each with the service that it is about, and the remedy. */
+export function leftData({ key, objects, inactive, live }: Change): readonly { service: string; text: string }[] {
+  const next = workloadsAmong(objects);
+  return workloadsAmong(live).flatMap((before) => {
+    const { service } = before;
+    const after = next.find((each) => each.service === service);
+    if (after === undefined && (before.project !== key || inactive.includes(service))) return [];
+    const texts = after === undefined ? [] : changedMounts(before, after);
+    return [...texts, ...leftImageVolumes(before, after, live)].map((text) => ({ service, text }));
+  });
+}
+
+/** By container and path. */
+function mountsOf({ containers, volumes }: DataWorkload) {
+  const mounts = containers.flatMap(({ name: container, volumeMounts = [] }) =>
+    volumeMounts.map(({ name, mountPath, subPath, readOnly }) => {
+      const { persistentVolumeClaim: claim, hostPath } = volumes.find((volume) => volume.name === name) ?? {};
+      const whole = claim === undefined ? hostPath && `${hostPath.path} of its board` : `the claim ${claim.claimName}`;
+      const place = whole && subPath ? `the folder ${subPath} in ${whole}` : whole;
+      return [`${cleanPath(mountPath)} of ${container}`, { place, isWritten: readOnly !== true }] as const;
+    }),
+  );
+  return new Map<string, (typeof mounts)[number][1]>(mounts);
+}
+
+function changedMounts(before: DataWorkload, after: DataWorkload): readonly string[] {
+  const next = mountsOf(after);
+  const isStillMounted = (place: string) => next.values().some((mount) => mount.place === place);
+  return [...mountsOf(before)].flatMap(([path, { place, isWritten }]) => {
+    if (place === undefined || !isWritten || isStillMounted(place)) return [];
+    const now = next.get(path)?.place;
+    const change = now === undefined ? "is no longer kept" : `is now ${now}`;
+    return `${path} ${change}. Its data stays in ${place}: copy it, or mount that again`;
+  });
+}
+
+function leftImageVolumes(before: DataWorkload, after: DataWorkload | undefined, live: readonly PlainObject[]) {
+  return live.filter(isClaimObject).flatMap((claim) => {
+    const kept = keptIn(claim);
+    const { name, labels } = claim.metadata;
+    if (kept === undefined || projectOf(claim) !== before.project || labels?.[appNameLabel] !== before.service)
+      return [];
+    const path = `${kept.path} of ${kept.container}`;
+    if (mountsOf(before).has(path) || (after !== undefined && !mountsOf(after).has(path))) return [];
+    const change = after === undefined ? "has left the project" : "has a mount now";
+    return `${path} ${change}. Its data stays in the claim ${name}: copy it with \`bramble volume backup\` and \`bramble volume restore\`, or delete that claim`;
+  });
+}

@@ -1,0 +1,134 @@
+/** Reads the texts of a project, and a Compose file into values with their places. */
+import { isAlias, isMap, isScalar, isSeq, type Node, Scalar } from "yaml";
+import { plainValue } from "../../../../api-machinery/yaml/plain-value.ts";
+import { parseYaml, refusingDepth, type YamlDocument } from "../../../../api-machinery/yaml/yaml-document.ts";
+import { messageOf } from "../../../../lib/errors.ts";
+import { textOfBytes, UnreadableTextError } from "../../../../lib/text-of-bytes.ts";
+import { ComposeError, type Notes, type Place } from "../notes.ts";
+import type { ProjectFiles } from "../project-files.ts";
+import { Value } from "../value.ts";
+
+/** Also the most that a ConfigMap or Secret holds, with space for its names. */
+export const fileBytesMax = 1_000_000;
+/** A leader parses it without a pause. */
+const composeBytesMax = 250_000;
+/** In a whole project, after aliases, ranges, variables, `extends` and `include` have repeated them. */
+const valuesMax = 200_000;
+
+export class FileReader {
+  readonly files: ProjectFiles;
+  readonly notes: Notes;
+  readonly shown: (path: string) => string;
+  #values = 0;
+
+  constructor(files: ProjectFiles, notes: Notes, shown: (path: string) => string) {
+    this.files = files;
+    this.notes = notes;
+    this.shown = shown;
+  }
+
+  /** `from`: the place that names the file. */
+  stat(path: string, from: Place): ReturnType<ProjectFiles["stat"]> {
+    return this.#explained(path, from, () => this.files.stat(path));
+  }
+
+  list(path: string, from: Place): readonly string[] {
+    return this.#explained(path, from, () => this.files.list(path)).toSorted();
+  }
+
+  bytes(path: string, from: Place): Uint8Array {
+    const found = this.stat(path, from);
+    const refuse = (why: string) => new ComposeError(from, `${this.shown(path)} ${why}`);
+    if (found === undefined) throw refuse("does not exist: create it, or correct the path");
+    if (found.type !== "file") throw refuse("is not a file: correct the path");
+    if (found.size > fileBytesMax)
+      throw refuse(
+        "is larger than 1 MB, the limit for a file that is sent: apply the project on a board, or use a volume",
+      );
+    return this.#explained(path, from, () => this.files.read(path));
+  }
+
+  /** With `\n` between its lines. */
+  text(path: string, from: Place): string {
+    return this.#located(path, () => textOfBytes(this.bytes(path, from)).replaceAll(/\r\n?/g, "\n"));
+  }
+
+  /** Call it for values that are made of others. Throws if the project has too many. */
+  count(values: number, at: Place): void {
+    this.#values += values;
+    if (this.#values > valuesMax) throw new ComposeError(at, `the project has more than ${valuesMax} values: split it`);
+  }
+
+  /** One value for each YAML document. */
+  documents(path: string, from: Place): Value[] {
+    const file = this.shown(path);
+    if ((this.stat(path, from)?.size ?? 0) > composeBytesMax)
+      throw new ComposeError(from, `${file} is larger than 250 kB: split it with include`);
+    return this.#located(path, () =>
+      parseYaml(this.text(path, from)).map((document) => {
+        const { contents } = document.parsed;
+        const at = { file, line: document.lineOf(contents) };
+        return refusingDepth(() => this.#value(document, contents, "a Compose file", at, []));
+      }),
+    );
+  }
+
+  /** `open`: the targets of the aliases that are being expanded. */
+  #value(document: YamlDocument, node: unknown, key: string, at: Place, open: readonly Node[]): Value {
+    this.count(1, at);
+    if (isAlias(node)) {
+      const target = document.targets.get(node);
+      if (target === undefined) throw new ComposeError(at, `nothing before is called &${node.source}`);
+      if (open.includes(target)) throw new ComposeError(at, `*${node.source} refers to what contains it`);
+      return this.#value(document, target, key, at, [...open, target]);
+    }
+    const placeOf = (inner: Node) => ({ file: at.file, line: document.lineOf(inner) });
+    const written = isMap(node) || isSeq(node) || isScalar(node) ? node.tag : undefined;
+    const tag = written === "!reset" || written === "!override" ? written : undefined;
+    if (isSeq<Node>(node))
+      return new Value(
+        at,
+        key,
+        node.items.map((item) => this.#value(document, item, key, placeOf(item), open)),
+        tag,
+      );
+    if (!isMap<Node, Node | null>(node)) return new Value(at, key, isScalar(node) ? scalarOf(node) : null, tag);
+    const entries = new Map<string, Value>();
+    for (const pair of node.items) {
+      const name = isAlias(pair.key) ? document.targets.get(pair.key) : pair.key;
+      if (!isScalar(name)) throw new ComposeError(at, "a key must be text: put values with { or [ in quotes");
+      const item = this.#value(document, pair.value, name.source ?? "", placeOf(pair.key), open);
+      if (item.key !== "<<") entries.set(item.key, item);
+      // A mapping's own keys go before merged ones, wherever they stand.
+      else
+        for (const [merged, value] of (item.isList ? item.items() : [item]).flatMap((each) => [...each.map()]))
+          if (!entries.has(merged)) entries.set(merged, value);
+    }
+    return new Value(at, key, entries, tag);
+  }
+
+  #explained<Result>(path: string, from: Place, read: () => Result): Result {
+    try {
+      return read();
+    } catch (thrown) {
+      throw new ComposeError(from, `${this.shown(path)} cannot be read (${messageOf(thrown)})`);
+    }
+  }
+
+  #located<Result>(path: string, read: () => Result): Result {
+    try {
+      return read();
+    } catch (thrown) {
+      if (!(thrown instanceof UnreadableTextError)) throw thrown;
+      throw new ComposeError({ file: this.shown(path), line: thrown.line }, thrown.why);
+    }
+  }
+}
+
+/** As Docker Compose reads it: `yes` and `22:22` are text, and `0440` is octal. */
+function scalarOf({ source = "", type, tag }: Scalar): string | number | boolean | null {
+  if (type !== Scalar.PLAIN || tag?.endsWith(":str")) return source;
+  const value = plainValue(source);
+  if (typeof value === "boolean") return /^(true|false)$/i.test(source) ? value : source;
+  return typeof value === "number" && !(Math.abs(value) <= Number.MAX_SAFE_INTEGER) ? source : value;
+}

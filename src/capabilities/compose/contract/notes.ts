@@ -1,0 +1,42 @@
+/** Messages about a Compose file, each with its file and line. */
+import { UsageError } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+
+export interface Place {
+  /** As it is shown to the user. */
+  readonly file: string;
+  readonly line: number;
+}
+
+/** Something that has no effect, or another one than with Docker Compose. */
+export interface Note extends Place {
+  readonly text: string;
+}
+
+export function noteText({ file, line, text }: Note): string {
+  return oneLine(`${file}:${line}: ${text}`, 1_000);
+}
+
+/** The project cannot be converted. */
+export class ComposeError extends UsageError {
+  readonly note: Note;
+
+  constructor(at: Place, text: string) {
+    super(noteText({ ...at, text }));
+    this.note = { ...at, text };
+  }
+}
+
+export class Notes {
+  readonly #notes = new Map<string, Note>();
+
+  add(at: Place, text: string): void {
+    const note = { file: at.file, line: at.line, text };
+    this.#notes.set(noteText(note), note);
+  }
+
+  /** Each once, by file and line. */
+  sorted(): readonly Note[] {
+    return [...this.#notes.values()].sort((one, other) => one.file.localeCompare(other.file) || one.line - other.line);
+  }
+}

@@ -1,0 +1,257 @@
+/**
+ * Keeps the data of Compose projects in one namespace apart. The converter names a claim after its volume or folder alone. A
+ * project keeps that name unless another one has it, and never leaves a claim that its services use.
+ */
+
+import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { hashName } from "../../../lib/hash-name.ts";
+import { annotationItems, eachBoardFolder } from "./annotations.ts";
+import { type DataWorkload, isClaimObject, projectOf, withVolumes, workloadsAmong } from "./workload-data.ts";
+
+/** On a claim with another name than the converter's: that name. */
+const convertedNameAnnotation = "bramble.io/compose-claim";
+/** On a claim: the `name:` of its volume, by which other projects share it. */
+const sharedNameAnnotation = "bramble.io/compose-volume";
+/** On a workload: the claims and folders that it uses as `external`. */
+const externalAnnotation = "bramble.io/compose-external";
+
+export interface SharedVolume {
+  readonly name: string;
+  readonly isExternal: boolean;
+}
+
+export interface ProjectObjects {
+  readonly namespace: string;
+  /** The value of its objects' `projectLabel`. */
+  readonly key: string;
+  readonly objects: readonly PlainObject[];
+  /** The volumes that other projects may use, by the names of their claims. */
+  readonly shared: ReadonlyMap<string, SharedVolume>;
+}
+
+export interface Neighbours {
+  /** The claims and workloads of the namespace. */
+  readonly live: readonly PlainObject[];
+  /** What the same command or source applies before this project. */
+  readonly earlier: readonly PlainObject[];
+  /** Whether a live workload of another project may become this project's, as after a renaming. */
+  mayTakeOver(workload: DataWorkload): boolean;
+}
+
+export interface Finding {
+  /** One of the project's objects, as it was given. */
+  readonly object: PlainObject;
+  /** `borrows`: the project has come to use another's data by accident. `lends`: another one uses this project's. */
+  readonly type: "note" | "borrows" | "lends";
+  readonly text: string;
+}
+
+export interface Separated {
+  /** What to apply for each of the project's objects. A claim of another project is left out. */
+  readonly objects: ReadonlyMap<PlainObject, PlainObject>;
+  /** The names of claims that differ from the converter's. */
+  readonly renamed: ReadonlyMap<string, string>;
+  readonly findings: readonly Finding[];
+}
+
+/** Why nothing of the project may be applied: its services would replace those of another project, or talk to them. */
+export function clashOf(project: ProjectObjects, { live, earlier, mayTakeOver }: Neighbours) {
+  const named = ({ kind, metadata }: PlainObject) => `${kind} ${metadata.name}`;
+  const taken = new Map(earlier.map((object) => [named(object), projectOf(object)]));
+  const remedy = "rename it in one of them, or give each project a namespace of its own";
+  for (const object of project.objects) {
+    const other = taken.get(named(object));
+    if (other === undefined || object.kind === "Namespace" || project.shared.has(object.metadata.name ?? "")) continue;
+    if (other === project.key)
+      return { object, text: `another project is also called ${nameOf(other)}: give each file a \`name:\` of its own` };
+    if (!isClaimObject(object))
+      return { object, text: `the project ${nameOf(other)} has the ${named(object)}, too: ${remedy}` };
+  }
+  const staying = [...workloadsAmong(earlier), ...workloadsAmong(live).filter((each) => !mayTakeOver(each))];
+  for (const { object, service } of workloadsAmong(project.objects)) {
+    const other = staying.find((each) => each.service === service && each.project !== project.key)?.project;
+    if (other !== undefined)
+      return { object, text: `the project ${nameOf(other)} has a service ${service}, too: ${remedy}` };
+  }
+  return undefined;
+}
+
+interface Scene {
+  readonly project: ProjectObjects;
+  readonly claims: readonly PlainObject[];
+  /** The project's live workloads, with those that it takes over. */
+  readonly own: readonly DataWorkload[];
+  readonly others: readonly DataWorkload[];
+}
+
+/** For a project without a clash. */
+export function separateProject(project: ProjectObjects, neighbours: Neighbours): Separated {
+  const scene = sceneOf(project, neighbours);
+  const objects = new Map(project.objects.map((object) => [object, object]));
+  const renamed = new Map<string, string>();
+  const findings: Finding[] = [];
+  for (const object of project.objects.filter(isClaimObject)) {
+    const { name = "" } = object.metadata;
+    const shared = project.shared.get(name);
+    const found = existingClaim(name, scene);
+    const chosen = found?.metadata.name ?? freeName(name, scene);
+    const finding = found === undefined ? renamingNote(name, chosen) : sharingOf(found, shared, scene);
+    if (finding !== undefined) findings.push({ object, ...finding });
+    if (chosen !== name) renamed.set(name, chosen);
+    const isForeign = found !== undefined && (projectOf(found) ?? project.key) !== project.key;
+    if (isForeign && (shared !== undefined || usersOf(chosen, scene.others).length > 0)) objects.delete(object);
+    else objects.set(object, claimCalled(object, chosen, shared));
+  }
+  for (const workload of workloadsAmong(project.objects)) {
+    const folders = boardFoldersOf(workload, scene);
+    findings.push(...folders.flatMap(({ finding }) => (finding ? { object: workload.object, ...finding } : [])));
+    const places = new Map([...renamed, ...folders.map(({ path, chosen }) => [path, chosen] as const)]);
+    objects.set(workload.object, withPlaces(workload, places, project));
+  }
+  return { objects, renamed, findings };
+}
+
+function sceneOf(project: ProjectObjects, { live, earlier }: Neighbours): Scene {
+  const services = new Set(workloadsAmong(project.objects).map(({ service }) => service));
+  const coming = workloadsAmong(earlier);
+  const running = workloadsAmong(live).filter(({ service }) => !coming.some((each) => each.service === service));
+  const isOwn = (each: DataWorkload) => each.project === project.key || services.has(each.service);
+  const claims = new Map([...live, ...earlier].filter(isClaimObject).map((claim) => [claim.metadata.name, claim]));
+  const others = [...coming, ...running.filter((each) => !isOwn(each))];
+  return { project, claims: [...claims.values()], own: running.filter(isOwn), others };
+}
+
+/** `place`: the name of a claim, or a path. */
+function usersOf(place: string | undefined, workloads: readonly DataWorkload[]): readonly DataWorkload[] {
+  return workloads.filter((workload) => placesOf(workload).some((each) => each === place));
+}
+
+function placesOf({ volumes }: DataWorkload): readonly string[] {
+  return volumes.flatMap(
+    ({ persistentVolumeClaim, hostPath }) => persistentVolumeClaim?.claimName ?? hostPath?.path ?? [],
+  );
+}
+
+/** The claim that has the data of the converter's claim `name`, or that was made for it. */
+function existingClaim(name: string, { project, claims, own, others }: Scene): PlainObject | undefined {
+  const shared = project.shared.get(name);
+  // An external volume means the claim of that name, and not the one that the project has got in its place.
+  const isNamed = ({ metadata }: PlainObject) =>
+    shared?.isExternal === true
+      ? metadata.name === name
+      : (metadata.annotations?.[convertedNameAnnotation] ?? metadata.name) === name;
+  const isShared = ({ metadata }: PlainObject) =>
+    shared !== undefined &&
+    (metadata.annotations?.[sharedNameAnnotation] === shared.name || (shared.isExternal && metadata.name === name));
+  // A person has created or restored it.
+  const isUnclaimed = (claim: PlainObject, called: string) =>
+    claim.metadata.name === called && projectOf(claim) === undefined && usersOf(called, others).length === 0;
+  const isOwn = (claim: PlainObject) => isNamed(claim) && projectOf(claim) === project.key;
+  return (
+    // Also if a leader of an earlier release has put the project back on the shared name meanwhile.
+    claims.find((claim) => isOwn(claim) && claim.metadata.name !== name) ??
+    claims.find((claim) => (isNamed(claim) || isShared(claim)) && usersOf(claim.metadata.name, own).length > 0) ??
+    claims.find(isOwn) ??
+    claims.find(isShared) ??
+    claims.find((claim) => isUnclaimed(claim, `${nameOf(project.key)}-${name}`)) ??
+    claims.find((claim) => isUnclaimed(claim, name))
+  );
+}
+
+function freeName(name: string, { project, claims, others }: Scene): string {
+  const isFree = (each: string) =>
+    !claims.some(({ metadata }) => metadata.name === each) && usersOf(each, others).length === 0;
+  if (isFree(name) || project.shared.get(name)?.isExternal === true) return name;
+  const [, prefixed, hashed] = possibleClaimNames(name, project.key);
+  const isConverted = project.objects.some((object) => isClaimObject(object) && object.metadata.name === prefixed);
+  return isFree(prefixed) && !isConverted ? prefixed : hashed;
+}
+
+/** The names that a project's claim may have, if the converter calls it `name`. */
+export function possibleClaimNames(name: string, key: string): readonly [string, string, string] {
+  const prefixed = `${nameOf(key)}-${name}`;
+  return [name, prefixed, `${prefixed}-${hashName(key)}`];
+}
+
+function renamingNote(name: string, chosen: string): Omit<Finding, "object"> | undefined {
+  if (chosen === name) return undefined;
+  const text = `the claim ${name} is not this project's, so the project gets ${chosen}, which begins empty: to use ${name}, declare a volume of that name as external`;
+  return { type: "note", text };
+}
+
+function sharingOf(claim: PlainObject, shared: SharedVolume | undefined, scene: Scene) {
+  const { name = "", annotations } = claim.metadata;
+  const isOwn = (projectOf(claim) ?? scene.project.key) === scene.project.key;
+  if (shared !== undefined && (isOwn || shared.isExternal || annotations?.[sharedNameAnnotation] === shared.name))
+    return undefined;
+  const [other] = isOwn ? accidentalUsers(name, scene) : usersOf(name, scene.others);
+  if (other === undefined) return undefined;
+  const text = `this project and ${userName(other)} both keep their data in the claim ${name}. To part them, rename the folder or volume in one of them, and fill its new claim with \`bramble volume backup\` and \`bramble volume restore\`. To share it, declare it as external in one`;
+  return { type: isOwn ? "lends" : "borrows", text } as const;
+}
+
+function accidentalUsers(place: string, { others }: Scene): readonly DataWorkload[] {
+  return usersOf(place, others).filter(
+    ({ project, object }) =>
+      project !== undefined && !annotationItems(object.metadata, externalAnnotation).includes(place),
+  );
+}
+
+/** A global service has folders on each board instead of claims. */
+function boardFoldersOf(workload: DataWorkload, scene: Scene) {
+  const { project, own, others } = scene;
+  const parent = eachBoardFolder(project.namespace, "");
+  const paths = placesOf(workload).filter((path) => path.startsWith(parent) && !isExternal(path, project));
+  return paths.map((path) => {
+    const apart = `${parent}${nameOf(project.key)}.${path.slice(parent.length)}`;
+    const isUsed = usersOf(path, own).length > 0;
+    const isApart = usersOf(apart, own).length > 0 || (!isUsed && usersOf(path, others).length > 0);
+    const [other] = isApart ? [] : accidentalUsers(path, scene);
+    const text = `this project and ${other && userName(other)} both keep their data in ${path} of each board: rename the folder or volume in one of them, and copy its files`;
+    return { path, chosen: isApart ? apart : path, finding: other && ({ type: "borrows", text } as const) };
+  });
+}
+
+function isExternal(place: string, { namespace, shared }: ProjectObjects): boolean {
+  return shared.get(place.replace(eachBoardFolder(namespace, ""), ""))?.isExternal === true;
+}
+
+function claimCalled(claim: PlainObject, name: string, shared: SharedVolume | undefined): PlainObject {
+  const annotations = {
+    ...(name !== claim.metadata.name && { [convertedNameAnnotation]: claim.metadata.name ?? "" }),
+    ...(shared?.isExternal === false && { [sharedNameAnnotation]: shared.name }),
+  };
+  return Object.keys(annotations).length === 0
+    ? claim
+    : { ...claim, metadata: { ...claim.metadata, name, annotations } };
+}
+
+function withPlaces(workload: DataWorkload, places: ReadonlyMap<string, string>, project: ProjectObjects): PlainObject {
+  const placeFor = (converted: string) => places.get(converted) ?? converted;
+  const volumes = workload.volumes.map((volume) => {
+    const { persistentVolumeClaim: claim, hostPath } = volume;
+    if (claim !== undefined)
+      return { ...volume, persistentVolumeClaim: { ...claim, claimName: placeFor(claim.claimName) } };
+    return hostPath === undefined ? volume : { ...volume, hostPath: { ...hostPath, path: placeFor(hostPath.path) } };
+  });
+  const isMoved = placesOf(workload).some((place) => placeFor(place) !== place);
+  const object = isMoved ? withVolumes(workload.object, volumes) : workload.object;
+  const external = placesOf(workload).filter((place) => isExternal(place, project) && !place.startsWith("same-board"));
+  if (external.length === 0) return object;
+  const annotations = { ...object.metadata.annotations, [externalAnnotation]: external.map(placeFor).join(",") };
+  return { ...object, metadata: { ...object.metadata, annotations } };
+}
+
+/** A key begins with the namespace, unless that has the project's name. */
+function nameOf(key: string): string {
+  return key.slice(key.indexOf(".") + 1);
+}
+
+function userName({ project, service }: DataWorkload): string {
+  return project === undefined ? `the ${service}` : `the project ${nameOf(project)}`;
+}
+
+/** A note of the converter, whose command names the claim that the project really has. */
+export function withClaimNames(note: string, renamed: ReadonlyMap<string, string>): string {
+  return note.replace(/(?<=volume restore -n \S+ )\S+/, (name) => renamed.get(name) ?? name);
+}

@@ -1,0 +1,64 @@
+/** Where workloads keep their data, read from manifests or from the fleet's answers. */
+import { z } from "zod";
+import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { appNameLabel, projectLabel } from "./annotations.ts";
+
+/** With the claims, these kinds show whose data is where. */
+export const workloadKinds: ReadonlyMap<string, string> = new Map([
+  ["Deployment", "apps/v1"],
+  ["DaemonSet", "apps/v1"],
+  ["StatefulSet", "apps/v1"],
+  ["Job", "batch/v1"],
+]);
+
+const volumeSchema = z.looseObject({
+  name: z.string(),
+  persistentVolumeClaim: z.looseObject({ claimName: z.string() }).optional(),
+  hostPath: z.looseObject({ path: z.string() }).optional(),
+});
+const mountSchema = z.looseObject({
+  name: z.string(),
+  mountPath: z.string(),
+  subPath: z.string().optional(),
+  readOnly: z.boolean().optional(),
+});
+const containerSchema = z.looseObject({ name: z.string(), volumeMounts: z.array(mountSchema).optional() });
+const podSchema = z.looseObject({ containers: z.array(containerSchema), volumes: z.array(volumeSchema).optional() });
+const workloadSchema = z.looseObject({ spec: z.looseObject({ template: z.looseObject({ spec: podSchema }) }) });
+
+export type DataVolume = z.infer<typeof volumeSchema>;
+
+export interface DataWorkload {
+  readonly object: PlainObject;
+  /** Undefined for a workload that no Compose file has made. */
+  readonly project: string | undefined;
+  /** The name of its service, which a Job's own name is not. */
+  readonly service: string;
+  readonly containers: readonly z.infer<typeof containerSchema>[];
+  readonly volumes: readonly DataVolume[];
+}
+
+export function projectOf({ metadata }: PlainObject): string | undefined {
+  return metadata.labels?.[projectLabel];
+}
+
+export function isClaimObject({ kind }: PlainObject): boolean {
+  return kind === "PersistentVolumeClaim";
+}
+
+/** Leaves other objects out. */
+export function workloadsAmong(objects: readonly PlainObject[]): readonly DataWorkload[] {
+  return objects.flatMap((object) => {
+    const pod = workloadKinds.has(object.kind) ? workloadSchema.safeParse(object).data?.spec.template.spec : undefined;
+    if (pod === undefined) return [];
+    const { name = "", labels } = object.metadata;
+    const project = projectOf(object);
+    const service = project === undefined ? `${object.kind} ${name}` : (labels?.[appNameLabel] ?? name);
+    return { object, project, service, containers: pod.containers, volumes: pod.volumes ?? [] };
+  });
+}
+
+export function withVolumes(workload: PlainObject, volumes: readonly DataVolume[]): PlainObject {
+  const { spec } = workloadSchema.parse(workload);
+  return { ...workload, spec: { ...spec, template: { ...spec.template, spec: { ...spec.template.spec, volumes } } } };
+}

@@ -1,0 +1,126 @@
+/** Converts a pasted Compose file, and removes the services that have left it. Loaded only when the text is one. */
+import "../../../dashboard/interpreted-schemas.ts";
+import { z } from "zod";
+import { type PlainObject, plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
+import { planPrune, sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
+import type { Fault } from "../../../dashboard/link/apply-manifest.ts";
+import { type KubeApi, RefusedError } from "../../../dashboard/link/kube-api.ts";
+import { type Manifest, ManifestError } from "../../../dashboard/link/read-manifests.ts";
+import { ServedKinds } from "../../../dashboard/link/served-kinds.ts";
+import { convertProject } from "../contract/convert/convert-project.ts";
+import { fitProject } from "../contract/convert/fit-project.ts";
+import { projectKinds } from "../contract/is-compose.ts";
+import { loadProject } from "../contract/load/load-project.ts";
+import { ComposeError, type Note, noteText } from "../contract/notes.ts";
+import { filesInMemory } from "../contract/project-files.ts";
+import { workloadKinds } from "../contract/workload-data.ts";
+
+export interface PastedProject {
+  readonly manifests: readonly Manifest[];
+  readonly notes: readonly Fault[];
+  readonly namespace: string;
+  /** Of the objects that go unless they are among `manifests`. */
+  readonly selector: string;
+}
+
+interface LiveObject {
+  readonly live: PlainObject;
+  readonly path: string;
+}
+
+const forbidden = 403;
+const folder = "/.project";
+const file = "compose.yaml";
+
+const faultOf = (note: Note) =>
+  note.file === file ? { line: note.line, message: note.text } : { line: 1, message: noteText(note) };
+
+/** `beside`: other files of its folder, such as `.env`, by their names. Throws `ManifestError`. */
+export async function convertPasted(
+  api: KubeApi,
+  text: string,
+  beside: ReadonlyMap<string, Uint8Array>,
+  defaultName: string,
+): Promise<PastedProject> {
+  const contents = [...beside, [file, new TextEncoder().encode(text)] as const];
+  const files = filesInMemory(new Map(contents.map(([name, bytes]) => [`${folder}/${name}`, bytes])));
+  try {
+    // Projects without a name would all be the same one, and each would remove the services of the last.
+    const project = loadProject({ files, paths: [`${folder}/${file}`], workingFolder: folder, defaultName });
+    if (project.name === "default")
+      throw new ManifestError(
+        "The project needs a name of its own: add a line such as `name: home`, or type one as the default namespace.",
+        1,
+      );
+    const converted = convertProject(project, {});
+    const { namespace, selector } = converted;
+    const found = await listObjects(api, new Map([["PersistentVolumeClaim", "v1"], ...workloadKinds]), namespace, {});
+    const live = found.map((each) => each.live);
+    const { objects, notes } = fitProject(converted, { live, earlier: [], isForced: false, force: undefined });
+    const manifests = objects.map(({ object, at }) => {
+      const line = at.file === file ? at.line : 1;
+      const { apiVersion, kind, metadata } = object;
+      return { apiVersion, kind, name: metadata.name ?? "", namespace, body: object, line, lineOf: () => line };
+    });
+    return { manifests, notes: notes.map(faultOf), namespace, selector };
+  } catch (error) {
+    if (!(error instanceof ComposeError)) throw error;
+    const { line, message } = faultOf(error.note);
+    throw new ManifestError(
+      message.replace(/does not exist: .*/, "is not here: open it together with the Compose file"),
+      line,
+    );
+  }
+}
+
+const listSchema = z.object({ items: z.array(plainObjectSchema.partial({ apiVersion: true, kind: true })) });
+
+/** The project's objects in the fleet. */
+export function liveObjects(api: KubeApi, { namespace, selector }: PastedProject): Promise<readonly LiveObject[]> {
+  return listObjects(api, projectKinds, namespace, { labelSelector: selector });
+}
+
+/** Kinds that the user may not list are passed over. */
+async function listObjects(
+  api: KubeApi,
+  versions: ReadonlyMap<string, string>,
+  namespace: string,
+  query: Readonly<Record<string, string>>,
+): Promise<readonly LiveObject[]> {
+  const kinds = new ServedKinds(api);
+  const lists = [...versions].map(async ([kind, apiVersion]) => {
+    const path = (await kinds.pathOf(apiVersion, kind, namespace, ""))?.slice(0, -1);
+    if (path === undefined) return [];
+    try {
+      const { body } = await api.ask({ method: "GET", path, query });
+      return listSchema
+        .parse(body)
+        .items.map((item) => ({ live: { ...item, apiVersion, kind }, path: `${path}/${item.metadata.name}` }));
+    } catch (error) {
+      if (error instanceof RefusedError && error.code === forbidden) return [];
+      throw error;
+    }
+  });
+  return (await Promise.all(lists)).flat();
+}
+
+const manifestOf = ({ manifests }: PastedProject, { kind, metadata }: PlainObject) =>
+  manifests.find((each) => each.kind === kind && each.name === metadata.name);
+
+/** Deletes the objects of services that have left the file, but no claim. Returns them. */
+export async function removeLeft(
+  api: KubeApi,
+  project: PastedProject,
+  objects: readonly LiveObject[],
+  isDryRun: boolean,
+): Promise<readonly Manifest[]> {
+  const left = objects.filter(
+    ({ live }) => !manifestOf(project, live) && !live.metadata.annotations?.[sourceAnnotation],
+  );
+  const { remove } = planPrune(left, new Set());
+  for (const { live, path } of isDryRun ? [] : remove) {
+    const options = { propagationPolicy: "Background", preconditions: { uid: live.metadata.uid } };
+    await api.ask({ method: "DELETE", path, body: { apiVersion: "v1", kind: "DeleteOptions", ...options } });
+  }
+  return remove.map(({ live }) => ({ ...live, name: live.metadata.name ?? "", body: live, line: 1, lineOf: () => 1 }));
+}

@@ -1,0 +1,76 @@
+/** Finds the Compose service of a pod, and gives new pods the claims for their images' `VOLUME`s. */
+import { ApiError } from "../../../../api/api-error.ts";
+import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
+import { jobResource } from "../../../../api/kinds/batch/job.ts";
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaimResource,
+} from "../../../../api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
+import type { ApiObject } from "../../../../api/meta/object-meta.ts";
+import { podOwner } from "../../../../api/rules/pod-owner.ts";
+import type { ControllerContext } from "../../../../client/controller-context.ts";
+import type { Informer } from "../../../../client/informer.ts";
+import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
+import { appNameLabel } from "../../contract/annotations.ts";
+import { claimsOfService, type Service, serviceOf, type Workload, withImageVolumes } from "./plan.ts";
+
+function byApp({ metadata }: ApiObject): readonly string[] {
+  const name = metadata.labels?.[appNameLabel];
+  return name === undefined ? [] : [`${metadata.namespace}/${name}`];
+}
+
+export class ComposeServices {
+  /** By their resources. */
+  readonly workloads: ReadonlyMap<string, Informer<Workload>>;
+  readonly #pods: Informer<Pod>;
+  readonly #claims: Informer<PersistentVolumeClaim>;
+  /** Pods of one service are created in turn, so that each sees which replicas the others are. */
+  readonly #turns = new KeyedMutex();
+
+  constructor({ informers }: ControllerContext) {
+    this.workloads = new Map<string, Informer<Workload>>([
+      ["deployments", informers.for(deploymentResource)],
+      ["daemonsets", informers.for(daemonSetResource)],
+      ["jobs", informers.for(jobResource)],
+    ]);
+    this.#pods = informers.for(podResource);
+    this.#claims = informers.for(persistentVolumeClaimResource);
+  }
+
+  /** Undefined for all other pods. */
+  find(pod: Pod): { readonly workload: Workload; readonly service: Service } | undefined {
+    if (pod.metadata.labels?.[appNameLabel] === undefined) return undefined;
+    const owner = podOwner(pod);
+    const workload = owner && this.workloads.get(owner.resource)?.cache.get(`${pod.metadata.namespace}/${owner.name}`);
+    const service = workload && serviceOf(workload);
+    return workload && service && { workload, service };
+  }
+
+  claimsOf(service: Service): readonly PersistentVolumeClaim[] {
+    return claimsOfService(service, this.#claims.cache.indexBy(byApp).get(`${service.namespace}/${service.name}`));
+  }
+
+  podsOf({ namespace, name }: Service): readonly Pod[] {
+    return this.#pods.cache.indexBy(byApp).get(`${namespace}/${name}`);
+  }
+
+  /** Calls `create` with the pod as it is to be stored. Throws `ApiError` while other pods have all of the service's claims. */
+  createPod(pod: Pod, create: (pod: Pod) => Promise<Pod>, signal: AbortSignal): Promise<Pod> {
+    const service = this.find(pod)?.service;
+    if (service === undefined) return create(pod);
+    const complete = () => {
+      const completed = withImageVolumes(pod, service, this.claimsOf(service), this.podsOf(service));
+      if (completed !== undefined) return completed;
+      const why = `other pods of ${service.name} still have the claims of its image's VOLUMEs: if this lasts, remove \`order: start-first\` from the service`;
+      throw ApiError.forbidden(podResource, pod.metadata.name, why);
+    };
+    if (service.replicas === undefined || this.claimsOf(service).length === 0) return create(complete());
+    return this.#turns.run(`${service.namespace}/${service.name}`, async () => {
+      const created = await create(complete());
+      await this.#pods.caughtUp(created.metadata.resourceVersion, signal);
+      return created;
+    });
+  }
+}

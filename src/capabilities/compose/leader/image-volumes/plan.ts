@@ -1,0 +1,168 @@
+/** Decides which claims keep the `VOLUME`s of a Compose service's image, and which pod gets which. */
+import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "../../../../api/kinds/apps/deployment.ts";
+import type { Job } from "../../../../api/kinds/batch/job.ts";
+import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { boardOfPod } from "../../../../controllers/daemon-set/pod-for-board.ts";
+import { contentVersion } from "../../../../lib/content-version.ts";
+import {
+  annotationItems,
+  appNameLabel,
+  composeClaimSpec,
+  fillAnnotation,
+  projectLabel,
+} from "../../contract/annotations.ts";
+import {
+  awaitedVolumes,
+  type ImageVolume,
+  imageVolumePrefix,
+  imageVolumesAnnotation,
+  type Kept,
+  keptAnnotation,
+  keptIn,
+  uncoveredPaths,
+} from "../../contract/image-volumes.ts";
+
+/** On a pod of a service with such claims: its number, from 1. For a global service, its board. */
+const replicaAnnotation = "bramble.io/replica";
+
+export type Workload = Deployment | DaemonSet | Job;
+
+/** The workload of a Compose service. */
+export interface Service {
+  readonly namespace: string;
+  readonly project: string;
+  readonly name: string;
+  /** Undefined for a global service. */
+  readonly replicas: number | undefined;
+  /** An update starts the new pod before the old one ends, so it cannot hand a claim over. */
+  readonly overlaps: boolean;
+}
+
+/** Undefined for a workload that no Compose file has made. */
+export function serviceOf(workload: Workload): Service | undefined {
+  const { namespace = "", labels } = workload.metadata;
+  const project = labels?.[projectLabel];
+  const name = workload.spec.template.metadata?.labels?.[appNameLabel];
+  if (project === undefined || name === undefined) return undefined;
+  const service = { namespace, project, name, overlaps: false };
+  if (workload.kind === "DaemonSet") return { ...service, replicas: undefined };
+  if (workload.kind === "Job") return { ...service, replicas: workload.spec.parallelism ?? 1 };
+  const { replicas, strategy } = workload.spec;
+  const overlaps = strategy.type !== "Recreate" && Number.parseInt(`${strategy.rollingUpdate?.maxSurge}`, 10) !== 0;
+  return { ...service, replicas, overlaps };
+}
+
+export function modeOf({ overlaps }: Service): "claims" | "pod" {
+  return overlaps ? "pod" : "claims";
+}
+
+/** Those of `claims` that keep the service's VOLUMEs. A claim of another project with a service of that name is none. */
+export function claimsOfService(
+  { project, name }: Service,
+  claims: readonly PersistentVolumeClaim[],
+): readonly PersistentVolumeClaim[] {
+  return claims.filter((claim) => {
+    const { labels, deletionTimestamp } = claim.metadata;
+    const isOwn = labels?.[projectLabel] === project && labels[appNameLabel] === name;
+    return isOwn && deletionTimestamp === undefined && keptIn(claim) !== undefined;
+  });
+}
+
+/** The replicas that `pod` may be, as one of `podCount` pods. A service may ask for far more than its quota admits. */
+function replicasOf({ replicas }: Service, pod: Pod, podCount: number): readonly string[] {
+  if (replicas === undefined) return [boardOfPod(pod) ?? ""];
+  return Array.from({ length: Math.min(replicas, podCount) }, (_, index) => `${index + 1}`);
+}
+
+/**
+ * The new `pod` with the claims of a replica that no other pod is; undefined while there is none. It may follow a pod that
+ * is still ending: the claims are `ReadWriteOncePod`, so the scheduler lets it wait.
+ */
+export function withImageVolumes(
+  pod: Pod,
+  service: Service,
+  claims: readonly PersistentVolumeClaim[],
+  siblings: readonly Pod[],
+): Pod | undefined {
+  const marked = { ...pod.metadata.annotations, [imageVolumesAnnotation]: modeOf(service) };
+  if (claims.length === 0) return { ...pod, metadata: { ...pod.metadata, annotations: marked } };
+  const staying = siblings.filter((other) => !isPodFinished(other) && !isTerminating(other));
+  const taken = new Set(staying.map(({ metadata }) => metadata.annotations?.[replicaAnnotation]));
+  const replicas = replicasOf(service, pod, staying.length + 1);
+  const replica = replicas.find((each) => service.replicas === undefined || !taken.has(each));
+  if (replica === undefined) return undefined;
+  const added = mountsFor(pod, claims, replica);
+  const filled = [...annotationItems(pod.metadata, fillAnnotation), ...added.map(({ name }) => name)];
+  const annotations = {
+    ...marked,
+    [replicaAnnotation]: replica,
+    ...(filled.length > 0 && { [fillAnnotation]: filled.join(",") }),
+    // A service that is scaled down loses its highest numbers.
+    ...(service.replicas !== undefined && { "controller.kubernetes.io/pod-deletion-cost": `-${replica}` }),
+  };
+  const containers = pod.spec.containers.map((container) => {
+    const own = added.filter((each) => each.container === container.name);
+    const mounts = own.map(({ name, path }) => ({ name, mountPath: path }));
+    return own.length === 0
+      ? container
+      : { ...container, volumeMounts: [...(container.volumeMounts ?? []), ...mounts] };
+  });
+  const volumes = added.map(({ name, claimName }) => ({ name, persistentVolumeClaim: { claimName } }));
+  return {
+    ...pod,
+    metadata: { ...pod.metadata, annotations },
+    spec: { ...pod.spec, containers, volumes: [...(pod.spec.volumes ?? []), ...volumes] },
+  };
+}
+
+/** A mount that the Compose file has at the same path takes precedence. */
+function mountsFor({ spec }: Pod, claims: readonly PersistentVolumeClaim[], replica: string) {
+  const found = new Map<string, ImageVolume & { readonly claimName: string }>();
+  for (const claim of claims.toSorted((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1))) {
+    const kept = keptIn(claim);
+    const container = spec.containers.find(({ name }) => name === kept?.container);
+    if (kept?.replica !== replica || container === undefined) continue;
+    for (const path of uncoveredPaths(container, [kept.path]))
+      found.set(`${container.name} ${path}`, { container: container.name, path, claimName: claim.metadata.name });
+  }
+  return Array.from(found.values(), (each, index) => ({ ...each, name: `${imageVolumePrefix}${index + 1}` }));
+}
+
+/** The claims that the successor of the waiting `pod` may need, whichever replica it will be, and that do not exist. */
+export function missingClaims(
+  pod: Pod,
+  service: Service,
+  claims: readonly PersistentVolumeClaim[],
+  podsOfService: readonly Pod[],
+): readonly PersistentVolumeClaim[] {
+  const keyOf = (kept: Kept | undefined) => `${kept?.replica} ${kept?.container} ${kept?.path}`;
+  const present = new Set(claims.map((claim) => keyOf(keptIn(claim))));
+  return replicasOf(service, pod, podsOfService.length)
+    .flatMap((replica) => awaitedVolumes(pod).map((volume) => ({ ...volume, replica })))
+    .filter((kept) => !present.has(keyOf(kept)))
+    .map((kept) => claimFor(service, kept));
+}
+
+/** It has no owner: like a named volume, it outlasts the service. */
+function claimFor({ namespace, project, name, replicas }: Service, kept: Kept): PersistentVolumeClaim {
+  const { container, path, replica } = kept;
+  const folder = path.slice(path.lastIndexOf("/") + 1);
+  const words = [container, folder, ...(replica === "1" && replicas !== undefined ? [] : [replica])].join("-");
+  const readable = words.toLowerCase().replaceAll(/[^a-z\d]+/g, "-");
+  const hash = contentVersion(JSON.stringify([project, name, container, path, replica])).slice(0, 8);
+  return {
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: {
+      name: `${readable.slice(0, 54).replace(/-$/, "")}-${hash}`,
+      namespace,
+      labels: { [projectLabel]: project, [appNameLabel]: name },
+      annotations: { [keptAnnotation]: JSON.stringify(kept) },
+    },
+    spec: { ...composeClaimSpec, accessModes: ["ReadWriteOncePod"], volumeMode: "Filesystem" },
+    status: {},
+  };
+}

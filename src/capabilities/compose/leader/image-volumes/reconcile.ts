@@ -1,0 +1,108 @@
+/**
+ * Creates claims for the `VOLUME`s that a board has found in a Compose service's image, and replaces the pod that waits for
+ * them. Its container has not run, so it has no data.
+ */
+import { eventResource } from "../../../../api/kinds/event.ts";
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaimResource,
+} from "../../../../api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
+import type { ControllerContext } from "../../../../client/controller-context.ts";
+import { defineController, watch } from "../../../../client/define-controller.ts";
+import { EventRecorder } from "../../../../client/event-recorder.ts";
+import { objectKey } from "../../../../client/object-cache.ts";
+import { waitForDeletion } from "../../../../client/wait-for-deletion.ts";
+import { releasePods } from "../../../../controllers/job/release-pods.ts";
+import { messageOf } from "../../../../lib/errors.ts";
+import { projectLabel } from "../../contract/annotations.ts";
+import { awaitedVolumes, imageVolumePrefix, imageVolumesAnnotation, keptIn } from "../../contract/image-volumes.ts";
+import { ComposeServices } from "./compose-services.ts";
+import { missingClaims, modeOf, type Service, serviceOf, type Workload } from "./plan.ts";
+
+const deletedClaimMs = 2_000;
+
+export function imageVolumesController(context: ControllerContext): Controller {
+  const { client, informers } = context;
+  const pods = informers.for(podResource);
+  const claims = informers.for(persistentVolumeClaimResource);
+  const services = new ComposeServices(context);
+  const recorder = new EventRecorder(client, eventResource, "image-volumes-controller", context);
+
+  async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    const pod = pods.cache.get(key);
+    const found = pod && services.find(pod);
+    if (pod === undefined || found === undefined) return done;
+    const { workload, service } = found;
+    await followRenaming(pod, service, signal);
+    if (isPodFinished(pod) || isTerminating(pod)) return done;
+    if (pod.metadata.annotations?.[imageVolumesAnnotation] === undefined) {
+      // A pod from an earlier release's leader. It runs on, and its board reports data that no claim has.
+      const metadata = { uid: pod.metadata.uid, annotations: { [imageVolumesAnnotation]: modeOf(service) } };
+      const written = await client.mergePatch(podResource, pod.metadata, { metadata }, signal);
+      await pods.caughtUp(written.metadata.resourceVersion, signal);
+      return done;
+    }
+    if (awaitedVolumes(pod).length === 0) return done;
+    for (const claim of missingClaims(pod, service, services.claimsOf(service), services.podsOf(service))) {
+      const known = claims.cache.get(objectKey(claim));
+      if (known?.metadata.deletionTimestamp !== undefined) return { kind: "after", delayMs: deletedClaimMs };
+      // One that a person has restored under this name may lack its labels.
+      if (known === undefined) await create(claim, workload, signal);
+      else await patchClaim(known, claim.metadata, signal);
+    }
+    // A Job would count the pod as failed.
+    await releasePods(client, pods, [pod], signal);
+    await client.remove(podResource, pod, {}, signal);
+    await waitForDeletion(pods, key, pod.metadata.uid, signal);
+    return done;
+  }
+
+  async function create(claim: PersistentVolumeClaim, workload: Workload, signal: AbortSignal): Promise<void> {
+    const subject = `the claim ${claim.metadata.name} for the VOLUME ${keptIn(claim)?.path} of the image`;
+    try {
+      const written = await client.create(persistentVolumeClaimResource, claim, signal);
+      await claims.caughtUp(written.metadata.resourceVersion, signal);
+      recorder.record(workload, { type: "Normal", reason: "ImageVolumeKept", message: `Created ${subject}` });
+    } catch (thrown) {
+      const message = `Cannot create ${subject}: ${messageOf(thrown)}`;
+      if (!signal.aborted) recorder.record(workload, { type: "Warning", reason: "FailedCreate", message });
+      throw thrown;
+    }
+  }
+
+  /** The claims that the pod has stay with its service when the project gets another name. */
+  async function followRenaming(pod: Pod, { namespace, project }: Service, signal: AbortSignal): Promise<void> {
+    for (const { name, persistentVolumeClaim } of pod.spec.volumes ?? []) {
+      const claim = claims.cache.get(`${namespace}/${persistentVolumeClaim?.claimName}`);
+      if (
+        claim !== undefined &&
+        name.startsWith(imageVolumePrefix) &&
+        claim.metadata.labels?.[projectLabel] !== project
+      )
+        await patchClaim(claim, { labels: { [projectLabel]: project } }, signal);
+    }
+  }
+
+  async function patchClaim(claim: PersistentVolumeClaim, metadata: object, signal: AbortSignal): Promise<void> {
+    const written = await client.mergePatch(persistentVolumeClaimResource, claim.metadata, { metadata }, signal);
+    await claims.caughtUp(written.metadata.resourceVersion, signal);
+  }
+
+  return defineController(context, {
+    name: "image-volumes",
+    watches: [
+      watch(pods, ({ type, key, object }) => (type !== "deleted" && services.find(object) ? [key] : [])),
+      ...Array.from(services.workloads.values(), (informer) =>
+        watch(informer, (change) => {
+          const service = serviceOf(change.object);
+          const isKnown = change.type === "updated" && serviceOf(change.old)?.project === service?.project;
+          return service === undefined || isKnown ? [] : services.podsOf(service).map(objectKey);
+        }),
+      ),
+    ],
+    reconcile,
+  });
+}

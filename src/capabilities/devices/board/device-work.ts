@@ -1,0 +1,283 @@
+/** Gives the board's Devices to its containers: checks each pod's right, keeps others from a device in use, and follows plugging. */
+import { join } from "node:path";
+import { z } from "zod";
+import type { BoardContext } from "../../../agent/board-context.ts";
+import type { Problem } from "../../../agent/pod/container-status.ts";
+import { label, latest, type ObservedPod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
+import { isOver } from "../../../agent/pod/progress.ts";
+import { policyOf } from "../../../agent/pod/restart.ts";
+import { StepError } from "../../../agent/pod/step-error.ts";
+import type { Runtime, RuntimeContainer, RuntimeDevice } from "../../../agent/ports.ts";
+import type { Container } from "../../../api/kinds/container.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { ownValue } from "../../../lib/own-value.ts";
+import { PartLoop } from "../../../lib/parts/part-loop.ts";
+import { deviceRefusal } from "../contract/device-access.ts";
+import { devicePath, devicePathAnnotation } from "../contract/device-names.ts";
+import { devicesOfContainer, devicesOfPod } from "../contract/pod-devices.ts";
+import { DeviceWatch } from "./device-watch.ts";
+import { type GivenFile, givenFiles } from "./match.ts";
+import { type DeviceUse, planRunning, planSuccessor } from "./plan.ts";
+import type { DeviceFiles } from "./ports.ts";
+import { eventReasonOf, inUse, keepsResetting, missing, refused, samePath } from "./problems.ts";
+import type { DeviceVerdict } from "./verdicts.ts";
+
+/** A program without its device has little to finish, and its successor is waiting. */
+const graceSecondsMax = 2;
+
+const givenFileSchema = z.object({
+  target: z.string(),
+  path: z.string(),
+  number: z.string(),
+  instance: z.string(),
+  group: z.number(),
+});
+/** The value of `label.devices`. */
+const recordSchema = z.object({ resets: z.number(), given: z.array(z.tuple([z.string(), z.array(givenFileSchema)])) });
+
+/** What a new container gets. */
+export interface DeviceGrant {
+  readonly devices: readonly RuntimeDevice[];
+  readonly groups: readonly string[];
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+export interface PodDevicesOptions extends BoardContext {
+  readonly podsDirectory: string;
+  readonly runtime: Runtime;
+  readonly deviceFiles: () => Promise<DeviceFiles>;
+  /** Has a pod planned again. */
+  readonly wake: (uid: string) => void;
+}
+
+interface PodState {
+  /** The Devices that are reserved for the pod. */
+  readonly held: Set<string>;
+  /** For the next container, by its name. */
+  readonly resets: Map<string, number>;
+  /** The last warning about each container. */
+  readonly warnings: Map<string, string>;
+}
+
+export class DeviceWork {
+  readonly #options: PodDevicesOptions;
+  readonly #files: DeviceFiles;
+  readonly #watch: DeviceWatch;
+  readonly #loop: PartLoop;
+  /** By uid. */
+  readonly #pods = new Map<string, PodState>();
+  #isAdopted = false;
+
+  constructor(options: PodDevicesOptions, files: DeviceFiles) {
+    this.#options = options;
+    this.#files = files;
+    this.#watch = new DeviceWatch({
+      clock: options.clock,
+      files,
+      objects: () => options.desired.slice.value.objects.filter(({ kind }) => kind === "Device"),
+      isWanted: (name) => this.#pods.values().some(({ held }) => held.has(name)),
+      onAmounts: (amounts) => options.reporter.node.setDevices(amounts),
+      onChange: () => this.#wakePods(),
+    });
+    this.#loop = new PartLoop(this.#watch, options);
+  }
+
+  sliceChanged(): void {
+    this.#loop.wake();
+  }
+
+  stop(): Promise<void> {
+    return this.#loop.stop();
+  }
+
+  forget(uid: string): void {
+    if (this.#pods.delete(uid)) this.#wakePods();
+  }
+
+  async judge(pod: Pod, observed: ObservedPod): Promise<ReadonlyMap<string, DeviceVerdict>> {
+    await this.#adopt();
+    const verdicts = new Map<string, DeviceVerdict>();
+    // Without a sandbox the pod may be waiting for the end of one that needs the device until then.
+    if (isOver(pod, observed) || observed.sandboxes.length === 0) {
+      if (observed.containers.every(({ state }) => state !== "running")) this.forget(observed.uid);
+      return verdicts;
+    }
+    this.#stateOf(observed.uid);
+    await this.#watch.refresh();
+    const roles = [["init", pod.spec.initContainers ?? []] as const, ["app", pod.spec.containers] as const];
+    for (const [role, containers] of roles)
+      for (const container of containers.filter((one) => devicesOfContainer(one).length > 0)) {
+        const last = latest(observed, role, container.name);
+        // An init container that has done its work waits for nothing, unless the pod starts again.
+        const isDone = last?.state === "exited" && last.exitCode === 0 && policyOf(pod, container, role) !== "Always";
+        if (isDone && last.sandboxId === observed.sandboxes[0]?.id) continue;
+        const verdict =
+          last?.state === "running"
+            ? await this.#judgeRunning(pod, container, last)
+            : this.#judgeStart(pod, container, last);
+        if (verdict !== undefined) verdicts.set(container.name, verdict);
+      }
+    return verdicts;
+  }
+
+  /** Throws `StepError` if the container cannot have its devices now. */
+  async grant(pod: Pod, container: Container): Promise<DeviceGrant> {
+    await this.#watch.refresh();
+    const problem = this.#startProblem(pod, container);
+    if (problem !== undefined) throw new StepError(problem.reason, problem.message);
+    const uid = pod.metadata.uid ?? "";
+    const given = devicesOfContainer(container).map((name) => [name, this.#current(pod, name)] as const);
+    const directory = join(this.#options.podsDirectory, uid, "devices");
+    const [devices, groups] = [[] as DeviceGrant["devices"][number][], new Set<string>()];
+    for (const file of given.flatMap(([, files]) => files)) {
+      const copy = await this.#files.copy(file, directory).catch((thrown: unknown) => {
+        this.#options.log.warn("cannot copy a device file, passing its group instead", { error: messageOf(thrown) });
+      });
+      if (copy === undefined && file.group !== 0) groups.add(`${file.group}`);
+      devices.push({ source: copy ?? file.path, target: file.target, readOnly: false });
+    }
+    const resets = this.#stateOf(uid).resets.get(container.name) ?? 0;
+    return { devices, groups: [...groups], labels: { [label.devices]: JSON.stringify({ resets, given }) } };
+  }
+
+  /** After a restart of the agent, the engine shows who has which device. */
+  async #adopt(): Promise<void> {
+    if (this.#isAdopted) return;
+    const containers = await this.#options.runtime.list(label.devices);
+    if (this.#isAdopted) return;
+    this.#isAdopted = true;
+    for (const container of containers.filter(({ state }) => state === "running"))
+      for (const [name] of recordOf(container).given) this.#stateOf(container.labels[label.uid] ?? "").held.add(name);
+  }
+
+  async #judgeRunning(pod: Pod, container: Container, running: PodContainer): Promise<DeviceVerdict | undefined> {
+    const isRestarted = policyOf(pod, container, running.role) === "Always";
+    // A program that ends politely would otherwise count as having succeeded.
+    const fullSeconds = isRestarted ? pod.spec.terminationGracePeriodSeconds : 0;
+    // The container of an earlier release got nothing, and an upgrade restarts no pod.
+    for (const [name, given] of recordOf(running).given) {
+      if (this.#refusal(pod, name) !== undefined)
+        return { type: "stop", why: "deviceDenied", graceSeconds: fullSeconds };
+      const use = this.#use(pod, name, running, given);
+      const rivals = this.#watch.get(name)?.match.rivals ?? [];
+      const isIntact = given.every((file) =>
+        rivals.some((one) => one.path === file.path && one.instance === file.instance),
+      );
+      const decision = planRunning({ ...use, isIntact, isRestarted, isNumberTaken: await this.#isNumberTaken(use) });
+      const graceSeconds = Math.min(fullSeconds, graceSecondsMax);
+      if (decision === "replaced") return { type: "stop", why: "deviceGone", graceSeconds: 0 };
+      if (decision === "unplugged") return { type: "stop", why: "deviceGone", graceSeconds };
+      if (decision === "replugged") return { type: "stop", why: "deviceBack", graceSeconds };
+      if (decision === "giveUp") this.#warn(pod, container, keepsResetting(name));
+    }
+    return undefined;
+  }
+
+  async #isNumberTaken({ given, current }: DeviceUse): Promise<boolean> {
+    const lost = given.filter(({ number }) => current.every((file) => file.number !== number));
+    if (lost.length === 0 || !this.#files.isSettled()) return false;
+    const contents = await Promise.all(lost.map(({ path }) => this.#files.read(path)));
+    return contents.some((content, index) => content.type === "file" && content.file.number === lost[index]?.number);
+  }
+
+  #judgeStart(pod: Pod, container: Container, ended: PodContainer | undefined): DeviceVerdict | undefined {
+    const problem = this.#startProblem(pod, container);
+    const { resets, warnings } = this.#stateOf(pod.metadata.uid ?? "");
+    if (problem !== undefined) {
+      // The board looks more often while a pod waits.
+      if (!warnings.has(container.name)) this.#loop.wake();
+      this.#warn(pod, container, problem);
+      return { type: "wait", problem };
+    }
+    warnings.delete(container.name);
+    if (ended === undefined) return undefined;
+    const successor = planSuccessor(recordOf(ended).given.map(([name, given]) => this.#use(pod, name, ended, given)));
+    resets.set(container.name, successor.resets);
+    return successor.isAtOnce ? { type: "startAtOnce" } : undefined;
+  }
+
+  #startProblem(pod: Pod, container: Container): Problem | undefined {
+    const refusal = devicesOfPod(pod.spec)
+      .map((name) => this.#refusal(pod, name))
+      .find(Boolean);
+    if (refusal !== undefined) return refused(refusal);
+    const busy = this.#reserve(pod);
+    if (busy !== undefined) return busy;
+    const names = devicesOfContainer(container);
+    for (const name of names) {
+      const device = this.#watch.get(name);
+      if (device?.match.files.size === 0) return missing(name, device.spec, device.match, this.#options.node);
+    }
+    const targets = names.flatMap((name) => this.#current(pod, name).map(({ target }) => target));
+    const twice = targets.find((target, index) => targets.indexOf(target) !== index);
+    return twice === undefined ? undefined : samePath(twice);
+  }
+
+  #refusal({ metadata: { namespace = "", annotations } }: Pod, name: string): string | undefined {
+    const spec = this.#watch.get(name)?.spec;
+    if (spec === undefined)
+      return `the board ${this.#options.node} has no Device ${name}: see "bramble devices" for the Devices and their boards, and "bramble devices name" to add one`;
+    const path = ownValue(annotations, devicePathAnnotation(name));
+    const wrong = path === undefined ? undefined : devicePath(path);
+    return deviceRefusal(name, spec, namespace) ?? (wrong && `the annotation ${devicePathAnnotation(name)} ${wrong}`);
+  }
+
+  /** Reserves all Devices of the pod or none, so that two pods never wait for each other. */
+  #reserve(pod: Pod): Problem | undefined {
+    const own = this.#stateOf(pod.metadata.uid ?? "");
+    const names = devicesOfPod(pod.spec);
+    const isBusy = (name: string) =>
+      !own.held.has(name) &&
+      !this.#watch.get(name)?.spec.shared &&
+      this.#pods.values().some(({ held }) => held.has(name));
+    const busy = names.find(isBusy);
+    if (busy !== undefined) return inUse(busy, this.#options.node);
+    for (const name of names) own.held.add(name);
+    return undefined;
+  }
+
+  #current({ metadata }: Pod, name: string): readonly GivenFile[] {
+    const device = this.#watch.get(name);
+    return device === undefined
+      ? []
+      : givenFiles(device.match, ownValue(metadata.annotations, devicePathAnnotation(name)));
+  }
+
+  #use(pod: Pod, name: string, container: PodContainer, given: readonly GivenFile[]): DeviceUse {
+    const device = this.#watch.get(name);
+    return {
+      given,
+      current: this.#current(pod, name),
+      departure: device && this.#watch.departureOf(device),
+      startedAtMs: container.startedAtMs ?? container.createdAtMs,
+      resets: recordOf(container).resets,
+    };
+  }
+
+  #warn(pod: Pod, { name }: Container, problem: Problem): void {
+    const { message } = problem;
+    const { warnings } = this.#stateOf(pod.metadata.uid ?? "");
+    if (warnings.get(name) === message) return;
+    warnings.set(name, message);
+    this.#options.reporter.events.record(pod, "Warning", eventReasonOf(problem), message, name);
+  }
+
+  #stateOf(uid: string): PodState {
+    const state = this.#pods.get(uid) ?? { held: new Set(), resets: new Map(), warnings: new Map() };
+    this.#pods.set(uid, state);
+    return state;
+  }
+
+  #wakePods(): void {
+    for (const uid of this.#pods.keys()) this.#options.wake(uid);
+  }
+}
+
+function recordOf({ labels }: RuntimeContainer): z.infer<typeof recordSchema> {
+  try {
+    return recordSchema.parse(JSON.parse(labels[label.devices] ?? ""));
+  } catch {
+    return { resets: 0, given: [] };
+  }
+}

@@ -1,0 +1,49 @@
+/** Decides which files a Device stands for on this board, and where a container sees them. Pure. */
+import type { DeviceSpec } from "../contract/device.ts";
+import { matchesUsb } from "../contract/device-access.ts";
+import type { DeviceFile, FoundDevice, PathContent } from "./ports.ts";
+
+export interface Match {
+  /** By their paths below `place`; the empty path is `place` itself. None if the board cannot offer the device. */
+  readonly files: ReadonlyMap<string, DeviceFile>;
+  /** Where a container sees the device unless its pod names another path. */
+  readonly place: string;
+  /** Why the board does not offer the device although something is there. */
+  readonly unusable?: string;
+  /** The files of several devices that cannot be told apart. */
+  readonly rivals?: readonly DeviceFile[];
+}
+
+const nothing: Match = { files: new Map(), place: "" };
+
+export function matchPath(path: string, content: PathContent): Match {
+  if (content.type === "file") return { files: new Map([["", content.file]]), place: path };
+  if (content.type === "folder") return { files: content.files, place: path };
+  return content.type === "missing" ? nothing : { ...nothing, unusable: content.why };
+}
+
+/** Never guesses between two devices: the wrong stick would join or erase the wrong network. */
+export function matchUsb(name: string, usb: NonNullable<DeviceSpec["usb"]>, found: readonly FoundDevice[]): Match {
+  const matching = found.filter((device) => matchesUsb(usb, device));
+  const ports = [...new Set(matching.map((device) => device.usb?.port))].sort();
+  if (ports.length > 1) {
+    const unusable = `${ports.length} devices match it, at the ports ${ports.join(" and ")}`;
+    return { ...nothing, unusable, rivals: matching.flatMap(({ files }) => files) };
+  }
+  const [device] = matching.toSorted((a, b) => (a.usb?.interface ?? "").localeCompare(b.usb?.interface ?? ""));
+  const [first] = device?.files ?? [];
+  if (device === undefined || first === undefined) return nothing;
+  // ALSA and libusb compute these paths from what they read in /proc and /sys.
+  if (usb.type === "usb") return { files: new Map([["", first]]), place: first.path };
+  if (usb.type !== "sound") return { files: new Map([["", first]]), place: `/dev/${name}` };
+  return { files: new Map(device.files.map((file) => [file.path.replace(/.*\//, ""), file])), place: "/dev/snd" };
+}
+
+/** A file as one container has it. */
+export interface GivenFile extends DeviceFile {
+  readonly target: string;
+}
+
+export function givenFiles({ files, place }: Match, ownPlace = place): readonly GivenFile[] {
+  return Array.from(files, ([below, file]) => ({ ...file, target: below === "" ? ownPlace : `${ownPlace}/${below}` }));
+}

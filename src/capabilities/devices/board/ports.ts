@@ -1,0 +1,34 @@
+/** The board's device files, as the agent sees them. */
+import type { PluggedDevice } from "../contract/board-devices.ts";
+
+export interface DeviceFile {
+  /** Without links. */
+  readonly path: string;
+  /** `c 188 0`: what the kernel lets a container open. After unplugging, the number may go to another device. */
+  readonly number: string;
+  /** Differs each time that the file is created, and so each time that a device is plugged in. */
+  readonly instance: string;
+  readonly group: number;
+}
+
+export interface FoundDevice extends PluggedDevice {
+  readonly files: readonly DeviceFile[];
+}
+
+/** A device file, or the device files of a folder by their relative paths. */
+export type PathContent =
+  | { readonly type: "file"; readonly file: DeviceFile }
+  | { readonly type: "folder"; readonly files: ReadonlyMap<string, DeviceFile> }
+  | { readonly type: "missing" }
+  | { readonly type: "unusable"; readonly why: string };
+
+export interface DeviceFiles {
+  /** A text that changes when any device comes or goes, or one of the paths changes. It costs a few system calls. */
+  changeMark(paths: readonly string[]): string;
+  /** False while udev may still be about to add links. */
+  isSettled(): boolean;
+  scan(): Promise<readonly FoundDevice[]>;
+  read(path: string): Promise<PathContent>;
+  /** Creates a file for the same device in `directory`, which any user may open, and returns its path. */
+  copy(file: DeviceFile, directory: string): Promise<string>;
+}

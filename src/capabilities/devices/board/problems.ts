@@ -1,0 +1,48 @@
+/** Why a container does not get its device, with the remedy. Pure. */
+
+import type { Problem } from "../../../agent/pod/container-status.ts";
+import { type DeviceSpec, matchText } from "../contract/device.ts";
+import { unusableText } from "../contract/device-access.ts";
+import type { Match } from "./match.ts";
+import { resetsMax } from "./plan.ts";
+
+const configReason = "CreateContainerConfigError";
+
+export function refused(message: string): Problem {
+  return { reason: configReason, message };
+}
+
+export function eventReasonOf({ reason }: Problem): string {
+  return reason === configReason ? "Failed" : reason;
+}
+
+export function samePath(target: string): Problem {
+  return refused(
+    `two Devices would appear as ${target}: give one of them another path with the pod's annotation devices.bramble.io/NAME`,
+  );
+}
+
+export function inUse(name: string, node: string): Problem {
+  return {
+    reason: "DeviceInUse",
+    message: `another pod on ${node} has the Device ${name}: end that pod, or set spec.shared of the Device if several programs can use it at once`,
+  };
+}
+
+export function missing(name: string, spec: DeviceSpec, { unusable }: Match, node: string): Problem {
+  const cause =
+    unusable === undefined
+      ? `the Device ${name} (${matchText(spec)}) is not plugged into ${node}`
+      : `${unusableText(name)}: ${unusable}`;
+  return {
+    reason: "DeviceMissing",
+    message: `${cause}. The container starts when the device is there; "bramble devices" shows what is plugged in`,
+  };
+}
+
+export function keepsResetting(name: string): Problem {
+  return {
+    reason: "DeviceKeepsResetting",
+    message: `the Device ${name} came back under another number after more than ${resetsMax} starts in a row, so the container now runs without it. Switch off the program's reset of the device (Z-Wave JS: "soft reset") or check the power supply, and delete the pod`,
+  };
+}

@@ -1,0 +1,180 @@
+/** `bramble devices`: what is plugged into the boards, and the names by which pods ask for it. */
+import { type Command, Option } from "commander";
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
+import { parseOrRefuse } from "../../../api/parse-object.ts";
+import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
+import { nameValue } from "../../../cli/option-values.ts";
+import { type OutputFormat, outputValue, textTable } from "../../../cli/output.ts";
+import { administratorOptions } from "../../../cli/shared-options.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { successBody } from "../../../client/reply.ts";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { inParallel } from "../../../lib/in-parallel.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { boardDevicesSchema, devicesPath, identityText, isWorthListing, namesOf } from "../contract/board-devices.ts";
+import { type Device, deviceResource, matchText, pluggedCondition } from "../contract/device.ts";
+import { devicePath, deviceResourceName } from "../contract/device-names.ts";
+import { type NamingFlags, planNaming, type Sighting } from "./plan.ts";
+
+interface ListFlags extends AdministratorFiles {
+  readonly board?: string;
+  readonly output: OutputFormat;
+}
+
+interface NameFlags extends AdministratorFiles, NamingFlags {
+  readonly namespaces?: string;
+  readonly shared?: boolean;
+  readonly replace?: boolean;
+}
+
+const askedAtOnce = 16;
+
+export function addDeviceCommands(program: Command, actions: CliActions, io: CliContext): void {
+  const devices = program.command("devices").description("show what is plugged into the boards, and name it for pods");
+  administratorOptions(
+    devices.command("list", { isDefault: true }).description("show the boards' devices; the default"),
+  )
+    .option("--board <name>", "only those of this board")
+    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .action(async (flags: ListFlags) => list(await actions.connect(flags), flags, io));
+  administratorOptions(devices.command("name").description("make a Device, which pods can ask for without privileges"))
+    .argument("<name>", "as in zigbee", nameValue("the name"))
+    .argument("<path>", "as `bramble devices` shows it, or another file or folder below /dev")
+    .option("--board <name>", "the board with this path, if there are several")
+    .option("--namespaces <names>", "those whose pods may ask for it, with commas, or '*'; by default `default`")
+    .option("--shared", "let several pods use it at once; the default for graphics")
+    .option("--anywhere", "accept it in any port of any board, also without a serial number")
+    .option("--replace", "give an existing name to this device, as after buying a new stick")
+    .action(async (name: string, path: string, flags: NameFlags) =>
+      giveName(await actions.connect(flags), name, path, flags, io),
+    );
+}
+
+/** Warns of each board that does not answer. Throws if that is `needed`. */
+async function askBoards(
+  { api }: FleetConnection,
+  boards: readonly string[],
+  needed: string | undefined,
+  io: CliContext,
+) {
+  const answers = new Map<string, readonly Sighting[]>();
+  await inParallel(boards, askedAtOnce, async (board) => {
+    try {
+      const { devices } = boardDevicesSchema.parse(
+        successBody(await api.request({ method: "GET", path: devicesPath(board) })),
+      );
+      answers.set(
+        board,
+        devices.map((device) => ({ board, ...device })),
+      );
+    } catch (thrown) {
+      if (board === needed) throw thrown;
+      io.err(`Warning: the devices of ${board} are unknown: ${oneLine(messageOf(thrown))}\n`);
+    }
+  });
+  return boards.flatMap((board) => answers.get(board) ?? []);
+}
+
+async function boardNames(client: ApiClient, named: string | undefined): Promise<readonly string[]> {
+  const names = (await client.list(nodeResource)).items.map(({ metadata }) => metadata.name);
+  if (named === undefined || names.includes(named)) return names;
+  throw new UsageError(`the fleet has no board ${JSON.stringify(named)}: see \`bramble get nodes\``);
+}
+
+async function list(connection: FleetConnection, { board, output }: ListFlags, io: CliContext): Promise<void> {
+  const client = new ApiClient(connection.api);
+  const boards = (await boardNames(client, board)).filter((name) => (board ?? name) === name);
+  const [all, { items: named }] = await Promise.all([
+    askBoards(connection, boards, board, io),
+    client.list(deviceResource),
+  ]);
+  const sightings = all.map((one) => ({ ...one, names: namesOf(one, one.board, named) }));
+  if (output === "json") return io.out(`${JSON.stringify(sightings, null, 2)}\n`);
+  const onBoard = Map.groupBy(all, (one) => one.board);
+  const rows = [
+    ...sightings
+      .filter((one) => one.names.length > 0 || isWorthListing(one, onBoard.get(one.board) ?? []))
+      .map((one) => [
+        one.board,
+        one.path,
+        one.type,
+        one.names.join(",") || "-",
+        one.description || "-",
+        identityText(one),
+      ]),
+    ...named
+      .filter(({ metadata }) => !sightings.some(({ names }) => names.includes(metadata.name)))
+      .flatMap(unlistedRows),
+  ].filter(([own]) => board === undefined || own === board || own === "-");
+  if (rows.length === 0) return io.out("No devices were found.\n");
+  io.out(
+    textTable(
+      [["BOARD", "PATH", "TYPE", "NAME", "DESCRIPTION", "USB"], ...rows].map((row) => row.map((cell) => oneLine(cell))),
+    ),
+  );
+  if (named.length === 0) io.out("\nTo let pods use one of them: bramble devices name NAME PATH\n");
+}
+
+/** For a Device that is missing, or is of a type that boards do not list. */
+function unlistedRows({ metadata: { name }, spec, status }: Device): string[][] {
+  if (status.nodes !== undefined) return status.nodes.map((board) => [board, spec.path ?? "-", "other", name, "-"]);
+  const cause = findCondition(status.conditions, pluggedCondition)?.message ?? matchText(spec);
+  return [[spec.nodeName ?? "-", "-", "missing", name, cause]];
+}
+
+async function giveName(
+  connection: FleetConnection,
+  name: string,
+  typed: string,
+  flags: NameFlags,
+  io: CliContext,
+): Promise<void> {
+  const path = typed.replace(/(?<=.)\/$/, "");
+  const wrong = devicePath(path);
+  if (wrong !== undefined) throw new UsageError(`the path ${JSON.stringify(typed)} ${wrong}`);
+  const client = new ApiClient(connection.api);
+  const all = await askBoards(connection, await boardNames(client, flags.board), flags.board, io);
+  const { spec: match, sighting, note } = planNaming(path, all, flags);
+  const { items: named } = await client.list(deviceResource);
+  const known = named.find(({ metadata }) => metadata.name === name);
+  const names = sighting === undefined ? [] : namesOf(sighting, sighting.board, named);
+  if (known !== undefined && flags.replace !== true && !names.includes(name) && known.spec.path !== path)
+    throw new UsageError(
+      `the Device ${name} exists, and is ${oneLine(matchText(known.spec))}: choose another name, or add --replace`,
+    );
+  const spec = {
+    ...match,
+    namespaces: flags.namespaces?.split(",").map((namespace) => namespace.trim()) ?? known?.spec.namespaces,
+    shared: flags.shared ?? known?.spec.shared ?? match.shared,
+  };
+  const device = parseOrRefuse(deviceResource, {
+    apiVersion: "bramble.io/v1",
+    kind: "Device",
+    metadata: { name },
+    spec,
+  });
+  await (known === undefined
+    ? client.create(deviceResource, device)
+    : client.update(deviceResource, { ...known, spec: device.spec }));
+  for (const other of names.filter((one) => one !== name))
+    io.err(
+      `Warning: it also has the name ${other}, so two pods can open it at once: see \`bramble delete device ${other}\`\n`,
+    );
+  if (sighting === undefined)
+    io.err(`Warning: no board lists ${oneLine(path)}; \`bramble get devices\` shows whether one has it\n`);
+  io.out(namedText(device, note));
+}
+
+function namedText({ metadata: { name }, spec }: Device, note: string): string {
+  const isKernelPath = spec.usb?.type === "usb" || spec.usb?.type === "sound";
+  const place = isKernelPath ? "under the same paths as the board" : `as ${spec.path ?? `/dev/${name}`}`;
+  const who = spec.namespaces.includes("*") ? "any namespace" : `the namespace ${spec.namespaces.join(" or ")}`;
+  return [
+    oneLine(`The Device ${name} is ${matchText(spec)}. ${note}`),
+    `A container in ${who} sees it ${place} if it has:`,
+    "",
+    `    resources: {limits: {${deviceResourceName(name)}: 1}}`,
+    "",
+  ].join("\n");
+}

@@ -1,0 +1,62 @@
+/** Decides how a Device recognizes the hardware that a person has pointed at. Pure. */
+
+import { UsageError } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import type { PluggedDevice } from "../contract/board-devices.ts";
+import { type DeviceSpec, usbFileTypes } from "../contract/device.ts";
+import { matchesUsb } from "../contract/device-access.ts";
+
+export interface Sighting extends PluggedDevice {
+  readonly board: string;
+}
+
+export interface NamingFlags {
+  readonly board?: string | undefined;
+  readonly anywhere?: boolean | undefined;
+}
+
+export interface Naming {
+  readonly spec: Pick<DeviceSpec, "usb" | "path" | "nodeName" | "shared">;
+  /** Undefined for a path that boards do not list. */
+  readonly sighting: Sighting | undefined;
+  /** For the person: what follows from this choice. */
+  readonly note: string;
+}
+
+/** `all` is what the whole fleet has. Throws `UsageError`. */
+export function planNaming(path: string, all: readonly Sighting[], { board, anywhere = false }: NamingFlags): Naming {
+  const candidates = all.filter((one) => (board ?? one.board) === one.board && [one.path, ...one.links].includes(path));
+  const [sighting] = candidates;
+  const type = usbFileTypes.find((known) => known === sighting?.type);
+  if (candidates.length > 1 && !(anywhere && candidates.every(({ usb }) => usb === undefined)))
+    throw new UsageError(`${candidates.map((one) => one.board).join(" and ")} have ${path}: choose one with --board`);
+  const nodeName = board ?? sighting?.board;
+  if (sighting?.usb === undefined || type === undefined) {
+    if (nodeName === undefined && !anywhere)
+      throw new UsageError(
+        `no board lists ${oneLine(path)}: see \`bramble devices\`. To name the path nevertheless, add --board or --anywhere`,
+      );
+    const spec = { path, ...(!anywhere && { nodeName }), ...(sighting?.type === "graphics" && { shared: true }) };
+    return {
+      spec,
+      sighting,
+      note: anywhere ? "Every board that has this path offers it." : `Only ${nodeName} offers it.`,
+    };
+  }
+  const { vendor, product, serial, port } = sighting.usb;
+  const siblings = all.filter((one) => one.board === nodeName && one.usb?.port === port && one.type === type);
+  const model = { vendor, product, type, ...(siblings.length > 1 && { interface: sighting.usb.interface }) };
+  const usb = { ...model, ...(serial !== undefined && { serial }) };
+  const twins = all.filter((one) => matchesUsb(usb, one) && !siblings.includes(one));
+  if (anywhere && twins.some((twin) => twin.board === nodeName))
+    throw new UsageError(`${nodeName} has two such devices, which only their ports tell apart: leave out --anywhere`);
+  if (anywhere || (serial !== undefined && twins.length === 0))
+    return { spec: { usb }, sighting, note: "It keeps this name in any port of any board." };
+  const cause = serial === undefined ? "It has no serial number" : "Another device has the same serial number";
+  const remedy = twins.length === 0 ? " If you have only one of this model, --anywhere lifts that." : "";
+  return {
+    spec: { usb: { ...model, port }, nodeName },
+    sighting,
+    note: `${cause}, so it must stay in this port of ${nodeName}.${remedy}`,
+  };
+}

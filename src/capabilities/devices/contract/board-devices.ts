@@ -1,0 +1,62 @@
+/** What is plugged into a board, as it answers a request. Texts come from the devices themselves, and may hold anything. */
+import { z } from "zod";
+import { matchesUsb, type UsbMatch } from "./device-access.ts";
+
+const pluggedDeviceSchema = z.object({
+  /** serial, video, sound, graphics, gpio, i2c, spi, hid or usb; later releases may add others. */
+  type: z.string(),
+  /** The kernel's present name of its file, or the folder of its files. */
+  path: z.string(),
+  /** Other names of `path`, such as those in `/dev/serial/by-id`. */
+  links: z.array(z.string()),
+  description: z.string(),
+  usb: z
+    .object({
+      vendor: z.string(),
+      product: z.string(),
+      serial: z.string().optional(),
+      port: z.string(),
+      interface: z.string().optional(),
+    })
+    .optional(),
+});
+export type PluggedDevice = z.infer<typeof pluggedDeviceSchema>;
+
+export const boardDevicesSchema = z.object({ devices: z.array(pluggedDeviceSchema) });
+
+export function devicesPath(board: string): string {
+  return `/api/v1/nodes/${encodeURIComponent(board)}/proxy/devices`;
+}
+
+/** The parts of a Device that say which hardware it is. */
+export interface NamedDevice {
+  readonly metadata: { readonly name: string };
+  readonly spec: {
+    readonly usb?: UsbMatch | undefined;
+    readonly path?: string | undefined;
+    readonly nodeName?: string | undefined;
+  };
+}
+
+/** The names of the Devices that stand for this one. */
+export function namesOf(plugged: PluggedDevice, board: string, devices: readonly NamedDevice[]): readonly string[] {
+  return devices.flatMap(({ metadata, spec: { usb, path = "", nodeName = board } }) => {
+    const isMatch =
+      usb === undefined
+        ? [plugged.path, ...plugged.links].some((own) => `${own}/`.startsWith(`${path}/`))
+        : matchesUsb(usb, plugged);
+    return isMatch && nodeName === board ? metadata.name : [];
+  });
+}
+
+/** Programs rarely need libusb for a device that the kernel offers in a better form. */
+export function isWorthListing({ type, usb }: PluggedDevice, onBoard: readonly PluggedDevice[]): boolean {
+  const isBetter = (other: PluggedDevice) => other.usb?.port === usb?.port && !["usb", "hid"].includes(other.type);
+  return type !== "usb" || !onBoard.some(isBetter);
+}
+
+/** `10c4:ea60, serial number 0001`, or with the port if it has no serial number; empty for a device that is built in. */
+export function identityText({ usb }: PluggedDevice): string {
+  if (usb === undefined) return "";
+  return `${usb.vendor}:${usb.product}, ${usb.serial === undefined ? `port ${usb.port}` : `serial number ${usb.serial}`}`;
+}

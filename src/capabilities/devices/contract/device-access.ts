@@ -1,0 +1,41 @@
+/** Who may ask for a Device, and which hardware it stands for. The API server, the scheduler and the boards share these rules. */
+import type { DeviceSpec } from "./device.ts";
+import { everyNamespace } from "./device-names.ts";
+
+/** Why pods of the namespace cannot have the Device, with the remedy. `spec` is undefined if there is none of that name. */
+export function deviceRefusal(name: string, spec: DeviceSpec | undefined, namespace: string): string | undefined {
+  if (spec === undefined)
+    return `there is no Device ${name}: find the device with "bramble devices", and name it with "bramble devices name ${name} PATH"`;
+  if (spec.namespaces.includes(namespace) || spec.namespaces.includes(everyNamespace)) return undefined;
+  return `the namespace ${namespace} may not use the Device ${name}: an administrator can add it to spec.namespaces with "kubectl edit device ${name}"`;
+}
+
+/** What a board reads from a USB device. The numbers are in lower case. */
+interface UsbIdentity {
+  readonly vendor: string;
+  readonly product: string;
+  readonly serial?: string | undefined;
+  readonly port: string;
+  readonly interface?: string | undefined;
+}
+
+export type UsbMatch = { readonly [Key in keyof UsbIdentity]?: string | undefined } & { readonly type: string };
+
+export function matchesUsb(
+  wanted: UsbMatch,
+  { type, usb }: { readonly type: string; readonly usb?: UsbIdentity | undefined },
+): boolean {
+  if (usb === undefined || type !== wanted.type) return false;
+  const numbers = ["vendor", "product", "interface"] as const;
+  return (
+    numbers.every((key) => wanted[key] === undefined || wanted[key].toLowerCase() === usb[key]) &&
+    (["serial", "port"] as const).every((key) => wanted[key] === undefined || wanted[key] === usb[key])
+  );
+}
+
+/** The reason of a board's fault. Its message names each Device with `unusableText`. */
+export const unusableReason = "DeviceUnusable";
+
+export function unusableText(name: string): string {
+  return `the Device ${name} is not offered`;
+}

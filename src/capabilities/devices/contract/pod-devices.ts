@@ -1,0 +1,34 @@
+/** Which Devices a pod asks for, and which of a board's resources are Devices. */
+import type { Container } from "../../../api/kinds/container.ts";
+import type { PodSpec } from "../../../api/kinds/pod-spec.ts";
+import { quantityValue } from "../../../api/meta/quantity.ts";
+import { devicePrefix } from "./device-names.ts";
+
+type Amounts = Readonly<Record<string, string>>;
+
+export function isDeviceResource(name: string): boolean {
+  return name.startsWith(devicePrefix);
+}
+
+/** The amounts of Devices among those of a Node or a container. */
+export function deviceAmounts(amounts: Amounts = {}): Amounts {
+  return Object.fromEntries(Object.entries(amounts).filter(([name]) => isDeviceResource(name)));
+}
+
+/** The names of the Devices of which there is at least one in `amounts`. */
+function devicesIn(amounts: Amounts = {}): readonly string[] {
+  return Object.keys(amounts).flatMap((name) =>
+    isDeviceResource(name) && quantityValue(amounts[name] ?? "0") > 0 ? name.slice(devicePrefix.length) : [],
+  );
+}
+
+export function devicesOfContainer({ resources: { limits, requests } }: Container): readonly string[] {
+  return devicesIn({ ...limits, ...requests });
+}
+
+export function devicesOfPod({
+  initContainers = [],
+  containers,
+}: Pick<PodSpec, "initContainers" | "containers">): readonly string[] {
+  return [...new Set([...initContainers, ...containers].flatMap(devicesOfContainer))];
+}

@@ -1,0 +1,60 @@
+/** The browsers that stay signed in, each with a button that signs it out. */
+import { useSignal } from "@preact/signals";
+import { keptDevice } from "../../../dashboard/link/kept-token.ts";
+import { ActionButton } from "../../../dashboard/parts/actions.tsx";
+import { Ago, Badge } from "../../../dashboard/parts/figures.tsx";
+import { Nothing, Page } from "../../../dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
+import { session, signOut } from "../../../dashboard/store.ts";
+import type { SignInRecord } from "../../../protocol/dashboard-sign-in.ts";
+import { listDevices, revokeDevice } from "./devices.ts";
+
+export function DevicesView() {
+  const changes = useSignal(0);
+  const answer = useAnswer(listDevices, String(changes.value));
+  const list = (devices: readonly SignInRecord[]) =>
+    devices.length === 0 ? (
+      <Nothing>No browser stays signed in. Tick “Remember this device” when you sign in.</Nothing>
+    ) : (
+      <ul class="card events" aria-label="Remembered browsers">
+        {devices.map((device) => (
+          <Device key={device.name} device={device} onRevoked={() => (changes.value += 1)} />
+        ))}
+      </ul>
+    );
+  return (
+    <Page title="Signed-in browsers">
+      <p class="quiet">Signed in as {session.value?.user}</p>
+      <Answered answer={answer}>{list}</Answered>
+    </Page>
+  );
+}
+
+function Device({ device, onRevoked }: { readonly device: SignInRecord; readonly onRevoked: () => void }) {
+  const { namespace, name, id, since } = device;
+  const isThis = keptDevice()?.name === name;
+  const revoke = async () => {
+    if (session.value === undefined) return;
+    if (isThis && keptDevice()?.token === session.value.token) return signOut();
+    await revokeDevice(session.value.api, device);
+    onRevoked();
+  };
+  return (
+    <li class="event">
+      <Badge tone={isThis ? "good" : "quiet"}>{isThis ? "this device" : id}</Badge>
+      <span class="event-message">
+        {device.device}{" "}
+        <span class="quiet">
+          signed in <Ago atMs={Date.parse(since)} />
+        </span>
+      </span>
+      <ActionButton
+        label="Revoke"
+        isDestructive
+        action={{ verb: "delete", group: "", resource: "secrets", namespace, name }}
+        run={revoke}
+        done={`${device.device} is signed out.`}
+      />
+    </li>
+  );
+}

@@ -1,0 +1,97 @@
+/** Sign-in links and remembered devices. A device gets a token of its own through the API, so only if the user's roles allow it. */
+import { z } from "zod";
+import { keepDevice, keptDevice } from "../../../dashboard/link/kept-token.ts";
+import { KubeApi, objectPath, RefusedError } from "../../../dashboard/link/kube-api.ts";
+import {
+  deviceNameAnnotation,
+  deviceSecretPrefix,
+  deviceSecretType,
+  expiresAnnotation,
+  redeemAnswerSchema,
+  redeemPath,
+  type SignInRecord,
+  signInRecords,
+} from "../../../protocol/dashboard-sign-in.ts";
+
+const yearSeconds = 365 * 24 * 60 * 60;
+const forbidden = 403;
+
+const objectSchema = z.object({ metadata: z.object({ name: z.string(), uid: z.string() }) });
+const grantSchema = z.object({ status: z.object({ token: z.string(), expirationTimestamp: z.string() }) });
+
+/** The link's token. Throws `RefusedError` (401) if the link was used or has expired. */
+export async function redeemLink(code: string): Promise<string> {
+  const { body } = await new KubeApi("").ask({ method: "POST", path: redeemPath, body: { code } });
+  return redeemAnswerSchema.parse(body).token;
+}
+
+/** Resolves with the device's own token, which the browser keeps. Throws `RefusedError`. */
+export async function rememberDevice(token: string): Promise<string> {
+  const api = new KubeApi(token);
+  const [, namespace, name] = /^system:serviceaccount:([^:]+):(.+)$/.exec(await api.whoAmI()) ?? [];
+  if (namespace === undefined || name === undefined)
+    throw new RefusedError(forbidden, "only a ServiceAccount's token can be kept");
+  const account = objectPath({ namespace, resource: "serviceaccounts", name });
+  const { uid } = objectSchema.parse((await api.ask({ method: "GET", path: account })).body).metadata;
+  const annotations = {
+    [deviceNameAnnotation]: deviceName(),
+    [expiresAnnotation]: new Date(Date.now() + yearSeconds * 1000).toISOString(),
+  };
+  const ownerReferences = [{ apiVersion: "v1", kind: "ServiceAccount", name, uid }];
+  const { body } = await api.ask({
+    method: "POST",
+    path: `/api/v1/namespaces/${namespace}/secrets`,
+    body: { metadata: { generateName: deviceSecretPrefix, annotations, ownerReferences }, type: deviceSecretType },
+  });
+  const secret = { namespace, name: objectSchema.parse(body).metadata.name };
+  try {
+    const spec = {
+      expirationSeconds: yearSeconds,
+      boundObjectRef: { apiVersion: "v1", kind: "Secret", name: secret.name },
+    };
+    const { status } = grantSchema.parse(
+      (await api.ask({ method: "POST", path: `${account}/token`, body: { spec } })).body,
+    );
+    const before = keptDevice();
+    keepDevice({ ...secret, token: status.token });
+    if (before !== undefined) await revokeDevice(api, before).catch(() => {});
+    return status.token;
+  } catch (error) {
+    await revokeDevice(api, secret).catch(() => {});
+    throw error;
+  }
+}
+
+/** Ends `token` in the fleet, too, if it is this device's. */
+export async function forgetDevice(api: KubeApi, token: string): Promise<void> {
+  const device = keptDevice();
+  if (device?.token === token) await revokeDevice(api, device).catch(() => {});
+}
+
+export async function listDevices(api: KubeApi): Promise<readonly SignInRecord[]> {
+  const query = { fieldSelector: `type=${deviceSecretType}` };
+  return signInRecords((await api.ask({ method: "GET", path: "/api/v1/secrets", query })).body);
+}
+
+export async function revokeDevice(
+  api: KubeApi,
+  { namespace, name }: Pick<SignInRecord, "namespace" | "name">,
+): Promise<void> {
+  await api.ask({ method: "DELETE", path: objectPath({ namespace, resource: "secrets", name }) });
+}
+
+/** `Firefox on Android`. Each browser also names those that it resembles, so the order matters. */
+function deviceName(): string {
+  const first = (words: Readonly<Record<string, string>>) =>
+    Object.entries(words).find(([word]) => navigator.userAgent.includes(word))?.[1];
+  const browser = first({ Firefox: "Firefox", Edg: "Edge", Chrome: "Chrome", CriOS: "Chrome", Safari: "Safari" });
+  const system = first({
+    Android: "Android",
+    iPhone: "iPhone",
+    iPad: "iPad",
+    Windows: "Windows",
+    Mac: "macOS",
+    Linux: "Linux",
+  });
+  return `${browser ?? "A browser"}${system === undefined ? "" : ` on ${system}`}`;
+}

@@ -1,0 +1,18 @@
+/** Devices that no board has. A board that is offline or cannot tell two devices apart has an entry of its own. Pure. */
+
+import { findCondition } from "../../../api/meta/condition.ts";
+import type { Trouble } from "../../../telemetry/attention/trouble.ts";
+import { type Device, missingReason, pluggedCondition } from "../contract/device.ts";
+
+export function missingDevice({ metadata: { name }, spec, status }: Device): Trouble | undefined {
+  const condition = findCondition(status.conditions, pluggedCondition);
+  if (condition?.reason !== missingReason) return undefined;
+  const command = "bramble devices";
+  return {
+    severity: "warning",
+    title: `The device ${name} is missing`,
+    advice: `The cause: ${condition.message}. Plug it in, or delete the Device if it is gone for good. See what is plugged in: ${command}`,
+    ...(spec.nodeName !== undefined && { node: spec.nodeName }),
+    ...{ command, kind: "Device", name, since: condition.lastTransitionTime },
+  };
+}

@@ -1,0 +1,43 @@
+/** Explains why a pod that asks for Devices is not placed. Boards count as having them by their resources. Pure. */
+
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { otherAllocatable, podDemand } from "../../../api/rules/scheduling/resource-demand.ts";
+import type { Candidate } from "../../../scheduler/candidate.ts";
+import { type Device, matchText } from "../contract/device.ts";
+import { deviceRefusal } from "../contract/device-access.ts";
+import { deviceResourceName } from "../contract/device-names.ts";
+import { devicesOfPod } from "../contract/pod-devices.ts";
+
+interface Devices {
+  get(name: string): Device | undefined;
+}
+
+/** Such a pod is not placed at all: it would keep the device from those that may use it, or even preempt them. */
+export function refusedDevice(pod: Pod, devices: Devices): string | undefined {
+  if (podDemand(pod).others.size === 0) return undefined;
+  const { namespace = "" } = pod.metadata;
+  return devicesOfPod(pod.spec)
+    .map((name) => deviceRefusal(name, devices.get(name)?.spec, namespace))
+    .find(Boolean);
+}
+
+/** `message` says that no board fits. */
+export function withDeviceAdvice(message: string, pod: Pod, devices: Devices, fleet: readonly Candidate[]): string {
+  const advice = devicesOfPod(pod.spec).flatMap((name) => {
+    const device = devices.get(name);
+    return (device && adviceOn(device, pod, fleet)) ?? [];
+  });
+  return [message, ...advice].join(" ");
+}
+
+function adviceOn({ metadata: { name }, spec }: Device, pod: Pod, fleet: readonly Candidate[]): string | undefined {
+  const resource = deviceResourceName(name);
+  const amountOf = (one: Pod) => podDemand(one).others.get(resource) ?? 0;
+  const boards = fleet.filter(({ node }) => otherAllocatable(node, resource) > 0);
+  if (boards.length === 0)
+    return `No board offers the Device ${name} (${matchText(spec)}): plug it in, or see "bramble devices".`;
+  if (spec.shared) return undefined;
+  if (amountOf(pod) > 1) return `The Device ${name} is not shared: ask for 1 of it, in one container.`;
+  if (!boards.every(({ pods }) => pods.some((other) => amountOf(other) > 0))) return undefined;
+  return `Another pod has the Device ${name}: end that pod. If it is an older one of the same Deployment, set strategy.type to Recreate.`;
+}

@@ -1,0 +1,150 @@
+/** Makes the files of an image archive readable in any order. No name from the archive is ever used as a path. */
+import { open, statfs } from "node:fs/promises";
+import { dirname, posix } from "node:path";
+import { hasErrorCode, messageOf, UsageError } from "../../../../lib/errors.ts";
+import { oneLine } from "../../../../lib/one-line.ts";
+import { imageBytesMax } from "../../contract/image-upload.ts";
+import type { FileRange } from "../bytes.ts";
+import type { UnpackWith } from "../ports.ts";
+import { compressionOf, unpacked } from "./compression.ts";
+import { type HashedEntry, scanTar, type TarEntry } from "./scan-tar.ts";
+
+export interface ArchiveSource {
+  /** For messages. */
+  readonly name: string;
+  readonly chunks: AsyncIterable<Uint8Array>;
+  /** Of a regular file, which need not be copied unless it is compressed. */
+  readonly path?: string | undefined;
+}
+
+export interface ArchiveFile extends FileRange {
+  readonly digest: string;
+}
+
+export interface Archive {
+  readonly name: string;
+  /** Follows links. */
+  file(name: string): ArchiveFile | undefined;
+}
+
+const entriesMax = 100_000;
+/** Of headers, long names and padding. */
+const overheadBytes = { whole: 8 * 2 ** 20, entry: 4_096 };
+const linksMax = 8;
+
+/** `copyPath` gets the unpacked archive where one is needed. Throws `UsageError`. */
+export async function openArchive(source: ArchiveSource, copyPath: string, unpackWith: UnpackWith): Promise<Archive> {
+  const { name } = source;
+  const entries = new Map<string, HashedEntry>();
+  try {
+    const { head, chunks } = await peek(source.chunks);
+    requireArchive(name, head);
+    const compression = compressionOf(head);
+    const path = compression === undefined ? (source.path ?? copyPath) : copyPath;
+    const disk = path === copyPath ? await statfs(dirname(path)) : undefined;
+    const limits = new Limits(name, disk && disk.bavail * disk.bsize, dirname(path));
+    const plain = limits.of(unpacked(chunks, compression, unpackWith));
+    for await (const entry of scanTar(path === copyPath ? copied(plain, path) : plain, (each) => limits.admit(each)))
+      entries.set(posix.normalize(entry.name), entry);
+    return { name, file: (wanted) => fileOf(entries, wanted, path) };
+  } catch (cause) {
+    if (cause instanceof UsageError) throw cause;
+    if (hasErrorCode(cause, "ENOSPC")) throw noSpace(name, dirname(copyPath));
+    const isCut = /unexpected end|premature end|truncated/i.test(messageOf(cause));
+    const what = isCut ? "is cut short" : `is damaged, or no tar archive (${oneLine(messageOf(cause), 200)})`;
+    throw new UsageError(`${name} ${what}: save or copy it again`, { cause });
+  }
+}
+
+function requireArchive(name: string, head: Buffer): void {
+  if (head.length === 0) throw new UsageError(`${name} is empty: save the image again`);
+  const start = head.subarray(0, 4).toString("hex");
+  if (/^(fffe|feff|efbbbf)/.test(start))
+    throw new UsageError(`${name} was saved as text, as > does in PowerShell: save it with docker save --output`);
+  if (start === "504b0304") throw new UsageError(`${name} is a zip file: unpack it, and load the tar file in it`);
+}
+
+function noSpace(name: string, directory: string): UsageError {
+  return new UsageError(
+    `${name} does not fit into ${dirname(directory)} when it is unpacked: set TMPDIR to a larger disk`,
+  );
+}
+
+/** Refuses by the headers, so that nothing large is unpacked first. */
+class Limits {
+  readonly #name: string;
+  readonly #freeBytes: number | undefined;
+  readonly #directory: string;
+  #entries = 0;
+  #declaredBytes = 0;
+
+  constructor(name: string, freeBytes: number | undefined, directory: string) {
+    this.#name = name;
+    this.#freeBytes = freeBytes;
+    this.#directory = directory;
+  }
+
+  admit({ name, type, linkname, size }: TarEntry): void {
+    const target =
+      type === "symlink" && !linkname.startsWith("/") ? posix.join(posix.dirname(name), linkname) : linkname;
+    if ([name, target].some((path) => /^(\/|\.\.(\/|$))/.test(posix.normalize(path)))) {
+      const what = `${oneLine(name, 100)}, which leads outside the archive`;
+      throw new UsageError(`${this.#name} contains ${what}, so it is no image: save one with docker save`);
+    }
+    this.#entries += 1;
+    this.#declaredBytes += size;
+    if (this.#entries > entriesMax)
+      throw new UsageError(`${this.#name} has more than ${entriesMax} files: save fewer images in it`);
+    if (this.#declaredBytes > imageBytesMax) throw tooLarge(this.#name);
+    if (this.#declaredBytes > (this.#freeBytes ?? imageBytesMax)) throw noSpace(this.#name, this.#directory);
+  }
+
+  async *of(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+    let bytes = 0;
+    for await (const chunk of chunks) {
+      bytes += chunk.length;
+      if (bytes > this.#declaredBytes + overheadBytes.whole + this.#entries * overheadBytes.entry)
+        throw new UsageError(`${this.#name} goes on far beyond its last file: save the image again`);
+      yield chunk;
+    }
+  }
+}
+
+export function tooLarge(name: string): UsageError {
+  return new UsageError(
+    `${name} unpacks to more than ${imageBytesMax / 2 ** 30} GiB, which is the limit: put large data into a volume`,
+  );
+}
+
+async function peek(source: AsyncIterable<Uint8Array>) {
+  const iterator = source[Symbol.asyncIterator]();
+  let head = Buffer.alloc(0);
+  while (head.length < 8) {
+    const next = await iterator.next();
+    if (next.done === true) break;
+    head = Buffer.concat([head, next.value]);
+  }
+  async function* chunks(): AsyncIterable<Uint8Array> {
+    yield head;
+    yield* { [Symbol.asyncIterator]: () => iterator };
+  }
+  return { head, chunks: chunks() };
+}
+
+async function* copied(chunks: AsyncIterable<Uint8Array>, path: string): AsyncIterable<Uint8Array> {
+  await using file = await open(path, "w", 0o600);
+  for await (const chunk of chunks) {
+    await file.writeFile(chunk);
+    yield chunk;
+  }
+}
+
+/** Docker links layers that an image has twice. */
+function fileOf(entries: ReadonlyMap<string, HashedEntry>, wanted: string, path: string): ArchiveFile | undefined {
+  let entry = entries.get(posix.normalize(wanted));
+  for (let links = 0; links < linksMax && (entry?.type === "symlink" || entry?.type === "link"); links += 1) {
+    const from = entry.type === "symlink" ? posix.dirname(entry.name) : ".";
+    entry = entries.get(posix.join(from, entry.linkname));
+  }
+  return entry?.type === "file" ? { path, start: entry.start, size: entry.size, digest: entry.digest } : undefined;
+}

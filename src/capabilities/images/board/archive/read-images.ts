@@ -1,0 +1,125 @@
+/** Finds the images in an archive of Docker, Podman or the OCI Image Layout. */
+import { z } from "zod";
+import { messageOf, UsageError } from "../../../../lib/errors.ts";
+import { oneLine } from "../../../../lib/one-line.ts";
+import { collect, hexOf, readRange } from "../bytes.ts";
+import {
+  type Descriptor,
+  documentBytesMax,
+  isForLinux,
+  type Platform,
+  parseConfig,
+  parseManifest,
+} from "../manifests.ts";
+import type { Archive, ArchiveFile } from "./open-archive.ts";
+
+export interface ArchiveLayer {
+  readonly diffID: string;
+  /** Plain or compressed. */
+  readonly file: ArchiveFile;
+}
+
+/** One image for one platform. */
+export interface ArchiveImage {
+  /** None for an image that was saved by its id, and in many OCI archives. */
+  readonly names: readonly string[];
+  readonly platform: Platform;
+  readonly config: Buffer;
+  readonly layers: readonly ArchiveLayer[];
+}
+
+const imagesMax = 1_000;
+const classicSchema = z
+  .array(
+    z.object({ Config: z.string(), RepoTags: z.array(z.string()).nullish(), Layers: z.array(z.string()).nullish() }),
+  )
+  .max(imagesMax);
+
+/** Throws `UsageError`. */
+export async function readImages(archive: Archive): Promise<readonly ArchiveImage[]> {
+  const [index, classic] = [archive.file("index.json"), archive.file("manifest.json")];
+  if (index === undefined && classic === undefined) {
+    throw new UsageError(
+      `${archive.name} has neither manifest.json nor index.json: it is cut short, or no image. Save one with docker save; docker export writes only files`,
+    );
+  }
+  try {
+    const listed = index === undefined ? [] : await ofIndex(archive, index, undefined, { left: imagesMax });
+    // Only the index has other architectures, and only Docker's list always has the names.
+    const isEnough = listed.length > 0 && listed.every(({ names }) => names.length > 0);
+    const images = isEnough || classic === undefined ? listed : await ofClassic(archive, classic);
+    const runnable = images.filter(({ platform }) => isForLinux(platform));
+    if (runnable.length > 0) return runnable;
+    throw new UsageError(
+      `${archive.name} has no whole image for Linux: it is cut short, or was built for another system`,
+    );
+  } catch (cause) {
+    if (cause instanceof UsageError) throw cause;
+    const why = cause instanceof z.ZodError ? "manifest.json has an unknown form" : oneLine(messageOf(cause), 200);
+    throw new UsageError(`${archive.name} cannot be read (${why}): save the image again`, { cause });
+  }
+}
+
+async function ofClassic(archive: Archive, file: ArchiveFile): Promise<readonly ArchiveImage[]> {
+  const images: ArchiveImage[] = [];
+  for (const { Config, RepoTags, Layers } of classicSchema.parse(JSON.parse((await read(file)).toString()))) {
+    const layers = (Layers ?? []).map((name) => required(archive, name));
+    images.push(await imageOf(RepoTags ?? [], required(archive, Config), layers));
+  }
+  return images;
+}
+
+/** An engine's index also lists the architectures that it has never pulled. They are left out. */
+async function ofIndex(
+  archive: Archive,
+  file: ArchiveFile,
+  name: string | undefined,
+  budget: { left: number },
+): Promise<readonly ArchiveImage[]> {
+  budget.left -= 1;
+  if (budget.left < 0) throw new Error(`it lists more than ${imagesMax} manifests`);
+  const document = parseManifest(await read(file));
+  if ("manifests" in document) {
+    const images: ArchiveImage[] = [];
+    for (const listed of document.manifests) {
+      const inner = blobFile(archive, listed);
+      if (inner === undefined || listed.platform?.os === "unknown") continue;
+      images.push(...(await ofIndex(archive, inner, name ?? nameOf(listed), budget)));
+    }
+    return images;
+  }
+  const config = blobFile(archive, document.config);
+  const layers = document.layers.flatMap((layer) => blobFile(archive, layer) ?? []);
+  if (config === undefined || layers.length < document.layers.length) return [];
+  return [await imageOf(name === undefined ? [] : [name], config, layers)];
+}
+
+/** The name of the OCI Image Layout is often only a tag. */
+function nameOf({ annotations = {} }: Descriptor): string | undefined {
+  const reference = annotations["org.opencontainers.image.ref.name"];
+  return annotations["io.containerd.image.name"] ?? (/[:/]/.test(reference ?? "") ? reference : undefined);
+}
+
+function blobFile(archive: Archive, { digest }: Descriptor): ArchiveFile | undefined {
+  const file = archive.file(`blobs/sha256/${hexOf(digest)}`);
+  if (file !== undefined && file.digest !== digest) throw new Error(`the blob ${digest} has another digest`);
+  return file;
+}
+
+function required(archive: Archive, name: string): ArchiveFile {
+  const file = archive.file(name);
+  if (file !== undefined) return file;
+  throw new UsageError(`${archive.name} lacks ${oneLine(name, 100)}: it is cut short; save or copy it again`);
+}
+
+async function imageOf(names: readonly string[], configFile: ArchiveFile, files: readonly ArchiveFile[]) {
+  const config = await read(configFile);
+  const { rootfs, ...platform } = parseConfig(config);
+  if (rootfs.diff_ids.length !== files.length) throw new Error("its manifest and configuration differ in their layers");
+  return { names, platform, config, layers: files.map((file, at) => ({ file, diffID: rootfs.diff_ids[at] ?? "" })) };
+}
+
+function read(file: ArchiveFile): Promise<Buffer> {
+  if (file.size > documentBytesMax) throw new Error(`a manifest has more than ${documentBytesMax / 2 ** 20} MiB`);
+  return collect(readRange(file));
+}

@@ -1,0 +1,155 @@
+/** A board's work with images: it pulls them for its pods, keeps loaded ones for the fleet, and serves other boards. */
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { readBuildTag } from "../../../api/rules/images/image-name.ts";
+import { delay } from "../../../lib/clock.ts";
+import { withDiskRemedy } from "../../../lib/disk-faults.ts";
+import type { HeldBuild } from "../contract/slice-images.ts";
+import type { BoardBlobs, BoardImagesOptions } from "./board-blobs.ts";
+import { copyBuild, examineCopy } from "./fetch/copy-build.ts";
+import { ImagePuller } from "./fetch/pull-image.ts";
+import { Pace } from "./pace.ts";
+import type { BlobService, FetchImage } from "./ports.ts";
+import { BlobServer } from "./site/serve-blobs.ts";
+import { Site } from "./site/site.ts";
+import { BlobStore } from "./store/blob-store.ts";
+import { BlobUses } from "./store/blob-uses.ts";
+import { Catalogue } from "./store/catalogue.ts";
+import { type BoardFacts, remainingMs } from "./store/plan.ts";
+import type { UploadLink } from "./upload/upload-link.ts";
+
+export interface Kept {
+  /** The builds of which the board has a whole copy. */
+  readonly whole: readonly string[];
+  /** Why it has none of others, by their digests. */
+  readonly failures: ReadonlyMap<string, string>;
+}
+
+const copyRetryMs = 15_000;
+
+export class BoardImages {
+  readonly service: BlobService;
+  readonly #board: BoardBlobs;
+  readonly #puller: ImagePuller;
+  /** Copies that are under way, or that wait for their next attempt. */
+  readonly #copying = new Map<string, AbortController>();
+  readonly #failures = new Map<string, string>();
+  #builds: readonly HeldBuild[] = [];
+  #keptBlobs: ReadonlySet<string> = new Set();
+
+  private constructor(options: BoardImagesOptions) {
+    const { node, directory, clock, view } = options;
+    this.#board = {
+      ...options,
+      store: new BlobStore(join(directory, "blobs")),
+      catalogue: new Catalogue(join(directory, "catalogue.json")),
+      uses: new BlobUses(clock),
+      site: new Site({ ...options, self: node, peers: () => view().peers, shares: () => view().shares }),
+      downloadPace: new Pace(clock, () => view().settings.downloadRate),
+    };
+    this.#puller = new ImagePuller(this.#board);
+    this.service = new BlobServer(this.#board);
+  }
+
+  static async open(options: BoardImagesOptions): Promise<BoardImages> {
+    const images = new BoardImages(options);
+    await images.#board.catalogue.load(options.log);
+    await rm(join(options.directory, "scratch"), { recursive: true, force: true }).catch(() => {});
+    return images;
+  }
+
+  readonly pull: FetchImage = (request, signal) => this.#puller.pull(request, signal);
+
+  /** Resolves when the client has ended the session. */
+  async receive(link: UploadLink, signal: AbortSignal): Promise<void> {
+    await (await import("./upload/receive-upload.ts")).receiveUpload(this.#board, link, signal);
+  }
+
+  /** The path of a blob that the board has whole. It stays only while its build is kept. */
+  async findBlob(digest: string): Promise<string | undefined> {
+    const { store } = this.#board;
+    return (await store.held(digest)).isWhole ? store.pathOf(digest) : undefined;
+  }
+
+  /** From now on the board keeps these builds. Those that it lacks are copied meanwhile, and `onChange` is called. */
+  async keep(builds: readonly HeldBuild[]): Promise<Kept> {
+    const { catalogue, uses } = this.#board;
+    this.#builds = builds;
+    const isWanted = (digest: string) => builds.some((build) => build.digest === digest);
+    for (const [digest, copying] of this.#copying) if (!isWanted(digest)) copying.abort(new Error("no longer kept"));
+    for (const digest of this.#failures.keys()) if (!isWanted(digest)) this.#failures.delete(digest);
+    const [whole, blobs] = [[] as string[], new Set<string>()];
+    for (const build of builds) {
+      const { digests, isWhole } = await examineCopy(this.#board, build);
+      for (const digest of digests) {
+        blobs.add(digest);
+        uses.uploaded.delete(digest);
+        if (isWhole) catalogue.note(digest, { keys: [], builds: [build.digest], isCopy: true }, false);
+      }
+      if (isWhole) {
+        whole.push(build.digest);
+        this.#failures.delete(build.digest);
+      } else if (!this.#copying.has(build.digest)) void this.#copy(build);
+    }
+    this.#keptBlobs = blobs;
+    return { whole, failures: this.#failures };
+  }
+
+  /** Removes the blobs whose time is over. Call `keep` first. Returns when the next one is due, and whether any are left. */
+  async sweep(facts: BoardFacts): Promise<{ readonly nextMs: number; readonly isEmpty: boolean }> {
+    const { store, catalogue, uses, engine, clock } = this.#board;
+    const startMs = clock.monotonicMs();
+    await this.#puller.clean();
+    const inEngine = new Set((await engine.names()).map((name) => readBuildTag(name)?.digest));
+    const left = new Set<string>();
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const { digest, isWhole } of await store.list()) {
+      const { builds = [], hasCrossed = false, isCopy = false } = catalogue.get(digest) ?? {};
+      const isInEngine = builds.some((build) => inEngine.has(build));
+      const waitMs = remainingMs(
+        {
+          ...{ isWhole, isCopy, isUploaded: uses.uploaded.has(digest), idleMs: uses.idleMs(digest) },
+          isUnknown: catalogue.get(digest) === undefined,
+          isNeeded: this.#keptBlobs.has(digest) || uses.isHeld(digest),
+          isAwaited: !isCopy && !isInEngine,
+          isCached: hasCrossed && isInEngine,
+        },
+        facts,
+      );
+      if (waitMs > 0) {
+        left.add(digest);
+        nextMs = Math.min(nextMs, waitMs);
+        continue;
+      }
+      await store.remove(digest);
+      uses.forget(digest);
+    }
+    const hasComeMeanwhile = (digest: string) => uses.idleMs(digest) < clock.monotonicMs() - startMs;
+    catalogue.keepOnly((digest) => left.has(digest) || uses.isHeld(digest) || hasComeMeanwhile(digest));
+    await catalogue.save();
+    return { nextMs, isEmpty: left.size === 0 && uses.isIdle };
+  }
+
+  stop(): void {
+    for (const copying of this.#copying.values()) copying.abort(new Error("the board is stopping"));
+  }
+
+  async #copy(build: HeldBuild): Promise<void> {
+    const { clock, onChange } = this.#board;
+    const { digest } = build;
+    const copying = new AbortController();
+    this.#copying.set(digest, copying);
+    const holders = () => this.#builds.find((each) => each.digest === digest)?.holders ?? [];
+    try {
+      await copyBuild(this.#board, build, holders, copying.signal);
+    } catch (thrown) {
+      if (!copying.signal.aborted) {
+        this.#failures.set(digest, withDiskRemedy(thrown));
+        onChange();
+        await delay(clock, copyRetryMs, copying.signal).catch(() => {});
+      }
+    }
+    this.#copying.delete(digest);
+    onChange();
+  }
+}

@@ -1,0 +1,42 @@
+/** Decides which build of an image a pod runs on this board, and when the voter is asked about that. Pure. */
+
+import type { SliceView } from "../../../agent/slice/slice-view.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { controllerOf } from "../../../api/meta/owner.ts";
+import { fullImageName } from "../../../api/rules/images/image-name.ts";
+import { type ImageUse, imagePinName } from "../../../api/rules/images/pod-images.ts";
+import type { ImageBuild } from "../contract/image-build.ts";
+
+/** The build that the slice names: that of the pod's pin, or else the last one that was loaded. */
+export function buildInSlice(pod: Pod, use: ImageUse, slice: SliceView): ImageBuild | undefined {
+  const loaded = slice.loadedImages.get(fullImageName(use.image))?.builds[0];
+  if (loaded === undefined && use.policy === "Never") return undefined;
+  const pinned = slice.imagePin(pod.metadata.namespace ?? "", imagePinName(pod, use, loaded ? "loaded" : "pulled"));
+  return pinned ?? (loaded && { origin: "loaded", digest: loaded.digest, size: loaded.size });
+}
+
+export interface LocalFacts {
+  /** What the engine has under the image's name: one from a registry, or one that a person has put there. */
+  readonly named: "pulled" | "other" | undefined;
+  /** The engine has the build that the slice names. */
+  readonly hasBuild: boolean;
+  /** The container has run in this pod before. */
+  readonly isRestart: boolean;
+}
+
+/** A pin in the slice may have ceased to hold a moment ago, as when all pods of a rollout are replaced. */
+export function asksVoter(
+  pod: Pod,
+  use: ImageUse,
+  slice: SliceView,
+  { named, hasBuild, isRestart }: LocalFacts,
+): boolean {
+  const kind = controllerOf(pod)?.kind ?? "Node";
+  const isLoaded = slice.loadedImages.has(fullImageName(use.image));
+  // A pod without a controller has no others to agree with.
+  if (kind === "Node" || (use.policy === "Never" && !isLoaded)) return false;
+  if (isRestart) return !hasBuild && named === undefined;
+  if (isLoaded || use.policy === "Always") return true;
+  if (hasBuild) return false;
+  return named === undefined || (named === "pulled" && slice.hasPeers && kind !== "Job");
+}

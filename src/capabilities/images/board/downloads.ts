@@ -1,0 +1,84 @@
+/** Tells of the images that pods are waiting for: as a few events, and often in the pods' topics, which are never stored. */
+
+import type { EventRecorder } from "../../../agent/events/event-recorder.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { byteText } from "../../../lib/byte-text.ts";
+import type { Clock } from "../../../lib/clock.ts";
+import type { PodDownload } from "../../../protocol/telemetry/carriers.ts";
+import type { FetchProgress } from "./ports.ts";
+
+export interface DownloadsOptions {
+  readonly clock: Clock;
+  readonly events: EventRecorder;
+  /** Gets all of them, at most once in `everyMs`. */
+  readonly telemetry?: { readonly everyMs: number; send(downloads: PodDownload[]): void } | undefined;
+}
+
+export interface Download extends Disposable {
+  progress(progress: FetchProgress): void;
+}
+
+/** An event comes with each quarter, unless the last one is younger than this. */
+const eventMsMin = 10_000;
+
+export class Downloads {
+  readonly #options: DownloadsOptions;
+  readonly #current = new Map<Download, PodDownload>();
+  #isDue = false;
+  #hasTold = false;
+
+  constructor(options: DownloadsOptions) {
+    this.#options = options;
+  }
+
+  /** Whether an image of the pod is on its way. */
+  isUnderWay({ metadata: { namespace, name } }: Pod): boolean {
+    return this.#current.values().some((download) => download.namespace === namespace && download.pod === name);
+  }
+
+  /** Tells nothing before the first progress. */
+  begin(pod: Pod, container: string, image: string): Download {
+    const { clock, events } = this.#options;
+    const { namespace = "", name } = pod.metadata;
+    const record = (type: "Normal" | "Warning", reason: string, message: string) =>
+      events.record(pod, type, reason, message, container);
+    let last: { readonly quarter: number; readonly atMs: number } | undefined;
+    let wasInterrupted = false;
+    const download: Download = {
+      progress: (progress) => {
+        const { bytes, totalBytes, source, problem } = progress;
+        const now = { quarter: Math.floor((4 * bytes) / totalBytes), atMs: clock.monotonicMs() };
+        const amounts = () => `${byteText(bytes)} of ${byteText(totalBytes)}`;
+        if (last === undefined) record("Normal", "Pulling", `Pulling image "${image}"`);
+        const isNews =
+          last !== undefined && now.quarter > last.quarter && now.quarter < 4 && now.atMs - last.atMs >= eventMsMin;
+        if (isNews) record("Normal", "Pulling", `Pulling image "${image}": ${amounts()}, from ${source}`);
+        if (isNews || last === undefined) last = now;
+        if (problem !== undefined && !wasInterrupted)
+          record(
+            "Warning",
+            "PullInterrupted",
+            `The pull of "${image}" waits at ${amounts()}, and will go on: ${problem}`,
+          );
+        wasInterrupted ||= problem !== undefined;
+        this.#current.set(download, { namespace, pod: name, image, ...progress });
+        this.#tellSoon();
+      },
+      [Symbol.dispose]: () => {
+        if (this.#current.delete(download)) this.#tellSoon();
+      },
+    };
+    return download;
+  }
+
+  #tellSoon(): void {
+    const { clock, telemetry } = this.#options;
+    if (this.#isDue || telemetry === undefined) return;
+    this.#isDue = true;
+    clock.after(telemetry.everyMs, () => {
+      this.#isDue = false;
+      if (this.#hasTold || this.#current.size > 0) telemetry.send([...this.#current.values()]);
+      this.#hasTold = this.#current.size > 0;
+    });
+  }
+}

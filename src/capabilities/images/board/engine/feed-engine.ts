@@ -1,0 +1,184 @@
+/**
+ * Hands an image to the engine while its layers arrive, in several archives. Each is an image of the lowest layers, and leaves
+ * out those of the archives before it.
+ *
+ * An engine copies a whole archive before it unpacks any of it. So it gets the bytes as they come, but the archive's end only
+ * when their digests are right and the archive before is loaded.
+ *
+ * The image gets its real names when it is on the disk. One that a power cut has damaged is known by its name, and removed.
+ */
+import { isUnfinished, shortDigest, unfinishedRepository } from "../../../../api/rules/images/image-name.ts";
+import { delay } from "../../../../lib/clock.ts";
+import { untilAborted } from "../../../../lib/until-aborted.ts";
+import type { BoardBlobs } from "../board-blobs.ts";
+import { blobOf, hexOf } from "../bytes.ts";
+import { type ImageConfig, indexText, type Manifest, manifestText, mediaTypes } from "../manifests.ts";
+import { type Blob, type Chunks, ImageRefusedError, type ImageStore } from "../ports.ts";
+import { endMark, type TarFile, textFile, writeTar } from "./write-tar.ts";
+
+/** The image for one platform. */
+export interface PlatformImage {
+  readonly manifest: Manifest;
+  readonly manifestBytes: Uint8Array;
+  readonly config: ImageConfig;
+  readonly configBytes: Uint8Array;
+}
+
+/** Fewer bytes are not worth a request of their own. */
+const batchBytesMin = 8 * 2 ** 20;
+/** For a layer that has not begun, and for one whose download pauses. */
+const [firstCheckMs, checkMs] = [50, 250];
+
+export async function removeUnfinished(engine: ImageStore): Promise<void> {
+  for (const name of await engine.names()) if (isUnfinished(name)) await engine.untag(name);
+}
+
+/** How many of the lowest layers the engine has. It can use a layer only on top of the same others. */
+export async function layersPresent(engine: ImageStore, { rootfs }: ImageConfig): Promise<number> {
+  const shared = (chain: readonly string[]) => {
+    const first = rootfs.diff_ids.findIndex((id, at) => chain[at] !== id);
+    return first < 0 ? rootfs.diff_ids.length : first;
+  };
+  return Math.max(0, ...(await engine.layerChains()).map(shared));
+}
+
+/** `arrivals` stand for the last layers, which the engine lacks. Throws `ImageRefusedError` if another attempt may succeed. */
+export async function feedEngine(
+  board: BoardBlobs,
+  image: PlatformImage,
+  { arrivals, names }: { readonly arrivals: readonly Promise<void>[]; readonly names: readonly string[] },
+  stopping: AbortSignal,
+): Promise<void> {
+  const { engine } = board;
+  const { layers } = image.manifest;
+  const present = layers.length - arrivals.length;
+  const nameOf = (count: number) =>
+    `${unfinishedRepository}:${shortDigest(blobOf(Buffer.from(names.join())).digest)}-${count}`;
+  const failed = new AbortController();
+  const signal = AbortSignal.any([stopping, failed.signal]);
+  const ends = batchEnds(layers, present);
+  const loads: Promise<void>[] = [];
+  const removals = new Map<number, Promise<void>>();
+  // What a failure leaves is removed when the process next starts.
+  const remove = (end: number) => removals.set(end, removals.get(end) ?? engine.untag(nameOf(end)).catch(() => {}));
+  /** While later layers arrive, so that less is left to do in the end. */
+  const tidyAfter = (at: number) => {
+    if (at < ends.length - 1) engine.flush().catch(() => {});
+    for (const end of ends.slice(0, at)) remove(end);
+  };
+  try {
+    for (const [at, end] of ends.entries()) {
+      const start = ends[at - 1] ?? present;
+      // The engine holds copies of two archives at most, and waits with none for a layer that has not begun.
+      await Promise.all([loads[at - 2], untilAborted(Promise.resolve(arrivals[start - present - 1]), signal)]);
+      const files = layers
+        .slice(start, end)
+        .map((layer, each) => layerFile(board, layer, arrivals[start - present + each], signal));
+      const load = engine.load(
+        endingAfter(loads[at - 1], writeTar(archiveOf(lowestOf(image, end), nameOf(end), files))),
+        signal,
+      );
+      load.then(
+        () => tidyAfter(at),
+        (thrown: unknown) => failed.abort(thrown),
+      );
+      loads.push(load);
+    }
+    await Promise.all(loads);
+    await Promise.all([engine.check(nameOf(layers.length)), engine.flush()]);
+    for (const name of names) await engine.tag(nameOf(layers.length), name);
+  } catch (thrown) {
+    failed.abort(thrown);
+    await Promise.allSettled(loads);
+    throw signal.reason;
+  } finally {
+    for (const end of ends) remove(end);
+    await Promise.all(removals.values());
+  }
+}
+
+/** After how many of the layers each archive ends. */
+function batchEnds(layers: readonly Blob[], present: number): readonly number[] {
+  const ends: number[] = [];
+  let bytes = 0;
+  for (let end = present + 1; end < layers.length; end += 1) {
+    bytes += layers[end - 1]?.size ?? 0;
+    const restBytes = layers.slice(end).reduce((sum, { size }) => sum + size, 0);
+    if (bytes < batchBytesMin || restBytes < batchBytesMin) continue;
+    ends.push(end);
+    bytes = 0;
+  }
+  return [...ends, layers.length];
+}
+
+/** Holds back the last chunk, which is the mark at the archive's end. */
+async function* endingAfter(before: Promise<void> | undefined, archive: Chunks): Chunks {
+  for await (const chunk of archive) {
+    if (chunk === endMark) await before;
+    yield chunk;
+  }
+}
+
+const pathOf = ({ digest }: Blob) => `blobs/sha256/${hexOf(digest)}`;
+
+/** Ends when the layer has arrived, and throws if the bytes that it has given were not the right ones. */
+function layerFile(
+  { store, clock }: BoardBlobs,
+  layer: Blob,
+  arrival: Promise<void> | undefined,
+  signal: AbortSignal,
+): TarFile {
+  const { digest, size } = layer;
+  async function* content(): Chunks {
+    const arrived = Promise.resolve(arrival).then(() => true);
+    arrived.catch(() => {});
+    let [at, cuts, isWhole] = [0, 0, false];
+    while (!isWhole) {
+      isWhole = await Promise.race([
+        arrived,
+        delay(clock, at === 0 ? firstCheckMs : checkMs, signal).then(() => false),
+      ]);
+      if (at === 0) cuts = store.cutsOf(digest);
+      if (!isWhole && !store.isArriving(digest)) continue;
+      for await (const chunk of store.read(digest, at, signal)) {
+        at += chunk.length;
+        yield chunk;
+      }
+    }
+    if (store.cutsOf(digest) !== cuts)
+      throw new ImageRefusedError("wrong bytes of a layer were replaced while it was loaded");
+  }
+  return { name: pathOf(layer), size, content };
+}
+
+/** An image of the lowest `count` layers. */
+function lowestOf(image: PlatformImage, count: number): PlatformImage {
+  if (count === image.manifest.layers.length) return image;
+  const config = {
+    ...image.config,
+    rootfs: { type: "layers", diff_ids: image.config.rootfs.diff_ids.slice(0, count) },
+  };
+  const configBytes = Buffer.from(JSON.stringify(config));
+  const manifest = {
+    mediaType: mediaTypes.manifest,
+    config: blobOf(configBytes),
+    layers: image.manifest.layers.slice(0, count),
+  };
+  return { config, configBytes, manifest, manifestBytes: Buffer.from(manifestText(manifest.config, manifest.layers)) };
+}
+
+/** The classic store reads `manifest.json`. The containerd store accepts missing layers only with `index.json`. */
+function archiveOf(image: PlatformImage, name: string, layers: readonly TarFile[]): readonly TarFile[] {
+  const { manifest, manifestBytes, configBytes } = image;
+  const annotations = { "io.containerd.image.name": `docker.io/${name}` };
+  const listed = { ...blobOf(manifestBytes), mediaType: manifest.mediaType, annotations };
+  const classic = { Config: pathOf(manifest.config), RepoTags: [name], Layers: manifest.layers.map(pathOf) };
+  return [
+    textFile("oci-layout", '{"imageLayoutVersion":"1.0.0"}'),
+    textFile("index.json", indexText([listed])),
+    textFile("manifest.json", JSON.stringify([classic])),
+    textFile(pathOf(listed), manifestBytes),
+    textFile(pathOf(manifest.config), configBytes),
+    ...new Map(layers.map((file) => [file.name, file])).values(),
+  ];
+}

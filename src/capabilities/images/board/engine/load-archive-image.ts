@@ -1,0 +1,36 @@
+/** Hands one image of an archive to the engine, in the form that all engines read. */
+import { unfinishedRepository } from "../../../../api/rules/images/image-name.ts";
+import type { ArchiveImage } from "../archive/read-images.ts";
+import { hexOf, readRange } from "../bytes.ts";
+import type { ImageStore } from "../ports.ts";
+import { textFile, writeTar } from "./write-tar.ts";
+
+/** As in `feed-engine.ts`, the image gets its name when it is on the disk. */
+export async function loadArchiveImage(
+  engine: ImageStore,
+  { config, layers }: ArchiveImage,
+  name: string,
+): Promise<void> {
+  const unfinished = `${unfinishedRepository}:archive`;
+  const files = layers.map(({ file }) => ({
+    name: hexOf(file.digest),
+    size: file.size,
+    content: () => readRange(file),
+  }));
+  const listed = [{ Config: "config.json", RepoTags: [unfinished], Layers: files.map((file) => file.name) }];
+  const unique = new Map(files.map((file) => [file.name, file])).values();
+  const archive = writeTar([
+    textFile("manifest.json", JSON.stringify(listed)),
+    textFile("config.json", config),
+    ...unique,
+  ]);
+  await engine.untag(unfinished);
+  try {
+    await engine.load(archive, new AbortController().signal);
+    await engine.check(unfinished);
+    await engine.flush();
+    await engine.tag(unfinished, name);
+  } finally {
+    await engine.untag(unfinished);
+  }
+}

@@ -1,0 +1,187 @@
+/** Fills the spool of one blob: from a neighbour if one has more, and otherwise from its origin, for the whole site. */
+import { shortDigest } from "../../../../api/rules/images/image-name.ts";
+import { doublingMs } from "../../../../lib/backoff.ts";
+import { delay } from "../../../../lib/clock.ts";
+import type { BoardBlobs, Counterpart } from "../board-blobs.ts";
+import {
+  type BlobQuestion,
+  type Chunks,
+  FetchError,
+  isFailure,
+  type Peer,
+  type Repository,
+  trickleBytes,
+} from "../ports.ts";
+import type { Step } from "../site/plan.ts";
+import { proofOf } from "../store/access.ts";
+import type { Spool } from "../store/spool.ts";
+
+/** Where a site gets a build from. */
+export type Origin =
+  | { readonly type: "registry"; readonly name: string; readonly repository: Repository; readonly keys: string[] }
+  | { readonly type: "holders"; readonly names: () => readonly string[] };
+
+/** Shared by the transfers of one build. */
+export interface Tally {
+  /** On the monotonic clock; undefined until a byte has come. */
+  readonly movedAtMs: number | undefined;
+  moved(bytes: number, source: string): void;
+  interrupted(problem: string): void;
+}
+
+/** An uplink that is away for longer ends the attempt. The pod then shows why, and tries again. */
+const retryTimeoutMs = 90_000;
+/** A board that fetches gives up its claim much sooner when no bytes come. One that holds it for this long stalls. */
+const claimMsMax = 45_000;
+const retries = { delayMsMin: 1_000, delayMsMax: 4_000 };
+
+export class BlobTransfer {
+  readonly #board: BoardBlobs;
+  readonly #spool: Spool;
+  readonly #origin: Origin;
+  readonly #tally: Tally;
+  readonly #signal: AbortSignal;
+  readonly #question: BlobQuestion;
+  readonly #startMs: number;
+  /** Boards that have lied or stalled. */
+  readonly #shunned = new Set<string>();
+  /** Boards whose bytes are in the spool, all of them behind `#ownBytes`. */
+  readonly #suppliers = new Set<Peer>();
+  #ownBytes = 0;
+  /** The spool has bytes of an earlier attempt. */
+  #isResumed: boolean;
+  #awaited: { readonly name: string; readonly sinceMs: number } | undefined;
+  #failures = 0;
+
+  constructor(board: BoardBlobs, spool: Spool, origin: Origin, tally: Tally, signal: AbortSignal) {
+    const { digest } = spool.blob;
+    const keys = origin.type === "registry" ? origin.keys : [];
+    this.#board = board;
+    this.#spool = spool;
+    this.#origin = origin;
+    this.#tally = tally;
+    this.#signal = signal;
+    this.#question = { digest, proofs: keys.map((key) => proofOf(key, board.node, digest)) };
+    this.#startMs = board.clock.monotonicMs();
+    this.#isResumed = spool.bytes > 0;
+  }
+
+  /** Resolves when the blob is whole and right. Throws `FetchError`, or the error of the disk. */
+  async run(): Promise<void> {
+    const spool = this.#spool;
+    for (;;) {
+      while (spool.bytes < spool.blob.size) {
+        const step = await this.#board.site.decide(this.#question, spool.bytes, this.#shunned, this.#signal);
+        await (step.type === "fetch" ? this.#fetch() : this.#follow(step));
+      }
+      if (await spool.isRight()) return;
+      await this.#discard();
+    }
+  }
+
+  async #follow(step: Exclude<Step, { type: "fetch" }>): Promise<void> {
+    const { clock, view } = this.#board;
+    const { peer } = step;
+    if (this.#awaited?.name !== peer.name) this.#awaited = { name: peer.name, sinceMs: clock.monotonicMs() };
+    const isOverdue = clock.monotonicMs() - this.#awaited.sinceMs > claimMsMax;
+    const before = this.#spool.bytes;
+    if (step.type === "take" || (isOverdue && step.why === "busy")) {
+      await this.#takeFrom(peer).catch((thrown: unknown) => {
+        if (!isFailure(thrown, "unreachable")) throw thrown;
+      });
+    }
+    if (this.#spool.bytes === this.#spool.blob.size || this.#spool.bytes - before >= trickleBytes) {
+      this.#awaited = undefined;
+      return;
+    }
+    const hasFailed = step.type === "take" && step.hasMore && this.#spool.bytes === before;
+    if (isOverdue || hasFailed) this.#shunned.add(peer.name);
+    // Large sites ask less often.
+    await delay(clock, 100 + 5 * view().peers.length, this.#signal);
+  }
+
+  async #fetch(): Promise<void> {
+    const { site, clock } = this.#board;
+    const before = this.#spool.bytes;
+    this.#awaited = undefined;
+    try {
+      await this.#takeFromOrigin().finally(() => site.release(this.#question.digest));
+      if (this.#spool.bytes === before) throw new FetchError("unreachable", "the download ends without a byte");
+    } catch (thrown) {
+      if (!isFailure(thrown, "unreachable")) throw thrown;
+      this.#failures = this.#spool.bytes > before ? 0 : this.#failures + 1;
+      const sinceMs = this.#tally.movedAtMs ?? (before > 0 ? this.#startMs : undefined);
+      const hasTriedAll = this.#failures >= (this.#origin.type === "holders" ? this.#holders().length : 1);
+      if (hasTriedAll && (sinceMs === undefined || clock.monotonicMs() - sinceMs > retryTimeoutMs)) throw thrown;
+      this.#tally.interrupted(thrown.message);
+      await delay(clock, doublingMs(retries, this.#failures), this.#signal);
+    }
+  }
+
+  async #takeFromOrigin(): Promise<void> {
+    const origin = this.#origin;
+    const { blob, bytes } = this.#spool;
+    if (origin.type === "registry")
+      return this.#append(origin.repository.read(blob, bytes, this.#signal), origin.name, "registry");
+    const holders = this.#holders();
+    const holder = holders[this.#failures % holders.length];
+    if (holder !== undefined) return this.#takeFrom(holder);
+    const shunned = [...this.#shunned].join(", ");
+    const why = shunned === "" ? "no board has a copy of it" : `${shunned} sent wrong bytes, or none`;
+    throw new FetchError("final", `${why}: see bramble image list, and load the image again if it is lost`);
+  }
+
+  #holders(): readonly Peer[] {
+    const names = this.#origin.type === "holders" ? this.#origin.names() : [];
+    return this.#board
+      .view()
+      .peers.filter(({ name }) => names.includes(name) && !this.#shunned.has(name))
+      .toSorted((one, other) => Number(other.isOnSite) - Number(one.isOnSite));
+  }
+
+  async #takeFrom(peer: Peer): Promise<void> {
+    const before = this.#spool.bytes;
+    if (this.#suppliers.size === 0) this.#ownBytes = before;
+    try {
+      const chunks = this.#board.neighbours.read(peer, this.#question, before, this.#signal);
+      await this.#append(chunks, peer.name, peer.isOnSite ? "site" : "otherSite");
+    } finally {
+      if (this.#spool.bytes > before) this.#suppliers.add(peer);
+    }
+  }
+
+  #append(chunks: Chunks, source: string, counterpart: Counterpart): Promise<void> {
+    const { downloadPace, catalogue, onMoved } = this.#board;
+    const isCrossing = counterpart !== "site";
+    if (isCrossing) catalogue.noteCrossed(this.#question.digest);
+    return this.#spool.append(isCrossing ? downloadPace.of(chunks, this.#signal) : chunks, (bytes) => {
+      onMoved(bytes, counterpart);
+      this.#tally.moved(bytes, source);
+    });
+  }
+
+  /** The digest is wrong. Bytes that have crossed the uplink are the last to be suspected. */
+  async #discard(): Promise<void> {
+    const { neighbours, log } = this.#board;
+    const { digest } = this.#question;
+    const suppliers = [...this.#suppliers];
+    this.#suppliers.clear();
+    const blamesDisk = this.#isResumed && (suppliers.length === 0 || this.#origin.type === "holders");
+    const keptBytes = blamesDisk || suppliers.length === 0 ? 0 : this.#ownBytes;
+    await this.#spool.cutTo(keptBytes);
+    this.#isResumed &&= keptBytes > 0;
+    if (blamesDisk) return;
+    if (suppliers.length === 0) {
+      const who = this.#origin.type === "registry" ? this.#origin.name : "the sender";
+      throw new FetchError(
+        "final",
+        `${who} sent wrong bytes for ${shortDigest(digest)}, whose digest does not match: push the image again, and check proxies and mirrors`,
+      );
+    }
+    log.warn("a blob from other boards has a wrong digest", { digest, boards: suppliers.map(({ name }) => name) });
+    for (const peer of suppliers) {
+      this.#shunned.add(peer.name);
+      void neighbours.doubt(peer, this.#question);
+    }
+  }
+}

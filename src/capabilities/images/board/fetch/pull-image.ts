@@ -1,0 +1,149 @@
+/** Gets the image that a pod needs into the engine. */
+
+import { buildTag, fullImageName, shortImageName, splitImageName } from "../../../../api/rules/images/image-name.ts";
+import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
+import { untilAborted } from "../../../../lib/until-aborted.ts";
+import { anyArchitectureAnnotation } from "../../contract/image-build.ts";
+import type { BoardBlobs } from "../board-blobs.ts";
+import { feedEngine, layersPresent, type PlatformImage, removeUnfinished } from "../engine/feed-engine.ts";
+import { architecturesOf, chooseFor, noBuildFor, parseConfig, parseManifest } from "../manifests.ts";
+import {
+  type Blob,
+  FetchError,
+  type FetchedImage,
+  type FetchProgress,
+  ImageRefusedError,
+  type ImageRequest,
+  isFailure,
+} from "../ports.ts";
+import { accessKey } from "../store/access.ts";
+import type { Origin } from "./blob-transfer.ts";
+import { BuildTransfer } from "./build-transfer.ts";
+import { requireSpace } from "./require-space.ts";
+
+export class ImagePuller {
+  readonly #board: BoardBlobs;
+  /** Pods that need the same build wait for one download, and all hear of its progress. */
+  readonly #turns = new KeyedMutex();
+  readonly #requests = new Map<ImageRequest, string>();
+  #cleaned: Promise<void> | undefined;
+
+  constructor(board: BoardBlobs) {
+    this.#board = board;
+  }
+
+  /** Removes what an earlier process has left in the engine; once. */
+  clean(): Promise<void> {
+    this.#cleaned ??= removeUnfinished(this.#board.engine).catch((thrown: unknown) => {
+      this.#cleaned = undefined;
+      throw thrown;
+    });
+    return this.#cleaned;
+  }
+
+  /** See `FetchImage`. */
+  async pull(request: ImageRequest, signal: AbortSignal): Promise<FetchedImage> {
+    const { reference, build, holders, credentials } = request;
+    if (build?.origin === "loaded") return this.#pull(request, build, { type: "holders", names: holders }, signal);
+    const { registry, version } = splitImageName(reference);
+    const keys = await Promise.all(credentials(reference).map((credential) => accessKey(credential, registry)));
+    const repository = await this.#board.openRepository(reference, credentials);
+    const origin = { type: "registry", name: registry, repository, keys } as const;
+    if (build !== undefined) {
+      try {
+        return await this.#pull(request, build, origin, signal);
+      } catch (thrown) {
+        // Registries delete builds that have lost their tag.
+        if (!isFailure(thrown, "missing")) throw thrown;
+      }
+    }
+    return this.#pull(request, await repository.resolve(version, signal), origin, signal);
+  }
+
+  async #pull(request: ImageRequest, root: Blob, origin: Origin, signal: AbortSignal): Promise<FetchedImage> {
+    const board = this.#board;
+    const { reference } = request;
+    const { digest } = root;
+    const tag = buildTag(reference, origin.type === "registry" ? "pulled" : "loaded", digest);
+    const names = [...(reference.includes("@") ? [] : [shortImageName(fullImageName(reference))]), tag];
+    const onProgress = (progress: FetchProgress) => {
+      for (const [waiting, wanted] of this.#requests) if (wanted === tag) waiting.onProgress(progress);
+    };
+    const work = async (): Promise<FetchedImage> => {
+      signal.throwIfAborted();
+      await this.clean();
+      if ((await board.engine.names()).includes(tag)) {
+        for (const name of names.slice(0, -1)) await board.engine.tag(tag, name);
+        return { tag, digest, bytesFrom: new Map() };
+      }
+      using transfer = new BuildTransfer(board, { digest, origin, onProgress }, signal);
+      const image = await readImage(transfer, root, board.architecture, request.takesAnyArchitecture);
+      await load(board, transfer, image, { ...request, names }, signal);
+      return { tag, digest, bytesFrom: transfer.bytesFrom };
+    };
+    this.#requests.set(request, tag);
+    try {
+      return await untilAborted(this.#turns.run(tag, work), signal);
+    } finally {
+      this.#requests.delete(request);
+    }
+  }
+}
+
+async function readImage(transfer: BuildTransfer, root: Blob, arch: string, takesAny: boolean): Promise<PlatformImage> {
+  let manifestBytes = await transfer.document({ ...root, isManifest: true });
+  let manifest = parseManifest(manifestBytes);
+  if ("manifests" in manifest) {
+    const built = architecturesOf(manifest.manifests);
+    if (built.length === 0) throw new FetchError("unsupported", "the image's index names no platform of Linux");
+    const chosen =
+      chooseFor(arch, manifest.manifests) ?? (takesAny ? chooseFor(built[0] ?? "", manifest.manifests) : undefined);
+    if (chosen === undefined) throw noBuildFor(arch, built);
+    manifestBytes = await transfer.document({ ...chosen, isManifest: true });
+    manifest = parseManifest(manifestBytes);
+    if ("manifests" in manifest) throw new FetchError("unsupported", "the image's index lists further indexes");
+  }
+  const configBytes = await transfer.document(manifest.config);
+  const config = parseConfig(configBytes);
+  if (config.rootfs.diff_ids.length !== manifest.layers.length)
+    throw new FetchError("unsupported", "the image's manifest and configuration differ in their layers");
+  if (!takesAny && chooseFor(arch, [{ platform: config }]) === undefined) {
+    const { message } = noBuildFor(arch, [config.os === "linux" ? config.architecture : config.os]);
+    throw new FetchError(
+      "final",
+      `${message}; if it runs there all the same, annotate the pod with ${anyArchitectureAnnotation}=true`,
+    );
+  }
+  return { manifest, manifestBytes, config, configBytes };
+}
+
+/** If the engine refuses, a blob may be damaged, or the engine may have lost a layer meanwhile. So there is a second attempt. */
+async function load(
+  board: BoardBlobs,
+  transfer: BuildTransfer,
+  image: PlatformImage,
+  { names, makeSpace }: Pick<ImageRequest, "makeSpace"> & { readonly names: readonly string[] },
+  signal: AbortSignal,
+): Promise<void> {
+  const { engine, store } = board;
+  const all = image.manifest.layers;
+  if (all.some(({ mediaType }) => mediaType?.includes("zstd")) && !(await engine.unpacksZstd()))
+    throw new FetchError("final", "its layers are compressed with zstd, which needs Docker 23 or newer on the board");
+  const begin = async (layers: readonly Blob[]) => {
+    await requireSpace(board, { spoolBytes: await transfer.missingBytes(layers), layers, makeSpace });
+    return transfer.layers(layers);
+  };
+  const arrivals = await begin(all.slice(await layersPresent(engine, image.config)));
+  try {
+    await feedEngine(board, image, { arrivals, names }, signal);
+  } catch (thrown) {
+    if (signal.aborted || !(thrown instanceof ImageRefusedError)) throw thrown;
+    await Promise.all(arrivals);
+    // Layers that were left out are fetched only if nothing else explains the refusal.
+    let isExplained = all.some(({ digest }) => store.cutsOf(digest) > 0);
+    for (const { digest } of all) isExplained = (await store.dropIfDamaged(digest, signal)) || isExplained;
+    const again = await begin(isExplained ? all.slice(await layersPresent(engine, image.config)) : all);
+    await Promise.all(again);
+    await feedEngine(board, image, { arrivals: again, names }, signal);
+  }
+}

@@ -1,0 +1,46 @@
+/** Looks at the disks before a download begins. */
+import { byteText } from "../../../../lib/byte-text.ts";
+import type { BoardBlobs } from "../board-blobs.ts";
+import { type Blob, FetchError } from "../ports.ts";
+
+/** Manifests do not say how large layers are when they are unpacked: mostly about so many times. */
+const usualGrowth = 3;
+/** For the fleet's state and the pods' logs. */
+const reserveBytes = 32 * 2 ** 20;
+
+export interface SpaceRequest {
+  /** What has yet to arrive. */
+  readonly spoolBytes: number;
+  /** What the engine is to unpack. */
+  readonly layers: readonly Blob[];
+  readonly makeSpace: (bytes: number) => Promise<void>;
+}
+
+/** Makes space for what images usually take. Throws `FetchError` only if the least that they can take does not fit. */
+export async function requireSpace({ store, engine, emptyTrash }: BoardBlobs, request: SpaceRequest): Promise<void> {
+  const { spoolBytes, layers, makeSpace } = request;
+  const sizes = layers.map(({ size }) => size);
+  const packedBytes = sizes.reduce((sum, size) => sum + size, 0);
+  const shortage = async (growth: number) => {
+    // The engine copies a layer before it unpacks it.
+    const engineBytes = packedBytes * growth + Math.max(0, ...sizes);
+    const own = await store.space();
+    const engines = engineBytes === 0 ? own : await engine.space();
+    const isOneDisk = own.device === engines.device;
+    return [
+      { freeBytes: own.freeBytes, bytes: spoolBytes + (isOneDisk ? engineBytes : 0) },
+      { freeBytes: engines.freeBytes, bytes: engineBytes },
+    ].find(({ freeBytes, bytes }) => bytes > 0 && freeBytes < bytes + reserveBytes);
+  };
+  const usual = await shortage(usualGrowth);
+  if (usual === undefined) return;
+  await makeSpace(usual.bytes);
+  const least = await shortage(1);
+  if (least !== undefined) await emptyTrash?.(least.bytes + reserveBytes);
+  const certain = await shortage(1);
+  if (certain === undefined) return;
+  throw new FetchError(
+    "final",
+    `the board's disk has no space for it: it needs at least ${byteText(certain.bytes + reserveBytes)}; delete files or volumes on the board, or use a larger disk`,
+  );
+}

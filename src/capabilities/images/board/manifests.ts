@@ -1,0 +1,106 @@
+/** Reads and writes the documents of the OCI Image Format, and Docker's older ones of the same shape. Pure. */
+import { z } from "zod";
+import { digestSchema, runnableOn } from "../contract/image-build.ts";
+import { imageBytesMax } from "../contract/image-upload.ts";
+import { type Blob, FetchError } from "./ports.ts";
+
+export const mediaTypes = {
+  index: "application/vnd.oci.image.index.v1+json",
+  manifest: "application/vnd.oci.image.manifest.v1+json",
+  config: "application/vnd.oci.image.config.v1+json",
+  gzipLayer: "application/vnd.oci.image.layer.v1.tar+gzip",
+  dockerIndex: "application/vnd.docker.distribution.manifest.list.v2+json",
+  dockerManifest: "application/vnd.docker.distribution.manifest.v2+json",
+} as const;
+
+/** The limit of registries. */
+export const documentBytesMax = 4 * 2 ** 20;
+/** Engines mount fewer than 128. */
+const layersMax = 256;
+
+const platformSchema = z.object({ os: z.string(), architecture: z.string(), variant: z.string().optional() });
+export type Platform = z.infer<typeof platformSchema>;
+
+const descriptorSchema = z.object({
+  digest: digestSchema,
+  size: z.int().min(0).max(imageBytesMax),
+  mediaType: z.string().optional(),
+  platform: platformSchema.optional().catch(undefined),
+  annotations: z.record(z.string(), z.string()).optional().catch(undefined),
+});
+export type Descriptor = z.infer<typeof descriptorSchema>;
+
+const manifestSchema = z.object({
+  mediaType: z.string().default(mediaTypes.manifest),
+  config: descriptorSchema,
+  layers: z.array(descriptorSchema).max(layersMax),
+});
+export type Manifest = z.infer<typeof manifestSchema>;
+
+const indexSchema = z.object({ manifests: z.array(descriptorSchema).max(1_000) });
+const configSchema = platformSchema.extend({ rootfs: z.object({ diff_ids: z.array(digestSchema).max(layersMax) }) });
+export type ImageConfig = z.infer<typeof configSchema>;
+
+/** Throws `FetchError`, as the next one does. */
+export function parseManifest(bytes: Uint8Array): Manifest | z.infer<typeof indexSchema> {
+  return parse(z.union([manifestSchema, indexSchema]), bytes, "manifest");
+}
+
+export function parseConfig(bytes: Uint8Array): ImageConfig {
+  return parse(configSchema, bytes, "configuration");
+}
+
+function parse<T>(schema: z.ZodType<T>, bytes: Uint8Array, what: string): T {
+  try {
+    return schema.parse(JSON.parse(new TextDecoder().decode(bytes)));
+  } catch (cause) {
+    throw new FetchError("unsupported", `the image's ${what} has an unknown form`, { cause });
+  }
+}
+
+/** Indexes also list signatures and attestations, as the platform `unknown`. */
+export function isForLinux(platform: Platform | undefined): platform is Platform {
+  return platform?.os === "linux";
+}
+
+export function architecturesOf(manifests: readonly Descriptor[]): string[] {
+  const platforms = manifests.map(({ platform }) => platform).filter(isForLinux);
+  return [...new Set(platforms.map(({ architecture }) => architecture))].sort();
+}
+
+/** The variants that every board of an architecture runs, the best first. */
+const variants = ["v8", "v7", "v1", "", "v6", "v5"];
+
+/** The one to run on a board; undefined if there is none. */
+export function chooseFor<T extends { readonly platform?: Platform | undefined }>(
+  architecture: string,
+  choices: readonly T[],
+): T | undefined {
+  const rank = ({ platform }: T) => (variants.indexOf(platform?.variant ?? "") + 100) % 100;
+  return runnableOn(architecture)
+    .flatMap((wanted) =>
+      choices
+        .filter(({ platform }) => isForLinux(platform) && platform.architecture === wanted)
+        .toSorted((a, b) => rank(a) - rank(b)),
+    )
+    .at(0);
+}
+
+export function noBuildFor(architecture: string, built: readonly string[]): FetchError {
+  const others = built.length === 0 ? "" : `, only for ${built.join(" and ")}`;
+  return new FetchError("final", `the image has no build for this board's architecture, ${architecture}${others}`);
+}
+
+export function manifestText(config: Blob, layers: readonly Blob[]): string {
+  const listed = ({ mediaType = mediaTypes.gzipLayer, digest, size }: Blob) => ({ mediaType, digest, size });
+  return JSON.stringify({
+    schemaVersion: 2,
+    mediaType: mediaTypes.manifest,
+    config: listed({ ...config, mediaType: mediaTypes.config }),
+    layers: layers.map(listed),
+  });
+}
+
+export function indexText(manifests: readonly Descriptor[]): string {
+  return JSON.stringify({ schemaVersion: 2, mediaType: mediaTypes.index, manifests });
+}

@@ -1,0 +1,181 @@
+/** The blobs on a board's disk: `<hex>` has been checked against its digest, and `<hex>.part` is still arriving. */
+import { constants } from "node:fs";
+import { mkdir, open, readdir, readFile, rename, rm, stat, statfs } from "node:fs/promises";
+import { join } from "node:path";
+import { hasErrorCode } from "../../../../lib/errors.ts";
+import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
+import { untilAborted } from "../../../../lib/until-aborted.ts";
+import { blobOf, digestOf, hexOf, newHash } from "../bytes.ts";
+import type { Blob, Chunks } from "../ports.ts";
+import { Spool } from "./spool.ts";
+
+const chunkBytes = 256 * 1024;
+/** A new time of access would be a write. */
+const reading = constants.O_RDONLY | constants.O_NOATIME;
+
+export interface HeldBlob {
+  readonly digest: string;
+  readonly bytes: number;
+  readonly isWhole: boolean;
+}
+
+export class BlobStore {
+  readonly #directory: string;
+  readonly #turns = new KeyedMutex();
+  readonly #spools = new Map<string, Spool>();
+  readonly #cuts = new Map<string, number>();
+
+  constructor(directory: string) {
+    this.#directory = directory;
+  }
+
+  pathOf(digest: string): string {
+    return join(this.#directory, hexOf(digest));
+  }
+
+  async held(digest: string): Promise<HeldBlob> {
+    const spool = this.#spools.get(digest);
+    if (spool !== undefined) return { digest, bytes: spool.bytes, isWhole: false };
+    const whole = await sizeOf(this.pathOf(digest));
+    const bytes = whole ?? (await sizeOf(`${this.pathOf(digest)}.part`)) ?? 0;
+    return { digest, bytes, isWhole: whole !== undefined };
+  }
+
+  isArriving(digest: string): boolean {
+    return this.#spools.has(digest);
+  }
+
+  /** 0 unless the blob is arriving. */
+  arrivedBytes(digest: string): number {
+    return this.#spools.get(digest)?.bytes ?? 0;
+  }
+
+  /** While this stays the same, the bytes that were read from an arriving blob are still part of it. */
+  cutsOf(digest: string): number {
+    return this.#cuts.get(digest) ?? 0;
+  }
+
+  async list(): Promise<readonly HeldBlob[]> {
+    const names = (await unlessMissing(readdir(this.#directory))) ?? [];
+    const digests = new Set(names.flatMap((name) => /^[0-9a-f]{64}/.exec(name) ?? []));
+    return Promise.all(Array.from(digests, (hex) => this.held(`sha256:${hex}`)));
+  }
+
+  /**
+   * Lets `fill` complete the blob, unless it is whole already. It must return only when `isRight`. One caller at a time gets
+   * the spool.
+   */
+  async complete(blob: Blob, fill: (spool: Spool) => Promise<void>, signal: AbortSignal): Promise<void> {
+    const path = this.pathOf(blob.digest);
+    const work = this.#turns.run(blob.digest, async () => {
+      signal.throwIfAborted();
+      if ((await sizeOf(path)) !== undefined) return;
+      await mkdir(this.#directory, { recursive: true, mode: 0o700 });
+      const spool = await this.#openSpool(blob);
+      this.#spools.set(blob.digest, spool);
+      try {
+        await fill(spool);
+        await rename(`${path}.part`, path);
+      } finally {
+        this.#spools.delete(blob.digest);
+        await spool.close();
+      }
+    });
+    await untilAborted(work, signal);
+  }
+
+  /** How much of a part can be gone on with. */
+  intactBytes(blob: Blob): Promise<number> {
+    return this.#turns.run(blob.digest, async () => {
+      const spool = await this.#openSpool(blob);
+      await spool.close();
+      return spool.bytes;
+    });
+  }
+
+  /** From the byte `from` on. Follows a blob that arrives, and ends early when that stops. */
+  async *read(digest: string, from: number, signal: AbortSignal): Chunks {
+    const [path, spool] = [this.pathOf(digest), this.#spools.get(digest)];
+    // It may get its final name at any moment.
+    const file = (spool && (await unlessMissing(open(`${path}.part`, reading)))) ?? (await open(path, reading));
+    try {
+      const { size } = await file.stat();
+      const buffer = Buffer.allocUnsafeSlow(Math.min(chunkBytes, spool?.blob.size ?? size));
+      for (let at = from; ; ) {
+        const count = Math.min(buffer.length, (spool?.bytes ?? size) - at);
+        if (count <= 0) {
+          const growing = spool?.growing;
+          if (growing === undefined) return;
+          await untilAborted(growing, signal);
+          continue;
+        }
+        const { bytesRead } = await file.read(buffer, 0, count, at);
+        if (bytesRead === 0) return;
+        at += bytesRead;
+        yield buffer.subarray(0, bytesRead);
+      }
+    } finally {
+      await file.close();
+    }
+  }
+
+  /** A small blob; undefined if it is missing. One that the disk has damaged is removed. */
+  async document(digest: string): Promise<Buffer | undefined> {
+    const bytes = await unlessMissing(readFile(this.pathOf(digest), { flag: reading }));
+    if (bytes === undefined || blobOf(bytes).digest === digest) return bytes;
+    await this.remove(digest);
+    return undefined;
+  }
+
+  /** Reads a whole blob once more, and removes it if the disk has damaged it. Returns whether it did. */
+  async dropIfDamaged(digest: string, signal: AbortSignal): Promise<boolean> {
+    if (!(await this.held(digest)).isWhole) return false;
+    const hash = newHash();
+    try {
+      for await (const chunk of this.read(digest, 0, signal)) hash.update(chunk);
+    } catch (thrown) {
+      if (!hasErrorCode(thrown, "EIO")) throw thrown;
+    }
+    if (digestOf(hash) === digest) return false;
+    await this.remove(digest);
+    return true;
+  }
+
+  /** Takes over a file on the same disk that has this digest. */
+  async adopt(path: string, digest: string): Promise<void> {
+    await using file = await open(path);
+    await file.datasync();
+    await mkdir(this.#directory, { recursive: true, mode: 0o700 });
+    await rename(path, this.pathOf(digest));
+  }
+
+  /** Leaves a blob alone while it arrives. */
+  async remove(digest: string): Promise<void> {
+    if (this.#spools.has(digest)) return;
+    await this.#turns.run(digest, async () => {
+      for (const ending of ["", ".part"]) await rm(this.pathOf(digest) + ending, { force: true });
+    });
+  }
+
+  async space(): Promise<{ readonly device: number; readonly freeBytes: number }> {
+    await mkdir(this.#directory, { recursive: true, mode: 0o700 });
+    const [{ dev }, { bavail, bsize }] = await Promise.all([stat(this.#directory), statfs(this.#directory)]);
+    return { device: dev, freeBytes: bavail * bsize };
+  }
+
+  #openSpool(blob: Blob): Promise<Spool> {
+    const { digest } = blob;
+    return Spool.open(`${this.pathOf(digest)}.part`, blob, () => this.#cuts.set(digest, this.cutsOf(digest) + 1));
+  }
+}
+
+async function sizeOf(path: string): Promise<number | undefined> {
+  return (await unlessMissing(stat(path)))?.size;
+}
+
+function unlessMissing<T>(work: Promise<T>): Promise<T | undefined> {
+  return work.catch((thrown: unknown) => {
+    if (hasErrorCode(thrown, "ENOENT")) return undefined;
+    throw thrown;
+  });
+}

@@ -1,0 +1,49 @@
+/** Which blobs are in use, and since when the others are not. In memory: a board's clock may be wrong after each start. */
+import type { Clock } from "../../../../lib/clock.ts";
+
+export class BlobUses {
+  /** Blobs that a person has sent, until a LoadedImage names them. */
+  readonly uploaded = new Set<string>();
+  readonly #clock: Clock;
+  readonly #startMs: number;
+  readonly #holds = new Set<Set<string>>();
+  readonly #usedAtMs = new Map<string, number>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#startMs = clock.monotonicMs();
+  }
+
+  /** The digests that are added to the set stay on the disk until it is disposed of. */
+  hold(): Set<string> & Disposable {
+    const held = new Set<string>();
+    this.#holds.add(held);
+    return Object.assign(held, {
+      [Symbol.dispose]: () => {
+        this.#holds.delete(held);
+        for (const digest of held) this.touch(digest);
+      },
+    });
+  }
+
+  get isIdle(): boolean {
+    return this.#holds.size === 0;
+  }
+
+  isHeld(digest: string): boolean {
+    return this.#holds.values().some((held) => held.has(digest));
+  }
+
+  touch(digest: string): void {
+    this.#usedAtMs.set(digest, this.#clock.monotonicMs());
+  }
+
+  idleMs(digest: string): number {
+    return this.#clock.monotonicMs() - (this.#usedAtMs.get(digest) ?? this.#startMs);
+  }
+
+  forget(digest: string): void {
+    this.#usedAtMs.delete(digest);
+    this.uploaded.delete(digest);
+  }
+}

@@ -1,0 +1,96 @@
+/** What a board knows about its blobs besides their bytes. Written only when an image arrives or goes. */
+import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
+import { z } from "zod";
+import { hasErrorCode, messageOf } from "../../../../lib/errors.ts";
+import type { Logger } from "../../../../lib/logger.ts";
+import { sameJson } from "../../../../lib/same-json.ts";
+
+const entrySchema = z.object({
+  /** `accessKey`s; none for a blob that every board of the fleet may have. */
+  keys: z.array(z.string()),
+  /** The digests of the builds that it is part of. */
+  builds: z.array(z.string()),
+  /** This board has fetched it for its site. */
+  hasCrossed: z.boolean().optional(),
+  /** It is part of one of the fleet's copies of a loaded image, or about to be. */
+  isCopy: z.boolean().optional(),
+});
+export type CatalogueEntry = z.infer<typeof entrySchema>;
+const catalogueSchema = z.object({ blobs: z.record(z.string(), entrySchema) });
+
+/** A base layer is part of ever more builds, and passwords change. */
+const listedMax = 32;
+
+export class Catalogue {
+  readonly #path: string;
+  #entries = new Map<string, CatalogueEntry>();
+  #isUnsaved = false;
+  #saving = Promise.resolve();
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /** Without its catalogue, a board gives away only the images that it keeps, and removes other blobs once a voter confirms these. */
+  async load(log: Logger): Promise<void> {
+    try {
+      const { blobs } = catalogueSchema.parse(JSON.parse(await readFile(this.#path, "utf8")));
+      this.#entries = new Map(Object.entries(blobs));
+    } catch (thrown) {
+      if (!hasErrorCode(thrown, "ENOENT"))
+        log.warn("cannot read the catalogue of blobs, beginning a new one", { error: messageOf(thrown) });
+    }
+  }
+
+  get(digest: string): CatalogueEntry | undefined {
+    return this.#entries.get(digest);
+  }
+
+  /** `isNew`: the board has no byte of it. Otherwise a pod without credentials does not make a private blob public. */
+  note(digest: string, { keys, builds, ...more }: CatalogueEntry, isNew: boolean): void {
+    const known = this.#entries.get(digest);
+    const joined = (before: readonly string[] = [], added: readonly string[]) =>
+      [...new Set([...before, ...added])].slice(-listedMax);
+    const isOpen = more.isCopy === true || (known?.keys.length === 0 && !isNew);
+    const allKeys = isOpen ? [] : joined(isNew ? [] : known?.keys, keys);
+    this.#set(digest, { ...known, ...more, keys: allKeys, builds: joined(known?.builds, builds) });
+  }
+
+  noteCrossed(digest: string): void {
+    const known = this.#entries.get(digest);
+    if (known !== undefined) this.#set(digest, { ...known, hasCrossed: true });
+  }
+
+  keepOnly(isKept: (digest: string) => boolean): void {
+    for (const digest of this.#entries.keys()) {
+      if (isKept(digest)) continue;
+      this.#entries.delete(digest);
+      this.#isUnsaved = true;
+    }
+  }
+
+  /** One write at a time, and none without a change. */
+  save(): Promise<void> {
+    const write = async () => {
+      if (!this.#isUnsaved) return;
+      this.#isUnsaved = false;
+      try {
+        await mkdir(dirname(this.#path), { recursive: true, mode: 0o700 });
+        const text = JSON.stringify({ blobs: Object.fromEntries(this.#entries) });
+        await writeFile(`${this.#path}.new`, text, { mode: 0o600, flush: true });
+        await rename(`${this.#path}.new`, this.#path);
+      } catch (thrown) {
+        this.#isUnsaved = true;
+        throw thrown;
+      }
+    };
+    this.#saving = this.#saving.then(write, write);
+    return this.#saving;
+  }
+
+  #set(digest: string, entry: CatalogueEntry): void {
+    this.#isUnsaved ||= !sameJson(this.#entries.get(digest), entry);
+    this.#entries.set(digest, entry);
+  }
+}

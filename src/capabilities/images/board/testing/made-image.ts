@@ -1,0 +1,79 @@
+/** Images of several layers for tests and benchmarks, as registries serve them and as archives. Equal inputs give equal bytes. */
+import { createCipheriv, hash } from "node:crypto";
+import { gzipSync } from "node:zlib";
+import { busyboxFiles, type ImageFile, ownArchitecture, tar } from "../../../../../scripts/write-image.ts";
+import { blobOf, hexOf } from "../bytes.ts";
+import { indexText, manifestText, mediaTypes } from "../manifests.ts";
+import type { Blob } from "../ports.ts";
+
+export interface MadeImage {
+  /** The manifest, or the index. */
+  readonly root: Blob & { readonly mediaType: string };
+  /** By digest, each after those that it names. */
+  readonly blobs: ReadonlyMap<string, { readonly bytes: Buffer; readonly mediaType: string }>;
+  /** Of the first architecture: compressed, and plain. */
+  readonly layers: readonly Blob[];
+  readonly plainLayers: readonly Buffer[];
+  readonly config: Buffer;
+}
+
+/** Bytes that no compression shortens. */
+export function noise(seed: string, bytes: number): Buffer {
+  const key = hash("sha256", seed, "buffer");
+  return createCipheriv("aes-256-ctr", key, key.subarray(0, 16)).update(Buffer.alloc(bytes));
+}
+
+export const file = (name: string, content: string | Buffer): ImageFile => ({ name, content, mode: 0o644 });
+
+/** A shell, for the lowest layer of an image that is to run. */
+export const shellLayer = () => busyboxFiles(["sh", "sleep", "cat", "sha256sum", "wget"]);
+
+/** Its containers sleep. With several architectures it has an index. A `gzipLevel` of 0 is quickest to make. */
+export async function makeImage(
+  files: readonly (readonly ImageFile[])[],
+  architectures: readonly string[] = [ownArchitecture],
+  gzipLevel = 1,
+): Promise<MadeImage> {
+  const blobs = new Map<string, { bytes: Buffer; mediaType: string }>();
+  const add = (content: string | Buffer, mediaType: string) => {
+    const bytes = Buffer.from(content);
+    const blob = { ...blobOf(bytes), mediaType };
+    blobs.set(blob.digest, { bytes, mediaType });
+    return blob;
+  };
+  const plainLayers = await Promise.all(files.map(tar));
+  const layers = plainLayers.map((layer) => add(gzipSync(layer, { level: gzipLevel }), mediaTypes.gzipLayer));
+  const rootfs = { type: "layers", diff_ids: plainLayers.map((layer) => blobOf(layer).digest) };
+  const settings = { Env: ["PATH=/bin"], Cmd: ["sh", "-c", "trap exit TERM; sleep 86400 & wait"] };
+  const configOf = (architecture = "") =>
+    Buffer.from(JSON.stringify({ architecture, os: "linux", config: settings, rootfs }));
+  const manifests = architectures.map((architecture) => ({
+    ...add(manifestText(add(configOf(architecture), mediaTypes.config), layers), mediaTypes.manifest),
+    platform: { os: "linux", architecture },
+  }));
+  const [only, ...more] = manifests;
+  const { digest, size, mediaType } =
+    only !== undefined && more.length === 0 ? only : add(indexText(manifests), mediaTypes.index);
+  return { root: { digest, size, mediaType }, blobs, layers, plainLayers, config: configOf(architectures[0]) };
+}
+
+/** As `docker save` wrote it before Docker 25, and Podman does. */
+export function dockerArchive({ plainLayers, config }: MadeImage, ...names: readonly string[]): Promise<Buffer> {
+  const paths = plainLayers.map((_, at) => `layer-${at}/layer.tar`);
+  return tar([
+    ...plainLayers.map((layer, at) => file(paths[at] ?? "", layer)),
+    file("config.json", config),
+    file("manifest.json", JSON.stringify([{ Config: "config.json", RepoTags: names, Layers: paths }])),
+  ]);
+}
+
+export function ociArchive(
+  { root, blobs }: MadeImage,
+  annotations: Readonly<Record<string, string>> = {},
+): Promise<Buffer> {
+  return tar([
+    file("oci-layout", '{"imageLayoutVersion":"1.0.0"}'),
+    ...Array.from(blobs, ([digest, { bytes }]) => file(`blobs/sha256/${hexOf(digest)}`, bytes)),
+    file("index.json", indexText([{ ...root, annotations }])),
+  ]);
+}

@@ -1,0 +1,170 @@
+/** Boards on loopback addresses with real disks and real HTTP between them. Their engines only read and check archives. */
+import { mkdtemp, rm } from "node:fs/promises";
+import { createServer } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { PassThrough, Readable } from "node:stream";
+import { ownArchitecture } from "../../../../../scripts/write-image.ts";
+import type { Clock } from "../../../../lib/clock.ts";
+import { silentLogger } from "../../../../lib/logger.ts";
+import { systemClock } from "../../../../platform/host/system-clock.ts";
+import type { ImageSettings } from "../../contract/image-settings.ts";
+import type { EngineNetwork } from "../../linux/engine-network.ts";
+import { meshNeighbours, serveBlobs } from "../../linux/mesh-blobs.ts";
+import { registryRepository } from "../../linux/registry-repository.ts";
+import { type HashedEntry, scanTar } from "../archive/scan-tar.ts";
+import { BoardImages } from "../board-images.ts";
+import { collect, hexOf } from "../bytes.ts";
+import { parseConfig } from "../manifests.ts";
+import { type BlobService, type Chunks, ImageRefusedError, type ImageRequest, type ImageStore } from "../ports.ts";
+import { UploadClient } from "../upload/upload-client.ts";
+import { lineOf } from "../upload/upload-link.ts";
+import { listen } from "./test-registry.ts";
+
+export const plainNetwork: EngineNetwork = {
+  ...{ mirrors: [], insecure: ["127.0.0.0/8"], certificates: "/nonexistent" },
+  proxies: { http: "", https: "", exceptions: "" },
+};
+
+/** As the classic store: a layer may be left out only on top of the same others. */
+class TestEngine implements ImageStore {
+  readonly images = new Map<string, readonly string[]>();
+  freeBytes = 1e12;
+  /** The names that existed at the last flush. */
+  flushed: readonly string[] = [];
+
+  names = async () => [...this.images.keys()];
+  layerChains = async () => [...this.images.values()];
+  check = async () => {};
+  unpacksZstd = async () => false;
+  space = async () => ({ freeBytes: this.freeBytes });
+  untag = async (name: string) => void this.images.delete(name);
+  tag = async (image: string, name: string) => void this.images.set(name, this.images.get(image) ?? []);
+
+  async flush(): Promise<void> {
+    this.flushed = [...this.images.keys()];
+  }
+
+  async load(archive: Chunks): Promise<void> {
+    const bytes = await collect(archive);
+    const files = new Map<string, HashedEntry>();
+    for await (const entry of scanTar(Readable.from([bytes]))) files.set(entry.name, entry);
+    const read = (path: string) => bytes.subarray(files.get(path)?.start).subarray(0, files.get(path)?.size);
+    const [{ Config, Layers, RepoTags }] = JSON.parse(read("manifest.json").toString());
+    const ids = parseConfig(read(Config)).rootfs.diff_ids;
+    for (const [at, path] of (Layers as string[]).entries()) {
+      const isThere = this.images
+        .values()
+        .some((chain) => ids.slice(0, at + 1).every((id, each) => chain[each] === id));
+      if (!isThere && !path.endsWith(hexOf(files.get(path)?.digest ?? "sha256:none")))
+        throw new ImageRefusedError(`${path} is wrong`);
+    }
+    this.images.set(RepoTags[0], ids);
+  }
+}
+
+export interface TestBoard {
+  readonly name: string;
+  readonly address: string;
+  readonly directory: string;
+  readonly engine: TestEngine;
+  readonly images: BoardImages;
+  site: string;
+  shares: boolean;
+  /** What other boards get; the board's own unless a test replaces it. */
+  service: BlobService;
+}
+
+export class TestSite implements AsyncDisposable {
+  readonly boards: TestBoard[] = [];
+  settings: ImageSettings = { mirrors: new Map() };
+  network = plainNetwork;
+  /** How many times faster than real time the boards' waits pass. */
+  speed = 20;
+  readonly #stack = new AsyncDisposableStack();
+  #port = 0;
+
+  readonly #clock: Clock = {
+    nowMs: () => 0,
+    monotonicMs: () => performance.now() * this.speed,
+    after: (delayMs, action) => systemClock.after(delayMs / this.speed, action),
+  };
+
+  /** With `directory`, it is an earlier board after a restart. */
+  async add(directory?: string): Promise<TestBoard> {
+    if (this.#port === 0) {
+      // Held on another address, so that no other test gets this port.
+      const claim = createServer();
+      this.#port = Number((await listen(claim)).split(":")[1]);
+      this.#stack.defer(() => void claim.close());
+    }
+    const [name, address] = [`b${this.boards.length + 1}`, `127.0.77.${this.boards.length + 1}`];
+    const place = directory ?? (await mkdtemp(join(tmpdir(), "image-blobs-")));
+    this.#stack.defer(() => rm(place, { recursive: true, force: true, maxRetries: 3 }));
+    const engine = new TestEngine();
+    const peers = () =>
+      this.boards.filter((each) => each !== board).map((each) => ({ ...each, isOnSite: each.site === board.site }));
+    const images = await BoardImages.open({
+      ...{ node: name, directory: place, engine, architecture: ownArchitecture, clock: this.#clock, log: silentLogger },
+      neighbours: meshNeighbours(() => address, this.#port),
+      openRepository: async (reference, credentials) =>
+        registryRepository(reference, credentials, this.settings, this.network),
+      view: () => ({ peers: peers(), shares: board.shares, settings: this.settings }),
+      ...{ onMoved: () => {}, onChange: () => {} },
+    });
+    const board: TestBoard = {
+      name,
+      address,
+      directory: place,
+      engine,
+      images,
+      site: "",
+      shares: true,
+      service: images.service,
+    };
+    const service: BlobService = {
+      offer: (...args) => board.service.offer(...args),
+      read: (...args) => board.service.read(...args),
+      doubt: (...args) => board.service.doubt(...args),
+    };
+    this.#stack.use(await serveBlobs(service, address, this.#port));
+    this.#stack.defer(() => images.stop());
+    this.boards.push(board);
+    return board;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#stack.disposeAsync();
+  }
+}
+
+export function pull(
+  { images }: TestBoard,
+  reference: string,
+  more: Partial<ImageRequest> = {},
+  signal = new AbortController().signal,
+) {
+  const usual = { build: undefined, holders: () => [], credentials: () => [], takesAnyArchitecture: false };
+  return images.pull({ reference, ...usual, makeSpace: async () => {}, onProgress: () => {}, ...more }, signal);
+}
+
+/** A client whose connection breaks after `bytesMax`. */
+export function clientOf({ name, images }: TestBoard, bytesMax = Number.POSITIVE_INFINITY): UploadClient {
+  return new UploadClient(name, async () => {
+    const [up, down] = [new PassThrough(), new PassThrough()];
+    let bytes = 0;
+    images.receive({ input: up, write: async (answer) => void down.write(answer) }, new AbortController().signal).then(
+      () => down.end(),
+      (thrown: Error) => down.end(lineOf({ failure: thrown.message })),
+    );
+    return {
+      input: down,
+      async write(chunk) {
+        bytes += chunk.length;
+        if (bytes > bytesMax) throw new Error("cut");
+        up.write(Buffer.from(chunk));
+      },
+      [Symbol.dispose]: () => void up.end(),
+    };
+  });
+}

@@ -1,0 +1,172 @@
+/** The board's end of `bramble image load`. */
+import { mkdir, mkdtemp, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { shortDigest } from "../../../../api/rules/images/image-name.ts";
+import { unreachable } from "../../../../lib/assert.ts";
+import {
+  imageBytesMax,
+  type UploadRequest,
+  uploadLineBytesMax,
+  uploadRequestSchema,
+} from "../../contract/image-upload.ts";
+import { gunzipped, gzipped } from "../archive/compression.ts";
+import type { BoardBlobs } from "../board-blobs.ts";
+import { ByteReader, digestOf, newHash, readRange, writeHashed } from "../bytes.ts";
+import { BaseLayer } from "../delta/base-layer.ts";
+import { copyBuild } from "../fetch/copy-build.ts";
+import { requireSpace } from "../fetch/require-space.ts";
+import type { Blob } from "../ports.ts";
+import { lineOf, type UploadLink } from "./upload-link.ts";
+
+type Request<Type> = Extract<UploadRequest, { readonly type: Type }>;
+
+/** Room for a layer when it is unpacked, as a multiple of its size. */
+const unpackedGrowth = 5;
+
+/** Resolves when the client has ended the session. Throws with the reason for the client; what has arrived is kept. */
+export async function receiveUpload(board: BoardBlobs, link: UploadLink, signal: AbortSignal): Promise<void> {
+  await using session = new UploadSession(board, link, signal);
+  await session.serve();
+}
+
+class UploadSession implements AsyncDisposable {
+  readonly #board: BoardBlobs;
+  readonly #link: UploadLink;
+  readonly #signal: AbortSignal;
+  readonly #reader: ByteReader;
+  readonly #held: Set<string> & Disposable;
+  #scratch: string | undefined;
+  #base: BaseLayer | undefined;
+
+  constructor(board: BoardBlobs, link: UploadLink, signal: AbortSignal) {
+    this.#board = board;
+    this.#link = link;
+    this.#signal = signal;
+    this.#reader = new ByteReader(link.input);
+    this.#held = board.uses.hold();
+  }
+
+  async serve(): Promise<void> {
+    while (!(await this.#reader.hasEnded())) {
+      const request = uploadRequestSchema.parse(JSON.parse(await this.#reader.line(uploadLineBytesMax)));
+      await this.#link.write(lineOf(await this.#answer(request)));
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#held[Symbol.dispose]();
+    if (this.#scratch !== undefined) await rm(this.#scratch, { recursive: true, force: true });
+    this.#board.onChange();
+  }
+
+  async #answer(request: UploadRequest): Promise<object> {
+    switch (request.type) {
+      case "held":
+        return this.#heldOf(request.blob);
+      case "blob":
+        return this.#receive(request);
+      case "base":
+        return { hashes: (await this.#unpackBase(request.blob)).toString("base64") };
+      case "pieces":
+        return { hashes: (await this.#requireBase().pieces(request.names)).toString("base64") };
+      case "difference":
+        return this.#rebuild(request);
+      case "complete":
+        await copyBuild(this.#board, request.blob, () => request.holders, this.#signal);
+        return {};
+      default:
+        return unreachable(request);
+    }
+  }
+
+  /** All bytes only of a blob that has been checked. */
+  async #heldOf(blob: Blob): Promise<{ bytes: number }> {
+    const { store } = this.#board;
+    this.#held.add(blob.digest);
+    const { bytes, isWhole } = await store.held(blob.digest);
+    if (isWhole || bytes === 0) return { bytes: Math.min(bytes, blob.size) };
+    return { bytes: Math.max(0, Math.min(await store.intactBytes(blob), blob.size - 1)) };
+  }
+
+  async #receive({ blob, bytes }: Request<"blob">): Promise<object> {
+    const { store, onMoved } = this.#board;
+    await this.#requireSpace(bytes);
+    this.#note(blob.digest);
+    const chunks = this.#reader.take(bytes);
+    await store.complete(
+      blob,
+      async (spool) => {
+        const from = blob.size - bytes;
+        if (from < 0 || from > spool.bytes)
+          throw new Error("the board has lost a part of the layer: run the command again");
+        if (from < spool.bytes) await spool.cutTo(from);
+        await spool.append(chunks, (count) => onMoved(count, "upload"));
+        if (await spool.isRight()) return;
+        await spool.cutTo(0);
+        throw new Error(`the layer ${shortDigest(blob.digest)} has arrived with a wrong digest: run the command again`);
+      },
+      this.#signal,
+    );
+    // Another client may have completed it meanwhile.
+    for await (const _ of chunks);
+    return {};
+  }
+
+  async #unpackBase(blob: Blob): Promise<Buffer> {
+    const { store, directory, onMoved } = this.#board;
+    this.#held.add(blob.digest);
+    await this.#requireSpace(blob.size * (unpackedGrowth + 1));
+    await mkdir(join(directory, "scratch"), { recursive: true, mode: 0o700 });
+    this.#scratch ??= await mkdtemp(join(directory, "scratch/upload-"));
+    const path = join(this.#scratch, "base");
+    const counted = async function* (chunks: AsyncIterable<Uint8Array>) {
+      let bytes = 0;
+      for await (const chunk of chunks) {
+        bytes += chunk.length;
+        if (bytes > imageBytesMax) throw new Error("the layer that the board has is too large");
+        onMoved(chunk.length, "disk");
+        yield chunk;
+      }
+    };
+    const packed = readRange({ path: store.pathOf(blob.digest), start: 0, size: blob.size });
+    const { size } = await writeHashed(path, counted(gunzipped(packed)));
+    this.#base = new BaseLayer(path);
+    return this.#base.index(counted(readRange({ path, start: 0, size })));
+  }
+
+  async #rebuild({ diffID, size, bytes }: Request<"difference">): Promise<Blob> {
+    const { store, onMoved } = this.#board;
+    const [base, hash] = [this.#requireBase(), newHash()];
+    const difference = this.#reader.take(bytes);
+    async function* hashed() {
+      for await (const chunk of base.apply(difference, size)) {
+        hash.update(chunk);
+        onMoved(chunk.length, "disk");
+        yield chunk;
+      }
+    }
+    const path = join(this.#scratch ?? "", "layer");
+    const blob = await writeHashed(path, gzipped(hashed()));
+    onMoved(bytes, "upload");
+    if (digestOf(hash) !== diffID) throw new Error("the difference has given a layer with a wrong digest");
+    this.#note(blob.digest);
+    await store.adopt(path, blob.digest);
+    return blob;
+  }
+
+  #note(digest: string): void {
+    const { catalogue, uses } = this.#board;
+    this.#held.add(digest);
+    uses.uploaded.add(digest);
+    catalogue.note(digest, { keys: [], builds: [], isCopy: true }, false);
+  }
+
+  #requireBase(): BaseLayer {
+    if (this.#base === undefined) throw new Error("a difference needs a base");
+    return this.#base;
+  }
+
+  #requireSpace(spoolBytes: number): Promise<void> {
+    return requireSpace(this.#board, { spoolBytes, layers: [], makeSpace: async () => {} });
+  }
+}

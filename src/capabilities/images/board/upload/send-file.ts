@@ -1,0 +1,45 @@
+/** Sends single blobs to a board, as far as it lacks them. */
+import { z } from "zod";
+import { heldAnswerSchema } from "../../contract/image-upload.ts";
+import { blobOf, type FileRange, readRange } from "../bytes.ts";
+import { manifestText } from "../manifests.ts";
+import type { Blob } from "../ports.ts";
+import type { UploadClient } from "./upload-client.ts";
+
+const anything = z.unknown();
+
+export async function sendDocument(client: UploadClient, content: string | Buffer): Promise<Blob> {
+  const bytes = Buffer.from(content);
+  const blob = blobOf(bytes);
+  if ((await client.ask({ type: "held", blob }, heldAnswerSchema)).bytes < blob.size)
+    await client.ask({ type: "blob", blob, bytes: blob.size }, anything, { chunks: [bytes], onSent: () => {} });
+  return blob;
+}
+
+/** `onHeld` is called with the bytes that the board has by now. */
+export async function sendBlob(
+  client: UploadClient,
+  range: FileRange,
+  digest: string,
+  onHeld: (bytes: number) => void,
+): Promise<Blob> {
+  const blob = { digest, size: range.size };
+  const { bytes: from } = await client.ask({ type: "held", blob }, heldAnswerSchema);
+  if (from >= blob.size) return blob;
+  const chunks = readRange({ path: range.path, start: range.start + from, size: range.size - from });
+  await client.ask({ type: "blob", blob, bytes: blob.size - from }, anything, {
+    chunks,
+    onSent: (bytes) => onHeld(from + bytes),
+  });
+  return blob;
+}
+
+/** Any file, as the only layer of an image that boards can keep and pass on, but not run. Returns its manifest. */
+export async function sendFile(
+  client: UploadClient,
+  file: Blob & { readonly path: string },
+  onHeld: (bytes: number) => void,
+): Promise<Blob> {
+  const layer = await sendBlob(client, { ...file, start: 0 }, file.digest, onHeld);
+  return sendDocument(client, manifestText(await sendDocument(client, "{}"), [layer]));
+}

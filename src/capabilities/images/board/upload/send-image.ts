@@ -1,0 +1,187 @@
+/** Sends one image to a board: only the layers that the fleet lacks, and each as a difference where that is smaller. */
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { z } from "zod";
+import { shortDigest } from "../../../../api/rules/images/image-name.ts";
+import { messageOf, UsageError } from "../../../../lib/errors.ts";
+import { blobSchema, hashesAnswerSchema, heldAnswerSchema, imageBytesMax } from "../../contract/image-upload.ts";
+import type { ImagePlatform } from "../../contract/loaded-image.ts";
+import { type Compression, compressionOf, gzipped, unpacked } from "../archive/compression.ts";
+import { tooLarge } from "../archive/open-archive.ts";
+import type { ArchiveImage, ArchiveLayer } from "../archive/read-images.ts";
+import { collect, digestOf, type FileRange, newHash, readRange, writeHashed } from "../bytes.ts";
+import { makeDifference } from "../delta/make-difference.ts";
+import { type Descriptor, indexText, manifestText, mediaTypes } from "../manifests.ts";
+import type { Blob, UnpackWith } from "../ports.ts";
+import { sendBlob, sendDocument } from "./send-file.ts";
+import type { UploadClient } from "./upload-client.ts";
+
+export interface SendProgress {
+  /** `layer 2 of 5` */
+  readonly what: string;
+  readonly doing: "reading" | "comparing" | "compressing" | "sending";
+  readonly bytes: number;
+  readonly totalBytes: number;
+}
+
+export interface SendOptions {
+  readonly client: UploadClient;
+  /** The layers that boards have, by their `diffID`s, and these boards. */
+  readonly known: ReadonlyMap<string, Blob>;
+  readonly holders: readonly string[];
+  /** Of the build that this one replaces. */
+  readonly former: readonly ImagePlatform[];
+  /** An empty directory. */
+  readonly scratch: string;
+  readonly unpackWith: UnpackWith;
+  readonly onProgress: (progress: SendProgress) => void;
+  /** Something that costs time or bytes, and stops nothing. */
+  readonly onWarning: (text: string) => void;
+}
+
+export interface SentImage {
+  readonly index: Blob;
+  readonly platforms: ImagePlatform[];
+}
+
+const differenceBytesMin = 128 * 1024;
+const anything = z.unknown();
+
+/** `images` are the builds of one name for different platforms. Throws `UsageError` and `ApiError`. */
+export async function sendImage(images: readonly ArchiveImage[], options: SendOptions): Promise<SentImage> {
+  const { client, former, holders } = options;
+  const known = new Map(options.known);
+  const missing = new Set(
+    images.flatMap(({ layers }) => layers.map(({ diffID }) => diffID)).filter((id) => !known.has(id)),
+  );
+  const manifests: Descriptor[] = [];
+  const platforms: ImagePlatform[] = [];
+  let sent = 0;
+  for (const image of images) {
+    const { platform, config } = image;
+    const layers: ImagePlatform["layers"] = [];
+    for (const [at, layer] of image.layers.entries()) {
+      const what = `layer ${sent + 1} of ${missing.size}`;
+      if (!known.has(layer.diffID)) sent += 1;
+      const { digest, size } =
+        known.get(layer.diffID) ?? (await new LayerSender(layer, what, options).send(baseFor(image, at, former)));
+      known.set(layer.diffID, { digest, size });
+      layers.push({ diffID: layer.diffID, digest, size });
+    }
+    const manifest = await sendDocument(client, manifestText(await sendDocument(client, config), layers));
+    manifests.push({ mediaType: mediaTypes.manifest, ...manifest, platform });
+    platforms.push({ architecture: platform.architecture, layers });
+  }
+  const index = await sendDocument(client, indexText(manifests));
+  await client.ask({ type: "complete", blob: index, holders: [...holders] }, anything);
+  return { index, platforms };
+}
+
+/** The former layer at the same place, or else the largest that the new build no longer has. */
+function baseFor({ platform, layers }: ArchiveImage, at: number, former: readonly ImagePlatform[]): Blob | undefined {
+  const before = former.find(({ architecture }) => architecture === platform.architecture)?.layers ?? [];
+  const gone = before.filter(({ diffID }) => !layers.some((layer) => layer.diffID === diffID));
+  const inPlace = before.length === layers.length ? gone.find((layer) => layer === before[at]) : undefined;
+  return inPlace ?? gone.toSorted((one, other) => other.size - one.size)[0];
+}
+
+class LayerSender {
+  readonly #layer: ArchiveLayer;
+  readonly #what: string;
+  readonly #options: SendOptions;
+
+  constructor(layer: ArchiveLayer, what: string, options: SendOptions) {
+    this.#layer = layer;
+    this.#what = what;
+    this.#options = options;
+  }
+
+  /** Returns the blob as the board has it: always gzip, which every engine unpacks. */
+  async send(base: Blob | undefined): Promise<Blob> {
+    const { file } = this.#layer;
+    const { scratch, unpackWith, onWarning } = this.#options;
+    const compression = compressionOf(await collect(readRange({ ...file, size: Math.min(8, file.size) })));
+    const size = await this.#check(compression);
+    const plain = (doing: SendProgress["doing"]) => unpacked(this.#read(file, doing), compression, unpackWith);
+    try {
+      if (base !== undefined && size >= differenceBytesMin) {
+        const copy = { path: join(scratch, "plain"), start: 0, size };
+        try {
+          if (compression !== undefined) await writeHashed(copy.path, plain("comparing"));
+          const blob = await this.#sendDifference(compression === undefined ? file : copy, base);
+          if (blob !== undefined) return blob;
+        } catch (thrown) {
+          onWarning(`${this.#what} is sent whole: ${messageOf(thrown)}`);
+        }
+      }
+      if (compression === "gzip") return await this.#sendWhole(file, file.digest);
+      const path = join(scratch, "packed");
+      const packed = await writeHashed(path, gzipped(plain("compressing")));
+      return await this.#sendWhole({ path, start: 0, size: packed.size }, packed.digest);
+    } finally {
+      for (const name of ["plain", "packed"]) await rm(join(scratch, name), { force: true });
+    }
+  }
+
+  /** So that the fleet gets nothing that engines would refuse. Returns the layer's size when it is unpacked. */
+  async #check(compression: Compression | undefined): Promise<number> {
+    const { file, diffID } = this.#layer;
+    const name = `the layer ${shortDigest(diffID)}`;
+    const damaged = (cause?: unknown) =>
+      new UsageError(`${name} is damaged in the archive: save the image again`, { cause });
+    if (compression === undefined) {
+      if (file.digest !== diffID) throw damaged();
+      return file.size;
+    }
+    const hash = newHash();
+    let size = 0;
+    try {
+      for await (const chunk of unpacked(this.#read(file, "reading"), compression, this.#options.unpackWith)) {
+        size += chunk.length;
+        if (size > imageBytesMax) throw tooLarge(name);
+        hash.update(chunk);
+      }
+    } catch (thrown) {
+      throw thrown instanceof UsageError ? thrown : damaged(thrown);
+    }
+    if (digestOf(hash) !== diffID) throw damaged();
+    return size;
+  }
+
+  async #sendDifference(plain: FileRange, base: Blob): Promise<Blob | undefined> {
+    const { client, scratch, onProgress } = this.#options;
+    const blob = { digest: base.digest, size: base.size };
+    if ((await client.ask({ type: "held", blob }, heldAnswerSchema)).bytes < base.size) return undefined;
+    onProgress({ what: this.#what, doing: "comparing", bytes: 0, totalBytes: plain.size });
+    const bytesOf = ({ hashes }: { hashes: string }) => Buffer.from(hashes, "base64");
+    const difference = await makeDifference(plain, {
+      files: async () => bytesOf(await client.ask({ type: "base", blob }, hashesAnswerSchema)),
+      pieces: async (names) => bytesOf(await client.ask({ type: "pieces", names: [...names] }, hashesAnswerSchema)),
+    });
+    if (difference === undefined) return undefined;
+    const path = join(scratch, "packed");
+    const { size: bytes } = await writeHashed(path, difference);
+    const request = { type: "difference", diffID: this.#layer.diffID, size: plain.size, bytes } as const;
+    return client.ask(request, blobSchema, {
+      chunks: readRange({ path, start: 0, size: bytes }),
+      onSent: this.#onSent(bytes),
+    });
+  }
+
+  #sendWhole(packed: FileRange, digest: string): Promise<Blob> {
+    return sendBlob(this.#options.client, packed, digest, this.#onSent(packed.size));
+  }
+
+  #onSent(totalBytes: number) {
+    return (bytes: number) => this.#options.onProgress({ what: this.#what, doing: "sending", bytes, totalBytes });
+  }
+
+  async *#read(range: FileRange, doing: SendProgress["doing"]): AsyncIterable<Uint8Array> {
+    let bytes = 0;
+    for await (const chunk of readRange(range)) {
+      bytes += chunk.length;
+      this.#options.onProgress({ what: this.#what, doing, bytes, totalBytes: range.size });
+      yield chunk;
+    }
+  }
+}

@@ -1,0 +1,152 @@
+/** `bramble image`: gives images to the fleet, lists them, and forgets them. */
+import { type Command, Option } from "commander";
+import { type Node, nodeResource } from "../../../api/kinds/node.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
+import { fullImageName, shortDigest, shortImageName, withDigest } from "../../../api/rules/images/image-name.ts";
+import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { nameValue } from "../../../cli/option-values.ts";
+import { type OutputFormat, outputValue, textTable } from "../../../cli/output.ts";
+import { administratorOptions } from "../../../cli/shared-options.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { byteText } from "../../../lib/byte-text.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { untilAborted } from "../../../lib/until-aborted.ts";
+import { imagesOfNode } from "../contract/image-pins.ts";
+import {
+  copiedCondition,
+  copiesMax,
+  defaultCopies,
+  holdersOf,
+  type LoadedImage,
+  loadedImageResource,
+  storedBytes,
+} from "../contract/loaded-image.ts";
+import { type LoadFlags, loadImage } from "./load-images.ts";
+
+export function addImageCommands(program: Command, actions: CliActions, io: CliContext): void {
+  const image = program.command("image").description("give your own images to the fleet, without a registry");
+  const command = (name: string, description: string) =>
+    administratorOptions(image.command(name).description(description));
+  const clientOf = async (files: AdministratorFiles) => new ApiClient((await actions.connect(files)).api);
+  command("load", "send images to the fleet; only what it lacks is sent")
+    .argument(
+      "<source...>",
+      "an archive of Docker, Podman or OCI, - for standard input, or an image of this machine's engine",
+    )
+    .option("--name <name>", "the name for pods, instead of the one in the archive")
+    .option(
+      "--copies <number>",
+      `on how many boards it is kept; ${defaultCopies} at first, and later as before`,
+      copiesValue,
+    )
+    .option(
+      "--board <board>",
+      "the board that gets it first; by default one with the former build, or a voter",
+      nameValue("--board"),
+    )
+    .action(async (sources: string[], flags: LoadFlags & { readonly name?: string }) => {
+      const client = await clientOf(flags);
+      // Before minutes are spent on reading.
+      await client.list(loadedImageResource, { limit: 1 });
+      await io.interruptible(async (signal) => {
+        await using images = await actions.openImages(sources, flags.name, signal);
+        for (const name of images.names) await untilAborted(loadImage(client, images, name, flags, io), signal);
+      });
+    });
+  command("list", "show which boards have which images")
+    .alias("ls")
+    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .action(async (flags: AdministratorFiles & { readonly output: OutputFormat }) => {
+      const client = await clientOf(flags);
+      const rows = imageRows((await client.list(loadedImageResource)).items, (await client.list(nodeResource)).items);
+      io.out(flags.output === "json" ? `${JSON.stringify(rows, null, 2)}\n` : listText(rows));
+    });
+  command("remove", "forget loaded images; pods that run them go on")
+    .alias("rm")
+    .argument("<image...>")
+    .action(async (names: string[], flags: AdministratorFiles) => {
+      const client = await clientOf(flags);
+      for (const name of names) {
+        const found = await client.find(loadedImageResource, { name: loadedImageName(name) });
+        if (found === undefined)
+          throw new UsageError(`${oneLine(name, 300)} is not loaded: see \`bramble image list\``);
+        await client.remove(loadedImageResource, found);
+        io.out(`${shortImageName(found.spec.image)} is removed\n`);
+      }
+    });
+}
+
+function copiesValue(text: string): number {
+  if (/^[1-9]\d{0,3}$/.test(text) && Number(text) <= copiesMax) return Number(text);
+  throw new UsageError(`--copies ${JSON.stringify(text)} is not a number from 1 to ${copiesMax}`);
+}
+
+interface ImageRow {
+  readonly image: string;
+  readonly digest?: string | undefined;
+  /** Compressed if it is loaded; otherwise as an engine counts it. */
+  readonly sizeBytes: number;
+  readonly inEngines: string[];
+  readonly loaded?: {
+    readonly architectures: readonly string[];
+    readonly keptOn: readonly string[];
+    readonly copies: string;
+  };
+}
+
+/** Loaded images, and then the other named ones that the Nodes list. */
+function imageRows(loaded: readonly LoadedImage[], nodes: readonly Node[]): readonly ImageRow[] {
+  const rows = new Map<string, ImageRow>();
+  for (const each of loaded.toSorted((one, other) => one.spec.image.localeCompare(other.spec.image))) {
+    const { image, digest, platforms } = each.spec;
+    const build = fullImageName(withDigest(image, digest));
+    const copies = findCondition(each.status.conditions, copiedCondition)?.message ?? "";
+    rows.set(image, {
+      ...{ image: shortImageName(image), digest, sizeBytes: storedBytes(each) },
+      inEngines: nodes.filter((node) => imagesOfNode(node).has(build)).map(({ metadata }) => metadata.name),
+      loaded: { architectures: platforms.map(({ architecture }) => architecture), keptOn: holdersOf(each), copies },
+    });
+  }
+  for (const { metadata, status } of nodes) {
+    for (const { names = [], sizeBytes = 0 } of status.images ?? []) {
+      const digest = names.find((name) => name.includes("@"))?.split("@")[1];
+      for (const name of names.filter((each) => !each.includes("@") && !each.startsWith("bramble/pause:"))) {
+        if (rows.has(fullImageName(name))) continue;
+        const row = rows.get(`${name} ${digest}`) ?? { image: name, digest, sizeBytes, inEngines: [] };
+        rows.set(`${name} ${digest}`, { ...row, inEngines: [...row.inEngines, metadata.name] });
+      }
+    }
+  }
+  return [...rows.values()];
+}
+
+function listText(rows: readonly ImageRow[]): string {
+  const boards = (names: readonly string[]) => (names.length > 6 ? `${names.length} boards` : names.join(",") || "-");
+  const start = ({ image, digest = "-", sizeBytes }: ImageRow) => [
+    oneLine(image),
+    oneLine(shortDigest(digest)),
+    byteText(sizeBytes),
+  ];
+  const ofLoaded = rows.flatMap(({ loaded, ...row }) =>
+    loaded
+      ? [
+          [
+            ...start(row),
+            oneLine(loaded.architectures.join(",")),
+            boards(loaded.keptOn),
+            boards(row.inEngines),
+            loaded.copies,
+          ],
+        ]
+      : [],
+  );
+  const others = rows.flatMap((row) => (row.loaded ? [] : [[...start(row), boards(row.inEngines)]])).sort();
+  return [
+    ofLoaded.length === 0
+      ? "No image is loaded: see `bramble image load --help`.\n"
+      : textTable([["LOADED IMAGE", "BUILD", "SIZE", "FOR", "KEPT ON", "IN ENGINES OF", "COPIES"], ...ofLoaded]),
+    ...(others.length === 0 ? [] : [textTable([["OTHER IMAGE", "BUILD", "SIZE", "IN ENGINES OF"], ...others])]),
+  ].join("\n");
+}

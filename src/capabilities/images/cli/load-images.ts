@@ -1,0 +1,148 @@
+/** `bramble image load`: sends each image to one board, names it in the fleet, and waits for its copies. */
+
+import { type Node, nodeResource } from "../../../api/kinds/node.ts";
+import { findCondition, isConditionTrue } from "../../../api/meta/condition.ts";
+import { parseOrRefuse } from "../../../api/parse-object.ts";
+import { repositoryOf, shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
+import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
+import type { AdministratorFiles, CliContext, OpenedImages } from "../../../cli/cli-actions.ts";
+import { ProgressBar } from "../../../cli/progress-bar.ts";
+import type { ApiClient } from "../../../client/api-client.ts";
+import { byteText } from "../../../lib/byte-text.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { isBeforeLoadedImages } from "../../upgrades/contract/release-features.ts";
+import { runnableOn } from "../contract/image-build.ts";
+import { keptAnnotation, meteredAnnotation, sharesImages } from "../contract/image-settings.ts";
+import {
+  copiedCondition,
+  holdersOf,
+  type LoadedImage,
+  loadedImageResource,
+  storedBytes,
+} from "../contract/loaded-image.ts";
+
+export interface LoadFlags extends AdministratorFiles {
+  readonly copies?: number;
+  readonly board?: string;
+  /** Whether the caller replaces the pods of an earlier build. */
+  readonly restartsPods?: boolean;
+}
+
+const askEveryMs = 200;
+/** For the copies: this, and as long as a slow LAN takes for the image. */
+const waitMsMin = 20_000;
+const slowBytesAMs = 2_000;
+
+export async function loadImage(
+  client: ApiClient,
+  images: OpenedImages,
+  image: string,
+  flags: LoadFlags,
+  io: CliContext,
+): Promise<void> {
+  const [{ items: nodes }, { items: loaded }] = await Promise.all([
+    client.list(nodeResource),
+    client.list(loadedImageResource),
+  ]);
+  const name = loadedImageName(image);
+  const before = loaded.find(({ metadata }) => metadata.name === name);
+  const plan = planUpload(image, loaded, nodes, flags.board);
+  const bar = new ProgressBar(io);
+  const onWarning = (text: string) => {
+    bar.clear();
+    io.err(`Warning: ${text}\n`);
+  };
+  const onProgress = (what: string, bytes: number, of: number) =>
+    bar.show(`${shortImageName(image)}, ${what}`, bytes, of);
+  const { sentBytes, ...build } = await images
+    .send(image, { ...plan, files: flags, onProgress, onWarning })
+    .finally(() => bar.clear());
+  const spec = { ...build, image, receivedBy: plan.board, copies: flags.copies ?? before?.spec.copies };
+  const object = parseOrRefuse(loadedImageResource, {
+    apiVersion: "bramble.io/v1",
+    kind: "LoadedImage",
+    metadata: { name },
+    spec,
+  });
+  const written = await (before === undefined
+    ? client.create(loadedImageResource, object)
+    : client.mergePatch(loadedImageResource, { name }, { spec: object.spec }));
+  const architectures = [...new Set(build.platforms.map(({ architecture }) => architecture))];
+  const about = `build ${shortDigest(build.digest)}, for ${architectures.join(" and ")}, ${byteText(storedBytes(written))}`;
+  io.out(`${shortImageName(image)} is loaded: ${about}, of which ${byteText(sentBytes)} had to be sent\n`);
+  const unfit = nodes.filter(
+    ({ status }) => !runnableOn(status.nodeInfo.architecture ?? "").some((each) => architectures.includes(each)),
+  );
+  if (unfit[0] !== undefined) {
+    const needed = unfit[0].status.nodeInfo.architecture;
+    const boards =
+      unfit.length === nodes.length ? "no board can run it" : `${unfit.length} of ${nodes.length} boards cannot run it`;
+    onWarning(`${boards}: build it with docker build --platform linux/${needed}`);
+  }
+  const tooOld = nodes.filter(isBeforeLoadedImages).map(({ metadata }) => metadata.name);
+  if (tooOld.length > 0)
+    onWarning(`boards of a release before 0.5.0 ask a registry for it: upgrade ${tooOld.join(", ")}`);
+  await reportCopies(client, written, io);
+  if (before !== undefined && before.spec.digest !== build.digest && flags.restartsPods !== true)
+    io.out("Running pods keep the build that they have: restart their workloads with `bramble rollout restart`.\n");
+}
+
+/** The board that is best suited to get something new, and to pass it on. */
+export function chooseReceiver(nodes: readonly Node[]): string {
+  return planUpload("", [], nodes, undefined).board;
+}
+
+/** The board that has the former build needs only the differences from it. Pure. */
+function planUpload(image: string, loaded: readonly LoadedImage[], nodes: readonly Node[], wanted: string | undefined) {
+  const ready = nodes.filter((node) => isConditionTrue(node.status.conditions, "Ready") && !isBeforeLoadedImages(node));
+  const shares = ({ metadata: { annotations } }: Node) =>
+    sharesImages(annotations, annotations?.[meteredAnnotation] === "true");
+  const holds = ({ metadata }: Node, each: LoadedImage | undefined) =>
+    each !== undefined && (metadata.annotations?.[keptAnnotation] ?? "").includes(shortDigest(each.spec.digest));
+  const former = loaded
+    .filter((each) => repositoryOf(each.spec.image) === repositoryOf(image) && ready.some((node) => holds(node, each)))
+    .toSorted(
+      (one, other) => Number(other.spec.image === image) - Number(one.spec.image === image) || ageOrder(one, other),
+    )[0];
+  const isVoter = ({ metadata }: Node) => metadata.labels?.["node-role.kubernetes.io/voter"] !== undefined;
+  const merit = (node: Node) =>
+    [shares(node), !isConditionTrue(node.status.conditions, "DiskPressure"), holds(node, former), isVoter(node)].reduce(
+      (sum, isSo) => 2 * sum + Number(isSo),
+      0,
+    );
+  const [board] = ready
+    .filter(({ metadata }) => (wanted ?? metadata.name) === metadata.name)
+    .toSorted((a, b) => merit(b) - merit(a));
+  if (board === undefined)
+    throw new UsageError(
+      `${wanted === undefined ? "no board is ready" : `there is no ready board ${wanted}`}: see \`bramble get nodes\``,
+    );
+  const givers = ready.filter((node) => node === board || shares(node));
+  const known = loaded.filter((each) => givers.some((node) => holds(node, each)));
+  return {
+    board: board.metadata.name,
+    known: known.flatMap(({ spec }) => spec.platforms),
+    holders: givers.filter((node) => known.some((each) => holds(node, each))).map(({ metadata }) => metadata.name),
+    former: former?.spec.platforms ?? [],
+  };
+}
+
+/** The newest first. */
+function ageOrder({ metadata: one }: LoadedImage, { metadata: other }: LoadedImage): number {
+  return (other.creationTimestamp ?? "").localeCompare(one.creationTimestamp ?? "");
+}
+
+/** The boards go on copying if this stops waiting. */
+async function reportCopies(client: ApiClient, written: LoadedImage, io: CliContext): Promise<void> {
+  const deadlineMs = io.nowMs() + waitMsMin + storedBytes(written) / slowBytesAMs;
+  for (; ; await io.pause(askEveryMs)) {
+    const image = await client.get(loadedImageResource, written.metadata);
+    const copied = findCondition(image.status.conditions, copiedCondition);
+    const isCurrent = copied?.observedGeneration === image.metadata.generation;
+    if (isCurrent && copied?.status === "True") return io.out(`It is kept on ${holdersOf(image).join(", ")}.\n`);
+    if ((isCurrent && copied?.reason !== "Copying") || io.nowMs() > deadlineMs)
+      return io.err(
+        `Warning: too few copies so far (${copied?.message ?? "the leader has not chosen boards"}): see \`bramble image list\`\n`,
+      );
+  }
+}

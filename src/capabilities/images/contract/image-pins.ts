@@ -1,0 +1,58 @@
+/** Decides for how long an ImagePin holds. */
+
+import type { Node } from "../../../api/kinds/node.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
+import { fullImageName, imageOrigins } from "../../../api/rules/images/image-name.ts";
+import { imagePinName, imageUsesOf, namespacePinName } from "../../../api/rules/images/pod-images.ts";
+import { memoize } from "../../../lib/memoize.ts";
+import { nextPodOf, withNextPod } from "../../rollouts/contract/next-version.ts";
+import type { ImagePin } from "./image-pin.ts";
+
+/** `<namespace>/<name>` of every pin that may concern the pod or its announced next version. */
+export const pinKeysOf = memoize((pod: Pod): readonly string[] => {
+  const names = new Set(withNextPod(pod).flatMap(pinNamesOf));
+  return Array.from(names, (name) => `${pod.metadata.namespace ?? ""}/${name}`);
+});
+
+const pinNamesOf = memoize((pod: Pod): readonly string[] =>
+  imageOrigins.flatMap((origin) => imageUsesOf(pod).map((use) => imagePinName(pod, use, origin))),
+);
+
+/** A pin that was made for an announced version names no pod, until one has started with it. */
+export function isAhead({ spec }: ImagePin): boolean {
+  return spec.podUID === undefined;
+}
+
+/** One of `pods` that has started with the pin's build. */
+export function startedWith({ metadata }: ImagePin, pods: readonly Pod[]): Pod | undefined {
+  return pods.find((pod) => isStaying(pod) && hasStarted(pod) && pinNamesOf(pod).includes(metadata.name));
+}
+
+/** The full names of the images that a board's engine has. */
+export const imagesOfNode = memoize(
+  ({ status }: Node) => new Set((status.images ?? []).flatMap(({ names = [] }) => names.map(fullImageName))),
+);
+
+/**
+ * A pin holds while one of its `pods` runs the build, or is the one for which it was made. So deleting all pods of a rollout
+ * takes the newest build, and replacing some does not. The pin of a whole namespace also holds while a board has the build.
+ * A build that boards fetch ahead holds from the announcement until the next pod has started.
+ */
+export function pinHolds(pin: ImagePin, pods: readonly Pod[], nodes: Iterable<Node>): boolean {
+  const { metadata, spec } = pin;
+  if (pods.filter(isStaying).some((pod) => isAhead(pin) || pod.metadata.uid === spec.podUID || hasStarted(pod)))
+    return true;
+  if (pods.flatMap((pod) => nextPodOf(pod) ?? []).some((next) => pinNamesOf(next).includes(metadata.name))) return true;
+  if (metadata.name !== namespacePinName(spec.image)) return false;
+  const build = fullImageName(`${spec.image.replace(/@.*/, "")}@${spec.digest}`);
+  return Iterator.from(nodes).some((node) => imagesOfNode(node).has(build));
+}
+
+function isStaying(pod: Pod): boolean {
+  return !isTerminating(pod) && !isPodFinished(pod);
+}
+
+function hasStarted({ status: { initContainerStatuses = [], containerStatuses = [] } }: Pod): boolean {
+  return [...initContainerStatuses, ...containerStatuses].some(({ containerID }) => containerID !== undefined);
+}

@@ -1,0 +1,46 @@
+/**
+ * Gives an image to one board, for `bramble image load`.
+ *
+ * A client opens a WebSocket at `uploadsPath` and the board's name; the voter passes the bytes on in both directions. The
+ * client sends requests one after another, each a line of JSON, followed by `bytes` bytes if it has that field. The board
+ * answers each with one line. A failure ends the session.
+ */
+import { z } from "zod";
+import { digestSchema } from "./image-build.ts";
+
+export const uploadsPath = "/bramble/v1/images/";
+
+/** Of a whole archive when it is unpacked, and of each of its layers. */
+export const imageBytesMax = 32 * 2 ** 30;
+export const uploadLineBytesMax = 16 * 2 ** 20;
+
+const byteCount = z.int().min(0).max(imageBytesMax);
+export const blobSchema = z.object({ digest: digestSchema, size: byteCount });
+
+export const uploadRequestSchema = z.discriminatedUnion("type", [
+  /** Answer: `heldAnswerSchema`. */
+  z.object({ type: z.literal("held"), blob: blobSchema }),
+  /** The blob's last `bytes`. */
+  z.object({ type: z.literal("blob"), blob: blobSchema, bytes: byteCount }),
+  /** Unpacks a layer that the board has, as the base of a difference. Answer: `hashesAnswerSchema`, of its files. */
+  z.object({ type: z.literal("base"), blob: blobSchema }),
+  /** Answer: `hashesAnswerSchema`, of the pieces of the base's files with these names. */
+  z.object({ type: z.literal("pieces"), names: z.array(z.uint32()) }),
+  /** A layer as its difference from the base. Answer: `blobSchema`, as the board has compressed it. */
+  z.object({ type: z.literal("difference"), diffID: digestSchema, size: byteCount, bytes: byteCount }),
+  /** Completes the build from the boards in `holders`, which have the layers that were not sent. */
+  z.object({ type: z.literal("complete"), blob: blobSchema, holders: z.array(z.string()) }),
+]);
+export type UploadRequest = z.infer<typeof uploadRequestSchema>;
+
+/** How many of the blob's first bytes the board has. */
+export const heldAnswerSchema = z.object({ bytes: byteCount });
+/** In base64; see `images/delta`. */
+export const hashesAnswerSchema = z.object({ hashes: z.string() });
+export const uploadFailureSchema = z.object({ failure: z.string() });
+
+/** The board that a path names; undefined for other paths. */
+export function uploadBoard(path: string): string | undefined {
+  const name = path.startsWith(uploadsPath) ? path.slice(uploadsPath.length) : "";
+  return name === "" || name.includes("/") ? undefined : name;
+}

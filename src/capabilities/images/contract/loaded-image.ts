@@ -1,0 +1,143 @@
+import { z } from "zod";
+import { defineResource } from "../../../api/define-resource.ts";
+import { conditionSchema, findCondition } from "../../../api/meta/condition.ts";
+import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
+import {
+  define,
+  definitionPrefix,
+  int32Value,
+  int64Value,
+  mapList,
+  requiredText,
+  textList,
+} from "../../../api/meta/schema.ts";
+import { typeMeta } from "../../../api/meta/type-meta.ts";
+import { ageColumn, nameColumn } from "../../../api/printing.ts";
+import type { Resource } from "../../../api/resource.ts";
+import { fullImageName, isImageName, shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
+import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
+import { type Cause, invalid } from "../../../api/validation/cause.ts";
+import { byteText } from "../../../lib/byte-text.ts";
+import { brambleGroup } from "../../monitoring/contract/destination.ts";
+import { digestSchema } from "./image-build.ts";
+
+const prefix = definitionPrefix.bramble;
+
+export const defaultCopies = 2;
+export const copiesMax = 1_000;
+/** False while fewer boards have the image than should; its message says why. */
+export const copiedCondition = "Copied";
+
+export const imageLayerSchema = define(
+  `${prefix}.ImageLayer`,
+  "A layer, as the boards store it.",
+  { diffID: digestSchema, digest: digestSchema, size: int64Value },
+  { diffID: "The digest of the layer when it is unpacked.", size: "In bytes, compressed." },
+);
+
+const platformSchema = define(`${prefix}.ImagePlatform`, "The image for one architecture.", {
+  architecture: requiredText,
+  layers: z.array(imageLayerSchema).default([]),
+});
+export type ImagePlatform = z.infer<typeof platformSchema>;
+
+const keptBuildSchema = define(
+  `${prefix}.KeptBuild`,
+  "A build that the keepers store.",
+  { digest: digestSchema, size: int64Value, holders: textList },
+  { holders: "The boards that have a whole copy." },
+);
+export type KeptBuild = z.infer<typeof keptBuildSchema>;
+
+const loadedImageSchema = define(
+  `${prefix}.LoadedImage`,
+  "An image that the boards keep for each other, without a registry. `bramble image load` makes it.",
+  {
+    ...typeMeta("bramble.io/v1", "LoadedImage"),
+    metadata: objectMetaSchema,
+    spec: define(
+      `${prefix}.LoadedImageSpec`,
+      "The build that was loaded last.",
+      {
+        image: requiredText,
+        digest: digestSchema,
+        size: int64Value,
+        platforms: z.array(platformSchema).default([]),
+        copies: int32Value.default(defaultCopies),
+        receivedBy: requiredText,
+      },
+      {
+        image: "The full name, such as `docker.io/library/myapp:1`.",
+        digest: "Of the index of the image's manifests.",
+        size: "Of that index, in bytes.",
+        copies: `On how many boards the image is kept; ${defaultCopies} by default.`,
+        receivedBy: "The board that got the first copy.",
+      },
+    ),
+    status: define(
+      `${prefix}.LoadedImageStatus`,
+      "Which boards keep the image.",
+      {
+        keepers: textList,
+        builds: z.array(keptBuildSchema).optional(),
+        conditions: mapList(conditionSchema, "type").optional(),
+      },
+      {
+        keepers: "The boards that are to have a copy.",
+        builds: "The last build, followed by earlier ones that pods still run.",
+      },
+    ).default({}),
+  },
+  { spec: "The build that was loaded last.", status: "Which boards keep the image." },
+);
+export type LoadedImage = z.infer<typeof loadedImageSchema>;
+
+/** The boards that have a whole copy of the last build. */
+export function holdersOf({ spec, status }: LoadedImage): readonly string[] {
+  return status.builds?.find(({ digest }) => digest === spec.digest)?.holders ?? [];
+}
+
+/** Of the layers for all architectures, compressed. */
+export function storedBytes({ spec }: LoadedImage): number {
+  const sizes = new Map(spec.platforms.flatMap(({ layers }) => layers.map(({ digest, size }) => [digest, size])));
+  return sizes.values().reduce((sum, size) => sum + size, 0);
+}
+
+export const loadedImageResource: Resource<LoadedImage> = defineResource<LoadedImage>({
+  ...brambleGroup,
+  kind: "LoadedImage",
+  plural: "loadedimages",
+  namespaced: false,
+  schema: loadedImageSchema,
+  columns: [
+    nameColumn,
+    { name: "Image", description: "The name that pods use.", cell: ({ spec }) => shortImageName(spec.image) },
+    { name: "Build", description: "The beginning of its digest.", cell: ({ spec }) => shortDigest(spec.digest) },
+    { name: "Size", description: "Compressed.", cell: (image) => byteText(storedBytes(image)) },
+    {
+      name: "Kept on",
+      description: "The boards with a copy.",
+      cell: (image) => holdersOf(image).join(",") || "<none>",
+    },
+    ageColumn,
+    {
+      name: "Copies",
+      description: "Whether there are enough, or why not.",
+      cell: ({ status }) => findCondition(status.conditions, copiedCondition)?.message ?? "",
+    },
+  ],
+  desired: ({ spec }) => spec,
+  initialStatus: () => ({}),
+  validate: validateLoadedImage,
+});
+
+function validateLoadedImage({ metadata, spec: { image, copies, size } }: LoadedImage): Cause[] {
+  const causes: Cause[] = [];
+  if (!isImageName(image) || image !== fullImageName(image) || image.includes("@"))
+    causes.push(invalid("spec.image", image.slice(0, 300), "must be a full name with a tag"));
+  else if (metadata.name !== loadedImageName(image))
+    causes.push(invalid("metadata.name", metadata.name, `must be ${loadedImageName(image)} for this image`));
+  if (copies < 1 || copies > copiesMax) causes.push(invalid("spec.copies", copies, `must be from 1 to ${copiesMax}`));
+  if (size < 1) causes.push(invalid("spec.size", size, "must be greater than 0"));
+  return causes;
+}

@@ -1,0 +1,18 @@
+/** ImagePins and LoadedImages as a slice has them. A board gets those that its pods name, and the images that it keeps. */
+import { z } from "zod";
+import { imageBuildSchema } from "./image-build.ts";
+
+export const slicePinSchema = z.object({ spec: imageBuildSchema });
+
+const heldBuildSchema = imageBuildSchema.omit({ origin: true }).extend({ holders: z.array(z.string()) });
+export type HeldBuild = z.infer<typeof heldBuildSchema>;
+
+export const sliceImageSchema = z.object({
+  spec: z.object({
+    image: z.string(),
+    /** The last one first. */
+    builds: z.array(heldBuildSchema).min(1),
+    keepers: z.array(z.string()),
+  }),
+});
+export type SliceImage = z.infer<typeof sliceImageSchema>["spec"];

@@ -1,0 +1,39 @@
+/** Tells a board which build of an image one of its pods runs. A board never decides that for others. */
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import type { Logger } from "../../../lib/logger.ts";
+import type { BoardLinks, ImageAnswer, ImageQuestion } from "../../../protocol/board-link.ts";
+import { nextPodOf, nextVersionOf } from "../../rollouts/contract/next-version.ts";
+import type { ImagePinner } from "./image-pinner.ts";
+
+export interface ImageAnswerOptions {
+  readonly pinner: Pick<ImagePinner, "pin">;
+  readonly links: Pick<BoardLinks, "send">;
+  readonly cachedPod: (namespace: string, name: string) => Pod | undefined;
+  readonly log: Logger;
+}
+
+/** Never rejects: a board that gets no build asks the registry itself, and reports what comes of that. */
+export async function answerImageQuestion(
+  { pinner, links, cachedPod, log }: ImageAnswerOptions,
+  board: string,
+  { id, namespace, name, uid, image, policy, nextVersion }: ImageQuestion,
+  signal: AbortSignal,
+): Promise<void> {
+  let answer: ImageAnswer = { id };
+  try {
+    const pod = cachedPod(namespace, name);
+    if (pod?.metadata.uid !== uid || pod.spec.nodeName !== board) throw new Error("the pod is not on this board");
+    const isAhead = nextVersion !== undefined;
+    if (isAhead && nextVersionOf(pod)?.version !== nextVersion) throw new Error("this version is not announced");
+    const user = (isAhead ? nextPodOf(pod) : undefined) ?? pod;
+    const use = imageUsesOf(user).find((each) => each.image === image && each.policy === policy);
+    if (use === undefined) throw new Error("the pod does not name this image");
+    const { origin, digest, size } = (await pinner.pin(user, use, signal, isAhead)).spec;
+    answer = { id, build: { origin, digest, size } };
+  } catch (error) {
+    log.debug("cannot pin an image", { board, pod: `${namespace}/${name}`, image, why: messageOf(error) });
+  }
+  links.send(board, "image", new TextEncoder().encode(JSON.stringify(answer)));
+}

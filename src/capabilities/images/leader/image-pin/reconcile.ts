@@ -1,0 +1,57 @@
+/** Deletes ImagePins that no longer hold. A pod that needs such a pin replaces it anyway, so there is no hurry. */
+
+import { nodeResource } from "../../../../api/kinds/node.ts";
+import { podResource } from "../../../../api/kinds/pod.ts";
+import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
+import type { ControllerContext } from "../../../../client/controller-context.ts";
+import { defineController, watch } from "../../../../client/define-controller.ts";
+import { imagePinResource } from "../../contract/image-pin.ts";
+import { isAhead, pinHolds, pinKeysOf, startedWith } from "../../contract/image-pins.ts";
+
+/** By then the Node of a board that has fetched the build lists it. */
+const settleMs = 30_000;
+/** Notices builds that boards have removed. */
+const recheckMs = 3_600_000;
+
+export function imagePinController(context: ControllerContext): Controller {
+  const { client, informers } = context;
+  const pins = informers.for(imagePinResource);
+  const pods = informers.for(podResource);
+  const nodes = informers.for(nodeResource);
+  /** Pins that were made ahead and found without a pod once. So they are between a board's old pod and its next one. */
+  const unused = new Set<string>();
+
+  async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    const pin = pins.cache.get(key);
+    const wasUnused = unused.delete(key);
+    if (pin === undefined) return done;
+    const { namespace, uid, resourceVersion } = pin.metadata;
+    const users = Array.from(pods.cache.values()).filter(
+      (pod) => pod.metadata.namespace === namespace && pinKeysOf(pod).includes(key),
+    );
+    const podUID = isAhead(pin) ? startedWith(pin, users)?.metadata.uid : undefined;
+    if (podUID !== undefined) await client.update(imagePinResource, { ...pin, spec: { ...pin.spec, podUID } }, signal);
+    if (pinHolds(pin, users, nodes.cache.values()))
+      return { kind: "after", delayMs: isAhead(pin) ? settleMs : recheckMs };
+    if (isAhead(pin) && !wasUnused) {
+      unused.add(key);
+      return { kind: "after", delayMs: settleMs };
+    }
+    await client.delete(imagePinResource, pin.metadata, { preconditions: { uid, resourceVersion } }, signal);
+    return done;
+  }
+
+  return defineController(context, {
+    name: "image-pin",
+    watches: [
+      watch(pins, undefined, settleMs),
+      watch(
+        pods,
+        ({ type, object }) =>
+          type === "deleted" && pins.cache.size > 0 ? pinKeysOf(object).filter((key) => pins.cache.get(key)) : [],
+        settleMs,
+      ),
+    ],
+    reconcile,
+  });
+}

@@ -1,0 +1,131 @@
+/** Decides which build of an image a pod runs, and records that as an ImagePin, so that other boards get the same answer. */
+
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { type Pod, podResource } from "../../../api/kinds/pod.ts";
+import { fullImageName, isImageName } from "../../../api/rules/images/image-name.ts";
+import { type ImageUse, imagePinName, loadedImageName } from "../../../api/rules/images/pod-images.ts";
+import type { ApiClient } from "../../../client/api-client.ts";
+import { isAlreadyExists, isConflict } from "../../../client/refusal.ts";
+import type { SharedInformers } from "../../../client/shared-informers.ts";
+import type { Clock } from "../../../lib/clock.ts";
+import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
+import { type ImagePin, imagePinResource } from "../contract/image-pin.ts";
+import { pinHolds, pinKeysOf } from "../contract/image-pins.ts";
+import { type LoadedImage, loadedImageResource } from "../contract/loaded-image.ts";
+
+export type FoundImage = Pick<ImagePin["spec"], "digest" | "size" | "architectures">;
+
+/** Asks the image's registry, with the pod's credentials. Rejects within seconds if that does not answer. */
+export type LookUpImage = (pod: Pod, image: string, client: ApiClient, signal: AbortSignal) => Promise<FoundImage>;
+
+export const noRegistry: LookUpImage = () => Promise.reject(new Error("this voter asks no registries"));
+
+export interface ImagePinnerOptions {
+  readonly client: ApiClient;
+  /** Not running yet. */
+  readonly informers: SharedInformers;
+  readonly clock: Clock;
+  readonly lookUpImage: LookUpImage;
+}
+
+/** The boards of a rollout ask within moments of each other, and need not each wait for a registry that is out of reach. */
+const failureMs = 5_000;
+
+export class ImagePinner {
+  readonly #options: ImagePinnerOptions;
+  readonly #informers;
+  readonly #turns = new KeyedMutex();
+  readonly #failures = new Map<string, unknown>();
+
+  constructor(options: ImagePinnerOptions) {
+    const { informers } = options;
+    this.#options = options;
+    this.#informers = {
+      pins: informers.for(imagePinResource),
+      loaded: informers.for(loadedImageResource),
+      pods: informers.for(podResource),
+      nodes: informers.for(nodeResource),
+    };
+  }
+
+  loaded(image: string): LoadedImage | undefined {
+    const { cache } = this.#informers.loaded;
+    return cache.size === 0 ? undefined : cache.get(loadedImageName(image));
+  }
+
+  /** The pin that holds for this use, if there is one. */
+  find(pod: Pod, use: ImageUse): ImagePin | undefined {
+    const { pins, pods, nodes } = this.#informers;
+    if (pins.cache.size === 0) return undefined;
+    const key = this.#keyOf(pod, use);
+    const pin = pins.cache.get(key);
+    if (pin === undefined) return undefined;
+    const neighbours = Array.from(pods.cache.values()).filter(
+      (other) => other.metadata.namespace === pod.metadata.namespace && pinKeysOf(other).includes(key),
+    );
+    return pinHolds(pin, neighbours, nodes.cache.values()) ? pin : undefined;
+  }
+
+  /**
+   * The pin that holds, or a new one. Rejects with the reason if there can be none now. `isAhead`: the pod is only
+   * announced (`nextPodOf`).
+   */
+  pin(pod: Pod, use: ImageUse, signal: AbortSignal, isAhead = false): Promise<ImagePin> {
+    const key = this.#keyOf(pod, use);
+    return this.#turns.run(key, async () => {
+      const known = this.find(pod, use);
+      if (known !== undefined) return known;
+      if (this.#failures.has(key)) throw this.#failures.get(key);
+      try {
+        return await this.#write(key, pod, use, isAhead, signal);
+      } catch (thrown) {
+        this.#failures.set(key, thrown);
+        this.#options.clock.after(failureMs, () => this.#failures.delete(key));
+        throw thrown;
+      }
+    });
+  }
+
+  #keyOf(pod: Pod, use: ImageUse): string {
+    const origin = this.loaded(use.image) === undefined ? "pulled" : "loaded";
+    return `${pod.metadata.namespace ?? ""}/${imagePinName(pod, use, origin)}`;
+  }
+
+  /** Of voters that decide at the same time, the first to write wins. */
+  async #write(key: string, pod: Pod, use: ImageUse, isAhead: boolean, signal: AbortSignal): Promise<ImagePin> {
+    const { client } = this.#options;
+    const { pins } = this.#informers;
+    const [namespace = "", name = ""] = key.split("/");
+    const outdated = pins.cache.get(key);
+    const spec = {
+      image: fullImageName(use.image),
+      ...(await this.#choose(pod, use, signal)),
+      ...(!isAhead && { podUID: pod.metadata.uid }),
+    };
+    const writing =
+      outdated === undefined
+        ? client.create(
+            imagePinResource,
+            { apiVersion: "bramble.io/v1", kind: "ImagePin", metadata: { name, namespace }, spec },
+            signal,
+          )
+        : client.update(imagePinResource, { ...outdated, spec }, signal);
+    const pin = await writing.catch((thrown: unknown) => {
+      if (!isAlreadyExists(thrown) && !isConflict(thrown)) throw thrown;
+      return client.get(imagePinResource, { namespace, name }, signal);
+    });
+    await pins.caughtUp(pin.metadata.resourceVersion, signal);
+    return pin;
+  }
+
+  async #choose(pod: Pod, { image }: ImageUse, signal: AbortSignal) {
+    const loaded = this.loaded(image);
+    if (loaded !== undefined) {
+      const { digest, size, platforms } = loaded.spec;
+      return { origin: "loaded", digest, size, architectures: platforms.map((each) => each.architecture) } as const;
+    }
+    if (!isImageName(image)) throw new Error("no image can have this name");
+    const { client, lookUpImage } = this.#options;
+    return { origin: "pulled", ...(await lookUpImage(pod, image, client, signal)) } as const;
+  }
+}

@@ -1,0 +1,45 @@
+/** Finds out for which architectures a pod's images are built. */
+import type { Node } from "../../../api/kinds/node.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { fullImageName } from "../../../api/rules/images/image-name.ts";
+import { type ImageUse, imageUsesOf } from "../../../api/rules/images/pod-images.ts";
+import { memoize } from "../../../lib/memoize.ts";
+import type { KnownImage, Placement } from "../../../scheduler/candidate.ts";
+import { takesAnyArchitecture } from "../contract/image-build.ts";
+import { imagesOfNode } from "../contract/image-pins.ts";
+import type { ImagePinner } from "./image-pinner.ts";
+import { architectureOf } from "./images-built.ts";
+
+type Pinner = Pick<ImagePinner, "loaded" | "find">;
+
+export function knownImages(pod: Pod, pinner: Pinner): Pick<Placement, "images"> {
+  if (takesAnyArchitecture(pod)) return {};
+  const images = imageUsesOf(pod).flatMap((use) => known(pod, use, pinner) ?? []);
+  return images.length === 0 ? {} : { images };
+}
+
+/** The images to ask registries about before the pod is placed. Only where boards differ does the answer decide anything. */
+export function imagesToLookUp(pod: Pod, nodes: readonly Node[], pinner: Pinner): readonly ImageUse[] {
+  if (!isMixed(nodes) || takesAnyArchitecture(pod)) return [];
+  const isEverywhere = ({ image }: ImageUse) => imagesOfAll(nodes).has(fullImageName(image));
+  return imageUsesOf(pod).filter(
+    (use) => use.policy !== "Never" && !isEverywhere(use) && known(pod, use, pinner) === undefined,
+  );
+}
+
+const isMixed = memoize(
+  (nodes: readonly Node[]) => new Set(nodes.map((node) => architectureOf({ node })).filter(Boolean)).size > 1,
+);
+
+const imagesOfAll = memoize((nodes: readonly Node[]) =>
+  nodes.map(imagesOfNode).reduce((shared, images) => shared.intersection(images)),
+);
+
+function known(pod: Pod, use: ImageUse, pinner: Pinner): KnownImage | undefined {
+  const { image, policy } = use;
+  const loaded = pinner.loaded(image);
+  if (loaded === undefined && policy === "Never") return undefined;
+  const architectures =
+    pinner.find(pod, use)?.spec.architectures ?? loaded?.spec.platforms.map(({ architecture }) => architecture) ?? [];
+  return architectures.length === 0 ? undefined : { image, origin: loaded ? "loaded" : "pulled", architectures };
+}

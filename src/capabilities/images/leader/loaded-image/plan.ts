@@ -1,0 +1,115 @@
+/** Chooses the boards that keep a loaded image, and says whether there are enough copies. Pure. */
+
+import type { Node } from "../../../../api/kinds/node.ts";
+import { isConditionTrue, withCondition } from "../../../../api/meta/condition.ts";
+import { shortDigest } from "../../../../api/rules/images/image-name.ts";
+import { isBeforeLoadedImages } from "../../../upgrades/contract/release-features.ts";
+import type { ImagePin } from "../../contract/image-pin.ts";
+import { keptAnnotation, meteredAnnotation, sharesAnnotation, sharesImages } from "../../contract/image-settings.ts";
+import { copiedCondition, type KeptBuild, type LoadedImage } from "../../contract/loaded-image.ts";
+
+export interface KeepingFacts {
+  readonly nodes: readonly Node[];
+  /** Those of this image. */
+  readonly pins: readonly ImagePin[];
+  /** Whether the board has been away for longer than a reboot takes. */
+  readonly isLost: (node: string) => boolean;
+  readonly now: string;
+}
+
+interface Board {
+  readonly name: string;
+  readonly isReady: boolean;
+  readonly isLost: boolean;
+  readonly isFull: boolean;
+  readonly isTooOld: boolean;
+  readonly shares: boolean;
+  readonly kept: readonly string[];
+}
+
+export function planKeeping({ metadata, spec, status }: LoadedImage, facts: KeepingFacts): LoadedImage["status"] {
+  const boards = facts.nodes.map((node) => boardOf(node, facts)).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const sizes = new Map([spec, ...facts.pins.map((pin) => pin.spec)].map(({ digest, size }) => [digest, size]));
+  const has = (board: Board, digest = spec.digest) => board.kept.includes(shortDigest(digest));
+  const builds: KeptBuild[] = Array.from(sizes, ([digest, size]) => ({
+    digest,
+    size,
+    holders: namesOf(boards.filter((board) => has(board, digest))),
+  }));
+  const isNew = status.builds?.[0]?.digest !== spec.digest;
+  const former = new Set([...(status.keepers ?? []), ...(isNew ? [spec.receivedBy] : [])]);
+  const isKeeper = (board: Board) => former.has(board.name) || has(board);
+  const rank = (board: Board) =>
+    [!board.shares, !has(board), board.name !== spec.receivedBy, !isKeeper(board), board.kept.length].map(Number);
+  const chosen = boards
+    .filter((board) => !board.isTooOld)
+    .filter((board) => !board.isLost && (has(board) || !board.isFull) && (board.isReady || isKeeper(board)))
+    .sort((a, b) => rank(a).reduce((order, value, at) => order || value - (rank(b)[at] ?? 0), 0))
+    .slice(0, spec.copies);
+  const isSafe = ({ digest, holders = [] }: KeptBuild) =>
+    chosen.length > 0 &&
+    ((digest !== spec.digest && holders.length === 0) || chosen.every((board) => board.isReady && has(board, digest)));
+  // No board gives up its copy before those that replace it have theirs.
+  const keepers = builds.every(isSafe) ? chosen : boards.filter((board) => chosen.includes(board) || isKeeper(board));
+  const holders = boards.filter((board) => has(board));
+  // The board that has received the build reports it only when it has learnt that it is a keeper.
+  const wasNeverHeld =
+    isNew || (status.builds?.[0]?.holders?.length === 0 && status.conditions?.[0]?.reason === "Copying");
+  const isArriving = wasNeverHeld && keepers.some(({ name, isLost }) => name === spec.receivedBy && !isLost);
+  const condition = {
+    type: copiedCondition,
+    observedGeneration: metadata.generation,
+    ...judge(holders, chosen, Math.min(spec.copies, boards.length), {
+      isArriving,
+      tooOld: boards.filter((board) => board.isTooOld),
+    }),
+  };
+  return {
+    keepers: namesOf(keepers).toSorted(),
+    builds,
+    conditions: withCondition(status.conditions, condition, facts.now),
+  };
+}
+
+function boardOf(node: Node, { isLost }: KeepingFacts): Board {
+  const { name, annotations } = node.metadata;
+  const { status } = node;
+  return {
+    name,
+    isReady: isConditionTrue(status.conditions, "Ready"),
+    isLost: isLost(name),
+    isFull: isConditionTrue(status.conditions, "DiskPressure"),
+    isTooOld: isBeforeLoadedImages(node),
+    shares: sharesImages(annotations, annotations?.[meteredAnnotation] === "true"),
+    kept: annotations?.[keptAnnotation]?.split(" ").filter(Boolean) ?? [],
+  };
+}
+
+const namesOf = (boards: readonly Board[]) => boards.map(({ name }) => name);
+
+function judge(
+  holders: readonly Board[],
+  chosen: readonly Board[],
+  wanted: number,
+  { isArriving, tooOld }: { readonly isArriving: boolean; readonly tooOld: readonly Board[] },
+) {
+  const present = holders.filter(({ isLost }) => !isLost);
+  const count = `${present.length} of ${wanted}`;
+  const lacking = (reason: string, why: string) => ({ status: "False" as const, reason, message: `${count}: ${why}` });
+  if (present.length >= Math.max(1, wanted)) return { status: "True" as const, reason: "Copied", message: count };
+  if (holders.length === 0 && !isArriving) return lacking("Lost", "no board has it; load it again");
+  if (holders.length > 0 && present.length === 0)
+    return lacking("Away", `only ${namesOf(holders).join(", ")} had it; bring one back, or load it again`);
+  if (present.length > 0 && !present.some(({ shares }) => shares)) {
+    const [name] = namesOf(present);
+    return lacking(
+      "NotShared",
+      `${name} does not share images; run: kubectl annotate node ${name} ${sharesAnnotation}=true`,
+    );
+  }
+  const waiting = chosen.filter((board) => !holders.includes(board));
+  if (waiting.length === 0 && tooOld.length > 0)
+    return lacking("NoBoard", `boards of a release before 0.5.0 take no copy; upgrade ${namesOf(tooOld).join(", ")}`);
+  if (waiting.length === 0) return lacking("NoBoard", "no further board is ready and has room");
+  return lacking("Copying", `copying to ${namesOf(waiting).join(", ")}`);
+}

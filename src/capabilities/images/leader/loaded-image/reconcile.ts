@@ -1,0 +1,56 @@
+/** Keeps each loaded image on enough boards. The boards copy it themselves, and tell of that on their Nodes. */
+
+import { nodeResource } from "../../../../api/kinds/node.ts";
+import { isConditionTrue } from "../../../../api/meta/condition.ts";
+import { formatTime } from "../../../../api/meta/time.ts";
+import { loadedImageName } from "../../../../api/rules/images/pod-images.ts";
+import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
+import type { ControllerContext } from "../../../../client/controller-context.ts";
+import { defineController, watch } from "../../../../client/define-controller.ts";
+import { objectKey } from "../../../../client/object-cache.ts";
+import { StatusWriter } from "../../../../controllers/status-writer.ts";
+import { imagePinResource } from "../../contract/image-pin.ts";
+import { loadedImageResource } from "../../contract/loaded-image.ts";
+import { planKeeping } from "./plan.ts";
+
+/** Longer than a reboot. */
+const lostAfterMs = 90_000;
+
+export function loadedImageController(context: ControllerContext): Controller {
+  const { client, informers, clock } = context;
+  const images = informers.for(loadedImageResource);
+  const nodes = informers.for(nodeResource);
+  const pins = informers.for(imagePinResource);
+  const pinsByImage = pins.cache.indexBy(({ spec }) => (spec.origin === "loaded" ? [loadedImageName(spec.image)] : []));
+  const writer = new StatusWriter(client, loadedImageResource, images);
+  /** By this leader's monotonic clock. */
+  const lostAtMs = new Map<string, number>();
+  nodes.onChange(({ type, key, object }) => {
+    if (type === "deleted" || isConditionTrue(object.status.conditions, "Ready")) lostAtMs.delete(key);
+    else if (!lostAtMs.has(key)) lostAtMs.set(key, clock.monotonicMs() + lostAfterMs);
+  });
+
+  async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    const image = images.cache.get(key);
+    if (image === undefined) return done;
+    const nowMs = clock.monotonicMs();
+    const status = planKeeping(image, {
+      nodes: Array.from(nodes.cache.values()),
+      pins: pinsByImage.get(key).toSorted((a, b) => (a.spec.digest < b.spec.digest ? -1 : 1)),
+      isLost: (node) => (lostAtMs.get(node) ?? Number.POSITIVE_INFINITY) <= nowMs,
+      now: formatTime(clock.nowMs()),
+    });
+    const waitsMs = Array.from(lostAtMs.values(), (atMs) => atMs - nowMs).filter((waitMs) => waitMs > 0);
+    return writer.write(image, status, waitsMs.length === 0 ? undefined : Math.min(...waitsMs), signal);
+  }
+
+  return defineController(context, {
+    name: "loaded-image",
+    for: loadedImageResource,
+    watches: [
+      watch(nodes, () => Array.from(images.cache.values(), objectKey)),
+      watch(pins, ({ object: { spec } }) => (spec.origin === "loaded" ? [loadedImageName(spec.image)] : [])),
+    ],
+    reconcile,
+  });
+}

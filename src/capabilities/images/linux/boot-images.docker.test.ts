@@ -1,0 +1,42 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { expect, it, onTestFinished } from "vitest";
+import { ownArchitecture } from "../../../../scripts/write-image.ts";
+import { plainContainer } from "../../../agent/testing/plain-container.ts";
+import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
+import { openRuntime } from "../../../platform/docker/open-runtime.ts";
+import { dockerArchive, file, makeImage, ociArchive, shellLayer } from "../board/testing/made-image.ts";
+import { loadBootImages } from "./boot-images.ts";
+import { openImageStore } from "./engines/open-image-store.ts";
+
+it("the images on a card are loaded, and those that cannot be are named", async () => {
+  const card = mkdtempSync(join(tmpdir(), "card-"));
+  onTestFinished(() => rmSync(card, { recursive: true }));
+  const engine = await openImageStore(engineSocketPath(process.env));
+  const options = { engine, architecture: ownArchitecture, scratch: join(card, "scratch"), progress: () => {} };
+  expect(await loadBootImages(card, options)).toEqual([]);
+  const layers = (version: string) => [shellLayer(), [file("version", version)]];
+  const shop = await dockerArchive(await makeImage(layers("shop")), "shop:1");
+  const files = {
+    "SHOP.TGZ": gzipSync(shop, { level: 1 }),
+    "._SHOP.TGZ": "what macOS adds",
+    "cut.tar": shop.subarray(0, 9_000),
+    "foreign.tar": await dockerArchive(await makeImage([[]], ["s390x"]), "foreign:1"),
+    "tool.tar": await ociArchive(await makeImage(layers("tool"), ["s390x", ownArchitecture]), {
+      "io.containerd.image.name": "docker.io/library/tool:1",
+    }),
+  };
+  mkdirSync(join(card, "Images"));
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(card, "Images", name), content);
+  expect(await loadBootImages(card, options)).toEqual([
+    "Images/cut.tar is cut short: save or copy it again",
+    `Images/foreign.tar: the image has no build for this board's architecture, ${ownArchitecture}, only for s390x`,
+  ]);
+  expect((await engine.names()).toSorted()).toEqual(["busybox:test", "shop:1", "tool:1"]);
+  const runtime = await openRuntime(engineSocketPath(process.env));
+  const id = await runtime.create({ ...plainContainer, name: "tool", image: "tool:1", command: ["sleep", "600"] });
+  await runtime.start(id);
+  expect(await runtime.exec(id, ["cat", "/version"], 20_000)).toMatchObject({ output: "tool" });
+});

@@ -1,0 +1,71 @@
+/** Loads the archives in the boot partition's folder `images` into this board's engine. */
+import { mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { fullImageName, isImageName, shortImageName } from "../../../api/rules/images/image-name.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { readLargeFile } from "../../../platform/host/large-files.ts";
+import { openArchive } from "../board/archive/open-archive.ts";
+import { type ArchiveImage, readImages } from "../board/archive/read-images.ts";
+import { loadArchiveImage } from "../board/engine/load-archive-image.ts";
+import { chooseFor, noBuildFor } from "../board/manifests.ts";
+import type { ImageStore } from "../board/ports.ts";
+import { unpackWith } from "./unpack-with.ts";
+
+export interface BootImagesOptions {
+  readonly engine: ImageStore;
+  readonly architecture: string;
+  /** For archives that must be unpacked. */
+  readonly scratch: string;
+  readonly progress: (line: string) => void;
+}
+
+/** What Windows and macOS leave on a card, and checksums beside archives. */
+const noArchive = /^(\.|desktop\.ini$|thumbs\.db$)|\.(txt|md|sha256)$/i;
+
+/** Returns what went wrong, one line for each archive. The others are loaded nevertheless. */
+export async function loadBootImages(bootDir: string, options: BootImagesOptions): Promise<readonly string[]> {
+  const folder = (await readdir(bootDir, { withFileTypes: true })).find(
+    (each) => each.isDirectory() && /^images$/i.test(each.name),
+  );
+  if (folder === undefined) return [];
+  const problems: string[] = [];
+  const files = (await readdir(join(bootDir, folder.name), { withFileTypes: true })).filter((each) => each.isFile());
+  for (const file of files
+    .map(({ name }) => name)
+    .filter((name) => !noArchive.test(name))
+    .sort()) {
+    const name = `${folder.name}/${file}`;
+    await loadArchive(join(bootDir, name), name, options).catch((thrown: unknown) => {
+      const message = messageOf(thrown);
+      problems.push(message.startsWith(name) ? message : `${name}: ${message}`);
+    });
+  }
+  return problems;
+}
+
+async function loadArchive(path: string, name: string, options: BootImagesOptions): Promise<void> {
+  const { engine, architecture, progress } = options;
+  await mkdir(options.scratch, { recursive: true });
+  const scratch = await mkdtemp(join(options.scratch, "bramble-image-"));
+  try {
+    const source = { name, path, chunks: readLargeFile(path) };
+    const images: readonly ArchiveImage[] = await readImages(
+      await openArchive(source, join(scratch, "archive"), unpackWith),
+    );
+    const tags = new Set(images.flatMap(({ names }) => names).filter((tag) => isImageName(tag) && !tag.includes("@")));
+    if (tags.size === 0) throw new Error("its image has no name: save it by its name, as in docker save myapp:1");
+    for (const tag of tags) {
+      const builds = images.filter(({ names }) => names.includes(tag));
+      const image = chooseFor(architecture, builds);
+      if (image === undefined)
+        throw noBuildFor(
+          architecture,
+          builds.map(({ platform }) => platform.architecture),
+        );
+      await loadArchiveImage(engine, image, shortImageName(fullImageName(tag)));
+      progress(`loaded the image ${tag} from ${name}`);
+    }
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
+}

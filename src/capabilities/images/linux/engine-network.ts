@@ -1,0 +1,143 @@
+/** How the board's engine reaches registries: whom it trusts, its proxies and its mirrors. The agent's pulls do the same. */
+import { lookup } from "node:dns/promises";
+import { readdir, readFile } from "node:fs/promises";
+import { Agent as PlainAgent } from "node:http";
+import { Agent as SecureAgent } from "node:https";
+import { join } from "node:path";
+import { createSecureContext, rootCertificates } from "node:tls";
+import { z } from "zod";
+import { includesAddress, parseNetwork } from "../../../lib/ipv4.ts";
+import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import { loadDockerode } from "../../../platform/docker/load-dockerode.ts";
+import { findListeners } from "../../../platform/host/frozen-process.ts";
+import { FetchError } from "../board/ports.ts";
+
+export interface EngineNetwork {
+  /** Of Docker Hub. */
+  readonly mirrors: readonly string[];
+  /** Registries that need no TLS: hosts with their ports, and ranges of addresses. */
+  readonly insecure: readonly string[];
+  readonly proxies: { readonly http: string; readonly https: string; readonly exceptions: string };
+  /** Has a folder for each host, with certificates. */
+  readonly certificates: string;
+}
+
+const text = z.string().catch("");
+const list = z.array(z.string()).catch([]);
+const infoSchema = z.object({
+  HttpProxy: text,
+  HttpsProxy: text,
+  NoProxy: text,
+  RegistryConfig: z
+    .object({
+      Mirrors: list,
+      InsecureRegistryCIDRs: list,
+      IndexConfigs: z.record(z.string(), z.object({ Secure: z.boolean().catch(true) })).catch({}),
+    })
+    .catch({ Mirrors: [], InsecureRegistryCIDRs: [], IndexConfigs: {} }),
+});
+
+export async function readEngineNetwork(socketPath: string): Promise<EngineNetwork> {
+  // A voter may look up images while its own engine is down.
+  const info = infoSchema.parse(
+    await loadDockerode(socketPath)
+      .info()
+      .catch(() => ({})),
+  );
+  const { Mirrors, InsecureRegistryCIDRs, IndexConfigs } = info.RegistryConfig;
+  const named = Object.entries(IndexConfigs).flatMap(([host, { Secure }]) => (Secure ? [] : [host]));
+  const [http = "", https = ""] = await Promise.all(
+    [info.HttpProxy, info.HttpsProxy].map((shown) => withPassword(shown, socketPath)),
+  );
+  return {
+    mirrors: Mirrors,
+    insecure: [...named, ...InsecureRegistryCIDRs],
+    proxies: { http, https, exceptions: info.NoProxy },
+    certificates: "/etc/docker/certs.d",
+  };
+}
+
+/** The engine hides a proxy's user and password. They are in its environment, its command line or its configuration. */
+async function withPassword(shown: string, socketPath: string): Promise<string> {
+  const [, place] = /xxxxx:xxxxx@(.*)$/.exec(shown) ?? [];
+  if (place === undefined) return shown;
+  const ofEngine = findListeners("dockerd", socketPath).flatMap((pid) => [
+    `/proc/${pid}/environ`,
+    `/proc/${pid}/cmdline`,
+  ]);
+  for (const path of ["/etc/docker/daemon.json", ...ofEngine]) {
+    const words = (await readFile(path, "utf8").catch(() => "")).split(/[\0"\s]/);
+    const found = words.find((word) => word.endsWith(`@${place}`));
+    if (found !== undefined) return found.replace(/^[\w-]+=/, "");
+  }
+  return shown;
+}
+
+export async function isInsecure({ insecure }: EngineNetwork, host: string): Promise<boolean> {
+  if (insecure.includes(host)) return true;
+  const name = host.replace(/:\d+$/, "");
+  const ranges = insecure.flatMap((each) => parseNetwork(each) ?? []);
+  // Every engine lists the loopback range, which is not worth a question to the name server.
+  const isWorthAsking = name === "localhost" || ranges.some((range) => !includesAddress(range, "127.0.0.1"));
+  const addresses = isWorthAsking ? await lookup(name, { all: true, family: 4 }).catch(() => []) : [{ address: name }];
+  return addresses.some(({ address }) => ranges.some((range) => includesAddress(range, address)));
+}
+
+/** Idle connections close by themselves. */
+const pooling = { keepAlive: true, timeout: 5_000 };
+
+/** `registry`: whose certificates apply, also where it has redirected to. Throws `FetchError`. */
+export async function agentFor(
+  network: EngineNetwork,
+  url: URL,
+  registry: string,
+  isTrusted: boolean,
+): Promise<PlainAgent> {
+  const proxy = proxyFor(network, url);
+  const options = { ...pooling, ...(proxy !== undefined && { proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy } }) };
+  if (url.protocol === "http:") return new PlainAgent(options);
+  const directory = join(network.certificates, registry);
+  const names = await readdir(directory).catch(() => []);
+  const read = (name: string) => readFile(join(directory, name)).then(textOfBytes);
+  const own = names.find((name) => name.endsWith(".cert"));
+  try {
+    const system = await readFile("/etc/ssl/certs/ca-certificates.crt", "utf8").catch(() =>
+      rootCertificates.join("\n"),
+    );
+    const secureContext = createSecureContext({
+      ca: [
+        ...(isTrusted ? [] : [system]),
+        ...(await Promise.all(names.filter((name) => name.endsWith(".crt")).map(read))),
+      ],
+      ...(own !== undefined && { cert: await read(own), key: await read(own.replace(/\.cert$/, ".key")) }),
+    });
+    return new SecureAgent({ ...options, secureContext, rejectUnauthorized: !isTrusted });
+  } catch (cause) {
+    throw new FetchError("unsupported", `the certificates in ${directory} cannot be read`, { cause });
+  }
+}
+
+/** By the rules of Go, in which the engine is written. */
+export function proxyFor({ proxies }: Pick<EngineNetwork, "proxies">, url: URL): string | undefined {
+  const { hostname, protocol } = url;
+  const proxy = protocol === "https:" ? proxies.https : proxies.http;
+  const port = url.port || (protocol === "https:" ? "443" : "80");
+  const isExcepted = (entry: string) => {
+    const range = parseNetwork(entry);
+    if (range !== undefined) return includesAddress(range, hostname);
+    const [name = "", only = port] = entry.replace(/^\*(?=\.)/, "").split(":");
+    return entry === "*" || (only === port && (hostname === name || hostname.endsWith(name.replace(/^\.?/, "."))));
+  };
+  const exceptions = [
+    "localhost",
+    "127.0.0.0/8",
+    ...proxies.exceptions
+      .toLowerCase()
+      .split(/[\s,]+/)
+      .filter(Boolean),
+  ];
+  if (proxy === "" || exceptions.some(isExcepted)) return undefined;
+  const whole = proxy.includes("://") ? proxy : `http://${proxy}`;
+  if (/^https?:/.test(whole) && URL.canParse(whole) && !whole.includes("xxxxx:xxxxx@")) return whole;
+  throw new FetchError("unsupported", "only the engine can use its proxy");
+}

@@ -1,0 +1,130 @@
+/** The `ImageStore` port on a Docker engine, with either of its stores. */
+import { type IncomingMessage, request } from "node:http";
+import { text } from "node:stream/consumers";
+import { z } from "zod";
+import { RuntimeUnavailableError } from "../../../../agent/ports.ts";
+import { inParallel } from "../../../../lib/in-parallel.ts";
+import { asking, translateError, unlessStatus } from "../../../../platform/docker/docker-errors.ts";
+import { finishProgress } from "../../../../platform/docker/docker-progress.ts";
+import { imageDirectory } from "../../../../platform/docker/engine-disk.ts";
+import { EngineTraits, unpacksZstd, usesContainerdStore } from "../../../../platform/docker/engine-traits.ts";
+import { loadDockerode } from "../../../../platform/docker/load-dockerode.ts";
+import { readDiskSpace } from "../../../../platform/host/measurements/disk-space.ts";
+import { runLongCommand } from "../../../../platform/host/run-command.ts";
+import { writeChunk } from "../../../../platform/http/http-exchange.ts";
+import { type Chunks, ImageRefusedError, type ImageStore } from "../../board/ports.ts";
+
+const listedSchema = z.array(z.object({ Id: z.string(), RepoTags: z.array(z.string()).catch([]) }));
+const layersSchema = z.object({ RootFS: z.object({ Layers: z.array(z.string()).catch([]) }) });
+const refusalSchema = z.object({ message: z.string() });
+/** An engine that has less left has failed for that reason. */
+const fullBytes = 16 * 2 ** 20;
+
+export function dockerImageStore(socketPath: string): ImageStore {
+  const docker = loadDockerode(socketPath);
+  const traits = new EngineTraits(docker);
+  const listed = () => asking(async () => listedSchema.parse(await docker.listImages()));
+  const directory = () => asking(async () => imageDirectory(await traits.info()));
+
+  /** Tells a refusal from an engine that is away, or whose disk is full. */
+  async function refusing(work: () => Promise<unknown>, signal?: AbortSignal): Promise<void> {
+    try {
+      await work();
+    } catch (thrown) {
+      const error = translateError(thrown);
+      if (signal?.aborted === true || error instanceof RuntimeUnavailableError) throw error;
+      const isFull =
+        /no space left/i.test(error.message) || (await readDiskSpace(await directory())).freeBytes < fullBytes;
+      throw isFull
+        ? new Error("no space left on device", { cause: thrown })
+        : new ImageRefusedError(error.message, { cause: thrown });
+    }
+  }
+
+  return {
+    names: async () => (await listed()).flatMap(({ RepoTags }) => RepoTags),
+
+    async layerChains() {
+      const chains: string[][] = [];
+      await inParallel(await listed(), 4, async ({ Id }) => {
+        const found = await unlessStatus([404], () => docker.getImage(Id).inspect());
+        chains.push(layersSchema.safeParse(found).data?.RootFS.Layers ?? []);
+      });
+      return chains;
+    },
+
+    unpacksZstd: () => asking(async () => unpacksZstd(await traits.connect())),
+
+    async load(archive, signal) {
+      let unread: { readonly error: unknown } | undefined;
+      async function* watched(): Chunks {
+        try {
+          yield* archive;
+        } catch (error) {
+          unread = { error };
+          throw error;
+        }
+      }
+      // What the archive's source throws is no refusal.
+      await refusing(() => send(socketPath, watched(), signal), signal).catch((thrown: unknown) => {
+        throw unread === undefined ? thrown : unread.error;
+      });
+    },
+
+    // The containerd store lists an image although it could not unpack it, and finds that out again for a container.
+    check: (name) =>
+      refusing(async () => {
+        if (!usesContainerdStore(await traits.info())) return docker.getImage(name).inspect();
+        const HostConfig = { NetworkMode: "none" };
+        return docker.createContainer({ name: trialOf(name), Image: name, Entrypoint: ["none"], HostConfig });
+      }),
+
+    // The classic store flushes nothing.
+    flush: async () => void (await runLongCommand(["sync", "--file-system", await directory()])),
+
+    async tag(image, name) {
+      const colon = name.lastIndexOf(":");
+      await asking(() => docker.getImage(image).tag({ repo: name.slice(0, colon), tag: name.slice(colon + 1) }));
+    },
+
+    async untag(name) {
+      await unlessStatus([404, 409], () => docker.getContainer(trialOf(name)).remove({ force: true, v: true }));
+      await unlessStatus([404, 409], () => docker.getImage(name).remove());
+    },
+
+    space: async () => readDiskSpace(await directory()),
+  };
+}
+
+/** The container that shows an image to be usable. It goes with that name of the image. */
+const trialOf = (name: string) => name.replace(/\W+/g, "_");
+
+/** Without the client library, which reads ahead of the socket. */
+async function send(socketPath: string, archive: Chunks, signal: AbortSignal): Promise<void> {
+  const headers = { "content-type": "application/x-tar" };
+  const sent = request({ socketPath, method: "POST", path: "/images/load?quiet=1", headers, agent: false, signal });
+  const over = new AbortController();
+  const answer = new Promise<IncomingMessage>((resolve, reject) => sent.on("error", reject).once("response", resolve))
+    .then(async (response) => {
+      if (response.statusCode === 200) return finishProgress(response);
+      const body = await text(response);
+      throw new Error(refusalSchema.safeParse(JSON.parse(body.startsWith("{") ? body : "{}")).data?.message ?? body);
+    })
+    .finally(() => over.abort());
+  // An engine that refuses stops reading, and its answer says why.
+  answer.catch(() => {});
+  try {
+    for await (const chunk of archive)
+      if (
+        !(await writeChunk(sent, chunk, over.signal).then(
+          () => true,
+          () => false,
+        ))
+      )
+        break;
+    sent.end();
+    await answer;
+  } finally {
+    sent.destroy();
+  }
+}

@@ -1,0 +1,10 @@
+/** The `ImageStore` port on either engine. */
+
+import { engineAt } from "../../../../platform/docker/engine-socket.ts";
+import type { ImageStore } from "../../board/ports.ts";
+import { dockerImageStore } from "./docker-image-store.ts";
+
+export async function openImageStore(socketPath: string): Promise<ImageStore> {
+  if (engineAt(socketPath) === "docker") return dockerImageStore(socketPath);
+  return (await import("./podman-image-store.ts")).podmanImageStore(socketPath);
+}

@@ -1,0 +1,20 @@
+/** The `ImageStore` port on Podman: Docker's, with Podman's names. */
+import { fullImageName } from "../../../../api/rules/images/image-name.ts";
+import { loadDockerode } from "../../../../platform/docker/load-dockerode.ts";
+import { findPodmanName, podNames } from "../../../../platform/podman/podman-images.ts";
+import type { ImageStore } from "../../board/ports.ts";
+import { dockerImageStore } from "./docker-image-store.ts";
+
+export function podmanImageStore(socketPath: string): ImageStore {
+  const store = dockerImageStore(socketPath);
+  const docker = loadDockerode(socketPath);
+  const named = async (name: string) => (await findPodmanName(docker, name)) ?? fullImageName(name);
+  return {
+    ...store,
+    names: async () => (await store.names()).flatMap(podNames),
+    unpacksZstd: async () => true,
+    check: async (name) => store.check(await named(name)),
+    tag: async (image, name) => store.tag(await named(image), fullImageName(name)),
+    untag: async (name) => store.untag(await named(name)),
+  };
+}

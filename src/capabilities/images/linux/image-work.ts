@@ -1,0 +1,249 @@
+/** Connects the room `images` to this board's slice, engine, mesh and registries. */
+import { networkInterfaces } from "node:os";
+import { dirname } from "node:path";
+import { z } from "zod";
+import type { BoardSlice } from "../../../agent/desired-state.ts";
+import { isEngineAway } from "../../../agent/engine/engine-away.ts";
+import { shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
+import type { BoardPartContext } from "../../../daemon/board/board-part.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { includesAddress, parsePrefix } from "../../../lib/ipv4.ts";
+import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
+import { memoize } from "../../../lib/memoize.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
+import { sameJson } from "../../../lib/same-json.ts";
+import { gatewayOf } from "../../../network/render/links.ts";
+import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
+import { bufferCollector } from "../../../platform/host/heap-tuning.ts";
+import { lanLinks } from "../../../platform/host/network/own-address.ts";
+import type { BoardView } from "../board/board-blobs.ts";
+import { BoardImages } from "../board/board-images.ts";
+import type { FetchImage } from "../board/ports.ts";
+import type { UploadLink } from "../board/upload/upload-link.ts";
+import {
+  imageSettingsMap,
+  keptAnnotation,
+  readImageSettings,
+  sharesImages,
+  siteLabel,
+} from "../contract/image-settings.ts";
+import { readEngineNetwork } from "./engine-network.ts";
+import { openImageStore } from "./engines/open-image-store.ts";
+import { blobPort, meshNeighbours, serveBlobs } from "./mesh-blobs.ts";
+import { registryRepository } from "./registry-repository.ts";
+
+/** Notices images that have left the engine. */
+const sweepMsMax = 3_600_000;
+const listenRetryMs = 5_000;
+
+const failure: Fault = {
+  reason: "ImagesNotStored",
+  message: "the board cannot look after its stored images",
+  remedy: "free space on its disk, or replace the card; see bramble doctor on the board",
+  condition: "Degraded",
+};
+
+export class ImageWork {
+  readonly #context: BoardPartContext;
+  readonly #images: BoardImages;
+  readonly #view: () => SliceFacts;
+  readonly #loop: PartLoop;
+  readonly #turns = new KeyedMutex();
+  #server: { readonly address: string; readonly listener: Disposable } | undefined;
+  #users = 0;
+  #isEmpty = false;
+  #isDiskShort = false;
+
+  private constructor(context: BoardPartContext, images: BoardImages, view: () => SliceFacts) {
+    const reconcile = () => this.#reconcile();
+    this.#context = context;
+    this.#images = images;
+    this.#view = view;
+    this.#loop = new PartLoop({ name: "images", failure, isReportedElsewhere: isEngineAway, reconcile }, context);
+  }
+
+  static async start(context: BoardPartContext, directory: string): Promise<ImageWork> {
+    const { node, desired, found, facts, clock } = context;
+    const socketPath = engineSocketPath(process.env);
+    const factsOf = memoize((slice: BoardSlice) => readSlice(slice, context));
+    const view = () => factsOf(desired.slice.value);
+    const freeBuffers = bufferCollector();
+    const images = await BoardImages.open({
+      ...{ node, directory, clock, view, architecture: facts.arch, log: context.log.with({ room: "images" }) },
+      engine: await openImageStore(socketPath),
+      emptyTrash: async (bytes) => void (await context.directories.makeSpace(dirname(directory), bytes)),
+      neighbours: meshNeighbours(() => work.#server?.address),
+      openRepository: async (reference, credentials) =>
+        registryRepository(reference, credentials, view().settings, await readEngineNetwork(socketPath)),
+      onMoved(bytes, kind) {
+        freeBuffers(bytes);
+        if (kind !== "site" && kind !== "disk") found.traffic.send({ kind, bytes });
+      },
+      onChange: () => work.#loop.wake(),
+    });
+    const work: ImageWork = new ImageWork(context, images, view);
+    let before: unknown;
+    const follow = () => {
+      const { kept, shares, address, faults, peers } = view();
+      const now = [kept, shares, address, faults, peers.length > 0, desired.isInStep.value];
+      if (!sameJson(now, before)) work.#loop.wake();
+      before = now;
+    };
+    desired.isInStep.subscribe(follow);
+    desired.slice.follow(follow);
+    return work;
+  }
+
+  readonly fetch: FetchImage = (request, signal) => this.#using(() => this.#images.pull(request, signal));
+
+  receive(link: UploadLink, signal: AbortSignal): Promise<void> {
+    return this.#using(() => this.#images.receive(link, signal));
+  }
+
+  findBlob(digest: string): Promise<string | undefined> {
+    return this.#images.findBlob(digest);
+  }
+
+  async dropCache(): Promise<void> {
+    if (this.#isEmpty && this.#users === 0) return;
+    this.#isDiskShort = true;
+    this.#loop.wake();
+    await this.#loop.whenIdle();
+    this.#isDiskShort = false;
+  }
+
+  async stop(): Promise<void> {
+    await this.#loop.stop();
+    this.#images.stop();
+    this.#server?.listener[Symbol.dispose]();
+  }
+
+  /** The board listens before it asks others, so that they can hear of its claims. */
+  async #using<T>(work: () => Promise<T>): Promise<T> {
+    this.#users += 1;
+    try {
+      await this.#listen();
+      return await work();
+    } finally {
+      this.#users -= 1;
+      this.#loop.wake();
+    }
+  }
+
+  async #reconcile(): Promise<Outcome> {
+    const { desired, reporter } = this.#context;
+    const { kept, shares, peers, faults, reported } = this.#view();
+    const { whole, failures } = await this.#images.keep(kept);
+    if (kept.length > 0) this.#isEmpty = false;
+    // Before the fleet hears of a copy, and sends boards here.
+    const unheard = await this.#listen();
+    const text = [...new Set(whole.map(shortDigest))].sort().join(" ");
+    if (text !== "" || reported !== undefined) reporter.node.annotate({ [keptAnnotation]: text });
+    const facts = {
+      isAsked: shares && peers.length > 0,
+      isInStep: desired.isInStep.value,
+      isDiskShort: this.#isDiskShort,
+    };
+    const { nextMs, isEmpty } = await this.#images.sweep(facts);
+    this.#isEmpty = isEmpty && kept.length === 0;
+    await this.#listen();
+    const notKept = kept.filter(({ digest }) => failures.has(digest)).slice(0, 1);
+    return {
+      faults: [
+        ...faults,
+        ...notKept.map(({ image, digest }) => imageNotKept(image, failures.get(digest))),
+        ...(unheard ?? []),
+      ],
+      againMs: unheard ? listenRetryMs : isEmpty ? undefined : Math.min(nextMs, sweepMsMax),
+    };
+  }
+
+  /** Listens only while there is something to give. Returns the fault if it cannot. */
+  #listen(): Promise<[Fault] | undefined> {
+    return this.#turns.run("", async () => {
+      const { shares, peers, address: own } = this.#view();
+      const address = shares && peers.length > 0 && (this.#users > 0 || !this.#isEmpty) ? own : undefined;
+      if (address === this.#server?.address) return undefined;
+      this.#server?.listener[Symbol.dispose]();
+      this.#server = undefined;
+      try {
+        if (address !== undefined)
+          this.#server = { address, listener: await serveBlobs(this.#images.service, address) };
+        return undefined;
+      } catch (thrown) {
+        return [notShared(messageOf(thrown))];
+      }
+    });
+  }
+}
+
+const boardSchema = z.object({
+  kind: z.literal("Node"),
+  metadata: z.object({ name: z.string(), labels: z.record(z.string(), z.string()).optional() }),
+  spec: z.object({ podCIDR: z.string().refine((text) => parsePrefix(text) !== undefined) }),
+  status: z.object({ addresses: z.array(z.object({ type: z.string(), address: z.string() })).default([]) }),
+});
+
+type SliceFacts = ReturnType<typeof readSlice>;
+
+function readSlice({ objects, view }: BoardSlice, { node, board }: BoardPartContext) {
+  const own = view.node(node);
+  const { labels, annotations } = own?.metadata ?? {};
+  const lans = lanLinks(networkInterfaces());
+  const peers = objects
+    .flatMap(
+      (object) => (object.kind === "Node" && object.metadata.name !== node && boardSchema.safeParse(object).data) || [],
+    )
+    .map(({ metadata, spec, status }) => {
+      const [ours, theirs] = [labels?.[siteLabel], metadata.labels?.[siteLabel]];
+      const isOnLan = status.addresses.some(({ address }) =>
+        lans.some(({ prefix }) => includesAddress(prefix, address)),
+      );
+      const isOnSite = (ours ?? theirs) === undefined ? isOnLan : ours === theirs;
+      return { name: metadata.name, address: gatewayOf(spec.podCIDR).address, isOnSite };
+    });
+  const { settings, faults } = readImageSettings(
+    view.configMap(imageSettingsMap.namespace, imageSettingsMap.name)?.data,
+    annotations,
+  );
+  const known: BoardView = { peers, settings, shares: sharesImages(annotations, board.telemetry.metered) };
+  return {
+    ...known,
+    address: own?.spec.podCIDR === undefined ? undefined : gatewayOf(own.spec.podCIDR).address,
+    reported: annotations?.[keptAnnotation],
+    faults: faults.slice(0, 1).map(({ key, why }) => settingIgnored(key, why)),
+    kept: Array.from(view.loadedImages.values())
+      .filter(({ keepers }) => keepers.includes(node))
+      .flatMap(({ image, builds }) => builds.map((build) => ({ ...build, image })))
+      // An earlier build that no board has any more cannot be copied.
+      .filter(({ holders }) => holders.length > 0),
+  };
+}
+
+function imageNotKept(image: string, why = ""): Fault {
+  return {
+    reason: "ImageNotKept",
+    message: `the board cannot get its copy of ${shortImageName(image)}: ${why}`,
+    remedy: "see bramble image list",
+    condition: "Degraded",
+  };
+}
+
+function notShared(why: string): Fault {
+  return {
+    reason: "ImagesNotShared",
+    message: `other boards cannot take images from this one: ${why}`,
+    remedy: `find what else listens on port ${blobPort}, with: ss -ltnp`,
+    condition: "Degraded",
+  };
+}
+
+function settingIgnored(key: string, why: string): Fault {
+  return {
+    reason: "ImageSettingIgnored",
+    message: `the setting ${key} has no effect`,
+    remedy: why,
+    condition: "Degraded",
+  };
+}

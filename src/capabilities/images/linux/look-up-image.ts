@@ -1,0 +1,42 @@
+/** A voter asks a registry what a tag means, as its own board would for a pull. */
+import { pullCredentials } from "../../../agent/pod/pull-credentials.ts";
+import { configMapResource } from "../../../api/kinds/config-map.ts";
+import { splitImageName } from "../../../api/rules/images/image-name.ts";
+import { readBoardSecret } from "../../../client/read-board-secret.ts";
+import { untilAborted } from "../../../lib/until-aborted.ts";
+import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
+import { imageSettingsMap, readImageSettings } from "../contract/image-settings.ts";
+import type { LookUpImage } from "../leader/image-pinner.ts";
+
+/** A pod waits meanwhile. */
+const lookUpMsMax = 8_000;
+
+export const lookUpImage: LookUpImage = (pod, image, client, ended) => {
+  const signal = AbortSignal.any([ended, AbortSignal.timeout(lookUpMsMax)]);
+  const { namespace } = pod.metadata;
+  const lookUp = async () => {
+    const [{ readEngineNetwork }, { registryRepository }, { describeImage }] = await Promise.all([
+      import("./engine-network.ts"),
+      import("./registry-repository.ts"),
+      import("../board/describe-image.ts"),
+    ]);
+    const names = (pod.spec.imagePullSecrets ?? []).flatMap(({ name }) => name || []);
+    const secrets = await Promise.all(
+      names.map((name) => readBoardSecret(client, pod.spec.nodeName, { namespace, name }, signal)),
+    );
+    const { settings } = readImageSettings((await client.find(configMapResource, imageSettingsMap, signal))?.data);
+    const credentials = (reference: string) =>
+      pullCredentials(
+        reference,
+        secrets.flatMap((secret) => secret ?? []),
+      );
+    const repository = registryRepository(
+      image,
+      credentials,
+      settings,
+      await readEngineNetwork(engineSocketPath(process.env)),
+    );
+    return describeImage(repository, splitImageName(image).version, signal);
+  };
+  return untilAborted(lookUp(), signal);
+};

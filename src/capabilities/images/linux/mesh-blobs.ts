@@ -1,0 +1,143 @@
+/**
+ * Blobs between boards, as plain HTTP within the mesh. WireGuard encrypts it, and takes a board's address from that board only.
+ *
+ *   GET  /v1/blobs/<digest>/offer[?claim]   an `Offer` as JSON
+ *   GET  /v1/blobs/<digest>?from=<byte>     the bytes, also while they arrive
+ *   POST /v1/blobs/<digest>/doubt           the board checks its copy
+ */
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { z } from "zod";
+import { hasErrorCode } from "../../../lib/errors.ts";
+import { exchange, textOf, writeChunk } from "../../../platform/http/http-exchange.ts";
+import { readSocket } from "../../../platform/http/read-socket.ts";
+import {
+  type BlobQuestion,
+  type BlobService,
+  type Chunks,
+  FetchError,
+  type Neighbours,
+  type Peer,
+} from "../board/ports.ts";
+
+export const blobPort = 10_060;
+
+const proofsHeader = "bramble-proofs";
+const proofsMax = 16;
+const answerMs = 3_000;
+/** Longer than a board waits for a registry, so that the one that fetches gives up first. */
+const stallMs = 15_000;
+/** Frees the place of a board that has lost its power. A reader at a limited rate pauses, too. */
+const unreadMsMax = 60_000;
+const connectionsMax = 256;
+const headBytesMax = 4_096;
+const offerSchema = z.object({
+  bytes: z.int().min(0),
+  state: z.enum(["fetching", "claiming", "idle"]),
+  isBusy: z.boolean(),
+});
+
+/** `ownAddress` is this board's on the mesh. */
+export function meshNeighbours(ownAddress: () => string | undefined, port = blobPort): Neighbours {
+  const send = async (peer: Peer, { digest, proofs }: BlobQuestion, rest: string, given: Sending) => {
+    const headers = { [proofsHeader]: proofs.slice(0, proofsMax).join(" ") };
+    const options = { ...given, who: peer.name, headers, agent: false, localAddress: ownAddress() };
+    return {
+      options,
+      response: await exchange(new URL(`http://${peer.address}:${port}/v1/blobs/${digest}${rest}`), options),
+    };
+  };
+  return {
+    async ask(peer, question, isClaim, signal) {
+      const sent = await send(peer, question, `/offer${isClaim ? "?claim" : ""}`, { signal, stallMs: answerMs }).catch(
+        (thrown: unknown) => {
+          // A board without blobs does not listen.
+          if (!hasErrorCode(thrown, "ECONNREFUSED")) throw thrown;
+        },
+      );
+      if (sent === undefined) return undefined;
+      const body = await textOf(sent.response, sent.options, 1_000);
+      return sent.response.statusCode === 200 ? offerSchema.parse(JSON.parse(body.toString())) : undefined;
+    },
+    async *read(peer, question, from, signal) {
+      const proofs = question.proofs.slice(0, proofsMax).join(" ");
+      const request = `GET /v1/blobs/${question.digest}?from=${from} HTTP/1.0\r\n${proofsHeader}: ${proofs}\r\n\r\n`;
+      const localAddress = ownAddress();
+      const place = { host: peer.address, port, ...(localAddress !== undefined && { localAddress }) };
+      try {
+        yield* bodyIn(readSocket(place, request, { who: peer.name, stallMs, signal }), peer.name);
+      } catch (thrown) {
+        // Whatever one board does wrong, another may do right.
+        throw thrown instanceof FetchError ? new FetchError("unreachable", thrown.message, { cause: thrown }) : thrown;
+      }
+    },
+    async doubt(peer, question) {
+      const sending = { method: "POST", signal: AbortSignal.timeout(answerMs), stallMs: answerMs };
+      (await send(peer, question, "/doubt", sending).catch(() => undefined))?.response.destroy();
+    },
+  };
+}
+
+/** An answer to HTTP/1.0 is not cut into chunks, and ends with its connection. */
+async function* bodyIn(answer: Chunks, board: string): Chunks {
+  let head: Buffer | undefined = Buffer.alloc(0);
+  for await (const chunk of answer) {
+    if (head === undefined) {
+      yield chunk;
+      continue;
+    }
+    head = Buffer.concat([head, chunk]);
+    const end = head.indexOf("\r\n\r\n");
+    if (end < 0 && head.length < headBytesMax) continue;
+    if (end < 0 || !/^HTTP\/1\.. 200 /.test(head.toString("latin1", 0, 13)))
+      throw new FetchError("unreachable", `${board} does not give it away: see bramble image list`);
+    yield head.subarray(end + 4);
+    head = undefined;
+  }
+}
+
+interface Sending {
+  readonly method?: string;
+  readonly signal: AbortSignal;
+  readonly stallMs: number;
+}
+
+/** Rejects if it cannot listen. Disposing of it ends all transfers. */
+export async function serveBlobs(service: BlobService, address: string, port = blobPort): Promise<Disposable> {
+  const server = createServer({ headersTimeout: stallMs, requestTimeout: stallMs }, (request, response) => {
+    answer(service, request, response).catch(() => response.destroy());
+  });
+  server.maxConnections = connectionsMax;
+  server.timeout = unreadMsMax;
+  server.listen(port, address);
+  await once(server, "listening");
+  return {
+    [Symbol.dispose]() {
+      server.close();
+      server.closeAllConnections();
+    },
+  };
+}
+
+async function answer(service: BlobService, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const [, digest, rest] = /^\/v1\/blobs\/(sha256:[0-9a-f]{64})(.*)$/.exec(request.url ?? "") ?? [];
+  const address = request.socket.remoteAddress ?? "";
+  const question = { digest: digest ?? "", proofs: String(request.headers[proofsHeader]).split(" ", proofsMax) };
+  const [, from] = /^\?from=(\d{1,15})$/.exec(rest ?? "") ?? [];
+  if (request.method === "POST" && rest === "/doubt") {
+    response.writeHead(202).end();
+    return service.doubt(address, question);
+  }
+  if (request.method === "GET" && (rest === "/offer" || rest === "/offer?claim")) {
+    const offer = await service.offer(address, question, rest !== "/offer");
+    response.writeHead(offer === undefined ? 404 : 200).end(offer && JSON.stringify(offer));
+    return;
+  }
+  const gone = new AbortController();
+  response.once("close", () => gone.abort(new Error("the board has closed the connection")));
+  const isRead = request.method === "GET" && from !== undefined;
+  const chunks = isRead ? await service.read(address, question, Number(from), gone.signal) : undefined;
+  response.writeHead(chunks === undefined ? 404 : 200).flushHeaders();
+  for await (const chunk of chunks ?? []) await writeChunk(response, chunk, gone.signal);
+  response.end();
+}

@@ -1,0 +1,216 @@
+/** One repository at one registry or mirror, by the OCI Distribution Specification: signs in, and follows redirects. */
+import type { Agent, IncomingMessage } from "node:http";
+import { z } from "zod";
+import { type Exchange, exchange, textOf } from "../../../platform/http/http-exchange.ts";
+import { FetchError, type RegistryCredential } from "../board/ports.ts";
+import { agentFor, type EngineNetwork, isInsecure } from "./engine-network.ts";
+
+export interface EndpointPlace {
+  /** `registry-1.docker.io`, `registry.home:5000` */
+  readonly host: string;
+  /** `library/nginx` */
+  readonly path: string;
+  /** As a mirror's address gives it. Otherwise HTTPS, and for a registry that the engine takes as insecure also HTTP. */
+  readonly scheme?: string;
+  /** The registry that a mirror stands for. */
+  readonly mirrorOf?: string;
+  readonly credentials: readonly RegistryCredential[];
+}
+
+export interface RegistryRequest {
+  readonly method: "GET" | "HEAD";
+  /** `manifests/1.27` */
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly signal: AbortSignal;
+}
+
+const stallMs = 10_000;
+const redirectsMax = 5;
+const tokenBytesMax = 64 * 1024;
+const tokenSchema = z.object({ token: z.string().optional(), access_token: z.string().optional() });
+const limitedMs = { usual: 5 * 60_000, max: 6 * 3_600_000 };
+
+/** By host and user, for the whole process: until when manifests, or anything at all, are not asked for. */
+const limits = new Map<string, { readonly untilMs: number; readonly isOfAll: boolean }>();
+
+export class RegistryEndpoint {
+  readonly #place: EndpointPlace;
+  readonly #network: EngineNetwork;
+  readonly #agents = new Map<string, Promise<Agent>>();
+  #isInsecure: Promise<boolean> | undefined;
+  /** Undefined until the host has answered. */
+  #scheme: string | undefined;
+  #authorization: string | undefined;
+
+  constructor(place: EndpointPlace, network: EngineNetwork) {
+    this.#place = place;
+    this.#network = network;
+    this.#scheme = place.scheme;
+  }
+
+  optionsFor(signal: AbortSignal): Exchange {
+    return {
+      who: this.#place.mirrorOf === undefined ? this.#place.host : `the mirror ${this.#place.host}`,
+      stallMs,
+      signal,
+    };
+  }
+
+  /** An answer of 200 or 206. Each call asks the registry anew, because tokens and redirects expire. Throws `FetchError`. */
+  async request(request: RegistryRequest): Promise<IncomingMessage> {
+    const { host, credentials } = this.#place;
+    const { who } = this.optionsFor(request.signal);
+    const limitKey = `${host} ${credentials[0]?.username ?? ""}`;
+    const limit = limits.get(limitKey);
+    const isCounted = request.method === "GET" && request.path.startsWith("manifests/");
+    if (limit !== undefined && performance.now() < limit.untilMs && (limit.isOfAll || isCounted)) throw limited(who);
+    const response = await this.#follow(await this.#signedIn(request), request);
+    const { statusCode: status = 0, headers } = response;
+    if (status === 429 || /^0\b/.test(String(headers["ratelimit-remaining"]))) {
+      const isOfAll = status === 429 && !isCounted;
+      limits.set(limitKey, { untilMs: performance.now() + retryAfterMs(headers["retry-after"]), isOfAll });
+    }
+    const isPage = /^text\/html/i.test(headers["content-type"] ?? "");
+    if ((status === 200 || status === 206) && !isPage) return response;
+    response.destroy();
+    if (status === 429) throw limited(who);
+    if (status === 200 || status === 511) throw loginPage(who);
+    const failure = status === 404 ? "missing" : status >= 500 || status === 408 ? "unreachable" : "unsupported";
+    throw new FetchError(failure, `${who} answers with status ${status}`);
+  }
+
+  /** Tries the last token, then each credential, or none. */
+  async #signedIn(request: RegistryRequest): Promise<IncomingMessage> {
+    const { credentials } = this.#place;
+    let response = await this.#send(request, this.#authorization);
+    const challenge = response.statusCode === 401 ? (response.headers["www-authenticate"] ?? "") : undefined;
+    for (const credential of credentials.length === 0 ? [undefined] : credentials) {
+      if (challenge === undefined || ![401, 403].includes(response.statusCode ?? 0)) break;
+      discard(response);
+      const authorization = await this.#answer(challenge, credential, request.signal);
+      if (authorization === undefined) continue;
+      this.#authorization = authorization;
+      response = await this.#send(request, authorization);
+    }
+    return response;
+  }
+
+  async #send(
+    { method, path, headers, signal }: RegistryRequest,
+    authorization: string | undefined,
+  ): Promise<IncomingMessage> {
+    const { host, mirrorOf } = this.#place;
+    const place = `${host}/v2/${this.#place.path}/${path}${mirrorOf === undefined ? "" : `?ns=${mirrorOf}`}`;
+    const send = async (scheme: string) => {
+      const response = await this.#exchange(
+        new URL(`${scheme}//${place}`),
+        method,
+        { ...headers, ...(authorization && { authorization }) },
+        signal,
+      );
+      // A server with TLS answers a plain request with 400.
+      if (response.statusCode !== 400) this.#scheme = scheme;
+      return response;
+    };
+    if (this.#scheme !== undefined) return send(this.#scheme);
+    try {
+      return await send("https:");
+    } catch (thrown) {
+      if (!(thrown instanceof FetchError) || !(await this.#insecure())) throw thrown;
+      return send("http:");
+    }
+  }
+
+  /** The registry's token never goes to another host. */
+  async #follow(first: IncomingMessage, { method, path, headers, signal }: RegistryRequest): Promise<IncomingMessage> {
+    const { host } = this.#place;
+    const { who } = this.optionsFor(signal);
+    const start = new URL(`${this.#scheme ?? "https:"}//${host}/v2/${this.#place.path}/${path}`);
+    let [response, url] = [first, start];
+    for (let count = 0; [301, 302, 303, 307, 308].includes(response.statusCode ?? 0); count += 1) {
+      discard(response);
+      const next = URL.parse(response.headers.location ?? "", url.href);
+      if (next === null || !/^https?:$/.test(next.protocol) || count === redirectsMax)
+        throw new FetchError("unsupported", `${who} redirects without an end`);
+      // Only content that is named by its digest may come without TLS.
+      if (next.protocol === "http:" && start.protocol === "https:" && !path.includes("sha256:")) throw loginPage(who);
+      url = next;
+      const authorization = url.origin === start.origin ? this.#authorization : undefined;
+      response = await this.#exchange(url, method, { ...headers, ...(authorization && { authorization }) }, signal);
+    }
+    if (url.origin === start.origin || response.statusCode !== 403) return response;
+    response.destroy();
+    throw new FetchError("unreachable", `${who} redirects to an address that has expired`);
+  }
+
+  /** The header for a challenge; undefined if the credential is refused. */
+  async #answer(challenge: string, credential: RegistryCredential | undefined, signal: AbortSignal) {
+    const basic =
+      credential && `Basic ${Buffer.from(`${credential.username}:${credential.password}`).toString("base64")}`;
+    if (!/^bearer /i.test(challenge)) return basic;
+    const field = (name: string) => new RegExp(`\\b${name}="([^"]*)"`, "i").exec(challenge)?.[1];
+    const url = URL.parse(field("realm") ?? "");
+    const options = this.optionsFor(signal);
+    if (url === null || ![this.#scheme, "https:"].includes(url.protocol))
+      throw new FetchError("unsupported", `${options.who} signs in at an address without TLS`);
+    const service = field("service");
+    if (service !== undefined) url.searchParams.set("service", service);
+    url.searchParams.set("scope", `repository:${this.#place.path}:pull`);
+    const response = await this.#exchange(url, "GET", basic === undefined ? {} : { authorization: basic }, signal);
+    const body = await textOf(response, options, tokenBytesMax);
+    const { statusCode: status = 0 } = response;
+    if (status === 429) throw limited(options.who);
+    if (status >= 500) throw new FetchError("unreachable", `${options.who} answers with status ${status}`);
+    if (status !== 200) return undefined;
+    try {
+      const { token, access_token: other } = tokenSchema.parse(JSON.parse(body.toString()));
+      return `Bearer ${z
+        .string()
+        .regex(/^[!-~]+$/)
+        .parse(token || other)}`;
+    } catch (cause) {
+      throw new FetchError("unsupported", `${options.who} gives no token`, { cause });
+    }
+  }
+
+  async #exchange(url: URL, method: string, headers: Readonly<Record<string, string>>, signal: AbortSignal) {
+    const { host } = this.#place;
+    const agent =
+      this.#agents.get(url.origin) ??
+      this.#insecure().then((isTrusted) => agentFor(this.#network, url, host, isTrusted && url.host === host));
+    this.#agents.set(url.origin, agent);
+    const options = { ...this.optionsFor(signal), method, agent: await agent };
+    return exchange(url, { ...options, headers: { "user-agent": "bramble", ...headers } });
+  }
+
+  #insecure(): Promise<boolean> {
+    this.#isInsecure ??= isInsecure(this.#network, this.#place.host);
+    return this.#isInsecure;
+  }
+}
+
+/** Keeps the connection if the answer is short. */
+function discard(response: IncomingMessage): void {
+  if (Number(response.headers["content-length"]) < tokenBytesMax) response.resume();
+  else response.destroy();
+}
+
+/** A date is of no use to a board whose clock may be wrong. */
+function retryAfterMs(header: string | undefined): number {
+  return Math.min(limitedMs.max, /^\d+$/.test(header ?? "") ? Number(header) * 1_000 : limitedMs.usual);
+}
+
+function limited(who: string): FetchError {
+  return new FetchError(
+    "final",
+    `${who} has reached its rate limit for this site, and is not asked until that has passed: sign in with imagePullSecrets, or set a mirror`,
+  );
+}
+
+function loginPage(who: string): FetchError {
+  return new FetchError(
+    "final",
+    `${who} answers with a web page: the network may want a login first, or this is no registry`,
+  );
+}

@@ -1,0 +1,116 @@
+/** The `Repository` port: a repository at the fleet's mirrors, the engine's, and its own registry, in this order. */
+import { digestPattern, splitImageName } from "../../../api/rules/images/image-name.ts";
+import { bodyOf, textOf } from "../../../platform/http/http-exchange.ts";
+import { blobOf } from "../board/bytes.ts";
+import { documentBytesMax, mediaTypes } from "../board/manifests.ts";
+import { type Blob, type Chunks, type Credentials, FetchError, isFailure, type Repository } from "../board/ports.ts";
+import type { ImageSettings } from "../contract/image-settings.ts";
+import type { EngineNetwork } from "./engine-network.ts";
+import { RegistryEndpoint } from "./registry-endpoint.ts";
+
+const accept = [mediaTypes.index, mediaTypes.dockerIndex, mediaTypes.manifest, mediaTypes.dockerManifest].join(", ");
+
+export function registryRepository(
+  reference: string,
+  credentials: Credentials,
+  { mirrors }: Pick<ImageSettings, "mirrors">,
+  network: EngineNetwork,
+): Repository {
+  const { registry, path } = splitImageName(reference);
+  const isHub = registry === "docker.io";
+  const ofMirrors = [...(mirrors.get(registry.toLowerCase()) ?? []), ...(isHub ? network.mirrors : [])].flatMap(
+    (address) => {
+      const url = URL.parse(address);
+      if (url === null) return [];
+      const below = [...url.pathname.split("/").filter(Boolean), path].join("/");
+      // Like any registry, a mirror gets only the credentials that are stored for its own name.
+      return {
+        host: url.host,
+        path: below,
+        scheme: url.protocol,
+        mirrorOf: registry,
+        credentials: credentials(`${url.host}/${below}`),
+      };
+    },
+  );
+  const own = { host: isHub ? "registry-1.docker.io" : registry, path, credentials: credentials(reference) };
+  const endpoints = [...ofMirrors, own].map((place) => new RegistryEndpoint(place, network));
+  let preferred = endpoints[0];
+
+  /** The one that has answered last goes first. If all fail, the registry's own answer counts. */
+  async function atAny<T>(ask: (endpoint: RegistryEndpoint) => Promise<T>): Promise<T> {
+    let failure: unknown;
+    for (const endpoint of endpoints.toSorted(
+      (one, other) => Number(other === preferred) - Number(one === preferred),
+    )) {
+      try {
+        const answer = await ask(endpoint);
+        preferred = endpoint;
+        return answer;
+      } catch (thrown) {
+        if (!(thrown instanceof FetchError)) throw thrown;
+        if (endpoint === endpoints.at(-1) || failure === undefined) failure = thrown;
+      }
+    }
+    throw failure;
+  }
+
+  return {
+    resolve: (version, signal) => atAny((endpoint) => resolve(endpoint, version, signal)),
+    async *read(blob, from, signal) {
+      yield* await atAny((endpoint) => read(endpoint, blob, from, signal));
+    },
+  };
+}
+
+async function resolve(endpoint: RegistryEndpoint, version: string, signal: AbortSignal): Promise<Blob> {
+  const request = { path: `manifests/${version}`, headers: { accept }, signal };
+  const isDigest = digestPattern.test(version);
+  const { headers } = (await endpoint.request({ ...request, method: "HEAD" })).resume();
+  const [digest, size] = [
+    isDigest ? version : String(headers["docker-content-digest"]),
+    Number(headers["content-length"]),
+  ];
+  if (digestPattern.test(digest) && size > 0) return { digest, size };
+  const response = await endpoint.request({ ...request, method: "GET" });
+  const found = blobOf(await textOf(response, endpoint.optionsFor(signal), documentBytesMax));
+  return isDigest ? { ...found, digest } : found;
+}
+
+async function read(endpoint: RegistryEndpoint, blob: Blob, from: number, signal: AbortSignal): Promise<Chunks> {
+  const { digest, size, isManifest } = blob;
+  const options = endpoint.optionsFor(signal);
+  const response = await endpoint.request({
+    method: "GET",
+    path: `${isManifest === true ? "manifests" : "blobs"}/${digest}`,
+    // Closed, because some servers refuse an open range.
+    headers: { ...(isManifest === true && { accept }), ...(from > 0 && { range: `bytes=${from}-${size - 1}` }) },
+    signal,
+  });
+  const { statusCode, headers } = response;
+  const start = statusCode === 206 ? Number(/^bytes (\d+)-/.exec(headers["content-range"] ?? "")?.[1]) : 0;
+  const length = Number(headers["content-length"] ?? size);
+  if (!(start <= from) || (statusCode === 200 && length !== size)) {
+    response.destroy();
+    throw new FetchError(
+      "final",
+      `${options.who} answers with something else than the image: check proxies and mirrors`,
+    );
+  }
+  return start === from ? bodyOf(response, options) : skipping(bodyOf(response, options), from - start);
+}
+
+/** For a server that ignores ranges. */
+async function* skipping(chunks: Chunks, bytes: number): Chunks {
+  let left = bytes;
+  try {
+    for await (const chunk of chunks) {
+      if (left < chunk.length) yield chunk.subarray(Math.max(0, left));
+      left -= chunk.length;
+    }
+  } catch (thrown) {
+    if (left < 0 || !isFailure(thrown, "unreachable")) throw thrown;
+    const remedy = "it ignores ranges, so that each attempt begins anew: use a mirror, or bramble image load";
+    throw new FetchError("unreachable", `${thrown.message}; ${remedy}`, { cause: thrown });
+  }
+}

@@ -1,0 +1,127 @@
+/** Collects what a board is told of Ingresses, Services and certificates, and tells what its proxy is to do. */
+
+import { hostPortsOf } from "../../../api/kinds/host-ports.ts";
+import { type Ingress, ingressResource } from "../../../api/kinds/networking/ingress.ts";
+import { type IngressClass, ingressClassResource } from "../../../api/kinds/networking/ingress-class.ts";
+import { type Node, nodeSchema } from "../../../api/kinds/node.ts";
+import { podSchema } from "../../../api/kinds/pod.ts";
+import { secretSchema } from "../../../api/kinds/secret.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import type { Resource } from "../../../api/resource.ts";
+import type { BoardService, BoardServiceChange } from "../../../api/services/board-service.ts";
+import { type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
+import type { FleetChange } from "../../../protocol/fleet-part.ts";
+import { servedIngresses } from "../contract/ingress-class.ts";
+import { certificateSecrets, nameOf, secretsOfIngress } from "../contract/ingress-routes.ts";
+import type { SecretData } from "./proxy-plan.ts";
+import { type ProxyPlan, planProxy } from "./proxy-plan.ts";
+
+export interface WantedProxy {
+  /** `<namespace>/<name>`, the oldest first. */
+  readonly ingresses: readonly string[];
+  /** The plan in which these Ingresses are left out. */
+  readonly planWithout: (leftOut: ReadonlySet<string>) => ProxyPlan;
+  /** By `<namespace>/<name>` of their Secrets. */
+  readonly certificates: ReadonlyMap<string, SecretData>;
+  /** Ports that the board forwards to pods, with what they belong to: nothing would reach the proxy there. */
+  readonly forwarded: ReadonlyMap<number, string>;
+}
+
+export class IngressView {
+  readonly #node: string;
+  /** The board's own. */
+  readonly #address: string;
+  /** By `sliceKey`. */
+  readonly #ingresses = new Map<string, Ingress>();
+  readonly #classes = new Map<string, IngressClass>();
+  readonly #services = new Map<string, BoardService>();
+  #slice: readonly SliceObject[] = [];
+
+  constructor({ node, address }: { readonly node: string; readonly address: string }) {
+    this.#node = node;
+    this.#address = address;
+  }
+
+  /** Returns whether the change concerns Ingresses. */
+  fleetChanged({ upserts, removes }: FleetChange): boolean {
+    const isTouched = [
+      ...removes.flatMap((key) => [this.#ingresses.delete(key), this.#classes.delete(key)]),
+      ...upserts.map((object) => take(object, ingressResource, this.#ingresses)),
+      ...upserts.map((object) => take(object, ingressClassResource, this.#classes)),
+    ];
+    return isTouched.includes(true);
+  }
+
+  servicesChanged({ upserts, removes }: BoardServiceChange): void {
+    for (const key of removes) this.#services.delete(key);
+    for (const service of upserts) this.#services.set(`${service.namespace}/${service.name}`, service);
+  }
+
+  /** All objects of the board's slice. */
+  sliceChanged(objects: readonly SliceObject[]): void {
+    this.#slice = objects;
+  }
+
+  /** The board's own. */
+  get node(): Node | undefined {
+    const own = this.#slice.find(({ kind, metadata }) => kind === "Node" && metadata.name === this.#node);
+    return nodeSchema.safeParse(own).data;
+  }
+
+  /** The Ingresses that this board serves, the oldest first. */
+  get served(): readonly Ingress[] {
+    if (this.#ingresses.size === 0) return [];
+    return servedIngresses(this.node?.metadata.labels, this.#ingresses.values(), Array.from(this.#classes.values()));
+  }
+
+  /** Undefined where the board serves no Ingress. */
+  get wanted(): WantedProxy | undefined {
+    const { served } = this;
+    if (served.length === 0) return undefined;
+    const needed = new Set(served.flatMap(secretsOfIngress));
+    const certified = new Set(served.flatMap(certificateSecrets));
+    const held = this.#slice.flatMap((object): readonly [string, SecretData][] => {
+      const key = `${object.metadata.namespace}/${object.metadata.name}`;
+      if (object.kind !== "Secret" || !needed.has(key)) return [];
+      return [[key, secretSchema.safeParse(object).data?.data ?? {}]];
+    });
+    const classes = Array.from(this.#classes.values());
+    const sources = { services: new Map(this.#services), classes, secrets: new Map(held) };
+    return {
+      ingresses: served.map(nameOf),
+      planWithout: (leftOut) => planProxy(served, sources, leftOut),
+      certificates: new Map(held.filter(([key]) => certified.has(key))),
+      forwarded: new Map([...this.#portsOfPods(), ...this.#portsOfServices()]),
+    };
+  }
+
+  #portsOfPods(): readonly [number, string][] {
+    return this.#slice.flatMap((object) => {
+      const pod = object.kind === "Pod" ? podSchema.safeParse(object).data : undefined;
+      if (pod === undefined) return [];
+      const name = `Pod ${pod.metadata.namespace}/${pod.metadata.name}`;
+      return hostPortsOf(pod).flatMap(({ protocol, port }): [number, string][] =>
+        protocol === "TCP" ? [[port, name]] : [],
+      );
+    });
+  }
+
+  #portsOfServices(): readonly [number, string][] {
+    return Array.from(this.#services.values()).flatMap(({ namespace, name, ports, loadBalancerIPs, externalIPs }) =>
+      [...loadBalancerIPs, ...externalIPs].includes(this.#address)
+        ? ports.flatMap(({ protocol, port }): [number, string][] =>
+            protocol === "TCP" ? [[port, `Service ${namespace}/${name}`]] : [],
+          )
+        : [],
+    );
+  }
+}
+
+/** Keeps `object` if it is of the resource's kind; returns whether it is. An invalid one is left out. */
+function take<T extends ApiObject>(object: SliceObject, { kind, schema }: Resource<T>, held: Map<string, T>): boolean {
+  if (object.kind !== kind) return false;
+  const parsed = schema.safeParse(object).data;
+  if (parsed === undefined) held.delete(sliceKey(object));
+  else held.set(sliceKey(object), parsed);
+  return true;
+}

@@ -1,0 +1,143 @@
+/** Renders one backend of HAProxy: how a pool's requests are treated, and its servers. */
+
+import { forbiddenTargets } from "../../../api/services/usable-endpoints.ts";
+import { parseAddress } from "../../../lib/ipv4.ts";
+import type { BackendProtocol, IngressSettings } from "../contract/ingress-settings.ts";
+import { hexEscaped } from "../contract/path-pattern.ts";
+import type { ExternalServer } from "../contract/service-port.ts";
+import { admitByAddress, admitByIdentity, identifyVisitor } from "./access-config.ts";
+import { type PoolCookie, type ProxyPool, type Rewrite, signInPrefix } from "./proxy-plan.ts";
+import { addressOf, type ServerSlots, slotName } from "./server-slots.ts";
+
+export interface Listeners {
+  readonly httpsPort: number | undefined;
+  /** Whether some have the name `ipv6`. */
+  readonly hasIpv6: boolean;
+}
+
+export const noRoute =
+  'http-request return status 404 content-type text/plain string "No Ingress routes this request to a Service.\\n"';
+
+export function renderPool(pool: ProxyPool, slots: ServerSlots, listeners: Listeners): string {
+  const { name, settings, cookie, isByClient, external } = pool;
+  const { connectSeconds, readSeconds } = settings;
+  const servers = (slots.get(name) ?? []).map((server, index) => {
+    const place = server === undefined ? "0.0.0.0:1 disabled" : addressOf(server);
+    return `server ${slotName(index)} ${place}${serverOptions[settings.protocol]}`;
+  });
+  const byVisitor = pool.reach.trustedProxies.length > 0 ? "balance hdr(X-Real-IP)" : "balance source";
+  const lines = [
+    `backend ${name}`,
+    ...(name.startsWith(signInPrefix) ? [] : treatRequests(pool, listeners)),
+    // What may have had an effect is not sent twice.
+    "http-request disable-l7-retry unless { method GET HEAD OPTIONS }",
+    ...(connectSeconds === undefined ? [] : [`timeout connect ${connectSeconds}s`]),
+    ...(readSeconds === undefined ? [] : [`timeout server ${readSeconds}s`, `timeout tunnel ${readSeconds}s`]),
+    ...(isByClient && cookie === undefined ? [byVisitor, "hash-type consistent"] : ["balance random"]),
+    ...(cookie === undefined ? [] : renderCookie(cookie, settings)),
+    ...(external === undefined ? servers : [...routeToExternal(external), renderExternal(external, settings.protocol)]),
+  ];
+  return `\n${lines.join("\n  ")}\n`;
+}
+
+function treatRequests(pool: ProxyPool, { httpsPort, hasIpv6 }: Listeners): readonly string[] {
+  const { settings, isClosed, reach, redirects, rewrite } = pool;
+  const { bodyBytesMax, upstreamHost, appRoot } = settings;
+  const gate = hasIpv6 && !reach.servesIpv6 ? [`${noRoute} if { so_name ipv6 }`] : [];
+  if (isClosed)
+    return [
+      ...gate,
+      'http-request return status 503 content-type text/plain string "This site is closed: kubectl describe ingress says why.\\n"',
+    ];
+  const port = httpsPort === 443 ? "" : `:${httpsPort}`;
+  const toHttps = `http-request redirect location https://%[var(txn.host)]${port}%[pathq] code 308 unless { var(txn.scheme) -m str https }`;
+  return [
+    ...gate,
+    ...identifyVisitor(reach.trustedProxies),
+    ...admitByAddress(settings.access),
+    ...(redirects && httpsPort !== undefined ? [toHttps] : []),
+    ...(appRoot === undefined
+      ? []
+      : [`http-request redirect location ${hexEscaped(appRoot.replaceAll("%", "%%"))} code 302 if { path / }`]),
+    ...admitByIdentity(pool),
+    ...(bodyBytesMax === undefined ? [] : limitBody(bodyBytesMax, settings.protocol)),
+    ...(upstreamHost === undefined ? [] : [`http-request set-header Host ${upstreamHost}`]),
+    ...(rewrite === undefined ? [] : [renderRewrite(rewrite)]),
+  ];
+}
+
+/**
+ * The addresses are checked with every request, because a name may resolve to another one at any time: nobody may reach what
+ * this board serves to itself alone, or a metadata server.
+ */
+function routeToExternal({ host }: ExternalServer): readonly string[] {
+  const answer = (reason: string) =>
+    `http-request return status 503 content-type text/plain string "The name of this Service ${reason}.\\n"`;
+  return [
+    parseAddress(host) === undefined
+      ? `http-request do-resolve(txn.external,names,ipv4) str(${host})`
+      : `http-request set-var(txn.external) ipv4(${host})`,
+    `${answer("has no address")} unless { var(txn.external) -m found }`,
+    `${answer("resolves to an address that is not allowed")} if { var(txn.external) -m ip ${forbiddenTargets.join(" ")} }`,
+    "http-request set-dst var(txn.external)",
+  ];
+}
+
+/** Applications behind an Ingress have certificates of their own making. */
+const serverOptions = {
+  http: "",
+  https: " ssl verify none",
+  grpc: " proto h2",
+  grpcs: " ssl verify none alpn h2",
+} as const;
+
+/** Such servers often have several sites, and choose one by the name in the TLS handshake. */
+function renderExternal({ host, port }: ExternalServer, protocol: BackendProtocol): string {
+  const name = protocol === "https" || protocol === "grpcs" ? ` sni str(${host})` : "";
+  return `server ${slotName(0)} 0.0.0.0:${port}${serverOptions[protocol]}${name}`;
+}
+
+/** A body of this size fits into the proxy's buffer, so that it can be refused with an answer. */
+const bufferedBytesMax = 32 << 10;
+
+/** A body without a declared length is counted as it passes. HAProxy 2.4 cannot do that, and a stream of gRPC has no end. */
+function limitBody(bytesMax: number, protocol: BackendProtocol): readonly string[] {
+  const declared = `http-request deny deny_status 413 if { req.body_size gt ${bytesMax} }`;
+  if (protocol.startsWith("grpc")) return [declared];
+  const unlessDeclared = "unless { req.hdr(content-length) -m found }";
+  return [
+    ...(bytesMax < bufferedBytesMax
+      ? [`http-request wait-for-body time 30s at-least ${bytesMax + 1} ${unlessDeclared}`]
+      : []),
+    declared,
+    `http-request set-var(txn.room) int(${bytesMax}) ${unlessDeclared}`,
+    ".if version_atleast(2.5)",
+    "filter lua.limit",
+    ".endif",
+  ];
+}
+
+/** The cookie is computed from the server's address, so that it means the same on every board and after a restart. */
+function renderCookie({ name, key }: PoolCookie, settings: IngressSettings): readonly string[] {
+  const { cookieSeconds, cookiePath, cookieSameSite } = settings;
+  const attributes = [
+    ...(cookieSeconds === undefined ? [] : [`Max-Age=${cookieSeconds}`]),
+    ...(cookiePath === undefined ? [] : [`Path=${cookiePath}`]),
+    ...(cookieSameSite === undefined ? [] : [`SameSite=${cookieSameSite}`]),
+  ];
+  return [
+    `cookie ${[name, "insert indirect nocache httponly dynamic", ...attributes.map((each) => `attr ${each}`)].join(" ")}`,
+    `dynamic-cookie-key ${key}`,
+  ];
+}
+
+/** A prefix is counted in elements, not compared, so that nothing of it stands here. */
+function renderRewrite({ parts, elements, pattern }: Rewrite): string {
+  const groups = { slash: "\\1", rest: "\\2", slashAndRest: "\\1\\2" } as const;
+  const text = parts.map((part) => {
+    if (typeof part === "string") return part.replaceAll("%", "%%");
+    return typeof part.capture === "number" ? `\\${part.capture}` : groups[part.capture];
+  });
+  const old = pattern === undefined ? `^(?:/+[^/]+){${elements}}(/?)(.*)$` : `^(?i:${pattern})`;
+  return `http-request replace-path '${old}' '${text.join("")}'`;
+}

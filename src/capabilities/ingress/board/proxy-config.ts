@@ -1,0 +1,261 @@
+/**
+ * Renders the configuration of HAProxy. Hosts and paths stand in files of their own, in a spelling without spaces or quotes
+ * (`RoutePath.key`), so that no text of an Ingress can become a setting.
+ */
+
+import { hashName } from "../../../lib/hash-name.ts";
+import { anyHost } from "../contract/ingress-routes.ts";
+import { usualSettings } from "../contract/ingress-settings.ts";
+import { renderUserLists } from "./access-config.ts";
+import { noRoute, renderPool } from "./pool-config.ts";
+import { type ProxyCertificate, type ProxyPlan, signInPrefix } from "./proxy-plan.ts";
+import { renderScripts, signInHeader } from "./proxy-scripts.ts";
+import type { ServerSlots } from "./server-slots.ts";
+
+export interface ProxySettings {
+  /** Where the files are. */
+  readonly directory: string;
+  /** At which the running proxy takes commands. */
+  readonly socket: string;
+  /** The address to listen on; all of the board's by default. */
+  readonly address?: string;
+  /** Likewise; undefined where the board cannot listen with IPv6. */
+  readonly ipv6Address?: string | undefined;
+  /** `10.43.0.10:53`: the fleet's name server, which is asked for the addresses of ExternalName Services. */
+  readonly nameServer: string;
+  /** Undefined where the board serves none. */
+  readonly httpPort: number | undefined;
+  readonly httpsPort: number | undefined;
+}
+
+/** A name for the file of a certificate; that of the board's own for undefined. */
+export function certificateFile(secret: string | undefined): string {
+  if (secret === undefined) return "own.pem";
+  // A namespace and a name together may be longer than a file's name.
+  const name = secret.length > fileNameLengthMax ? `${secret.slice(0, fileNameLengthMax)}_${hashName(secret)}` : secret;
+  return `${name.replace("/", "_")}.pem`;
+}
+
+const fileNameLengthMax = 200;
+
+/**
+ * Contents by file name. `certified`: the Secrets that hold a usable certificate; the others' hosts get the board's own,
+ * which browsers warn of.
+ */
+export function renderProxy(
+  plan: ProxyPlan,
+  slots: ServerSlots,
+  certified: ReadonlySet<string>,
+  settings: ProxySettings,
+): ReadonlyMap<string, string> {
+  const scripts = renderScripts(plan, signInSocket(settings));
+  return new Map([
+    ["haproxy.cfg", renderConfig(plan, slots, Array.from(scripts.keys()), settings)],
+    ...scripts,
+    ...(plan.patterns.size === 0 ? [] : [["patterns.map", mapLines(plan.patterns).join("")] as const]),
+    ["exact.map", renderMap(plan.exact)],
+    ["prefixes.map", renderMap(plan.prefixes)],
+    ["defaults.map", renderMap(plan.defaults)],
+    ["certificates.list", renderCertificates(plan.certificates, certified, settings)],
+    ...(plan.challenges.size === 0 ? [] : [["challenges.map", renderMap(plan.challenges)] as const]),
+  ]);
+}
+
+function renderMap(entries: ReadonlyMap<string, string>): string {
+  return mapLines(entries).toSorted().join("");
+}
+
+function mapLines(entries: ReadonlyMap<string, string>): readonly string[] {
+  return Array.from(entries, ([key, pool]) => `${key} ${pool}\n`);
+}
+
+/** A name in the network namespace: the proxy's user cannot enter its directory. */
+function signInSocket({ socket }: ProxySettings): string {
+  return `abns@bramble-${hashName(socket)}`;
+}
+
+function renderCertificates(
+  certificates: readonly ProxyCertificate[],
+  certified: ReadonlySet<string>,
+  { directory }: ProxySettings,
+): string {
+  const usable = certificates.flatMap(({ secret, hosts }) =>
+    secret === undefined || !certified.has(secret) ? [] : [{ secret, hosts }],
+  );
+  const line = (secret: string | undefined, hosts: readonly string[]) =>
+    `${[`${directory}/${certificateFile(secret)}`, ...hosts].join(" ")}\n`;
+  // The first one is for clients that name no host, or one without a certificate.
+  const forAll = usable.find(({ hosts }) => hosts.includes(anyHost))?.secret;
+  const named = usable.map(({ secret, hosts }) => [secret, hosts.filter((host) => host !== anyHost)] as const);
+  return [
+    line(forAll, []),
+    ...named.flatMap(([secret, hosts]) => inLines(hosts).map((some) => line(secret, some))).sort(),
+  ].join("");
+}
+
+/** HAProxy refuses a line of this list beyond 64 kB or 2,048 words. */
+function inLines(hosts: readonly string[]): readonly (readonly string[])[] {
+  return Array.from(Map.groupBy(hosts, (_, index) => Math.floor(index / 100)).values());
+}
+
+function renderConfig(
+  plan: ProxyPlan,
+  slots: ServerSlots,
+  scripts: readonly string[],
+  settings: ProxySettings,
+): string {
+  const { directory, socket, address = "*", ipv6Address, nameServer, httpsPort } = settings;
+  const hasIpv6 = ipv6Address !== undefined && servesIpv6(plan);
+  const headerBytes = plan.pools.reduce(
+    (most, pool) => Math.max(most, pool.settings.headerBytesMax),
+    usualSettings.headerBytesMax,
+  );
+  return `# Written by bramble, again with every change of an Ingress.
+global
+  user haproxy
+  group haproxy
+  stats socket ${socket} mode 600 level admin
+  maxconn ${connectionsMax}
+  mworker-max-reloads ${oldWorkersMax}
+  tune.ssl.cachesize 2000
+  tune.bufsize ${headerBytes + addedBytesMax}
+  tune.maxrewrite ${addedBytesMax}
+  tune.http.maxhdr 500
+  ssl-default-bind-options ssl-min-ver TLSv1.2
+${scripts.map((name) => `  lua-load ${directory}/${name}\n`).join("")}
+defaults
+  mode http
+  option idle-close-on-response
+  option dontlognull
+  option redispatch 1
+  retries 3
+  retry-on conn-failure empty-response
+  timeout connect 3s
+  timeout http-request 30s
+  timeout http-keep-alive 60s
+  timeout client 60s
+  timeout client-fin 30s
+  timeout server 60s
+  timeout tunnel 1h
+${plan.pools.some(({ external }) => external !== undefined) ? renderResolvers(nameServer) : ""}
+frontend web
+${renderBinds(address, "", settings)}${hasIpv6 ? renderBinds(`[${ipv6Address}]`, " v6only name ipv6", settings) : ""}${renderRouting(directory, plan)}
+backend none
+  ${noRoute}
+${plan.pools.some(({ signInPool }) => signInPool !== undefined) ? renderSignIn(settings) : ""}${renderUserLists(plan.passwords)}${plan.pools
+  .map((pool) => renderPool(pool, slots, { httpsPort, hasIpv6 }))
+  .sort()
+  .join("")}`;
+}
+
+/** Whether a site of the plan is to be served by IPv6. */
+export function servesIpv6({ pools }: ProxyPlan): boolean {
+  return pools.some(({ reach }) => reach.servesIpv6);
+}
+
+function renderBinds(address: string, options: string, { directory, httpPort, httpsPort }: ProxySettings): string {
+  const tls = `ssl crt-list ${directory}/certificates.list alpn h2,http/1.1`;
+  return [
+    httpPort === undefined ? "" : `  bind ${address}:${httpPort}${options}\n`,
+    httpsPort === undefined ? "" : `  bind ${address}:${httpsPort}${options} ${tls}\n`,
+  ].join("");
+}
+
+/** The script's questions come here, so that they find a pod as other requests do. */
+function renderSignIn(settings: ProxySettings): string {
+  return `
+frontend sign_in
+  bind ${signInSocket(settings)}
+  http-request set-var(txn.pool) req.hdr(${signInHeader})
+  http-request del-header ${signInHeader}
+  use_backend %[var(txn.pool)] if { var(txn.pool) -m beg ${signInPrefix} }
+`;
+}
+
+/** Room for the headers that the proxy adds, such as a token of a sign-in service. */
+const addedBytesMax = 16 << 10;
+/** Each connection may need 100 KB, one that is slow to read twice as much, and a board may have 512 MB. */
+const connectionsMax = 2000;
+/** After a reload the old process stays for its WebSockets. The oldest ends when there are more than these. */
+const oldWorkersMax = 10;
+
+const hostKinds = ["host", "wildcard", "any"] as const;
+type HostKind = (typeof hostKinds)[number];
+
+/**
+ * Finds the pool: by the exact host, then by a wildcard, then among the rules for every host. A host with a character that
+ * no host has could pretend to be a part of the path, and a path with `..` to be another.
+ *
+ * Every request passes here. So a step that few requests need has a cheap condition, and one that no Ingress needs is left
+ * out.
+ */
+function renderRouting(directory: string, plan: ProxyPlan): string {
+  const set = (name: string, value: string, condition = "") =>
+    `  http-request set-var(txn.${name}) ${value}${condition === "" ? "" : ` if ${condition}`}\n`;
+  let isFirst = true;
+  const unlessFound = () => (isFirst ? "" : "!{ var(txn.pool) -m found }");
+  const find = (value: string) => {
+    const line = set("pool", value, unlessFound());
+    isFirst = false;
+    return line;
+  };
+  const hasPath = (map: ReadonlyMap<string, string>, kind: HostKind) => map.keys().some((key) => kindOf(key) === kind);
+  return [
+    "  http-request deny deny_status 400 unless { req.hdr(host) -m reg ^[A-Za-z0-9._:[\\]-]*$ }\n",
+    set("host", "req.hdr(host),lower"),
+    // HAProxy 2.4 has no converter `host_only`.
+    set("host", "var(txn.host),regsub(:[0-9]*$,)", "{ var(txn.host) -m sub : }"),
+    set("host", "var(txn.host),regsub(\\.$,)", "{ var(txn.host) -m end . }"),
+    ...(plan.challenges.size > 0 ? answerChallenges(directory) : []),
+    set("path", "path,url_dec,url_enc"),
+    set("path", "path,url_dec,regsub(//+,/,g),url_enc", "{ var(txn.path) -m sub %2F%2F }"),
+    "  http-request deny deny_status 400 if { var(txn.path) -m sub %2F. %00 } { var(txn.path),concat(,,%2F) -m sub %2F..%2F %2F.%2F %00 }\n",
+    ...hostKinds.flatMap((kind) => {
+      const [isExact, isPrefix] = [hasPath(plan.exact, kind), hasPath(plan.prefixes, kind)];
+      const isPattern = plan.patterns.keys().some((key) => kindOf(key.slice(1).replaceAll("\\", "")) === kind);
+      const isNamed = isExact || isPattern || isPrefix || hasPath(plan.defaults, kind);
+      return [
+        ...(kind === "wildcard" && isNamed ? [set("wildcard", "var(txn.host),regsub(^[^.]*,*)", unlessFound())] : []),
+        ...(kind === "any" && isNamed ? [set("any", `str(${anyHost})`, unlessFound())] : []),
+        ...(isExact ? [find(`var(txn.${kind}),concat(,txn.path),map_str(${directory}/exact.map)`)] : []),
+        ...(isPattern ? [find(`var(txn.${kind}),concat(,txn.path),url_dec,map_reg(${directory}/patterns.map)`)] : []),
+        ...(isPrefix ? [find(`var(txn.${kind}),concat(,txn.path,%2F),map_beg(${directory}/prefixes.map)`)] : []),
+      ];
+    }),
+    ...hostKinds
+      .filter((kind) => hasPath(plan.defaults, kind))
+      .map((kind) => find(`var(txn.${kind}),map_str(${directory}/defaults.map)`)),
+    // Programs that read it as a variable would send their own requests there (httpoxy).
+    "  http-request del-header Proxy\n",
+    // If no pool was found, the name is empty and HAProxy takes the default backend.
+    "  use_backend %[var(txn.pool)]\n",
+    "  default_backend none\n",
+  ].join("");
+}
+
+/** Of a key in a map, which begins with the host. */
+function kindOf(key: string): HostKind {
+  if (!key.startsWith(anyHost)) return "host";
+  return key.startsWith(`${anyHost}.`) ? "wildcard" : "any";
+}
+
+function renderResolvers(nameServer: string): string {
+  return `
+resolvers names
+  nameserver board ${nameServer}
+  accepted_payload_size 1232
+  hold valid 5s
+`;
+}
+
+/**
+ * Answers a certificate authority (RFC 8555, section 8.3) with the token that it sends and the thumbprint of the account's
+ * key. This proves nothing to anybody else, because only the holder of that key can use the answer.
+ */
+function answerChallenges(directory: string): readonly string[] {
+  const condition = "{ path -m reg ^/\\.well-known/acme-challenge/[A-Za-z0-9_-]+$ } { var(txn.thumbprint) -m found }";
+  return [
+    `  http-request set-var(txn.thumbprint) var(txn.host),map_str(${directory}/challenges.map)\n`,
+    `  http-request return status 200 content-type text/plain lf-string "%[path,word(3,/)].%[var(txn.thumbprint)]" if ${condition}\n`,
+  ];
+}

@@ -1,0 +1,258 @@
+/** Plans the board's proxy from its Ingresses and Services: where requests go, and by which servers they are answered. */
+
+import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
+import type { IngressClass } from "../../../api/kinds/networking/ingress-class.ts";
+import type { BoardService } from "../../../api/services/board-service.ts";
+import { usableTargets } from "../../../api/services/usable-endpoints.ts";
+import { canonicalJson } from "../../../lib/canonical-json.ts";
+import { hashName } from "../../../lib/hash-name.ts";
+import type { ClassSettings } from "../contract/class-settings.ts";
+import { classSettings } from "../contract/class-settings.ts";
+import { classOf } from "../contract/ingress-class.ts";
+import { certifiedHosts, type IngressRoute, ingressRoutes, nameOf } from "../contract/ingress-routes.ts";
+import { type IngressSettings, usualSettings } from "../contract/ingress-settings.ts";
+import { orderedCertificates, thumbprintOf } from "../contract/ordered-certificates.ts";
+import type { Passwords } from "../contract/password-file.ts";
+import { readPasswords } from "../contract/password-file.ts";
+import type { Capture } from "../contract/route-path.ts";
+import { encodePath, type RoutePath } from "../contract/route-path.ts";
+import { type ExternalServer, externalServer, findServicePort } from "../contract/service-port.ts";
+import type { SignInService } from "../contract/sign-in-service.ts";
+import { findSignInService } from "../contract/sign-in-service.ts";
+import type { RouteMaps, RoutePlace } from "./route-maps.ts";
+import { routeMaps } from "./route-maps.ts";
+
+export interface ProxyServer {
+  readonly address: string;
+  readonly port: number;
+}
+
+/** Servers that answer the same requests, and the treatment of those requests. */
+export interface ProxyPool {
+  /** `default.web.80.bcdfghjklm` */
+  readonly name: string;
+  readonly settings: IngressSettings;
+  readonly isClosed: boolean;
+  readonly reach: Omit<ClassSettings, "otherNames">;
+  /** Of `ProxyPlan.passwords`. */
+  readonly passwordList?: string;
+  /** The pool that answers `auth-url`. */
+  readonly signInPool?: string;
+  readonly redirects: boolean;
+  readonly rewrite: Rewrite | undefined;
+  /** Clients stay with a server by this cookie. */
+  readonly cookie: PoolCookie | undefined;
+  /** Clients stay with a server by their address, as the Service asks. */
+  readonly isByClient: boolean;
+  readonly servers: readonly ProxyServer[];
+  /** Answers in place of `servers`, for a Service of the type ExternalName. */
+  readonly external?: ExternalServer;
+}
+
+export interface PoolCookie {
+  readonly name: string;
+  /** With it and the server's address, every board computes the same value. */
+  readonly key: string;
+}
+
+export interface Rewrite {
+  /** The new path, encoded, with captures of the old one between its parts. */
+  readonly parts: readonly (string | { readonly capture: Capture | number })[];
+  /** Of a path that is a regular expression. Captures are the numbers of its groups then. */
+  readonly pattern?: string;
+  /** Elements of the old path before the captures. */
+  readonly elements: number;
+}
+
+export interface ProxyPlan extends RouteMaps {
+  readonly pools: readonly ProxyPool[];
+  /** By the name of the list. */
+  readonly passwords: ReadonlyMap<string, Passwords>;
+  readonly certificates: readonly ProxyCertificate[];
+  /** By host: the thumbprint of the account that orders its certificate. The proxy answers the authority's questions. */
+  readonly challenges: ReadonlyMap<string, string>;
+}
+
+export interface ProxyCertificate {
+  /** `<namespace>/<name>` of its Secret; undefined for the board's own certificate. */
+  readonly secret: string | undefined;
+  readonly hosts: readonly string[];
+}
+
+/** What a board knows besides its Ingresses. The maps go by `<namespace>/<name>`. */
+export interface ProxySources {
+  readonly services: ReadonlyMap<string, BoardService>;
+  readonly classes?: readonly IngressClass[];
+  readonly secrets?: ReadonlyMap<string, SecretData>;
+}
+
+/** `data` of a Secret: texts in base64. */
+export type SecretData = Readonly<Record<string, string>>;
+
+/** Begins the names of the pools that the proxy itself asks. No namespace has such a name. */
+export const signInPrefix = "sign_in.";
+
+const plainPool = {
+  settings: usualSettings,
+  isClosed: false,
+  reach: { servesIpv6: false, trustedProxies: [] },
+  redirects: false,
+  rewrite: undefined,
+  cookie: undefined,
+  isByClient: false,
+  servers: [],
+} as const;
+
+/** Gets the requests of Ingresses that are left out, so that these reach no other Ingress's pods in their place. */
+const leftOutPool: ProxyPool = { ...plainPool, name: "left-out", isClosed: true };
+
+/**
+ * `ingresses`: those that this board serves, the oldest first. `leftOut`: names of Ingresses of which only hosts and paths
+ * count. Their requests get the status 503.
+ */
+export function planProxy(
+  ingresses: readonly Ingress[],
+  sources: ProxySources,
+  leftOut: ReadonlySet<string> = new Set(),
+): ProxyPlan {
+  const { services, classes = [] } = sources;
+  const kept = ingresses.filter((ingress) => !leftOut.has(nameOf(ingress)));
+  const guardsOf = ({ metadata }: Ingress, name: string) =>
+    services.get(`${metadata.namespace ?? ""}/${name}`)?.guards ?? [];
+  const { routes } = ingressRoutes(ingresses, guardsOf);
+  const pools = new Map<string, ProxyPool>();
+  const passwords = new Map<string, Passwords>();
+  const places = routes.map((route): RoutePlace => {
+    const isLeftOut = leftOut.has(nameOf(route.ingress));
+    const guards = isLeftOut ? {} : guardsOfRoute(route, routes, sources);
+    const pool = isLeftOut ? leftOutPool : poolOf(route, guards, sources);
+    for (const each of guards.signIn === undefined ? [pool] : [pool, guards.signIn]) pools.set(each.name, each);
+    if (guards.passwords !== undefined) passwords.set(guards.passwords.name, guards.passwords.users);
+    // The proxy may have refused the pattern. Then all that it may be about is closed.
+    const path =
+      isLeftOut && route.path?.kind === "pattern" ? { ...route.path, key: plainBeginning(route.path.key) } : route.path;
+    return { host: route.host, path, pool: pool.name };
+  });
+  return {
+    ...routeMaps(places),
+    pools: Array.from(pools.values()),
+    passwords,
+    certificates: certificatesOf(kept),
+    challenges: challengesOf(kept, classes),
+  };
+}
+
+function plainBeginning(pattern: string): string {
+  return /^[\w/-]*/.exec(pattern)?.[0] ?? "";
+}
+
+/** What a route's password and sign-in need. Each is absent if it cannot be had. */
+interface Guards {
+  readonly passwords?: { readonly name: string; readonly users: Passwords };
+  readonly signIn?: ProxyPool;
+}
+
+function guardsOfRoute(
+  route: IngressRoute,
+  routes: readonly IngressRoute[],
+  { services, secrets }: ProxySources,
+): Guards {
+  const { password, signIn } = route.settings.access;
+  const key = `${route.ingress.metadata.namespace ?? ""}/${password?.secretName}`;
+  const users = password && readPasswords(secrets?.get(key), password);
+  const asked = signIn && findSignInService(signIn.url, route, routes, (name) => services.has(name));
+  return {
+    ...(typeof users === "object" && { passwords: { name: hashName(canonicalJson(Array.from(users))), users } }),
+    ...(typeof asked === "object" && { signIn: signInPool(asked, services) }),
+  };
+}
+
+function signInPool(asked: SignInService, services: ProxySources["services"]): ProxyPool {
+  return {
+    ...plainPool,
+    name: `${signInPrefix}${hashName(canonicalJson(asked))}`,
+    settings: { ...usualSettings, protocol: asked.protocol },
+    ...("external" in asked
+      ? { external: asked.external }
+      : serversOf(services.get(`${asked.namespace}/${asked.service.name}`), asked.service)),
+  };
+}
+
+function poolOf(
+  route: IngressRoute,
+  { passwords, signIn }: Guards,
+  { services, classes = [] }: ProxySources,
+): ProxyPool {
+  const { ingress, settings, redirects, path, service: backend } = route;
+  const namespace = ingress.metadata.namespace ?? "";
+  const service = services.get(`${namespace}/${backend.name}`);
+  const { servesIpv6, trustedProxies } = classSettings(classOf(ingress, classes));
+  const lacksGuard = Boolean(settings.access.password && !passwords) || Boolean(settings.access.signIn && !signIn);
+  const treatment = {
+    settings,
+    isClosed: route.isClosed || lacksGuard,
+    reach: { servesIpv6, trustedProxies },
+    ...(passwords && { passwordList: passwords.name }),
+    ...(signIn && { signInPool: signIn.name }),
+    redirects,
+    rewrite: rewriteOf(settings.rewriteTarget, path),
+    cookie: settings.isSticky ? cookieOf(route) : undefined,
+    isByClient: service?.affinitySeconds !== undefined,
+  };
+  return {
+    name: `${namespace}.${backend.name}.${backend.port.name ?? backend.port.number}.${hashName(canonicalJson(treatment))}`,
+    ...treatment,
+    ...serversOf(service, backend),
+  };
+}
+
+function serversOf(
+  service: BoardService | undefined,
+  backend: IngressRoute["service"],
+): Pick<ProxyPool, "servers" | "external"> {
+  if (service === undefined) return { servers: [] };
+  const port = findServicePort(service.ports, backend.port);
+  const external = externalServer(service.externalName, service.ports, backend.port);
+  const targets = port === undefined ? [] : usableTargets(service.endpoints, port);
+  return { servers: targets.map(({ address, port }) => ({ address, port })), ...(external && { external }) };
+}
+
+/** An Ingress with several Services needs several cookies: each would replace the other's. */
+function cookieOf({ ingress, settings, service }: IngressRoute): PoolCookie {
+  const { defaultBackend, rules = [] } = ingress.spec;
+  const backends = [defaultBackend, ...rules.flatMap(({ http }) => http?.paths.map(({ backend }) => backend))];
+  const services = new Set(backends.flatMap((backend) => backend?.service?.name ?? []));
+  const name = services.size > 1 ? `${settings.cookieName}-${service.name}` : settings.cookieName;
+  return { name, key: hashName(nameOf(ingress)) };
+}
+
+function rewriteOf(target: string | undefined, path: RoutePath | undefined): Rewrite | undefined {
+  if (target === undefined || path === undefined) return undefined;
+  const parts = target.split(/(\$\d)/).flatMap((part): Rewrite["parts"] => {
+    if (!/^\$\d$/.test(part)) return part === "" ? [] : [encodePath(part).replaceAll("%2F", "/")];
+    const group = Number(part.slice(1));
+    const capture = path.kind === "pattern" ? group : path.captures[group - 1];
+    return capture === undefined ? [] : [{ capture }];
+  });
+  return { parts, elements: path.elements, ...(path.kind === "pattern" && { pattern: path.key }) };
+}
+
+function challengesOf(ingresses: readonly Ingress[], classes: readonly IngressClass[]): ReadonlyMap<string, string> {
+  return new Map(
+    ingresses.flatMap((ingress) => {
+      const thumbprint = thumbprintOf(classOf(ingress, classes));
+      if (thumbprint === undefined) return [];
+      return orderedCertificates(ingress).flatMap(({ hosts }) => hosts.map((host) => [host, thumbprint] as const));
+    }),
+  );
+}
+
+/** One entry for each Secret, so that no certificate is loaded twice. */
+function certificatesOf(ingresses: readonly Ingress[]): readonly ProxyCertificate[] {
+  const hosts = new Map<string | undefined, string[]>();
+  for (const { host, ingress, secretName } of certifiedHosts(ingresses)) {
+    const secret = secretName === undefined ? undefined : `${ingress.metadata.namespace ?? ""}/${secretName}`;
+    hosts.set(secret, [...(hosts.get(secret) ?? []), host]);
+  }
+  return Array.from(hosts, ([secret, names]) => ({ secret, hosts: names }));
+}

@@ -1,0 +1,43 @@
+/** Reads what the annotations of an IngressClass say about all of its sites. */
+
+import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
+import { type Cause, invalid } from "../../../api/validation/cause.ts";
+import { ownValue } from "../../../lib/own-value.ts";
+import { readAddressList } from "./address-list.ts";
+
+/** Names of other classes, such as `traefik,nginx`. Their Ingresses belong to this class while no such class exists. */
+export const alsoServesAnnotation = "bramble.io/also-serves";
+/** `true`: the sites are served at the boards' IPv6 addresses, too. */
+export const ipv6Annotation = "bramble.io/ipv6";
+/** Addresses of proxies in front of the boards, whose `X-Forwarded` headers are believed. */
+const trustedProxiesAnnotation = "bramble.io/trusted-proxies";
+
+export interface ClassSettings {
+  /** In lower case. */
+  readonly otherNames: readonly string[];
+  readonly servesIpv6: boolean;
+  readonly trustedProxies: readonly string[];
+}
+
+type Annotated = { readonly metadata: Pick<ObjectMeta, "annotations"> };
+
+export function classSettings(ingressClass: Annotated | undefined): ClassSettings {
+  const read = (key: string) => (ownValue(ingressClass?.metadata.annotations, key) ?? "").trim().toLowerCase();
+  const trusted = readAddressList(read(trustedProxiesAnnotation));
+  return {
+    otherNames: read(alsoServesAnnotation).match(/[^\s,]+/g) ?? [],
+    servesIpv6: read(ipv6Annotation) === "true",
+    trustedProxies: typeof trusted === "string" ? [] : trusted,
+  };
+}
+
+export function validateClassSettings({ metadata: { annotations } }: Annotated): readonly Cause[] {
+  const trusted = ownValue(annotations, trustedProxiesAnnotation) ?? "";
+  const ipv6 = ownValue(annotations, ipv6Annotation) ?? "";
+  const list = readAddressList(trusted);
+  const path = (key: string) => `metadata.annotations[${key}]`;
+  return [
+    ...(typeof list === "string" ? [invalid(path(trustedProxiesAnnotation), trusted, list)] : []),
+    ...(/^(true|false|)$/i.test(ipv6.trim()) ? [] : [invalid(path(ipv6Annotation), ipv6, "must be true or false")]),
+  ];
+}

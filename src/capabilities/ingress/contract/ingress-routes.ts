@@ -1,0 +1,188 @@
+/** Lists where the Ingresses of a board route requests, and which of them ask for something that cannot be done. */
+import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
+import type { IngressBackend } from "../../../api/kinds/networking/ingress-spec.ts";
+import { serveWithoutAnnotation, waivedGuards } from "./foreign-guards.ts";
+import { type IngressSettings, readIngressSettings } from "./ingress-settings.ts";
+import { pathLengthMax, type RoutePath, readRoutePath } from "./route-path.ts";
+
+/** The host of a rule that names none. */
+export const anyHost = "*";
+
+export interface IngressRoute {
+  readonly ingress: Ingress;
+  readonly settings: IngressSettings;
+  /** The Ingress asks for protection that does not exist here: nobody may pass. */
+  readonly isClosed: boolean;
+  /** `a.example.org`, `*.example.org` for one label more, or `anyHost`. */
+  readonly host: string;
+  /** Undefined for the Ingress's default backend, which gets the requests that no path is about. */
+  readonly path: RoutePath | undefined;
+  readonly service: NonNullable<IngressBackend["service"]>;
+  /** Whether HTTP requests are to come again by HTTPS. */
+  readonly redirects: boolean;
+}
+
+export interface IngressProblem {
+  readonly ingress: Ingress;
+  readonly reason: string;
+  readonly message: string;
+}
+
+export interface IngressRoutes {
+  readonly routes: readonly IngressRoute[];
+  readonly problems: readonly IngressProblem[];
+}
+
+/** `guardsOfService` of the Service with this name in the Ingress's namespace. */
+export type ServiceGuards = (ingress: Ingress, service: string) => readonly string[];
+
+/** `ingresses`: the oldest first. A host and path belongs to the first that names it. */
+export function ingressRoutes(ingresses: readonly Ingress[], serviceGuards: ServiceGuards = () => []): IngressRoutes {
+  const problems: IngressProblem[] = [];
+  const holders = new Map<string, IngressRoute>();
+  for (const ingress of ingresses) {
+    for (const route of routesOf(ingress, serviceGuards, problems)) {
+      const key = placeOf(route);
+      const holder = holders.get(key)?.ingress;
+      if (holder === undefined) holders.set(key, route);
+      // The default for every host is a fallback, and may stand in many Ingresses.
+      else if (holder !== ingress && route.path !== undefined)
+        problems.push({
+          ingress,
+          reason: "PathTaken",
+          message: `${hostText(route.host)}${pathText(route.path)} is routed elsewhere by the older Ingress ${nameOf(holder)}: remove it from one of the two`,
+        });
+    }
+  }
+  return { routes: Array.from(holders.values()), problems };
+}
+
+function routesOf(ingress: Ingress, serviceGuards: ServiceGuards, problems: IngressProblem[]): readonly IngressRoute[] {
+  const { settings, unprotected, faults } = readIngressSettings(ingress.metadata);
+  const complain = (reason: string, message: string) => problems.push({ ingress, reason, message });
+  const waived = waivedGuards(ingress.metadata.annotations);
+  const unwaived = (keys: readonly string[]) => keys.filter((key) => !waived.includes(key));
+  const own = unwaived(unprotected);
+  const ofServices = new Map<string, readonly string[]>();
+  const { defaultBackend, rules = [], tls = [] } = ingress.spec;
+  if (settings.certificateIssuer !== undefined && !tls.some(({ secretName }) => secretName))
+    complain(
+      "CertificateNotOrdered",
+      "no certificate is ordered, because spec.tls names no Secret for it: add an entry with hosts and secretName",
+    );
+  const certified = new Set(tls.flatMap(({ hosts }) => hosts ?? rules.map(({ host }) => host ?? anyHost)));
+  const isPattern = settings.usesPatterns || /\$\d/.test(settings.rewriteTarget ?? "");
+  const routes: IngressRoute[] = [];
+  const add = (host: string, path: RoutePath | undefined, { service, resource }: IngressBackend) => {
+    if (service === undefined) {
+      complain("BackendNotSupported", `requests can be routed to Services only, not to a ${resource?.kind}`);
+      return;
+    }
+    const isCertified = certified.has(host) || certified.has(host.replace(/^[^.]+/, "*"));
+    const redirects = settings.redirect === "always" || (settings.redirect === "certified" && isCertified);
+    const guards = unwaived(serviceGuards(ingress, service.name));
+    ofServices.set(service.name, guards);
+    routes.push({ ingress, settings, isClosed: own.length + guards.length > 0, host, path, service, redirects });
+  };
+  for (const { host = anyHost, http } of rules) {
+    for (const each of http?.paths ?? []) {
+      const path = readRoutePath(each, isPattern);
+      if ((each.path ?? "").length > pathLengthMax)
+        complain(
+          "PathNotSupported",
+          `a path is not served, because it has more than ${pathLengthMax} characters: shorten it`,
+        );
+      else if (path !== undefined) add(host, path, each.backend);
+      else
+        complain(
+          "PathNotSupported",
+          `the path ${JSON.stringify(each.path)} is not served, because it is no regular expression, or one with references, named groups or a look backwards: correct it`,
+        );
+    }
+    if (defaultBackend !== undefined && host !== anyHost) add(host, undefined, defaultBackend);
+    const [first] = http?.paths ?? [];
+    // The redirection needs a route, also where no path is about `/`.
+    if (settings.appRoot !== undefined && first !== undefined && !routes.some((each) => isRoot(each, host)))
+      add(host, readRoutePath({ ...first, path: "/", pathType: "Exact" }, false), first.backend);
+  }
+  if (defaultBackend !== undefined) add(anyHost, undefined, defaultBackend);
+  const closure = closureMessage(own, faults, ofServices, waived);
+  if (closure !== undefined) complain("AccessNotRestricted", closure);
+  return routes;
+}
+
+function isRoot({ host, path }: IngressRoute, wanted: string): boolean {
+  return host === wanted && (path?.key === "" || path?.key === "%2F");
+}
+
+/** `own` and `ofServices`: keys of the annotations that close the site. Undefined if there are none. */
+function closureMessage(
+  own: readonly string[],
+  faults: ReadonlyMap<string, string>,
+  ofServices: ReadonlyMap<string, readonly string[]>,
+  waived: readonly string[],
+): string | undefined {
+  const causes = [
+    ...own.map((key) => (faults.has(key) ? `${key} (${faults.get(key)})` : key)),
+    ...Array.from(ofServices).flatMap(([name, keys]) => keys.map((key) => `${key} of Service ${name}`)),
+  ];
+  if (causes.length === 0) return undefined;
+  const keys = new Set([...waived, ...own, ...Array.from(ofServices.values()).flat()]);
+  return `requests are refused, because ${causes.join(", ")} may restrict access and cannot be obeyed: remove the annotation, or correct its value. To serve the site without this protection, annotate the Ingress with ${serveWithoutAnnotation}=${Array.from(keys).join(",")}`;
+}
+
+export interface CertifiedHost {
+  readonly host: string;
+  readonly ingress: Ingress;
+  /** In the Ingress's namespace; undefined where it names none, and the fleet's own certificate must do. */
+  readonly secretName: string | undefined;
+}
+
+/** The hosts with a certificate. `ingresses`: the oldest first, since the first that names a host counts. */
+export function certifiedHosts(ingresses: readonly Ingress[]): readonly CertifiedHost[] {
+  const found = new Map<string, CertifiedHost>();
+  for (const ingress of ingresses) {
+    const { tls = [], rules = [] } = ingress.spec;
+    for (const { secretName, hosts } of tls) {
+      for (const host of hosts ?? rules.map((rule) => rule.host ?? anyHost))
+        if (!found.has(host)) found.set(host, { host, ingress, secretName: secretName || undefined });
+    }
+  }
+  return Array.from(found.values());
+}
+
+/** `<namespace>/<name>` of the Secrets with its certificates. */
+export function certificateSecrets({ metadata, spec }: Ingress): readonly string[] {
+  return (spec.tls ?? []).flatMap(({ secretName }) =>
+    secretName ? [`${metadata.namespace ?? ""}/${secretName}`] : [],
+  );
+}
+
+/** Likewise, of all Secrets that its proxies need. */
+export function secretsOfIngress(ingress: Ingress): readonly string[] {
+  const { password } = readIngressSettings(ingress.metadata).settings.access;
+  return [
+    ...certificateSecrets(ingress),
+    ...(password ? [`${ingress.metadata.namespace ?? ""}/${password.secretName}`] : []),
+  ];
+}
+
+function placeOf({ host, path }: IngressRoute): string {
+  return `${host} ${path?.kind} ${path?.key}`;
+}
+
+export function nameOf({ metadata }: Ingress): string {
+  return `${metadata.namespace ?? ""}/${metadata.name}`;
+}
+
+function hostText(host: string): string {
+  return host === anyHost ? "every host's " : host;
+}
+
+function pathText({ key }: RoutePath): string {
+  return decodeKey(key) || "/";
+}
+
+function decodeKey(key: string): string {
+  return key.replaceAll("%2F", "/");
+}

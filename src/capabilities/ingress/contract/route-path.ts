@@ -1,0 +1,81 @@
+/** Reads the paths of Ingresses: which requests one is about, and the parts of a request's path that a rewrite may use. */
+import type { IngressPath } from "../../../api/kinds/networking/ingress-spec.ts";
+import { readPathPattern } from "./path-pattern.ts";
+
+export interface RoutePath {
+  readonly kind: "exact" | "prefix" | "pattern";
+  /**
+   * The path in one spelling: decoded, then everything but letters, digits and `-._~` encoded, slashes too. A prefix has no
+   * slash at its end. Of a pattern, as `readPathPattern` spells it.
+   */
+  readonly key: string;
+  /** How many elements it has: `/shop/cart` has two. */
+  readonly elements: number;
+  /** What `$1` and `$2` of a rewrite stand for, with the request `/api/x` for the path `/api`. */
+  readonly captures: readonly Capture[];
+}
+
+/** `slash`: `/`, or nothing at the end; `rest`: `x`; `slashAndRest`: `/x`. */
+export type Capture = "slash" | "rest" | "slashAndRest";
+
+/** Encoded, a path may be nine times as long, and HAProxy reads lines of 16 kB from its maps. */
+export const pathLengthMax = 1024;
+
+/** Endings of regular expressions that people write for nginx, and their groups. With these a pattern is a prefix. */
+const endings: readonly (readonly [ending: string, captures: readonly Capture[]])[] = [
+  ["(/|$)(.*)", ["slash", "rest"]],
+  ["(/.*)?", ["slashAndRest"]],
+  ["(/.*)", ["slashAndRest"]],
+  ["/?(.*)", ["rest"]],
+  ["/(.*)", ["rest"]],
+  ["/.*", []],
+];
+
+/** `isPattern`: the path may be a regular expression. Returns undefined for one that is not understood. */
+export function readRoutePath({ path = "", pathType }: IngressPath, isPattern: boolean): RoutePath | undefined {
+  if (pathType === "Exact") return { kind: "exact", ...inOneSpelling(path), captures: [] };
+  if (!isPattern) {
+    // As other controllers write a prefix.
+    const plain = pathType === "ImplementationSpecific" ? path.replace(/\/\*$/, "") : path;
+    return prefixOf(plain, []);
+  }
+  const pattern = path.replace(/^\^/, "").replace(/(?<!\|)\$$/, "");
+  const [ending = "", captures = []] = endings.find(([each]) => pattern.endsWith(each)) ?? [];
+  const literal = pattern.slice(0, pattern.length - ending.length);
+  if (!/[\\^$*+?()[\]{}|]/.test(literal)) return prefixOf(literal, captures);
+  const key = readPathPattern(path);
+  return key === undefined ? undefined : { kind: "pattern", key, elements: 0, captures: [] };
+}
+
+function prefixOf(path: string, captures: readonly Capture[]): RoutePath {
+  const { key, elements } = inOneSpelling(path);
+  return { kind: "prefix", key: key.replace(/%2F$/, ""), elements, captures };
+}
+
+function inOneSpelling(path: string): Pick<RoutePath, "key" | "elements"> {
+  const key = encodePath(path).replace(/(%2F)+/g, "%2F");
+  return { key, elements: key.split("%2F").filter((element) => element !== "").length };
+}
+
+/** Everything but letters, digits and `-._~` as `%XX`, slashes too. What is encoded already stays so. */
+export function encodePath(path: string): string {
+  return path
+    .split(/((?:%[0-9a-f]{2})+)/i)
+    .map((part, index) => (index % 2 === 1 ? respelled(part) : encodeText(part)))
+    .join("");
+}
+
+function encodeText(text: string): string {
+  return encodeURIComponent(text.toWellFormed()).replace(
+    /[!'()*]/g,
+    (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
+  );
+}
+
+/** The same bytes, encoded only where they must be. */
+function respelled(encoded: string): string {
+  return encoded.toUpperCase().replace(/%([0-9A-F]{2})/g, (same, digits: string) => {
+    const character = String.fromCharCode(Number.parseInt(digits, 16));
+    return /[\w.~-]/.test(character) ? character : same;
+  });
+}

@@ -1,0 +1,34 @@
+/** Finds the port to which an Ingress routes requests. */
+
+import type { IngressBackend } from "../../../api/kinds/networking/ingress-spec.ts";
+import { dnsSubdomain } from "../../../api/validation/names.ts";
+import { parseAddress } from "../../../lib/ipv4.ts";
+
+/** Finds the port of a Service that an Ingress names by name or number. */
+export function findServicePort<Port extends { readonly name?: string | undefined; readonly port: number }>(
+  ports: readonly Port[],
+  { name, number }: NonNullable<IngressBackend["service"]>["port"],
+): Port | undefined {
+  return ports.find((each) => (name === undefined ? each.port === number : each.name === name));
+}
+
+/** The server that an ExternalName stands for. Its address is asked for with each request. */
+export interface ExternalServer {
+  readonly host: string;
+  readonly port: number;
+}
+
+/**
+ * Undefined for a Service of another type, or if the Ingress names a port that the Service does not have. A port's number
+ * needs no port of the Service, since an ExternalName often has none.
+ */
+export function externalServer(
+  externalName: string | undefined,
+  ports: readonly { readonly name?: string | undefined; readonly port: number }[],
+  wanted: NonNullable<IngressBackend["service"]>["port"],
+): ExternalServer | undefined {
+  const host = externalName?.toLowerCase().replace(/\.$/, "");
+  const port = findServicePort(ports, wanted)?.port ?? wanted.number;
+  if (host === undefined || port === undefined || dnsSubdomain(host) !== undefined) return undefined;
+  return parseAddress(host) === undefined ? { host, port } : undefined;
+}

@@ -1,0 +1,126 @@
+/**
+ * Plans the Service through which the Ingresses of a class get an address of their own on the LAN. It routes to the boards'
+ * proxies. So the boards agree who answers, and take the address over, as for every other Service. Pure.
+ */
+import type { EndpointSlice } from "../../../../api/kinds/discovery/endpoint-slice.ts";
+import type { IngressClass } from "../../../../api/kinds/networking/ingress-class.ts";
+import type { Node } from "../../../../api/kinds/node.ts";
+import type { Service } from "../../../../api/kinds/service.ts";
+import { dns1035Label } from "../../../../api/validation/names.ts";
+import { packSlices, type SliceContent } from "../../../../controllers/endpoint-slice/pack.ts";
+import { type SliceChanges, sliceChanges } from "../../../../controllers/endpoint-slice/slice-changes.ts";
+import { ingressPortsAnnotation } from "../../contract/ingress-class.ts";
+
+export const managedByThis = "ingress-address-controller.bramble.io";
+const namespace = "kube-system";
+/** On the Service: the class of its Ingresses. */
+const classLabel = "bramble.io/ingress-class";
+/** On the class, and from there on the Service: the address that it asks for. */
+const requestAnnotation = "bramble.io/load-balancer-ip";
+const endpointsMax = 1000;
+
+export interface IngressAddressWorld {
+  /** Undefined if the class is gone, belongs to another controller, or has no Ingress. */
+  readonly ingressClass: IngressClass | undefined;
+  /** Whether the fleet has addresses for Services. */
+  readonly hasRange: boolean;
+  /** The boards whose proxies serve the class. */
+  readonly boards: readonly Node[];
+  /** The Service with the name `ingressServiceKey`. */
+  readonly service: Service | undefined;
+  /** Those that this controller has created for it. */
+  readonly slices: readonly EndpointSlice[];
+}
+
+export interface IngressAddressPlan {
+  readonly create?: Service;
+  readonly update?: Service;
+  readonly remove?: Service;
+  readonly slices: SliceChanges;
+}
+
+/** `<namespace>/<name>` */
+export function ingressServiceKey(className: string): string {
+  return `${namespace}/ingress-${className}`;
+}
+
+/** The IngressClass that this Service was created for, if any. */
+export function classOfService({ metadata }: Service): string | undefined {
+  const name = metadata.labels?.[classLabel];
+  return name !== undefined && ingressServiceKey(name) === `${metadata.namespace}/${metadata.name}` ? name : undefined;
+}
+
+export function planIngressAddress(world: IngressAddressWorld): IngressAddressPlan {
+  const { ingressClass, hasRange, boards, service, slices } = world;
+  const none: SliceChanges = { create: [], update: [], remove: [] };
+  if (service !== undefined && classOfService(service) === undefined) return { slices: none };
+  if (ingressClass === undefined || !hasRange)
+    return service === undefined || service.metadata.deletionTimestamp !== undefined
+      ? { slices: none }
+      : { remove: service, slices: none };
+  const { name, annotations } = ingressClass.metadata;
+  const asked = annotations?.[requestAnnotation];
+  if (service === undefined)
+    return dns1035Label(`ingress-${name}`) === undefined
+      ? { create: serviceOf(name, asked), slices: none }
+      : { slices: none };
+  const owner = { owner: service, managedBy: managedByThis, labels: {} };
+  return {
+    ...(service.metadata.annotations?.[requestAnnotation] !== asked && { update: withRequest(service, asked) }),
+    slices: sliceChanges(owner, packSlices(groupsOf(boards), slices, endpointsMax), slices),
+  };
+}
+
+function serviceOf(className: string, asked: string | undefined): Service {
+  const [, name = ""] = ingressServiceKey(className).split("/");
+  const service: Service = {
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name, namespace, labels: { [classLabel]: className } },
+    spec: {
+      type: "LoadBalancer",
+      allocateLoadBalancerNodePorts: false,
+      // Only boards with a proxy answer, and the proxy sees the visitor's address.
+      externalTrafficPolicy: "Local",
+      internalTrafficPolicy: "Cluster",
+      sessionAffinity: "None",
+      ports: [
+        { name: "http", port: 80, protocol: "TCP", targetPort: 80 },
+        { name: "https", port: 443, protocol: "TCP", targetPort: 443 },
+      ],
+    },
+    status: { loadBalancer: {} },
+  };
+  return asked === undefined ? service : withRequest(service, asked);
+}
+
+function withRequest(service: Service, asked: string | undefined): Service {
+  const { [requestAnnotation]: _, ...others } = service.metadata.annotations ?? {};
+  const annotations = { ...others, ...(asked !== undefined && { [requestAnnotation]: asked }) };
+  return { ...service, metadata: { ...service.metadata, annotations } };
+}
+
+/** One group for each pair of ports: a board may serve Ingresses at others than 80 and 443. */
+function groupsOf(boards: readonly Node[]): readonly SliceContent[] {
+  const byPorts = Map.groupBy(boards, ({ metadata }) => metadata.annotations?.[ingressPortsAnnotation] ?? "");
+  return Array.from(byPorts, ([text, nodes]) => ({
+    addressType: "IPv4" as const,
+    ports: portsOf(text),
+    endpoints: nodes.flatMap(({ metadata, status }) =>
+      (status.addresses ?? [])
+        .filter(({ type }) => type === "InternalIP")
+        .slice(0, 1)
+        .map(({ address }) => ({ addresses: [address], conditions: { ready: true }, nodeName: metadata.name })),
+    ),
+  })).filter(({ ports, endpoints }) => ports.length > 0 && endpoints.length > 0);
+}
+
+/** `80,443`. If there is one port, its number tells what it serves. */
+function portsOf(text: string): SliceContent["ports"] {
+  const numbers = text.split(",").map(Number).filter(Boolean);
+  const [http, https] = numbers.length === 1 && numbers[0] === 443 ? [undefined, 443] : numbers;
+  return [
+    ...(http === undefined ? [] : [{ name: "http", port: http, protocol: "TCP" as const }]),
+    ...(https === undefined ? [] : [{ name: "https", port: https, protocol: "TCP" as const }]),
+  ];
+}

@@ -1,0 +1,57 @@
+/** The port through which the leader orders certificates (RFC 8555). */
+import type { Secret } from "../../../../api/kinds/secret.ts";
+
+export interface Issuer {
+  /** The URL of the certificate authority's directory. */
+  readonly directory: string;
+  readonly email: string;
+  /** Certificates in PEM by which the authority's server is verified, if the board's own do not suffice. */
+  readonly caBundle: string | undefined;
+  readonly externalAccount: { readonly keyId: string; readonly hmacKey: string } | undefined;
+}
+
+export interface CertificateOrder {
+  readonly issuer: Issuer;
+  /** In PEM. */
+  readonly accountKey: string;
+  readonly hosts: readonly string[];
+  /** Addresses of the boards that serve these hosts. */
+  readonly boards: readonly string[];
+}
+
+/** Both in PEM; the certificate with its chain. */
+export interface IssuedCertificate {
+  readonly certificate: string;
+  readonly key: string;
+}
+
+export interface CertificateFacts {
+  readonly hosts: readonly string[];
+  readonly validFromMs: number;
+  readonly validUntilMs: number;
+}
+
+export interface CertificateAuthority {
+  /** In PEM. */
+  makeAccountKey(): string;
+  /** The SHA-256 hash of the public key (RFC 7638). Undefined if the text is no usable key. */
+  thumbprintOf(accountKey: string): string | undefined;
+  /** Decodes base64. */
+  textOf(base64: string): string;
+  /** Undefined if the Secret's certificate cannot be used. */
+  factsOf(secret: Secret): CertificateFacts | undefined;
+  /** Rejects with an `OrderError` if there is a reason that a person can remove. */
+  order(order: CertificateOrder, signal: AbortSignal): Promise<IssuedCertificate>;
+}
+
+/** Its message continues "there is no new certificate, because". */
+export class OrderError extends Error {
+  override readonly name = "OrderError";
+  /** Before this time the authority refuses further orders. */
+  readonly notBeforeMs: number | undefined;
+
+  constructor(message: string, notBeforeMs?: number) {
+    super(message);
+    this.notBeforeMs = notBeforeMs;
+  }
+}

@@ -1,0 +1,48 @@
+/**
+ * When a certificate may be ordered again after failures. This is kept in the store, because certificate authorities limit
+ * failed orders, and the next leader must respect that, too.
+ */
+
+import { formatTime, parseTime } from "../../../../api/meta/time.ts";
+import { doublingMs } from "../../../../lib/backoff.ts";
+
+export interface FailedOrders {
+  /** Since the last certificate. */
+  readonly count: number;
+  readonly retryAtMs: number;
+  /** Identifies what was ordered. */
+  readonly asked: string;
+}
+
+/** Let's Encrypt allows 5 failures in an hour for each host. */
+const delays = { delayMsMin: 15 * 60_000, delayMsMax: 24 * 60 * 60_000 };
+/** People correct their settings and want to see the effect at once. */
+const correctionsMax = 3;
+
+export function afterFailure(
+  before: FailedOrders | undefined,
+  asked: string,
+  nowMs: number,
+  notBeforeMs = 0,
+): FailedOrders {
+  const count = (before?.count ?? 0) + 1;
+  const delayMs = doublingMs(delays, count - 1);
+  return { count, retryAtMs: Math.max(nowMs + delayMs, notBeforeMs), asked };
+}
+
+/** 0 if it may be ordered now. */
+export function delayBeforeRetry(failed: FailedOrders | undefined, asked: string, nowMs: number): number {
+  if (failed === undefined || (failed.asked !== asked && failed.count <= correctionsMax)) return 0;
+  return Math.max(0, failed.retryAtMs - nowMs);
+}
+
+/** `3 2026-01-01T00:00:00Z bcdfghjk`; undefined for any other text. */
+export function readFailedOrders(text: string | undefined): FailedOrders | undefined {
+  const [, count, time = "", asked = ""] = /^(\d{1,6}) (\S+) (\S+)$/.exec(text ?? "") ?? [];
+  const retryAtMs = parseTime(time);
+  return count === undefined || retryAtMs === undefined ? undefined : { count: Number(count), retryAtMs, asked };
+}
+
+export function writeFailedOrders({ count, retryAtMs, asked }: FailedOrders): string {
+  return `${count} ${formatTime(retryAtMs)} ${asked}`;
+}

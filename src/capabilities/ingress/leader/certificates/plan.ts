@@ -1,0 +1,144 @@
+/** Decides whether a certificate of an Ingress is to be ordered now, or why it cannot be. Pure. */
+import type { Ingress } from "../../../../api/kinds/networking/ingress.ts";
+import type { Secret } from "../../../../api/kinds/secret.ts";
+import { contentVersion } from "../../../../lib/content-version.ts";
+import { byAge } from "../../contract/ingress-class.ts";
+import { anyHost, nameOf } from "../../contract/ingress-routes.ts";
+import { orderedCertificates } from "../../contract/ordered-certificates.ts";
+import type { CertificateFacts, Issuer } from "./certificate-authority.ts";
+import { delayBeforeRetry, type FailedOrders } from "./failed-orders.ts";
+import type { ReadIssuer } from "./read-issuer.ts";
+
+/** On a Secret that Bramble made: the directory of the authority that has issued the certificate. */
+const authorityAnnotation = "bramble.io/certificate-authority";
+/** On such a Secret: the version of its data. If a person has changed them, the Secret is theirs. */
+const contentAnnotation = "bramble.io/certificate-version";
+
+/** The board's clock may be set meanwhile. */
+const recheckMsMax = 12 * 60 * 60_000;
+const millisecondsMin = 1_000;
+
+/** Everything that concerns the certificate of one Secret. */
+export interface CertificateWorld {
+  /** `<namespace>/<name>` of the Secret. */
+  readonly key: string;
+  /** All Ingresses that the boards serve. */
+  readonly ingresses: readonly Ingress[];
+  readonly issuer: (name: string) => ReadIssuer;
+  readonly secret: Secret | undefined;
+  /** Undefined if the Secret's certificate cannot be used. */
+  readonly facts: CertificateFacts | undefined;
+  readonly failed: FailedOrders | undefined;
+  readonly nowMs: number;
+}
+
+export type CertificatePlan =
+  /** Undefined if only a change can make another look necessary. */
+  | { readonly kind: "wait"; readonly recheckMs: number | undefined }
+  /** A person has to change something. */
+  | { readonly kind: "refuse"; readonly reason: string }
+  | { readonly kind: "order"; readonly issuer: Issuer; readonly hosts: readonly string[]; readonly asked: string };
+
+/** The Ingresses that want a certificate in this Secret, the oldest first. */
+export function ingressesFor(key: string, ingresses: readonly Ingress[]): readonly Ingress[] {
+  return ingresses.filter((ingress) => secretsOrderedFor(ingress).includes(key)).sort(byAge);
+}
+
+/** `<namespace>/<name>` of each. */
+export function secretsOrderedFor(ingress: Ingress): readonly string[] {
+  return orderedCertificates(ingress).map(({ secretName }) => `${ingress.metadata.namespace ?? ""}/${secretName}`);
+}
+
+export function planCertificate(world: CertificateWorld): CertificatePlan {
+  const { key, secret, facts, failed, nowMs } = world;
+  const wanting = ingressesFor(key, world.ingresses);
+  const wanted = wanting.flatMap((ingress) =>
+    orderedCertificates(ingress).filter(({ secretName }) => key.endsWith(`/${secretName}`)),
+  );
+  const [first] = wanted;
+  if (first === undefined) return { kind: "wait", recheckMs: undefined };
+  const refuse = (reason: string): CertificatePlan => ({ kind: "refuse", reason });
+  if (secret !== undefined && !isOwnSecret(secret))
+    return refuse(
+      `Secret ${key} was not made by Bramble, and is used as it is: delete the Secret to get a certificate from ${first.issuer}`,
+    );
+  const other = wanting.find(({ metadata }) => Object.keys(metadata.annotations ?? {}).some(isOfCertManager));
+  if (other !== undefined)
+    return refuse(
+      `Ingress ${nameOf(other)} asks cert-manager for its certificate, too: remove the annotation of one of the two`,
+    );
+  const hosts = Array.from(new Set(wanted.flatMap((each) => each.hosts))).sort();
+  const fault = hostFault(key, hosts, world.ingresses);
+  if (fault !== undefined) return refuse(fault);
+  const read = world.issuer(first.issuer);
+  if (read.kind === "unusable") return refuse(read.reason);
+  const { issuer } = read;
+  if (secret !== undefined && facts !== undefined && isMadeFor(secret, issuer, facts, hosts)) {
+    const leftMs = renewalMsOf(facts) - nowMs;
+    if (leftMs > 0) return waitFor(leftMs);
+  }
+  const asked = contentVersion([issuer, hosts]);
+  const delayMs = delayBeforeRetry(failed, asked, nowMs);
+  return delayMs > 0 ? waitFor(delayMs) : { kind: "order", issuer, hosts, asked };
+}
+
+function waitFor(delayMs: number): CertificatePlan {
+  return { kind: "wait", recheckMs: Math.min(recheckMsMax, Math.max(millisecondsMin, delayMs)) };
+}
+
+/** After two thirds of its life, as authorities recommend. */
+export function renewalMsOf({ validFromMs, validUntilMs }: CertificateFacts): number {
+  return validFromMs + ((validUntilMs - validFromMs) * 2) / 3;
+}
+
+function isMadeFor(
+  { metadata }: Secret,
+  { directory }: Issuer,
+  facts: CertificateFacts,
+  hosts: readonly string[],
+): boolean {
+  return metadata.annotations?.[authorityAnnotation] === directory && hosts.every((host) => facts.hosts.includes(host));
+}
+
+/** Whoever has a certificate for a host can pretend to be it, so an Ingress gets none for the site of another namespace. */
+function hostFault(key: string, hosts: readonly string[], ingresses: readonly Ingress[]): string | undefined {
+  if (hosts.length === 0 || hosts.includes(anyHost))
+    return "a certificate needs a name: list the hosts under spec.tls.hosts";
+  const wildcard = hosts.find((host) => host.startsWith("*"));
+  if (wildcard !== undefined)
+    return `${wildcard} cannot be proved by HTTP: list each host under spec.tls.hosts, or create the Secret with a certificate of your own`;
+  const [namespace] = key.split("/");
+  const aged = ingresses.toSorted(byAge);
+  for (const host of hosts) {
+    const holder = aged.find((ingress) => hostsOf(ingress).includes(host));
+    if (holder !== undefined && holder.metadata.namespace !== namespace)
+      return `${host} belongs to the older Ingress ${nameOf(holder)} of another namespace: remove the host from one of the two`;
+  }
+  return undefined;
+}
+
+function hostsOf({ spec: { rules = [], tls = [] } }: Ingress): readonly string[] {
+  return [...rules.flatMap(({ host }) => host ?? []), ...tls.flatMap(({ hosts }) => hosts ?? [])];
+}
+
+function isOfCertManager(annotation: string): boolean {
+  return /^(cert-manager\.io\/(cluster-)?issuer|kubernetes\.io\/tls-acme)$/.test(annotation);
+}
+
+/** Made by Bramble, and not changed by anybody else. */
+function isOwnSecret({ metadata, data }: Secret): boolean {
+  return metadata.annotations?.[contentAnnotation] === contentVersion(data ?? {});
+}
+
+/** `data` in base64. */
+export function secretFor(key: string, { directory }: Issuer, data: Readonly<Record<string, string>>): Secret {
+  const [namespace = "", name = ""] = key.split("/");
+  const annotations = { [authorityAnnotation]: directory, [contentAnnotation]: contentVersion(data) };
+  return {
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { namespace, name, annotations },
+    type: "kubernetes.io/tls",
+    data,
+  };
+}

@@ -1,0 +1,241 @@
+/** Orders the certificates of Ingresses that name an issuer, and puts them into the Secrets that the Ingresses name. */
+import { configMapResource } from "../../../../api/kinds/config-map.ts";
+import { eventResource } from "../../../../api/kinds/event.ts";
+import { type Ingress, ingressResource } from "../../../../api/kinds/networking/ingress.ts";
+import { ingressClassResource } from "../../../../api/kinds/networking/ingress-class.ts";
+import { type Secret, secretResource } from "../../../../api/kinds/secret.ts";
+import { base64OfText } from "../../../../api/meta/base64.ts";
+import { formatTime } from "../../../../api/meta/time.ts";
+import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
+import type { ControllerContext } from "../../../../client/controller-context.ts";
+import { defineController, versionsOf, watch } from "../../../../client/define-controller.ts";
+import { EventRecorder } from "../../../../client/event-recorder.ts";
+import { objectKey } from "../../../../client/object-cache.ts";
+import { isAlreadyExists, isConflict, isMissing, isNamespaceTerminating } from "../../../../client/refusal.ts";
+import { LastingEvents } from "../../../../controllers/lasting-events.ts";
+import { messageOf } from "../../../../lib/errors.ts";
+import { classOf, isOwnClass } from "../../contract/ingress-class.ts";
+import { thumbprintAnnotation, thumbprintOf } from "../../contract/ordered-certificates.ts";
+import { type CertificateAuthority, OrderError } from "./certificate-authority.ts";
+import { afterFailure, type FailedOrders, readFailedOrders, writeFailedOrders } from "./failed-orders.ts";
+import {
+  type CertificatePlan,
+  ingressesFor,
+  planCertificate,
+  renewalMsOf,
+  secretFor,
+  secretsOrderedFor,
+} from "./plan.ts";
+import { issuerNamespace, readIssuer } from "./read-issuer.ts";
+
+/** The Secret with the key of the fleet's account, which all authorities know it by. */
+const account = { namespace: issuerNamespace, name: "acme-account" };
+const accountField = "account.key";
+/** The ConfigMap with the failed orders, by `<namespace>.<name>` of the Secrets. */
+const failures = { namespace: issuerNamespace, name: "certificate-orders" };
+
+/** A manifest often brings an Ingress, its Secret and its issuer together. */
+const gatherMs = 1_000;
+const clockCheckMs = 60_000;
+const atSameTime = 2;
+
+interface OrderContext {
+  /** `<namespace>/<name>` of the Secret. */
+  readonly key: string;
+  /** As it was when the order was planned. */
+  readonly secret: Secret | undefined;
+  readonly wanting: readonly Ingress[];
+  readonly accountKey: string;
+  readonly boards: readonly string[];
+}
+
+/** `timeMs` is undefined while the clock may be wrong. */
+export function ingressCertificatesController(
+  context: ControllerContext,
+  authority: CertificateAuthority,
+  timeMs: () => number | undefined,
+): Controller {
+  const { client, informers } = context;
+  const ingresses = informers.for(ingressResource);
+  const classes = informers.for(ingressClassResource);
+  const secrets = informers.for(secretResource);
+  const configMaps = informers.for(configMapResource);
+  const recorder = new EventRecorder(client, eventResource, "ingress-certificates", context);
+  const refusals = new LastingEvents(recorder);
+
+  const served = () =>
+    Array.from(ingresses.cache.values()).filter(
+      (ingress) =>
+        ingress.metadata.deletionTimestamp === undefined &&
+        isOwnClass(classOf(ingress, Array.from(classes.cache.values()))),
+    );
+
+  async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    const all = served();
+    const wanting = ingressesFor(key, all);
+    if (wanting.length === 0) return done;
+    const nowMs = timeMs();
+    if (nowMs === undefined) return { kind: "after", delayMs: clockCheckMs };
+    const secret = secrets.cache.get(key);
+    const plan = planCertificate({
+      key,
+      ingresses: all,
+      issuer: (name) => {
+        const place = `${issuerNamespace}/${name}`;
+        return readIssuer(name, configMaps.cache.get(place), secrets.cache.get(place), authority.textOf);
+      },
+      secret,
+      facts: secret && authority.factsOf(secret),
+      failed: failedOrdersOf(key),
+      nowMs,
+    });
+    const refusal = plan.kind === "refuse" ? `no certificate is ordered, because ${plan.reason}` : undefined;
+    for (const ingress of wanting)
+      refusals.report(ingress, { type: "Warning", reason: "CertificateNotOrdered" }, refusal);
+    if (plan.kind === "refuse") return done;
+    if (plan.kind === "wait") return plan.recheckMs === undefined ? done : { kind: "after", delayMs: plan.recheckMs };
+
+    const accountKey = await ensureAccount(signal);
+    await tellBoards(wanting, accountKey, signal);
+    const boards = wanting.flatMap(({ status }) => (status.loadBalancer.ingress ?? []).flatMap(({ ip }) => ip ?? []));
+    // The boards' proxies answer the authority. When they listen, the Ingress's status changes.
+    if (boards.length === 0) return done;
+    return order(plan, { key, secret, wanting, accountKey, boards: Array.from(new Set(boards)) }, signal);
+  }
+
+  async function order(
+    { issuer, hosts, asked }: Extract<CertificatePlan, { kind: "order" }>,
+    { key, secret, wanting, accountKey, boards }: OrderContext,
+    signal: AbortSignal,
+  ): Promise<Outcome> {
+    const record = (type: "Normal" | "Warning", reason: string, message: string) => {
+      for (const ingress of wanting) recorder.record(ingress, { type, reason, message });
+    };
+    const { host } = new URL(issuer.directory);
+    try {
+      const { certificate, key: privateKey } = await authority.order({ issuer, accountKey, hosts, boards }, signal);
+      const data = { "tls.crt": base64OfText(certificate), "tls.key": base64OfText(privateKey) };
+      const next = secretFor(key, issuer, data);
+      const written = await write(key, secret, next, signal);
+      await secrets.caughtUp(written.metadata.resourceVersion, signal);
+      if (failedOrdersOf(key) !== undefined) await remember(key, null, signal);
+      const facts = authority.factsOf(written);
+      const renewal = facts === undefined ? "" : `; it will be renewed on ${formatTime(renewalMsOf(facts))}`;
+      record(
+        "Normal",
+        "CertificateIssued",
+        `Secret ${key} has a certificate of ${host} for ${hosts.join(", ")}${renewal}`,
+      );
+      return { kind: "after", delayMs: 0 };
+    } catch (error) {
+      if (signal.aborted || !(error instanceof OrderError)) throw error;
+      const nowMs = timeMs() ?? context.clock.nowMs();
+      const failed = afterFailure(failedOrdersOf(key), asked, nowMs, error.notBeforeMs);
+      await remember(key, writeFailedOrders(failed), signal);
+      record(
+        "Warning",
+        "CertificateFailed",
+        `there is no new certificate from ${host}, because ${error.message}. Next attempt: ${formatTime(failed.retryAtMs)}`,
+      );
+      return { kind: "after", delayMs: gatherMs };
+    }
+  }
+
+  /**
+   * The order took a while. If a person has made or changed the Secret meanwhile, this is refused, and it stays. After all
+   * other refusals, such as that of a quota, the next order must wait, since authorities limit orders.
+   */
+  async function write(key: string, secret: Secret | undefined, next: Secret, signal: AbortSignal): Promise<Secret> {
+    try {
+      return secret === undefined
+        ? await client.create(secretResource, next, signal)
+        : await client.update(secretResource, renewed(secret, next), signal);
+    } catch (error) {
+      if (signal.aborted || isOutdated(error) || isNamespaceTerminating(error)) throw error;
+      throw new OrderError(`Secret ${key} cannot be written (${messageOf(error)})`);
+    }
+  }
+
+  /** Returns the key of the fleet's account. */
+  async function ensureAccount(signal: AbortSignal): Promise<string> {
+    const known = await client.find(secretResource, account, signal);
+    const key = authority.textOf(known?.data?.[accountField] ?? "");
+    if (authority.thumbprintOf(key) !== undefined) return key;
+    const made = authority.makeAccountKey();
+    const data = { ...known?.data, [accountField]: base64OfText(made) };
+    if (known === undefined) {
+      const secret = { apiVersion: "v1", kind: "Secret", metadata: account, type: "Opaque", data } as const;
+      await client.create(secretResource, secret, signal);
+    } else await client.update(secretResource, { ...known, data }, signal);
+    return made;
+  }
+
+  /** With the thumbprint, every board's proxy can answer the authority. */
+  async function tellBoards(wanting: readonly Ingress[], accountKey: string, signal: AbortSignal): Promise<void> {
+    const thumbprint = authority.thumbprintOf(accountKey);
+    const all = Array.from(classes.cache.values());
+    for (const each of new Set(wanting.map((ingress) => classOf(ingress, all)))) {
+      if (each === undefined || thumbprintOf(each) === thumbprint) continue;
+      const patch = { metadata: { annotations: { [thumbprintAnnotation]: thumbprint } } };
+      const patched = await client.mergePatch(ingressClassResource, each.metadata, patch, signal);
+      await classes.caughtUp(patched.metadata.resourceVersion, signal);
+    }
+  }
+
+  function failedOrdersOf(key: string): FailedOrders | undefined {
+    return readFailedOrders(configMaps.cache.get(objectKey({ metadata: failures }))?.data?.[fieldOf(key)]);
+  }
+
+  /** `text` is null to forget. */
+  async function remember(key: string, text: string | null, signal: AbortSignal): Promise<void> {
+    const data = { [fieldOf(key)]: text };
+    if ((await client.find(configMapResource, failures, signal)) === undefined) {
+      // Two orders may fail at the same time.
+      await client.create(configMapResource, emptyFailures, signal).catch((error) => {
+        if (!isAlreadyExists(error)) throw error;
+      });
+    }
+    const written = await client.mergePatch(configMapResource, failures, { data }, signal);
+    await configMaps.caughtUp(written.metadata.resourceVersion, signal);
+  }
+
+  const orderedBy = (each: Iterable<Ingress>) => Array.from(each).flatMap(secretsOrderedFor);
+  const all = () => orderedBy(ingresses.cache.values());
+  return defineController(context, {
+    name: "ingress-certificates",
+    concurrency: atSameTime,
+    watches: [
+      watch(ingresses, (change) => orderedBy(versionsOf(change)), gatherMs),
+      watch(classes, all, gatherMs),
+      watch(
+        secrets,
+        ({ key }) => (key.startsWith(`${issuerNamespace}/`) || all().includes(key) ? all() : []),
+        gatherMs,
+      ),
+      watch(configMaps, ({ key }) => (isIssuer(key) ? all() : []), gatherMs),
+    ],
+    reconcile,
+  });
+}
+
+const emptyFailures = { apiVersion: "v1", kind: "ConfigMap", metadata: failures } as const;
+
+/** `<namespace>.<name>`: a namespace has no dot. */
+function fieldOf(key: string): string {
+  return key.replace("/", ".");
+}
+
+function isIssuer(key: string): boolean {
+  return key.startsWith(`${issuerNamespace}/`) && key !== objectKey({ metadata: failures });
+}
+
+/** The Secret differs from the one for which the certificate was ordered. */
+function isOutdated(error: unknown): boolean {
+  return isConflict(error) || isAlreadyExists(error) || isMissing(error);
+}
+
+/** Keeps the labels and annotations that others have added. */
+function renewed({ metadata }: Secret, next: Secret): Secret {
+  const annotations = { ...metadata.annotations, ...next.metadata.annotations };
+  return { ...next, metadata: { ...metadata, annotations } };
+}

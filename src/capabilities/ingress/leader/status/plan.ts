@@ -1,0 +1,184 @@
+/** Computes where Ingresses are reached, and what is wrong with them. */
+
+import type { Ingress } from "../../../../api/kinds/networking/ingress.ts";
+import type { IngressClass } from "../../../../api/kinds/networking/ingress-class.ts";
+import type { Node } from "../../../../api/kinds/node.ts";
+import type { Secret } from "../../../../api/kinds/secret.ts";
+import type { Service } from "../../../../api/kinds/service.ts";
+import { lacksNetwork } from "../../../../api/rules/scheduling/board-taints.ts";
+import { lanAddressOf } from "../../../../api/services/lan-address.ts";
+import { balancerAddresses } from "../../../../controllers/service-load-balancer/plan.ts";
+import { parseAddress } from "../../../../lib/ipv4.ts";
+import { sameJson } from "../../../../lib/same-json.ts";
+import { guardsOfService } from "../../contract/foreign-guards.ts";
+import {
+  byAge,
+  classOf,
+  ingressPortsAnnotation,
+  isOwnClass,
+  missingClassMessage,
+  servesClass,
+} from "../../contract/ingress-class.ts";
+import {
+  certificateSecrets,
+  type IngressProblem,
+  type IngressRoute,
+  ingressRoutes,
+} from "../../contract/ingress-routes.ts";
+import { orderedCertificates } from "../../contract/ordered-certificates.ts";
+import { readPasswords } from "../../contract/password-file.ts";
+import { externalServer, findServicePort } from "../../contract/service-port.ts";
+import { findSignInService } from "../../contract/sign-in-service.ts";
+import { classOfService, ingressServiceKey } from "../address/plan.ts";
+
+export interface IngressWorld {
+  readonly ingresses: readonly Ingress[];
+  readonly classes: readonly IngressClass[];
+  readonly nodes: readonly Node[];
+  service(key: string): Service | undefined;
+  secret(key: string): Secret | undefined;
+  /** Why browsers do not trust the Secret's certificate for these hosts; undefined if they may. */
+  certificateFault(secret: Secret, hosts: readonly string[]): string | undefined;
+}
+
+export interface IngressPlan {
+  /** Those whose status changes. */
+  readonly statuses: readonly { readonly ingress: Ingress; readonly status: Ingress["status"] }[];
+  readonly problems: readonly IngressProblem[];
+}
+
+/** Ingresses of other controllers are left to them. */
+export function planIngresses(world: IngressWorld): IngressPlan {
+  const byClass = Map.groupBy(world.ingresses, (ingress) => classOf(ingress, world.classes));
+  const own = Array.from(byClass).flatMap(([ingressClass, ingresses]) =>
+    isOwnClass(ingressClass) ? [{ ingressClass, ingresses: ingresses.toSorted(byAge) }] : [],
+  );
+  const statuses = own.flatMap(({ ingressClass, ingresses }) => {
+    const serving = boardsServing(ingressClass, world.nodes);
+    const service = world.service(ingressServiceKey(ingressClass.metadata.name));
+    // A person may have a Service of that name.
+    const isForIngresses = service !== undefined && classOfService(service) !== undefined;
+    const own = isForIngresses && serving.length > 0 ? lanAddressOf(service) : undefined;
+    const statusWith = (boards: readonly Node[]) => {
+      const addresses = addressesOf(own, balancerAddresses(boards)).map((ip) => ({ ip }));
+      return { loadBalancer: addresses.length === 0 ? {} : { ingress: addresses } };
+    };
+    const withTls = statusWith(serving);
+    const plain = statusWith(
+      serving.filter(({ metadata }) => metadata.annotations?.[ingressPortsAnnotation] !== "443"),
+    );
+    return ingresses.flatMap((ingress) => {
+      const status = (ingress.spec.tls ?? []).length > 0 ? withTls : plain;
+      return sameJson(ingress.status, status) ? [] : [{ ingress, status }];
+    });
+  });
+  const problems = own.flatMap(({ ingresses }) => problemsOf(ingresses, world));
+  return {
+    statuses,
+    problems: [...problems, ...(byClass.get(undefined) ?? []).flatMap((each) => classProblem(each, world))],
+  };
+}
+
+/**
+ * The class's own address on the LAN in place of the boards', which follow it if none of them seems to be on that LAN: then
+ * nobody may answer for it. The leader does not know the LAN's size; most have 256 addresses.
+ */
+function addressesOf(own: string | undefined, boards: readonly string[]): readonly string[] {
+  if (own === undefined) return boards;
+  const lan = own.slice(0, own.lastIndexOf(".") + 1);
+  return boards.some((address) => address.startsWith(lan)) ? [own] : [own, ...boards];
+}
+
+function classProblem(ingress: Ingress, { classes }: IngressWorld): readonly IngressProblem[] {
+  const message = missingClassMessage(ingress, classes);
+  return message === undefined ? [] : [{ ingress, reason: "IngressClassNotFound", message }];
+}
+
+/** Those whose proxies listen for Ingresses of this class, and can reach pods. */
+export function boardsServing(ingressClass: IngressClass, nodes: Iterable<Node>): readonly Node[] {
+  return Array.from(nodes).filter((node) => {
+    const { labels, annotations } = node.metadata;
+    const isListening = (annotations?.[ingressPortsAnnotation] ?? "") !== "";
+    return isListening && !lacksNetwork(node) && servesClass(labels, ingressClass);
+  });
+}
+
+function problemsOf(ingresses: readonly Ingress[], world: IngressWorld): readonly IngressProblem[] {
+  const { routes, problems } = ingressRoutes(ingresses, ({ metadata }, name) =>
+    guardsOfService(world.service(`${metadata.namespace ?? ""}/${name}`)?.metadata.annotations),
+  );
+  return [
+    ...problems,
+    ...routes.flatMap((route) => serviceProblem(route, world) ?? []),
+    ...routes.flatMap((route) => accessProblems(route, routes, world)),
+    ...ingresses.flatMap((ingress) =>
+      certificateSecrets(ingress).flatMap((key) => certificateProblem(ingress, key, world) ?? []),
+    ),
+  ];
+}
+
+function accessProblems(
+  route: IngressRoute,
+  routes: readonly IngressRoute[],
+  world: IngressWorld,
+): readonly IngressProblem[] {
+  const { ingress, settings } = route;
+  const { password, signIn } = settings.access;
+  const secret = password && world.secret(`${ingress.metadata.namespace ?? ""}/${password.secretName}`);
+  const passwords = password && readPasswords(secret && (secret.data ?? {}), password);
+  const asked = signIn && findSignInService(signIn.url, route, routes, (key) => world.service(key) !== undefined);
+  const problem = (reason: string, why: string) => [{ ingress, reason, message: `requests get 503, because ${why}` }];
+  if (typeof passwords === "string") return problem("PasswordsUnusable", passwords);
+  if (typeof asked === "string") return problem("SignInUnusable", `auth-url cannot be asked: ${asked}`);
+  if (asked === undefined || "external" in asked) return [];
+  const inNamespace = { ...ingress, metadata: { ...ingress.metadata, namespace: asked.namespace } };
+  const found = serviceProblem({ ...route, ingress: inNamespace, service: asked.service }, world);
+  return found === undefined
+    ? []
+    : [{ ingress, reason: "SignInUnusable", message: `${found.message}, which auth-url names` }];
+}
+
+function serviceProblem({ ingress, service }: IngressRoute, world: IngressWorld): IngressProblem | undefined {
+  const key = `${ingress.metadata.namespace ?? ""}/${service.name}`;
+  const found = world.service(key);
+  if (found === undefined)
+    return { ingress, reason: "ServiceNotFound", message: `requests get 503, because there is no Service ${key}` };
+  const { type, externalName = "", ports = [] } = found.spec;
+  if (type === "ExternalName" && parseAddress(externalName) !== undefined)
+    return {
+      ingress,
+      reason: "ServiceNotSupported",
+      message: `requests get 503, because the externalName of Service ${key} is the address ${externalName}, and must be a name: for an address, create a Service without a selector and an EndpointSlice`,
+    };
+  const isThere =
+    type === "ExternalName"
+      ? externalServer(externalName, ports, service.port) !== undefined
+      : findServicePort(ports, service.port) !== undefined;
+  if (isThere) return undefined;
+  const port = service.port.name ?? service.port.number;
+  return {
+    ingress,
+    reason: "ServicePortNotFound",
+    message: `requests get 503, because Service ${key} has no port ${port}`,
+  };
+}
+
+function certificateProblem(ingress: Ingress, key: string, world: IngressWorld): IngressProblem | undefined {
+  const secret = world.secret(key);
+  const instead = "browsers get a certificate that they do not trust, because";
+  // While it is ordered, there are events about that.
+  const isOrdered = orderedCertificates(ingress).length > 0;
+  if (secret === undefined)
+    return isOrdered
+      ? undefined
+      : { ingress, reason: "SecretNotFound", message: `${instead} there is no Secret ${key}` };
+  const fault = world.certificateFault(secret, isOrdered ? [] : hostsOfSecret(ingress, secret.metadata.name));
+  if (fault === undefined) return undefined;
+  return { ingress, reason: "CertificateUnusable", message: `${instead} that of Secret ${key} is unusable: ${fault}` };
+}
+
+function hostsOfSecret({ spec: { tls = [], rules = [] } }: Ingress, name: string): readonly string[] {
+  return tls
+    .filter(({ secretName }) => secretName === name)
+    .flatMap(({ hosts }) => hosts ?? rules.flatMap(({ host }) => host ?? []));
+}

@@ -1,0 +1,70 @@
+/** Writes where Ingresses are reached, and records events about what is wrong with them. */
+import { eventResource } from "../../../../api/kinds/event.ts";
+import { ingressResource } from "../../../../api/kinds/networking/ingress.ts";
+import { ingressClassResource } from "../../../../api/kinds/networking/ingress-class.ts";
+import { nodeResource } from "../../../../api/kinds/node.ts";
+import { type Secret, secretResource } from "../../../../api/kinds/secret.ts";
+import { serviceResource } from "../../../../api/kinds/service.ts";
+import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
+import type { ControllerContext } from "../../../../client/controller-context.ts";
+import { defineController, watch } from "../../../../client/define-controller.ts";
+import { EventRecorder } from "../../../../client/event-recorder.ts";
+import { LastingEvents } from "../../../../controllers/lasting-events.ts";
+import { StatusWriter } from "../../../../controllers/status-writer.ts";
+import { planIngresses } from "./plan.ts";
+
+const key = "all";
+/** A manifest often brings an Ingress before its Service, and boards that start together are one change. */
+const gatherMs = 1000;
+
+/** `certificateFault`: why browsers do not trust a Secret's certificate for these hosts; undefined if they may. */
+export function ingressController(
+  context: ControllerContext,
+  certificateFault: (secret: Secret, hosts: readonly string[]) => string | undefined,
+): Controller {
+  const { client, informers } = context;
+  const ingresses = informers.for(ingressResource);
+  const classes = informers.for(ingressClassResource);
+  const nodes = informers.for(nodeResource);
+  const services = informers.for(serviceResource);
+  const secrets = informers.for(secretResource);
+  const status = new StatusWriter(client, ingressResource, ingresses);
+  const events = new LastingEvents(new EventRecorder(client, eventResource, "ingress", context));
+  const reasons = new Set<string>();
+
+  async function reconcile(_key: string, signal: AbortSignal): Promise<Outcome> {
+    const all = Array.from(ingresses.cache.values()).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+    const plan = planIngresses({
+      ingresses: all,
+      classes: Array.from(classes.cache.values()),
+      nodes: Array.from(nodes.cache.values()),
+      service: (name) => services.cache.get(name),
+      secret: (name) => secrets.cache.get(name),
+      certificateFault,
+    });
+    for (const { reason } of plan.problems) reasons.add(reason);
+    for (const ingress of all) {
+      for (const reason of reasons) {
+        const found = plan.problems.filter((problem) => problem.ingress === ingress && problem.reason === reason);
+        const message =
+          found.length === 0 ? undefined : Array.from(new Set(found.map((problem) => problem.message))).join("; ");
+        events.report(ingress, { type: "Warning", reason }, message);
+      }
+    }
+    for (const { ingress, status: next } of plan.statuses) await status.write(ingress, next, undefined, signal);
+    return done;
+  }
+
+  const whileNeeded = () => (ingresses.cache.size === 0 ? [] : [key]);
+  return defineController(context, {
+    name: "ingress",
+    watches: [
+      watch(ingresses, () => [key], gatherMs),
+      watch(classes, whileNeeded, gatherMs),
+      watch(nodes, whileNeeded, gatherMs),
+      watch(services, whileNeeded, gatherMs),
+      watch(secrets, whileNeeded, gatherMs),
+    ],
+    reconcile,
+  });
+}

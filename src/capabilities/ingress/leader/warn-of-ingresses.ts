@@ -1,0 +1,54 @@
+/** Warns of what the boards do not obey in the Ingresses that they serve, and in the Services behind them. */
+
+import { isIngress, isIngressClass, isService } from "../../../api/kinds/kind-guards.ts";
+import { type Ingress, ingressResource } from "../../../api/kinds/networking/ingress.ts";
+import { ingressClassResource } from "../../../api/kinds/networking/ingress-class.ts";
+import { serviceResource } from "../../../api/kinds/service.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import type { AnyResource } from "../../../api/resource.ts";
+import type { MutatingStep } from "../../../apiserver/admission/admission.ts";
+import { type ObjectStore, readCollection } from "../../../apiserver/storage/object-store.ts";
+import { guardsOfService } from "../contract/foreign-guards.ts";
+import { classOf, isOwnClass, missingClassMessage } from "../contract/ingress-class.ts";
+import { nameOf } from "../contract/ingress-routes.ts";
+import { ingressWarnings } from "../contract/ingress-warnings.ts";
+
+/** Of a change, only the warnings that it adds. */
+export const warnOfIngresses: MutatingStep = (context, { subresource, namespace, object, oldObject, warn }) => {
+  const isGuarded = isService(object) && guardsOfService(object.metadata.annotations).length > 0;
+  if (subresource !== undefined || !(isIngress(object) || isGuarded)) return object;
+  return addedWarnings(context.fleet, namespace, object, oldObject).then((warnings) => {
+    for (const text of warnings) warn(text);
+    return object;
+  });
+};
+
+async function addedWarnings(
+  fleet: ObjectStore,
+  namespace: string | undefined,
+  object: ApiObject,
+  oldObject: ApiObject | undefined,
+): Promise<readonly string[]> {
+  const read = async (resource: AnyResource, within: string | undefined) =>
+    (await readCollection(fleet, resource, within)).map((found) => found.object);
+  const classes = (await read(ingressClassResource, undefined)).filter(isIngressClass);
+  const stored = await read(serviceResource, namespace);
+  const warningsOf = (ingress: Ingress, services: readonly ApiObject[]) => {
+    const guardsOf = (_: Ingress, name: string) =>
+      guardsOfService(services.find(({ metadata }) => metadata.name === name)?.metadata.annotations);
+    if (isOwnClass(classOf(ingress, classes))) return ingressWarnings(ingress, guardsOf);
+    return [missingClassMessage(ingress, classes) ?? []].flat();
+  };
+  const added = (now: readonly string[], before: readonly string[]) => now.filter((text) => !before.includes(text));
+  if (isIngress(object)) {
+    const before = oldObject !== undefined && isIngress(oldObject) ? warningsOf(oldObject, stored) : [];
+    return added(warningsOf(object, stored), before);
+  }
+  return (await read(ingressResource, namespace))
+    .filter(isIngress)
+    .flatMap((ingress) =>
+      added(warningsOf(ingress, [object, ...stored]), warningsOf(ingress, stored)).map(
+        (text) => `Ingress ${nameOf(ingress)}: ${text}`,
+      ),
+    );
+}

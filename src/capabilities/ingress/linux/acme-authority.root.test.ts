@@ -1,0 +1,79 @@
+import { X509Certificate } from "node:crypto";
+import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { loopbackNetwork } from "../../../../test/support/loopback-network.ts";
+import { secretResource } from "../../../api/kinds/secret.ts";
+import { parseOrRefuse } from "../../../api/parse-object.ts";
+import { silentLogger } from "../../../lib/logger.ts";
+import { systemClock } from "../../../platform/host/system-clock.ts";
+import { aClass } from "../contract/testing/ingresses.ts";
+import { OrderError } from "../leader/certificates/certificate-authority.ts";
+import { acmeAuthority } from "./acme-authority.ts";
+import { anIngress, ProxyUnderTest, toService } from "./testing/proxy-under-test.ts";
+import { TestAuthority } from "./testing/test-authority.ts";
+
+const directory = await mkdtemp(join(tmpdir(), "orders-"));
+const authority = acmeAuthority({ directory, clock: systemClock, log: silentLogger });
+const accountKey = authority.makeAccountKey();
+const externalAccount = {
+  keyId: "customer-1",
+  hmacKey: "zWNDZM6eQGHWpSRTPal5eIUYFTu7EajVIoguysqZ9wG44nMEtx3MUAsUDkMTQ12W",
+};
+
+let proxy: ProxyUnderTest;
+let server: TestAuthority;
+beforeAll(async () => {
+  proxy = await ProxyUnderTest.start(`${loopbackNetwork}.4.1`);
+  const accounts = { [externalAccount.keyId]: externalAccount.hmacKey };
+  server = await TestAuthority.start({ address: `${loopbackNetwork}.4.2`, names: proxy.names, accounts });
+  const annotations = { "bramble.io/acme-thumbprint": authority.thumbprintOf(accountKey) };
+  const tls = [{ hosts: ["a.example.org", "site.none"], secretName: "site" }];
+  const rules = [
+    { host: "a.example.org", http: { paths: [{ path: "/", pathType: "Prefix", backend: toService("web") }] } },
+  ];
+  const ingress = anIngress(
+    "site",
+    { ingressClassName: "bramble", tls, rules },
+    { "ingress.bramble.io/certificate-issuer": "test" },
+  );
+  const classes = [aClass("bramble", "bramble.io/ingress", annotations)];
+  await proxy.serve([ingress], { web: ["10.42.1.2"] }, new Map(), { classes });
+}, 60_000);
+afterAll(async () => {
+  await server[Symbol.asyncDispose]();
+  await proxy[Symbol.asyncDispose]();
+  await rm(directory, { recursive: true });
+});
+
+function order(hosts: readonly string[], changes: object = {}) {
+  const issuer = {
+    directory: server.directory,
+    email: "me@example.org",
+    caBundle: server.caBundle,
+    externalAccount,
+    ...changes,
+  };
+  return authority.order({ issuer, accountKey, hosts, boards: [proxy.address] }, new AbortController().signal);
+}
+
+it("a certificate is issued for a host that the proxy serves", async () => {
+  const { certificate, key } = await order(["a.example.org"]);
+  expect(new X509Certificate(certificate).subjectAltName).toBe("DNS:a.example.org");
+  const data = { "tls.crt": btoa(certificate), "tls.key": btoa(key) };
+  const secret = parseOrRefuse(secretResource, { metadata: { name: "site", namespace: "default" }, data });
+  expect(authority.factsOf(secret)?.hosts).toEqual(["a.example.org"]);
+  expect(await readdir(directory)).toEqual([]);
+});
+
+it.each([
+  ["a name without an address", ["site.none"], {}, /it finds no address of site\.none \(.*\): create the name/],
+  ["a server that nobody trusts", ["a.example.org"], { caBundle: undefined }, /cannot be verified .* into ca-bundle/],
+  ["an unknown customer", ["a.example.org"], { externalAccount: undefined }, /set eab-key-id/],
+  ["no authority", ["a.example.org"], { directory: "https://127.77.4.3:14000/dir" }, /does not answer/],
+])("the reason is named: %s", async (_, hosts, changes, reason) => {
+  const error = await order(hosts, changes).catch((thrown: unknown) => thrown);
+  expect(error).toBeInstanceOf(OrderError);
+  expect(String(error)).toMatch(reason);
+});

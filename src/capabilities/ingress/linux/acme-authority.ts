@@ -1,0 +1,180 @@
+/**
+ * Orders certificates with the program `lego`. It answers no question of the authority itself: the boards' proxies do, with
+ * the thumbprint of the account.
+ */
+import { spawn } from "node:child_process";
+import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, X509Certificate } from "node:crypto";
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { request } from "node:http";
+import { dirname, join } from "node:path";
+import { type Clock, delay } from "../../../lib/clock.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import type { Logger } from "../../../lib/logger.ts";
+import { installProgram } from "../../../platform/host/install-program.ts";
+import { isInstalled, searchPath } from "../../../platform/host/run-command.ts";
+import {
+  type CertificateAuthority,
+  type CertificateFacts,
+  type CertificateOrder,
+  type IssuedCertificate,
+  OrderError,
+} from "../leader/certificates/certificate-authority.ts";
+import { readCertificate } from "./certificates.ts";
+import { orderFailure } from "./order-failure.ts";
+
+const program = "lego";
+const timeoutMs = 5 * 60_000;
+const outputLengthMax = 100_000;
+/** A board may have to reload its proxy first. One that the leader cannot reach may still be reached by the authority. */
+const boardsAnswerWithinMs = 20_000;
+const askEveryMs = 500;
+
+export interface AcmeAuthorityOptions {
+  /** In memory, since private keys are there. */
+  readonly directory: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+export function acmeAuthority({ directory, clock, log }: AcmeAuthorityOptions): CertificateAuthority {
+  return {
+    makeAccountKey() {
+      const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+      return privateKey.export({ type: "sec1", format: "pem" }).toString();
+    },
+    thumbprintOf,
+    textOf: (base64) => Buffer.from(base64, "base64").toString(),
+    factsOf: ({ data = {} }) => {
+      const read = readCertificate(data);
+      return read.kind === "usable" ? factsIn(read.pem) : undefined;
+    },
+    async order(order, signal) {
+      if (!isInstalled(program)) {
+        log.info("installing lego, which the first ordered certificate needs");
+        await installProgram(program).catch((error) => {
+          throw new OrderError(messageOf(error));
+        });
+      }
+      await untilBoardsAnswer(order, clock, signal);
+      return orderWith(directory, order, signal);
+    },
+  };
+}
+
+function thumbprintOf(accountKey: string): string | undefined {
+  try {
+    const { crv, kty, x, y } = createPublicKey(createPrivateKey(accountKey)).export({ format: "jwk" });
+    // RFC 7638, section 3: these members in this order.
+    return kty === "EC"
+      ? createHash("sha256").update(JSON.stringify({ crv, kty, x, y })).digest("base64url")
+      : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function factsIn(pem: string): CertificateFacts {
+  const { subjectAltName = "", validFromDate, validToDate } = new X509Certificate(pem);
+  return {
+    hosts: Array.from(subjectAltName.matchAll(/DNS:([^,\s]+)/g), ([, host = ""]) => host),
+    validFromMs: validFromDate.getTime(),
+    validUntilMs: validToDate.getTime(),
+  };
+}
+
+async function orderWith(
+  runDirectory: string,
+  { issuer, accountKey, hosts }: CertificateOrder,
+  signal: AbortSignal,
+): Promise<IssuedCertificate> {
+  const { directory, email, caBundle, externalAccount } = issuer;
+  await mkdir(runDirectory, { recursive: true, mode: 0o700 });
+  const place = await mkdtemp(join(runDirectory, "order-"));
+  try {
+    // Where lego keeps the key of the account with this address at this authority.
+    const server = new URL(directory).host.replaceAll(":", "_");
+    const keyFile = join(place, "accounts", server, email, "keys", `${email}.key`);
+    const web = join(place, "web");
+    const trusted = join(place, "authority.pem");
+    await mkdir(dirname(keyFile), { recursive: true, mode: 0o700 });
+    await mkdir(web);
+    await writeFile(keyFile, accountKey, { mode: 0o600 });
+    if (caBundle !== undefined) await writeFile(trusted, caBundle);
+    const account = externalAccount && ["--eab", "--kid", externalAccount.keyId, "--hmac", externalAccount.hmacKey];
+    const options = [
+      ...["--server", directory, "--accept-tos", "--email", email, ...(account ?? [])],
+      ...["--path", place, "--key-type", "ec256", "--http", "--http.webroot", web],
+      ...hosts.flatMap((host) => ["--domains", host]),
+    ];
+    const { status, output } = await run(
+      [...options, "run"],
+      caBundle === undefined ? {} : { LEGO_CA_CERTIFICATES: trusted },
+      signal,
+    );
+    if (status !== 0) throw orderFailure(output, directory, hosts);
+    const issued = join(place, "certificates");
+    const names = await readdir(issued);
+    const read = (ending: RegExp) => readFile(join(issued, names.find((name) => ending.test(name)) ?? ""), "utf8");
+    return { certificate: await read(/(?<!\.issuer)\.crt$/), key: await read(/\.key$/) };
+  } finally {
+    await rm(place, { recursive: true, force: true });
+  }
+}
+
+function run(
+  options: readonly string[],
+  env: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+): Promise<{ readonly status: number | null; readonly output: string }> {
+  return new Promise((resolve, reject) => {
+    const path = searchPath();
+    const child = spawn(program, options, {
+      stdio: ["ignore", "pipe", "pipe"],
+      env: { PATH: path, LC_ALL: "C", ...env },
+      cwd: "/",
+      timeout: timeoutMs,
+      signal,
+    });
+    let output = "";
+    const keep = (text: string) => {
+      output = (output + text).slice(-outputLengthMax);
+    };
+    child.stdout.setEncoding("utf8").on("data", keep);
+    child.stderr.setEncoding("utf8").on("data", keep);
+    child.on("error", reject);
+    child.on("close", (status) => resolve({ status, output }));
+  });
+}
+
+/** Returns after a while if some never do. */
+async function untilBoardsAnswer(
+  { boards, hosts, accountKey }: CertificateOrder,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<void> {
+  const expected = `bramble.${thumbprintOf(accountKey)}`;
+  const deadlineMs = clock.monotonicMs() + boardsAnswerWithinMs;
+  const [host = ""] = hosts;
+  while (clock.monotonicMs() < deadlineMs) {
+    const answers = await Promise.all(boards.map((board) => answerOf(board, host, signal)));
+    if (answers.every((answer) => answer === expected)) return;
+    await delay(clock, askEveryMs, signal);
+  }
+}
+
+/** Undefined if the board does not answer. */
+function answerOf(board: string, host: string, signal: AbortSignal): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const path = "/.well-known/acme-challenge/bramble";
+    const asked = request({ host: board, path, headers: { host }, agent: false, timeout: 2_000, signal });
+    asked.on("error", () => resolve(undefined)).on("timeout", () => asked.destroy());
+    asked.on("response", (response) => {
+      let text = "";
+      response.setEncoding("utf8").on("data", (part: string) => {
+        text = (text + part).slice(0, 200);
+      });
+      response.on("close", () => resolve(text));
+    });
+    asked.end();
+  });
+}

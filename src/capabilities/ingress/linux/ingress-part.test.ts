@@ -1,0 +1,17 @@
+import { expect, it } from "vitest";
+import { anIngress, aRule } from "../contract/testing/ingresses.ts";
+import { problemsOf } from "./ingress-part.ts";
+
+it("what the proxy refuses is reported on the Ingress at fault alone", () => {
+  const state = {
+    ports: [80, 443],
+    problem: undefined,
+    refusedIngresses: new Map([["default/odd", "haproxy 2.6.12: timer overflow"]]),
+    refusedCertificates: new Map([["default/weak", "key too small"]]),
+  };
+  const reasons = ["odd", "weak", "sound"].map((name) => {
+    const ingress = anIngress(name, { rules: [aRule(name, "web")], tls: [{ secretName: name }] });
+    return problemsOf(ingress, state).map(({ reason }) => reason);
+  });
+  expect(reasons).toEqual([["IngressRefused"], ["CertificateRefused"], []]);
+});

@@ -1,0 +1,390 @@
+/**
+ * Keeps one HAProxy running for the Ingresses of this board, and none where there are none. A configuration that HAProxy
+ * refuses never replaces a working one, and an Ingress that it refuses is left out.
+ */
+
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { doublingMs } from "../../../lib/backoff.ts";
+import { pulseMs } from "../../../lib/clock.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
+import { childrenOf, Silence } from "../../../platform/host/frozen-process.ts";
+import { installProxy } from "../../../platform/host/install-program.ts";
+import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts";
+import { isInstalled } from "../../../platform/host/run-command.ts";
+import type { WantedProxy } from "../board/ingress-view.ts";
+import { servesIpv6 } from "../board/proxy-config.ts";
+import type { SecretData } from "../board/proxy-plan.ts";
+import { assignSlots, type ServerSlots, slotCommands } from "../board/server-slots.ts";
+import { readCertificate } from "./certificates.ts";
+import { isPortFree } from "./free-ports.ts";
+import { contentDigest, type ProxyContent, useFiles, writeFiles, writeServers } from "./proxy-files.ts";
+import {
+  endFrozenProxy,
+  proxyFailure,
+  proxyPaths,
+  proxyVersion,
+  reloadProxy,
+  startProxy,
+  untilEnded,
+} from "./proxy-process.ts";
+import { type ProxyRecord, readProxyRecord, writeProxyRecord } from "./proxy-record.ts";
+import { changeServers, workerOf } from "./proxy-socket.ts";
+import { refusedIngresses } from "./refused-ingresses.ts";
+
+/** Several Ingresses often change together, and every reload costs a process. */
+const gatherMs = 200;
+const problemCheckMs = 10_000;
+/** Most probes only check that the process exists. */
+const probesPerQuestion = 6;
+const probeAnswerMs = 2_000;
+/** Each attempt may download the lists of all packages. */
+const installAgain = { delayMsMin: 4_000, delayMsMax: 600_000 };
+
+const proxyFailed: Fault = {
+  reason: "ProxyFailed",
+  message: "the board does not serve Ingresses as they are declared",
+  remedy: "see kubectl describe ingress",
+  condition: "Degraded",
+};
+
+export interface ProxyState {
+  /** On which the board serves Ingresses. */
+  readonly ports: readonly number[];
+  /** Why it does not serve all of them, or not all of their ports. */
+  readonly problem: ProxyProblem | undefined;
+  /** HAProxy's version and its reason, by `<namespace>/<name>` of the Ingresses that are left out. */
+  readonly refusedIngresses: ReadonlyMap<string, string>;
+  /** HAProxy's reason by `<namespace>/<name>` of the Secrets whose hosts get the board's own certificate. */
+  readonly refusedCertificates: ReadonlyMap<string, string>;
+}
+
+type ContentWithout = (leftOut: Iterable<string>) => ProxyContent;
+
+export interface ProxyProblem {
+  readonly reason: string;
+  readonly message: string;
+}
+
+export interface IngressProxyOptions extends PartContext {
+  /** In memory, since private keys are there: `/run/bramble/ingress`. */
+  readonly directory: string;
+  /** The address to listen on; all of the board's by default. */
+  readonly address?: string;
+  /** Likewise for IPv6. */
+  readonly ipv6Address?: string;
+  /** See `ProxySettings`. */
+  readonly nameServer: string;
+  /** Undefined where the board serves none. */
+  readonly httpPort: number | undefined;
+  readonly httpsPort: number | undefined;
+  readonly onState: (state: ProxyState) => void;
+}
+
+export class IngressProxy {
+  readonly #options: IngressProxyOptions;
+  #record: ProxyRecord | undefined;
+  #wanted: { readonly proxy: WantedProxy | undefined } | undefined;
+  /** What the running proxy does completely. */
+  #served: WantedProxy | undefined;
+  /** `digest`: of the content with all Ingresses. While that stays, they need not be searched again. */
+  #refused: { readonly digest: string; readonly ingresses: ReadonlyMap<string, string> } | undefined;
+  #refusedCertificates: ReadonlyMap<string, string> = new Map();
+  readonly #loop: PartLoop;
+  readonly #silence = new Silence();
+  #probes = 0;
+  #installFailure: { readonly error: unknown; readonly count: number; readonly againMs: number } | undefined;
+  #cancelGather: (() => void) | undefined;
+
+  private constructor(options: IngressProxyOptions, record: ProxyRecord | undefined) {
+    this.#options = options;
+    this.#record = record;
+    this.#loop = new PartLoop(
+      {
+        name: "ingress",
+        failure: proxyFailed,
+        retryMsMax: 30_000,
+        // The first Ingress installs HAProxy.
+        reconcileMsMax: 3_600_000,
+        reconcile: (damage) => this.#reconcile(damage),
+        probe: { everyMs: pulseMs, isNeeded: () => this.#record !== undefined, run: () => this.#probe() },
+      },
+      options,
+    );
+  }
+
+  /** Finds the proxy of an earlier process. */
+  static async open(options: IngressProxyOptions): Promise<IngressProxy> {
+    const record = await readProxyRecord(options.directory);
+    return new IngressProxy(options, record !== undefined && isRunning(record) ? record : undefined);
+  }
+
+  /** Of the running proxy. */
+  get record(): ProxyRecord | undefined {
+    return this.#record;
+  }
+
+  /** On which it listens. */
+  get ports(): readonly number[] {
+    return this.#record?.ports ?? [];
+  }
+
+  /** Undefined where the board serves no Ingress. Until the first call, the proxy of an earlier process goes on. */
+  want(proxy: WantedProxy | undefined): void {
+    if (proxy === undefined && this.#wanted !== undefined && this.#wanted.proxy === undefined) return;
+    this.#wanted = { proxy };
+    this.#cancelGather ??= this.#options.clock.after(gatherMs, () => {
+      this.#cancelGather = undefined;
+      this.#loop.wake();
+    });
+  }
+
+  /** Leaves the proxy running. */
+  stop(): Promise<void> {
+    this.#cancelGather?.();
+    return this.#loop.stop();
+  }
+
+  async #probe(): Promise<string | undefined> {
+    const { directory, clock } = this.#options;
+    const proxy = this.#record;
+    if (proxy === undefined) return undefined;
+    if (!isRunning(proxy)) return "haproxy had ended";
+    this.#probes += 1;
+    if (this.#probes % probesPerQuestion !== 0 && !this.#silence.isSuspect) return undefined;
+    const askedMs = clock.monotonicMs();
+    if ((await workerOf(join(directory, proxyPaths.socket), probeAnswerMs)) !== undefined) this.#silence.end();
+    else if (this.#silence.miss([proxy.pid, ...childrenOf(proxy.pid)], askedMs, clock.monotonicMs()))
+      return "haproxy was frozen";
+    return undefined;
+  }
+
+  async #reconcile(damage: string | undefined): Promise<Outcome> {
+    const wanted = this.#wanted?.proxy;
+    if (damage !== undefined && this.#record !== undefined) await endFrozenProxy(this.#record, this.#options.clock);
+    if (damage !== undefined) this.#silence.end();
+    if (this.#record !== undefined && !isRunning(this.#record)) this.#record = undefined;
+    if (this.#record !== undefined && wanted !== undefined && wanted === this.#served) return {};
+    this.#served = undefined;
+    const taken = await (wanted === undefined ? this.#end() : this.#serve(wanted)).catch((error: unknown) => {
+      this.#report({ reason: proxyFailed.reason, message: messageOf(error) });
+      throw error;
+    });
+    this.#report(taken && { reason: taken.reason, message: `${taken.message}: ${taken.remedy}` });
+    if (taken !== undefined) return { faults: [taken], againMs: problemCheckMs };
+    this.#served = wanted;
+    return {};
+  }
+
+  async #install(): Promise<void> {
+    const { clock, log } = this.#options;
+    const { error: before, count = 0, againMs = 0 } = this.#installFailure ?? {};
+    if (clock.monotonicMs() < againMs) throw before;
+    log.info("installing haproxy, which the first Ingress needs");
+    await installProxy().catch((error: unknown) => {
+      this.#installFailure = {
+        error,
+        count: count + 1,
+        againMs: clock.monotonicMs() + doublingMs(installAgain, count),
+      };
+      throw error;
+    });
+  }
+
+  #report(problem: ProxyProblem | undefined): void {
+    this.#options.onState({
+      ports: this.ports,
+      problem,
+      refusedIngresses: this.#refused?.ingresses ?? new Map(),
+      refusedCertificates: this.#refusedCertificates,
+    });
+  }
+
+  async #end(): Promise<undefined> {
+    this.#refused = undefined;
+    this.#refusedCertificates = new Map();
+    const { directory, clock } = this.#options;
+    await removeIngressProxy(directory);
+    if (this.#record !== undefined) await untilEnded(this.#record, clock);
+    this.#record = undefined;
+  }
+
+  async #serve({ ingresses, planWithout, certificates, forwarded }: WantedProxy): Promise<Fault | undefined> {
+    const { directory, address, nameServer, httpPort, httpsPort } = this.#options;
+    if (!isInstalled("haproxy")) await this.#install();
+    const taken = await this.#takenPorts(forwarded);
+    const free = (port: number | undefined) => (port === undefined || taken.has(port) ? undefined : port);
+    const ports = [free(httpPort), free(httpsPort)].flatMap((port) => port ?? []);
+    const ipv6 = servesIpv6(planWithout(new Set())) ? await this.#ipv6(ports) : {};
+    const settings = {
+      ipv6Address: ipv6.address,
+      socket: join(directory, proxyPaths.socket),
+      ...(address !== undefined && { address }),
+      nameServer,
+      httpPort: free(httpPort),
+      httpsPort: free(httpsPort),
+    };
+    const usable = usableCertificates(certificates);
+    const contentWithout: ContentWithout = (leftOut) => {
+      const plan = planWithout(new Set(leftOut));
+      return { plan, slots: assignSlots(slotsOf(this.#record), plan.pools), certificates: usable, settings };
+    };
+    if (ports.length > 0) await this.#applyAccepted(ingresses, contentWithout, ports);
+    else await this.#end();
+    if (taken.size > 0) return portsTaken(taken);
+    return ipv6.taken === undefined ? undefined : portsTaken(new Map([[ipv6.taken, "for IPv6, another program"]]));
+  }
+
+  /** Where the proxy can listen with IPv6, or the port that keeps it from that. Neither on a board without IPv6. */
+  async #ipv6(ports: readonly number[]): Promise<{ readonly address?: string; readonly taken?: number }> {
+    const { ipv6Address: address = "::" } = this.#options;
+    if (!(await isPortFree(0, address))) return {};
+    for (const port of ports) {
+      const isOwn = this.#record?.hasIpv6 === true && this.ports.includes(port);
+      if (!isOwn && !(await isPortFree(port, address))) return { taken: port };
+    }
+    return { address };
+  }
+
+  /** Applies all Ingresses, or those that HAProxy takes. */
+  async #applyAccepted(
+    names: readonly string[],
+    contentWithout: ContentWithout,
+    ports: readonly number[],
+  ): Promise<void> {
+    const whole = contentWithout([]);
+    if (this.#refused !== undefined && this.#refused.digest !== contentDigest(whole)) this.#refused = undefined;
+    if (this.#refused === undefined) {
+      if ((await this.#apply(whole, ports)) === undefined) return;
+      this.#refused = { digest: contentDigest(whole), ingresses: await this.#findRefused(names, contentWithout) };
+    }
+    const fault = await this.#apply(contentWithout(this.#refused.ingresses.keys()), ports);
+    if (fault === undefined) return;
+    this.#refused = undefined;
+    throw await proxyFailure(`refuses the configuration (${fault})`);
+  }
+
+  /** Rejects if HAProxy refuses a configuration without any Ingress, too. */
+  async #findRefused(names: readonly string[], contentWithout: ContentWithout): Promise<ReadonlyMap<string, string>> {
+    const faultWithout = async (leftOut: Iterable<string>) =>
+      (await writeFiles(this.#options.directory, this.#spareFiles, contentWithout(leftOut))).fault;
+    const fault = await faultWithout(names);
+    if (fault !== undefined) throw await proxyFailure(`refuses the configuration (${fault})`);
+    const version = await proxyVersion();
+    const refused = await refusedIngresses(names, faultWithout);
+    return new Map(Array.from(refused, ([name, reason]) => [name, `${version}: ${reason}`]));
+  }
+
+  /** The directory that the running proxy does not read. */
+  get #spareFiles(): string {
+    return this.#record?.files === "a" ? "b" : "a";
+  }
+
+  /** Returns HAProxy's reason if it refuses the content. Nothing has changed then. */
+  async #apply(content: ProxyContent, ports: readonly number[]): Promise<string | undefined> {
+    const digest = contentDigest(content);
+    if (this.#record?.digest === digest && (await this.#changeServers(this.#record, content))) return undefined;
+    const files = this.#spareFiles;
+    const { fault, refusedCertificates } = await writeFiles(this.#options.directory, files, content);
+    if (fault !== undefined) return fault;
+    const hasIpv6 = content.settings.ipv6Address !== undefined && servesIpv6(content.plan);
+    await this.#load({ ports: [...ports], hasIpv6, digest, files, slots: recordedSlots(content.slots) });
+    this.#refusedCertificates = refusedCertificates;
+    return undefined;
+  }
+
+  /** Returns whether the running proxy has the content's servers now. */
+  async #changeServers(running: ProxyRecord, content: ProxyContent): Promise<boolean> {
+    const { directory, log } = this.#options;
+    const commands = slotCommands(slotsOf(running), content.slots);
+    if (commands.length === 0) return true;
+    const slots = recordedSlots(content.slots);
+    await writeServers(directory, running.files, content);
+    // Whatever of it arrives: the next attempt reloads.
+    await this.#remember({ ...running, digest: "", slots });
+    try {
+      await changeServers(content.settings.socket, commands, content.slots);
+    } catch (error) {
+      log.warn("haproxy did not take a change of pods, and is reloaded", { cause: messageOf(error) });
+      return false;
+    }
+    await this.#remember({ ...running, slots });
+    return true;
+  }
+
+  async #load(next: Omit<ProxyRecord, "pid" | "startedAt">): Promise<void> {
+    const { directory, clock, log } = this.#options;
+    const running = this.#record;
+    await useFiles(directory, next.files);
+    try {
+      if (running === undefined) {
+        const started = await startProxy(directory, clock);
+        await this.#remember({ ...started, ...next });
+        log.info("this board serves Ingresses", { ports: next.ports });
+      } else {
+        await reloadProxy(running, directory, clock);
+        await this.#remember({ ...running, ...next });
+      }
+    } catch (error) {
+      if (running !== undefined) await useFiles(directory, running.files);
+      throw error;
+    }
+  }
+
+  /** Those that the proxy does not hold itself, with their holders. */
+  async #takenPorts(forwarded: ReadonlyMap<number, string>): Promise<ReadonlyMap<number, string>> {
+    const { address, httpPort, httpsPort } = this.#options;
+    const taken = new Map<number, string>();
+    for (const port of [httpPort, httpsPort]) {
+      if (port === undefined) continue;
+      const holder = forwarded.get(port);
+      if (holder !== undefined) taken.set(port, holder);
+      else if (!this.ports.includes(port) && !(await isPortFree(port, address))) taken.set(port, "another program");
+    }
+    return taken;
+  }
+
+  async #remember(record: ProxyRecord): Promise<void> {
+    this.#record = record;
+    await writeProxyRecord(this.#options.directory, record);
+  }
+}
+
+/** Ends the proxy of a board that serves no Ingress any more, and removes its files. */
+export async function removeIngressProxy(directory: string): Promise<void> {
+  const record = await readProxyRecord(directory);
+  if (record !== undefined) endProcess(record);
+  await rm(directory, { recursive: true, force: true });
+}
+
+function usableCertificates(certificates: ReadonlyMap<string, SecretData>): ReadonlyMap<string, string> {
+  return new Map(
+    Array.from(certificates).flatMap(([secret, held]): readonly [string, string][] => {
+      const read = readCertificate(held);
+      return read.kind === "usable" ? [[secret, read.pem]] : [];
+    }),
+  );
+}
+
+function portsTaken(taken: ReadonlyMap<number, string>): Fault {
+  const uses = Array.from(taken, ([port, holder]) => `${holder} uses port ${port}`).join(", and ");
+  return {
+    reason: "PortTaken",
+    message: `${uses} of this board`,
+    remedy:
+      "free it, or choose other ports for Ingresses in /etc/bramble/config.yaml (ingressHttpPort, ingressHttpsPort)",
+    condition: "Degraded",
+  };
+}
+
+function slotsOf(record: ProxyRecord | undefined): ServerSlots {
+  return new Map(
+    Object.entries(record?.slots ?? {}).map(([pool, servers]) => [pool, servers.map((server) => server ?? undefined)]),
+  );
+}
+
+function recordedSlots(slots: ServerSlots): ProxyRecord["slots"] {
+  return Object.fromEntries(Array.from(slots, ([pool, servers]) => [pool, servers.map((server) => server ?? null)]));
+}

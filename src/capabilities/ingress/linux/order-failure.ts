@@ -1,0 +1,75 @@
+/** Says in plain words why a certificate authority issued no certificate, from the messages of the program `lego`. */
+import { OrderError } from "../leader/certificates/certificate-authority.ts";
+
+interface Problem {
+  readonly host: string;
+  /** `rateLimited` (RFC 8555, section 6.7). */
+  readonly type: string;
+  readonly detail: string;
+}
+
+const customersAlone = "it issues certificates to its customers alone: set eab-key-id and eab-hmac-key of the issuer";
+const detailLengthMax = 300;
+
+/** `output`: everything that the program printed. `directory`: the authority's URL. `hosts`: of the order. */
+export function orderFailure(output: string, directory: string, hosts: readonly string[]): OrderError {
+  // An old nonce is no reason: the program asks again.
+  const problems = problemsIn(output, hosts).filter(({ type }) => type !== "badNonce");
+  if (problems.length === 0) return new OrderError(withoutAnswer(output, directory));
+  return new OrderError(Array.from(new Set(problems.map(explain))).join("; "), retryTime(output));
+}
+
+/**
+ * Finds the authority's own words, which lego passes on: `… urn:ietf:params:acme:error:dns :: no such name`. A problem is about
+ * the host that its line names first, or else about any of them.
+ */
+function problemsIn(output: string, hosts: readonly string[]): readonly Problem[] {
+  return output.split("\n").flatMap((line) => {
+    const [, type, detail = ""] = /urn:ietf:params:acme:error:(\w+)[\s:"]*(.*)/.exec(line) ?? [];
+    if (type === undefined) return [];
+    const named = line.split(/[^\w.-]+/).find((word) => hosts.includes(word));
+    const text = detail.replace(/, url: \S*$/, "").slice(0, detailLengthMax);
+    return [{ host: named ?? (hosts.length === 1 ? hosts.join() : `{${hosts.join(",")}}`), type, detail: text }];
+  });
+}
+
+function explain({ host, type, detail }: Problem): string {
+  const answer = `(${detail})`;
+  switch (type) {
+    case "connection":
+      if (/resolve/.test(detail)) return explain({ host, type: "dns", detail });
+      return `it cannot reach http://${host}/ ${answer}: let port 80 of this name's address lead to a board`;
+    case "dns":
+      return `it finds no address of ${host} ${answer}: create the name at your DNS provider`;
+    case "unauthorized":
+    case "incorrectResponse":
+      return `another machine than this fleet's boards answers http://${host}/ ${answer}: let the name lead to the boards alone`;
+    case "rejectedIdentifier":
+      return `it issues none for ${host} ${answer}: use a name that it accepts, or another authority`;
+    case "caa":
+      return `the CAA record of ${host} does not allow it ${answer}: add this authority to the record at your DNS provider`;
+    case "rateLimited":
+      return `its limit is reached ${answer}`;
+    case "externalAccountRequired":
+      return customersAlone;
+    default:
+      return `it refuses the order ${answer}`;
+  }
+}
+
+/** `… retry after 2026-01-01 12:34:56 UTC: see …` */
+function retryTime(output: string): number | undefined {
+  const [, date, time] = /retry after (\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)/.exec(output) ?? [];
+  return date === undefined ? undefined : Date.parse(`${date}T${time}Z`);
+}
+
+function withoutAnswer(output: string, directory: string): string {
+  const lines = output.split("\n").filter((line) => line.trim() !== "");
+  const message = (lines.at(-1) ?? "no message").replace(/^[\d/]+ [\d:]+ /, "").slice(0, detailLengthMax);
+  if (/External Account Binding/i.test(message)) return customersAlone;
+  if (/x509: /.test(message))
+    return `the certificate of ${directory} cannot be verified (${message}): put that of its authority into ca-bundle of the issuer`;
+  if (/dial tcp|no such host|timeout|connection refused|EOF/i.test(message))
+    return `${directory} does not answer (${message}): check the address, and the leader's connection to it`;
+  return `the order failed: ${message}`;
+}

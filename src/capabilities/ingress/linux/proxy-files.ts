@@ -1,0 +1,94 @@
+/** The proxy's files: its configuration, which is written and checked beside the one in use, and its certificates. */
+import { createHash } from "node:crypto";
+import { mkdir, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { runCommand } from "../../../platform/host/run-command.ts";
+import { certificateFile, type ProxySettings, renderProxy } from "../board/proxy-config.ts";
+import type { ProxyPlan } from "../board/proxy-plan.ts";
+import type { ServerSlots } from "../board/server-slots.ts";
+import { configurationFault, proxyPaths } from "./proxy-process.ts";
+
+const ownCertificateDays = 3650;
+
+export interface ProxyContent {
+  readonly plan: ProxyPlan;
+  readonly slots: ServerSlots;
+  /** The certificate and key of each Secret, in one text. */
+  readonly certificates: ReadonlyMap<string, string>;
+  readonly settings: Omit<ProxySettings, "directory">;
+}
+
+/** Of everything that needs a reload when it changes. The servers do not, as long as there are places for them. */
+export function contentDigest({ plan, slots, certificates, settings }: ProxyContent): string {
+  const places = new Map(Array.from(slots, ([pool, servers]) => [pool, servers.map(() => undefined)]));
+  const files = renderProxy(plan, places, new Set(certificates.keys()), { ...settings, directory: "" });
+  const text = JSON.stringify([Array.from(files), Array.from(certificates).sort()]);
+  return createHash("sha256").update(text).digest("hex");
+}
+
+/** Writes the configuration alone, as it is with other servers. */
+export async function writeServers(directory: string, files: string, content: ProxyContent): Promise<void> {
+  const place = join(directory, files);
+  const rendered = render(place, content).get(basename(proxyPaths.config)) ?? "";
+  await replaceFile(join(place, basename(proxyPaths.config)), rendered);
+}
+
+export interface CheckedFiles {
+  /** Why HAProxy refuses the files; undefined if it takes them. */
+  readonly fault: string | undefined;
+  /** HAProxy's reasons by Secret. */
+  readonly refusedCertificates: ReadonlyMap<string, string>;
+}
+
+/**
+ * Writes everything into a new directory `files`. Certificates that HAProxy refuses are left out, so that one of them does
+ * not keep all changes away.
+ */
+export async function writeFiles(directory: string, files: string, content: ProxyContent): Promise<CheckedFiles> {
+  const place = join(directory, files);
+  const certificates = new Map(content.certificates);
+  const refused = new Map<string, string>();
+  for (;;) {
+    await rm(place, { recursive: true, force: true });
+    await mkdir(place, { recursive: true, mode: 0o700 });
+    const texts = new Map(render(place, { ...content, certificates }));
+    for (const [secret, pem] of certificates) texts.set(certificateFile(secret), pem);
+    texts.set(certificateFile(undefined), await ownCertificate(directory));
+    for (const [name, text] of texts) await writeFile(join(place, name), text, { mode: 0o600 });
+    const fault = await configurationFault(join(place, basename(proxyPaths.config)));
+    if (fault === undefined) return { fault, refusedCertificates: refused };
+    const culprit = Array.from(certificates.keys()).find((secret) => fault.includes(`/${certificateFile(secret)}`));
+    if (culprit === undefined) return { fault, refusedCertificates: refused };
+    certificates.delete(culprit);
+    refused.set(culprit, fault);
+  }
+}
+
+/** From now on the proxy reads these files when it starts or reloads. */
+export async function useFiles(directory: string, files: string): Promise<void> {
+  const link = join(directory, "current");
+  await rm(`${link}.new`, { force: true });
+  await symlink(files, `${link}.new`);
+  await rename(`${link}.new`, link);
+}
+
+function render(place: string, { plan, slots, certificates, settings }: ProxyContent) {
+  return renderProxy(plan, slots, new Set(certificates.keys()), { ...settings, directory: place });
+}
+
+async function replaceFile(path: string, text: string): Promise<void> {
+  await writeFile(`${path}.new`, text, { mode: 0o600 });
+  await rename(`${path}.new`, path);
+}
+
+/** For hosts without a certificate: browsers warn of it, but can go on. */
+async function ownCertificate(directory: string): Promise<string> {
+  const path = join(directory, certificateFile(undefined));
+  const known = await readFile(path, "utf8").catch(() => undefined);
+  if (known !== undefined) return known;
+  const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "-"];
+  const subject = ["-subj", "/CN=bramble ingress", "-days", `${ownCertificateDays}`];
+  const pem = await runCommand(["openssl", "req", "-x509", ...key, ...subject]);
+  await replaceFile(path, pem);
+  return pem;
+}

@@ -1,0 +1,152 @@
+/** Starts and reloads HAProxy, which may outlive this process. */
+import { open, readFile, stat, truncate } from "node:fs/promises";
+import { join } from "node:path";
+import { type Clock, delay } from "../../../lib/clock.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { activityOf, childrenOf } from "../../../platform/host/frozen-process.ts";
+import {
+  identifyProcess,
+  isRunning,
+  type LastingProcess,
+  spawnLasting,
+} from "../../../platform/host/lasting-process.ts";
+import { programVersion } from "../../../platform/host/program-version.ts";
+import { CommandError, runCommand } from "../../../platform/host/run-command.ts";
+import { workerOf } from "./proxy-socket.ts";
+
+const program = "haproxy";
+/** With its updates, which brought `option idle-close-on-response`. */
+const oldestVersion = "2.4";
+const loadsWithinMs = 20_000;
+const pauseMs = 20;
+const endsWithinMs = 5_000;
+const signalAgainMs = 5_000;
+const reasonLengthMax = 600;
+const logBytesMax = 256 << 10;
+
+/** Where things are below the proxy's directory. */
+export const proxyPaths = { config: "current/haproxy.cfg", log: "proxy.log", socket: "proxy.sock" } as const;
+
+/** Resolves with the reason why HAProxy would refuse the configuration; undefined if it would take it. */
+export async function configurationFault(path: string): Promise<string | undefined> {
+  try {
+    await runCommand([program, "-c", "-f", path]);
+    return undefined;
+  } catch (error) {
+    if (error instanceof CommandError && !error.isKilled) return reasonIn(error.stderr);
+    throw error;
+  }
+}
+
+/** `haproxy 2.6.12` */
+export function proxyVersion(): Promise<string> {
+  return programVersion([program, "-v"]);
+}
+
+/** For a failure that no Ingress causes. `what` continues the program's name. */
+export async function proxyFailure(what: string): Promise<Error> {
+  return new Error(
+    `${await proxyVersion()} ${what}. Bramble needs ${program} ${oldestVersion} or newer: if it is older or damaged, run apt-get install --reinstall ${program}`,
+  );
+}
+
+/** Starts it in a session of its own, so that it stays when this process ends. Rejects if it does not load in time, and ends it then. */
+export async function startProxy(directory: string, clock: Clock): Promise<LastingProcess> {
+  const log = await open(join(directory, proxyPaths.log), "a", 0o600);
+  try {
+    const before = await stateBefore(directory);
+    const child = spawnLasting([program, "-W", "-f", join(directory, proxyPaths.config)], log.fd);
+    const failed = new Promise<never>((_, reject) => {
+      child.on("error", (cause) => reject(new UsageError(`${program} cannot be started: ${cause.message}`, { cause })));
+    });
+    failed.catch(() => {});
+    const started = child.pid === undefined ? await failed : await identifyProcess(child.pid);
+    if (started === undefined) throw await proxyFailure(`ended (${reasonIn(await readLog(directory, before))})`);
+    try {
+      await untilLoaded(started, directory, before, clock);
+    } catch (error) {
+      killProxy(started);
+      throw error;
+    }
+    return started;
+  } finally {
+    await log.close();
+  }
+}
+
+/**
+ * The process takes the configuration anew. If it cannot, this rejects, and it goes on with the one before. If it does not
+ * answer at all, it is ended, so that the next attempt starts another.
+ */
+export async function reloadProxy(proxy: LastingProcess, directory: string, clock: Clock): Promise<void> {
+  const path = join(directory, proxyPaths.log);
+  if ((await stat(path)).size > logBytesMax) await truncate(path);
+  const before = await stateBefore(directory);
+  const signal = () => isRunning(proxy) && process.kill(proxy.pid, "SIGUSR2");
+  signal();
+  // It ignores the signal while it finishes the load before, and logs every reload that it begins.
+  const cancel = clock.after(signalAgainMs, () => {
+    void readLog(directory, before).then((log) => log === "" && signal());
+  });
+  try {
+    await untilLoaded(proxy, directory, before, clock);
+  } catch (error) {
+    const isSilent = (await workerOf(join(directory, proxyPaths.socket))) === undefined;
+    if (isSilent || activityOf(proxy.pid) === "stopped") killProxy(proxy);
+    throw error;
+  } finally {
+    cancel();
+  }
+}
+
+/** Waits a while for a proxy that was told to end: until then, its ports would seem to be another program's. */
+export async function untilEnded(proxy: LastingProcess, clock: Clock): Promise<void> {
+  const deadlineMs = clock.monotonicMs() + endsWithinMs;
+  while (isRunning(proxy) && clock.monotonicMs() < deadlineMs) await delay(clock, pauseMs);
+}
+
+/** Resolves when its ports are free. */
+export async function endFrozenProxy(proxy: LastingProcess, clock: Clock): Promise<void> {
+  const workers = childrenOf(proxy.pid).flatMap((pid) => identifyProcess(pid) ?? []);
+  killProxy(proxy);
+  for (const each of [proxy, ...workers]) await untilEnded(each, clock);
+}
+
+/** With its workers, which would keep the ports. */
+function killProxy(proxy: LastingProcess): void {
+  if (isRunning(proxy)) process.kill(-proxy.pid, "SIGKILL");
+}
+
+interface StateBefore {
+  readonly logBytes: number;
+  readonly worker: string | undefined;
+}
+
+async function stateBefore(directory: string): Promise<StateBefore> {
+  const { size } = await stat(join(directory, proxyPaths.log));
+  return { logBytes: size, worker: await workerOf(join(directory, proxyPaths.socket)) };
+}
+
+/** The configuration is loaded when a new worker answers. */
+async function untilLoaded(proxy: LastingProcess, directory: string, before: StateBefore, clock: Clock): Promise<void> {
+  const deadlineMs = clock.monotonicMs() + loadsWithinMs;
+  while (isRunning(proxy) && clock.monotonicMs() <= deadlineMs) {
+    const worker = await workerOf(join(directory, proxyPaths.socket));
+    if (worker !== undefined && worker !== before.worker) return;
+    await delay(clock, pauseMs);
+  }
+  const what = isRunning(proxy) ? `did not load its configuration within ${loadsWithinMs / 1000} s` : "ended";
+  throw await proxyFailure(`${what} (${reasonIn(await readLog(directory, before))})`);
+}
+
+async function readLog(directory: string, { logBytes }: StateBefore): Promise<string> {
+  const log = await readFile(join(directory, proxyPaths.log)).catch(() => Buffer.alloc(0));
+  return log.subarray(logBytes).toString();
+}
+
+/** The first lines of the form `[ALERT]    (4711) : reason`, or else the last lines. */
+function reasonIn(output: string): string {
+  const alerts = Array.from(output.matchAll(/^\[ALERT\].*?\(\d+\) : (.*)$/gm), ([, alert = ""]) => alert);
+  const lines = alerts.length > 0 ? alerts.slice(0, 3) : output.trim().split("\n").slice(-3);
+  return lines.map((line) => line.slice(0, reasonLengthMax)).join("; ") || "it gives no reason";
+}

@@ -1,0 +1,52 @@
+/** Talks to the running HAProxy. Only its listings are read: the answers to other commands differ between versions. */
+import { createConnection } from "node:net";
+import { addressOf, type ServerSlots, slotName } from "../board/server-slots.ts";
+
+const answersWithinMs = 5_000;
+/** The bit of `srv_admin_state` that `state maint` sets. */
+const inMaintenance = 1;
+
+/** The process that serves requests; undefined if none answers. Each load of a configuration starts another one. */
+export async function workerOf(socket: string, timeoutMs = answersWithinMs): Promise<string | undefined> {
+  return /^Pid: (\d+)$/m.exec(await ask(socket, "show info", timeoutMs).catch(() => ""))?.[1];
+}
+
+/** Sends the commands, and rejects unless the servers then are those of `expected`. */
+export async function changeServers(socket: string, commands: readonly string[], expected: ServerSlots): Promise<void> {
+  for (const command of commands) await ask(socket, command);
+  const serving = servingServers(await ask(socket, "show servers state"));
+  for (const [pool, servers] of expected) {
+    for (const [index, server] of servers.entries()) {
+      const name = `${pool}/${slotName(index)}`;
+      const [found, wanted] = [serving.get(name), server && addressOf(server)];
+      if (found !== wanted) throw new Error(`${name} is ${found ?? "unused"} and should be ${wanted ?? "unused"}`);
+    }
+  }
+}
+
+/** Addresses by `<pool>/<slot>`. The listing names its columns in a line that begins with `#`. */
+function servingServers(listing: string): ReadonlyMap<string, string> {
+  const rows = listing.split("\n").map((line) => line.trim().split(/\s+/));
+  const columns = rows.find(([first]) => first === "#")?.slice(1) ?? [];
+  const serving = new Map<string, string>();
+  for (const row of rows) {
+    const field = (name: string) => row[columns.indexOf(name)];
+    // The server of an ExternalName gets its address with each request.
+    if ((Number(field("srv_admin_state")) & inMaintenance) === 0 && field("srv_addr") !== "0.0.0.0")
+      serving.set(`${field("be_name")}/${field("srv_name")}`, `${field("srv_addr")}:${field("srv_port")}`);
+  }
+  return serving;
+}
+
+function ask(path: string, command: string, timeoutMs = answersWithinMs): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const socket = createConnection(path);
+    let answer = "";
+    socket.setEncoding("utf8").setTimeout(timeoutMs, () => socket.destroy(new Error("haproxy does not answer")));
+    socket.on("data", (text: string) => {
+      answer += text;
+    });
+    socket.on("error", reject).on("end", () => resolve(answer));
+    socket.end(`${command}\n`);
+  });
+}

@@ -1,0 +1,63 @@
+/** Divides the bytes that have crossed a board's uplink among their purposes. Pure. */
+import type { UplinkUse } from "../../../../protocol/telemetry/node-telemetry.ts";
+
+export type UplinkBytes = UplinkUse["bytes"];
+
+/** What the kernel has counted beyond the LAN, with headers. `mesh` and `control` are parts of `own`. */
+export interface WireBytes {
+  readonly own: number;
+  readonly mesh: number;
+  readonly control: number;
+  readonly forwarded: number;
+}
+
+/** What this process has counted in the same time, wherever it went. */
+export interface PayloadBytes {
+  readonly registry: number;
+  readonly otherSite: number;
+  readonly upload: number;
+  readonly telemetry: number;
+  /** Uploads are streams, too. */
+  readonly streams: number;
+}
+
+export const noWireBytes: WireBytes = { own: 0, mesh: 0, control: 0, forwarded: 0 };
+export const noPayload: PayloadBytes = { registry: 0, otherSite: 0, upload: 0, telemetry: 0, streams: 0 };
+export const noBytes: UplinkBytes = { images: 0, fleet: 0, telemetry: 0, logs: 0, pods: 0, other: 0 };
+
+/** `isOwnHome`: the board's link ends at its own broker, so its measurements and streams are not what has crossed. */
+export function byPurpose(wire: WireBytes, payload: PayloadBytes, isOwnHome: boolean): UplinkBytes {
+  const upload = Math.min(wire.control, payload.upload);
+  const logs = isOwnHome ? 0 : Math.min(wire.control - upload, Math.max(0, payload.streams - payload.upload));
+  const telemetry = isOwnHome ? 0 : Math.min(wire.control - upload - logs, payload.telemetry);
+  return {
+    images: payload.registry + payload.otherSite + upload,
+    fleet: wire.control - upload - logs - telemetry,
+    telemetry,
+    logs,
+    pods: wire.forwarded + Math.max(0, wire.mesh - payload.otherSite),
+    other: Math.max(0, wire.own - wire.mesh - wire.control - payload.registry),
+  };
+}
+
+export function totalOf(bytes: UplinkBytes): number {
+  return Object.values(bytes).reduce((sum, each) => sum + each, 0);
+}
+
+/** A clock that shows less has not been set yet. */
+const earliestMonth = "2025";
+
+/** A new month begins at 0. Bytes from before the clock was set belong to the month that it then shows. */
+export function withBytes({ month, bytes }: UplinkUse, more: UplinkBytes, nowMs: number): UplinkUse {
+  const now = new Date(nowMs).toISOString().slice(0, 7);
+  const isOther = now !== month && now > earliestMonth;
+  const before = isOther && month > earliestMonth ? noBytes : bytes;
+  const sum = (purpose: keyof UplinkBytes) => before[purpose] + more[purpose];
+  return {
+    month: isOther || month === "" ? now : month,
+    bytes: {
+      ...{ images: sum("images"), fleet: sum("fleet"), telemetry: sum("telemetry") },
+      ...{ logs: sum("logs"), pods: sum("pods"), other: sum("other") },
+    },
+  };
+}

@@ -1,0 +1,144 @@
+/** `bramble alerts`: names receivers, tries them and silences them. Each is an AlertReceiver, which kubectl can write too. */
+
+import { Argument, type Command, Option } from "commander";
+import { formatTime } from "../../../api/meta/time.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { getObjects } from "../../../cli/objects/get-command.ts";
+import { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { durationValue, nameValue } from "../../../cli/option-values.ts";
+import { administratorOptions } from "../../../cli/shared-options.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import {
+  type AlertReceiver,
+  alertReceiverResource,
+  alertSubjects,
+  type ReceiverType,
+  receiverTypes,
+  schemesOf,
+  testAnnotation,
+} from "../contract/alert-receiver.ts";
+import { awaitLeader, type CredentialFlags, credentialOptions, writeDestination } from "./destination-objects.ts";
+
+interface AddFlags extends AdministratorFiles, CredentialFlags {
+  readonly name?: string;
+  readonly topic?: string;
+  readonly interval?: number;
+  readonly severity?: string;
+  readonly about?: string[];
+  readonly namespace?: string[];
+  readonly board?: string[];
+}
+
+export function addAlertCommands(program: Command, actions: CliActions, io: CliContext): void {
+  const alerts = program.command("alerts").description("choose who is told of problems");
+  const command = (name: string, description: string) =>
+    administratorOptions(alerts.command(name).description(description));
+  const clientOf = async (files: AdministratorFiles) => new ApiClient((await actions.connect(files)).api);
+  credentialOptions(command("add", "add or replace a receiver, and send it a test message"))
+    .addArgument(new Argument("<type>").choices(receiverTypes))
+    .argument("<url>", "as in https://ntfy.example/my-topic or mqtt://192.168.1.5")
+    .option("--name <name>", "the receiver's name; by default its type", nameValue("--name"))
+    .option("--topic <topic>", "for mqtt: the topic of the messages")
+    .option(
+      "--interval <duration>",
+      "for a heartbeat: the time between requests; by default 60s",
+      durationValue("--interval"),
+    )
+    .addOption(
+      new Option("--severity <severity>", "with critical, no warnings are sent").choices(["warning", "critical"]),
+    )
+    .addOption(new Option("--about <subjects...>", "only these kinds of problems").choices(alertSubjects))
+    .option("--namespace <names...>", "only problems in these namespaces")
+    .option("--board <names...>", "only problems on these boards")
+    .action(async (type: ReceiverType, url: string, flags: AddFlags) =>
+      addReceiver(await clientOf(flags), type, url, flags, io),
+    );
+  command("list", "show the receivers, and whether alerts reach them").action(async (flags: AdministratorFiles) => {
+    const session = await ObjectSession.open(await actions.connect(flags), io, {});
+    await getObjects(session, ["alertreceivers"], {
+      showLabels: false,
+      headers: true,
+      watch: false,
+      ignoreNotFound: false,
+    });
+  });
+  command("test", "send a test message from the leader")
+    .argument("[name]", "a receiver; by default all")
+    .action(async (name: string | undefined, flags: AdministratorFiles) => {
+      const client = await clientOf(flags);
+      await testReceivers(client, await receiversMeant(client, name), io);
+    });
+  command("silence", "begin no alerts for a while; `bramble cordon` silences one board")
+    .argument("<duration>", "as in 3h; 0 ends the silence", (text) =>
+      text === "0" ? 0 : durationValue("the duration")(text),
+    )
+    .argument("[name]", "a receiver; by default all")
+    .action(async (durationMs: number, name: string | undefined, flags: AdministratorFiles) =>
+      silence(await clientOf(flags), name, durationMs, io),
+    );
+  command("remove", "remove a receiver")
+    .argument("<name>")
+    .action(async (name: string, flags: AdministratorFiles) => {
+      await (await clientOf(flags)).delete(alertReceiverResource, { name });
+      io.out(`${name} is removed\n`);
+    });
+}
+
+async function addReceiver(
+  client: ApiClient,
+  type: ReceiverType,
+  url: string,
+  flags: AddFlags,
+  io: CliContext,
+): Promise<void> {
+  const { name = type, topic, interval, severity, about, namespace: namespaces, board: nodes } = flags;
+  const match = { severity, about, namespaces, nodes };
+  const spec = {
+    ...{ type, topic, intervalSeconds: interval && interval / 1000 },
+    ...(Object.values(match).some((value) => value !== undefined) && { match }),
+  };
+  const receiver = await writeDestination(
+    client,
+    alertReceiverResource,
+    { name, url, schemes: schemesOf(type), spec },
+    flags,
+  );
+  io.out(`the receiver ${name} is saved\n`);
+  await testReceivers(client, [receiver], io);
+}
+
+/** Throws `UsageError` unless every one has got its message. */
+async function testReceivers(client: ApiClient, receivers: readonly AlertReceiver[], io: CliContext): Promise<void> {
+  const id = io.random.below(2 ** 32).toString(36);
+  const failed: string[] = [];
+  await Promise.all(
+    receivers.map(async ({ metadata: { name } }) => {
+      await client.mergePatch(alertReceiverResource, { name }, { metadata: { annotations: { [testAnnotation]: id } } });
+      const { error } = await awaitLeader(io, async () => {
+        const { test } = (await client.get(alertReceiverResource, { name })).status;
+        return test?.id === id ? test : undefined;
+      });
+      if (error === undefined) io.out(`${name} has taken a test message\n`);
+      else failed.push(`the test message has not reached ${name}: ${oneLine(error)}`);
+    }),
+  );
+  if (failed.length > 0) throw new UsageError(failed.sort().join("; "));
+}
+
+async function silence(client: ApiClient, name: string | undefined, durationMs: number, io: CliContext): Promise<void> {
+  const silencedUntil = durationMs === 0 ? null : formatTime(io.nowMs() + durationMs);
+  for (const { metadata, spec } of await receiversMeant(client, name)) {
+    if (spec.type === "heartbeat") continue;
+    await client.mergePatch(alertReceiverResource, metadata, { spec: { silencedUntil } });
+    io.out(`${metadata.name} ${silencedUntil === null ? "gets alerts again" : `is silenced until ${silencedUntil}`}\n`);
+  }
+}
+
+async function receiversMeant(client: ApiClient, name: string | undefined): Promise<readonly AlertReceiver[]> {
+  if (name !== undefined) return [await client.get(alertReceiverResource, { name })];
+  const { items } = await client.list(alertReceiverResource);
+  if (items.length === 0) throw new UsageError("the fleet has no receiver: add one with `bramble alerts add`");
+  return items;
+}

@@ -1,0 +1,58 @@
+/** `bramble hardware`: what this board or another one is made of. */
+
+import { type Command, Option } from "commander";
+import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
+import { type OutputFormat, outputValue, textTable } from "../../../cli/output.ts";
+import { administratorOptions } from "../../../cli/shared-options.ts";
+import { successBody } from "../../../client/reply.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { type BoardHardware, boardHardwareSchema, wifiText } from "../../../protocol/board-hardware.ts";
+
+export function addHardwareCommand(program: Command, actions: CliActions, io: CliContext): void {
+  administratorOptions(program.command("hardware").description("show a board's model, disks, USB devices and Wi-Fi"))
+    .argument("[board]", "a board of the fleet; by default this machine")
+    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .action(async (board: string | undefined, flags: AdministratorFiles & { output: OutputFormat }) => {
+      const hardware =
+        board === undefined ? await actions.hardware() : await hardwareOf(await actions.connect(flags), board);
+      io.out(flags.output === "json" ? `${JSON.stringify(hardware, null, 2)}\n` : hardwareText(hardware));
+    });
+}
+
+/** Throws `ApiError`. */
+export async function hardwareOf({ api }: FleetConnection, board: string): Promise<BoardHardware> {
+  const path = `/api/v1/nodes/${encodeURIComponent(board)}/proxy/hardware`;
+  return boardHardwareSchema.parse(successBody(await api.request({ method: "GET", path })));
+}
+
+function hardwareText({
+  model,
+  revision,
+  processor,
+  memoryBytes,
+  system,
+  kernel,
+  disks,
+  usb,
+  wifi,
+  notes,
+}: BoardHardware): string {
+  const rows = [
+    ...Object.entries({
+      model,
+      revision,
+      processor,
+      memory: `${Math.round(memoryBytes / 2 ** 20)} MiB`,
+      system,
+      kernel,
+    }),
+    ...disks.map((disk) => [
+      "disk",
+      [disk.name, `${(disk.sizeBytes / 1e9).toFixed(1)} GB`, disk.model, ...disk.mounts].filter(Boolean).join(", "),
+    ]),
+    ...usb.map(({ id, name }) => ["USB", `${id} ${name}`]),
+    ...wifi.map((connection) => ["Wi-Fi", wifiText(connection)]),
+    ...notes.map((note) => ["note", note]),
+  ];
+  return textTable(rows.filter(([, value]) => value !== "").map((row) => row.map((cell) => oneLine(cell))));
+}

@@ -1,0 +1,68 @@
+/** `bramble telemetry publish`: has the leader publish the public topics on a user's own broker, by a TelemetryExport. */
+
+import { type Command, Option } from "commander";
+import { findCondition } from "../../../api/meta/condition.ts";
+import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
+import { nameValue } from "../../../cli/option-values.ts";
+import { administratorOptions } from "../../../cli/shared-options.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { telemetryRoot } from "../../../protocol/telemetry/topics.ts";
+import { brokerSchemes, deliveringCondition } from "../contract/destination.ts";
+import { telemetryExportResource } from "../contract/telemetry-export.ts";
+import { awaitLeader, type CredentialFlags, credentialOptions, writeDestination } from "./destination-objects.ts";
+
+interface PublishFlags extends AdministratorFiles, CredentialFlags {
+  readonly name: string;
+  readonly homeAssistant: boolean;
+}
+
+const nameOption = () =>
+  new Option("--name <name>", "the broker's name, if you have several")
+    .argParser(nameValue("--name"))
+    .default("broker");
+
+export function addPublishCommands(telemetry: Command, actions: CliActions, io: CliContext): void {
+  credentialOptions(
+    administratorOptions(telemetry.command("publish").description("publish the topics on your own broker")),
+  )
+    .argument("<url>", "as in mqtt://192.168.1.5 or mqtts://broker.example:8883")
+    .addOption(nameOption())
+    .option("--no-home-assistant", "publish no discovery messages for Home Assistant")
+    .action(async (url: string, flags: PublishFlags) => publish(await actions.connect(flags), url, flags, io));
+  administratorOptions(
+    telemetry.command("unpublish").description("stop that; the broker then shows the fleet as offline"),
+  )
+    .addOption(nameOption())
+    .action(async ({ name, ...files }: PublishFlags) => {
+      await new ApiClient((await actions.connect(files)).api).delete(telemetryExportResource, { name });
+      io.out(`the fleet no longer publishes on ${name}\n`);
+    });
+}
+
+async function publish(
+  { api, fleet }: FleetConnection,
+  url: string,
+  flags: PublishFlags,
+  io: CliContext,
+): Promise<void> {
+  const client = new ApiClient(api);
+  const { name, homeAssistant } = flags;
+  const known = await client.find(telemetryExportResource, { name });
+  const draft = { name, url, schemes: brokerSchemes, spec: { homeAssistant } };
+  const written = await writeDestination(client, telemetryExportResource, draft, flags);
+  // The outcome that appears next is about these settings.
+  if (known !== undefined)
+    await client.mergePatchStatus(telemetryExportResource, written.metadata, { status: { conditions: null } });
+  const { status, message = "" } = await awaitLeader(io, async () =>
+    findCondition((await client.get(telemetryExportResource, { name })).status.conditions, deliveringCondition),
+  );
+  if (status !== "True")
+    throw new UsageError(
+      `${oneLine(message)}. The fleet keeps trying: repeat this command with other settings, or run \`bramble telemetry unpublish\``,
+    );
+  io.out(
+    `the fleet publishes ${telemetryRoot(fleet)}/# there${homeAssistant ? ", with discovery for Home Assistant" : ""}\n`,
+  );
+}

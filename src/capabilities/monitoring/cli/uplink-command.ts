@@ -1,0 +1,62 @@
+/** `bramble uplink`: each board's bytes this month, by purpose. */
+import { type Command, Option } from "commander";
+import { nodeResource } from "../../../api/kinds/node.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { type OutputFormat, outputValue, textTable } from "../../../cli/output.ts";
+import { administratorOptions } from "../../../cli/shared-options.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { successBody } from "../../../client/reply.ts";
+import { byteText } from "../../../lib/byte-text.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { inParallel } from "../../../lib/in-parallel.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { type UplinkUse, uplinkUseSchema } from "../../../protocol/telemetry/node-telemetry.ts";
+
+type Answer = { readonly board: string } & (UplinkUse | { readonly problem: string });
+
+const purposes = ["images", "fleet", "telemetry", "logs", "pods", "other"] as const;
+const askedAtOnce = 16;
+
+export function addUplinkCommand(program: Command, actions: CliActions, io: CliContext): void {
+  administratorOptions(
+    program.command("uplink").description("show the bytes that boards have moved over their uplinks this month"),
+  )
+    .argument("[board...]", "by default all")
+    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .action(async (named: string[], flags: AdministratorFiles & { readonly output: OutputFormat }) => {
+      const { api } = await actions.connect(flags);
+      const client = new ApiClient(api);
+      const nodes = await (named.length === 0
+        ? client.list(nodeResource).then(({ items }) => items)
+        : Promise.all(named.map((name) => client.get(nodeResource, { name }))));
+      const answers: Answer[] = [];
+      await inParallel(nodes, askedAtOnce, async ({ metadata: { name: board } }) => {
+        try {
+          const reply = await api.request({ method: "GET", path: `/api/v1/nodes/${board}/proxy/uplink` });
+          answers.push({ board, ...uplinkUseSchema.parse(successBody(reply)) });
+        } catch (thrown) {
+          answers.push({ board, problem: messageOf(thrown) });
+        }
+      });
+      answers.sort((one, other) => one.board.localeCompare(other.board));
+      if (flags.output === "json") return io.out(`${JSON.stringify(answers, null, 2)}\n`);
+      io.out(uplinkText(answers));
+      for (const { board, problem } of answers)
+        if (problem !== undefined) io.err(`Warning: ${board}: ${oneLine(problem)}\n`);
+    });
+}
+
+function uplinkText(answers: readonly Answer[]): string {
+  const cells = (bytes: readonly number[]) => [...bytes, bytes.reduce((sum, each) => sum + each, 0)].map(byteText);
+  const counted = answers.filter((answer) => "bytes" in answer);
+  const sums = purposes.map((purpose) => counted.reduce((sum, { bytes }) => sum + bytes[purpose], 0));
+  return textTable([
+    ["BOARD", "MONTH", ...purposes.map((purpose) => purpose.toUpperCase()), "ALL"],
+    ...answers.map((answer) =>
+      "bytes" in answer
+        ? [answer.board, oneLine(answer.month), ...cells(purposes.map((purpose) => answer.bytes[purpose]))]
+        : [answer.board, "unknown"],
+    ),
+    ...(counted.length > 1 ? [["together", "", ...cells(sums)]] : []),
+  ]);
+}

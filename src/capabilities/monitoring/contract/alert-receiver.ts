@@ -1,0 +1,177 @@
+import { z } from "zod";
+import { defineResource } from "../../../api/define-resource.ts";
+import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
+import { define, definitionPrefix, flag, int32, requiredText, text, textList } from "../../../api/meta/schema.ts";
+import { time, timeValue } from "../../../api/meta/time.ts";
+import { typeMeta } from "../../../api/meta/type-meta.ts";
+import { ageColumn, nameColumn } from "../../../api/printing.ts";
+import type { Resource } from "../../../api/resource.ts";
+import { type Cause, forbidden, invalid, required } from "../../../api/validation/cause.ts";
+import { validateEach, validateText } from "../../../api/validation/checks.ts";
+import { dnsLabel, dnsSubdomain } from "../../../api/validation/names.ts";
+import {
+  addressColumn,
+  brambleGroup,
+  brokerSchemes,
+  deliveryColumn,
+  destinationConditions,
+  destinationFields,
+  secretDescription,
+  validateDestination,
+  webSchemes,
+} from "./destination.ts";
+
+const prefix = definitionPrefix.bramble;
+
+export const receiverTypes = ["ntfy", "webhook", "alertmanager", "mqtt", "heartbeat"] as const;
+export type ReceiverType = (typeof receiverTypes)[number];
+
+/** What entries of `attention` are about. */
+export const alertSubjects = ["boards", "applications", "storage", "monitoring"] as const;
+export type AlertSubject = (typeof alertSubjects)[number];
+
+/** Any new value makes the leader send one test message, and write the outcome to `status.test`. */
+export const testAnnotation = "bramble.io/test";
+
+export const defaultHeartbeatSeconds = 60;
+const heartbeatSeconds = { min: 5, max: 86_400 };
+
+const severity = z.enum(["warning", "critical"]);
+
+const specSchema = define(
+  `${prefix}.AlertReceiverSpec`,
+  "Where alerts go, and which ones.",
+  {
+    type: z.enum(receiverTypes),
+    ...destinationFields,
+    topic: text,
+    intervalSeconds: int32,
+    match: define(
+      `${prefix}.AlertMatch`,
+      "A problem must meet every condition that is given.",
+      {
+        severity: severity.optional(),
+        about: z.array(z.enum(alertSubjects)).optional(),
+        namespaces: textList,
+        nodes: textList,
+      },
+      {
+        severity: "With `critical`, no warnings are sent.",
+        about: "Any of boards, applications, storage and monitoring.",
+        namespaces: "Only problems of objects in these namespaces.",
+        nodes: "Only problems of these boards, and of pods and claims on them.",
+      },
+    ).optional(),
+    silencedUntil: time,
+  },
+  {
+    type: "ntfy, webhook, alertmanager or mqtt; or heartbeat, which gets a request at intervals and no alerts.",
+    url: "The address: of an ntfy topic, a webhook, an Alertmanager, a broker, or a heartbeat's check.",
+    secretName: secretDescription,
+    topic: "For `mqtt`: the topic of the messages.",
+    intervalSeconds: `For \`heartbeat\`: the time between two requests; ${defaultHeartbeatSeconds} by default.`,
+    match: "Which problems are sent; all by default.",
+    silencedUntil: "No alert begins before this time. Problems that still last then are sent.",
+  },
+);
+
+const alertSchema = define(
+  `${prefix}.Alert`,
+  "A problem that has lasted, from its beginning until its end is delivered.",
+  {
+    id: requiredText,
+    problem: requiredText,
+    severity,
+    title: requiredText,
+    advice: text,
+    impact: text,
+    node: text,
+    namespace: text,
+    startsAt: timeValue,
+    endsAt: time,
+    isSent: flag,
+  },
+  {
+    id: "The same in every message about this incident, also in a repeated one.",
+    problem: "What it is about, such as `node.shed.offline`; the same if it happens again.",
+    isSent: "Whether the receiver has been told of its beginning.",
+  },
+);
+export type Alert = z.infer<typeof alertSchema>;
+
+const alertReceiverSchema = define(
+  `${prefix}.AlertReceiver`,
+  "A service outside the fleet that the leader tells of lasting problems.",
+  {
+    ...typeMeta("bramble.io/v1", "AlertReceiver"),
+    metadata: objectMetaSchema,
+    spec: specSchema,
+    status: define(`${prefix}.AlertReceiverStatus`, "What was sent, and what is still to be sent.", {
+      conditions: destinationConditions,
+      alerts: z.array(alertSchema).optional(),
+      test: define(`${prefix}.AlertTest`, "The outcome of the last test message.", {
+        id: requiredText,
+        error: text,
+      }).optional(),
+    }).default({}),
+  },
+  { spec: "Where alerts go, and which ones.", status: "What was sent, and what is still to be sent." },
+);
+export type AlertReceiver = z.infer<typeof alertReceiverSchema>;
+
+export const alertReceiverResource: Resource<AlertReceiver> = defineResource<AlertReceiver>({
+  ...brambleGroup,
+  kind: "AlertReceiver",
+  plural: "alertreceivers",
+  namespaced: false,
+  schema: alertReceiverSchema,
+  columns: [
+    nameColumn,
+    { name: "Type", description: "The kind of service.", cell: ({ spec }) => spec.type },
+    { ...addressColumn, wide: true },
+    {
+      name: "Open",
+      type: "integer",
+      description: "The number of alerts that have not ended.",
+      cell: ({ status }) => status.alerts?.filter(({ endsAt }) => endsAt === undefined).length ?? 0,
+    },
+    { name: "Silenced until", description: "No alert begins before this time.", cell: silenceText },
+    ageColumn,
+    deliveryColumn,
+  ],
+  desired: ({ spec }) => spec,
+  initialStatus: () => ({}),
+  validate: validateReceiver,
+});
+
+function silenceText({ spec: { silencedUntil } }: AlertReceiver, nowMs: number): string {
+  return silencedUntil !== undefined && Date.parse(silencedUntil) > nowMs ? silencedUntil : "<none>";
+}
+
+export function schemesOf(type: ReceiverType): readonly string[] {
+  return type === "mqtt" ? brokerSchemes : webSchemes;
+}
+
+function validateReceiver({ spec }: AlertReceiver): Cause[] {
+  const { type, topic, intervalSeconds: seconds, match } = spec;
+  const causes = [
+    ...validateDestination(spec, schemesOf(type)),
+    ...validateEach(match?.namespaces, "spec.match.namespaces", (name, path) => validateText(name, dnsLabel, path)),
+    ...validateEach(match?.nodes, "spec.match.nodes", (name, path) => validateText(name, dnsSubdomain, path)),
+  ];
+  if (type !== "mqtt" && topic !== undefined)
+    causes.push(forbidden("spec.topic", "is only for the type mqtt; an ntfy topic is the end of `url`"));
+  if (type === "mqtt" && topic === undefined) causes.push(required("spec.topic"));
+  if (topic !== undefined && !/^[^$+#\p{Cc}][^+#\p{Cc}]{0,255}$/u.test(topic))
+    causes.push(
+      invalid("spec.topic", topic.slice(0, 256), "must have at most 256 characters, no + or #, and no $ first"),
+    );
+  if (type === "heartbeat" && match !== undefined) causes.push(forbidden("spec.match", "a heartbeat gets no alerts"));
+  if (type !== "heartbeat" && seconds !== undefined)
+    causes.push(forbidden("spec.intervalSeconds", "is only for the type heartbeat"));
+  if (seconds !== undefined && (seconds < heartbeatSeconds.min || seconds > heartbeatSeconds.max))
+    causes.push(
+      invalid("spec.intervalSeconds", seconds, `must be from ${heartbeatSeconds.min} to ${heartbeatSeconds.max}`),
+    );
+  return causes;
+}

@@ -1,0 +1,78 @@
+/** What receivers of alerts and exports of topics share: an address outside the fleet, and whether it is reached. */
+
+import type { Column } from "../../../api/define-resource.ts";
+import { type Condition, conditionSchema, findCondition } from "../../../api/meta/condition.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { mapList, text } from "../../../api/meta/schema.ts";
+import { type Cause, forbidden, invalid, required } from "../../../api/validation/cause.ts";
+import { validateText } from "../../../api/validation/checks.ts";
+import { dnsSubdomain } from "../../../api/validation/names.ts";
+
+export const brambleGroup = { group: "bramble.io", version: "v1" } as const;
+
+/** Only administrators can read and write its Secrets. */
+export const destinationNamespace = "kube-system";
+
+/** False while the leader cannot deliver; its message says why. */
+export const deliveringCondition = "Delivering";
+
+export const destinationFields = { url: text, secretName: text };
+export const destinationConditions = mapList(conditionSchema, "type").optional();
+export const secretDescription = `A Secret in ${destinationNamespace}. Its keys are all optional: \`url\` in place of the field, \`username\` and \`password\`, \`token\`, and \`ca.crt\`.`;
+
+export interface DestinationSpec {
+  readonly url?: string | undefined;
+  readonly secretName?: string | undefined;
+}
+
+export const webSchemes = ["https", "http"] as const;
+export const brokerSchemes = ["mqtt", "mqtts"] as const;
+const urlLengthMax = 2_048;
+
+/** Why `url` cannot be used; undefined if it can. Never repeats the text, which may be a secret. */
+export function urlFault(url: string, schemes: readonly string[]): string | undefined {
+  const [, scheme = "", authority = ""] = /^([a-z]+):\/\/([^/?#]*)\S*$/i.exec(url) ?? [];
+  const [, port = "1"] = /^(?:.*@)?(?:[\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?$/i.exec(authority) ?? [undefined, "0"];
+  if (url.length > urlLengthMax) return `must be no more than ${urlLengthMax} characters`;
+  if (!schemes.includes(scheme.toLowerCase()) || Number(port) < 1 || Number(port) > 65_535)
+    return `must be an address without spaces that begins with ${schemes.map((each) => `${each}://`).join(" or ")}`;
+  return undefined;
+}
+
+export function validateDestination({ url, secretName }: DestinationSpec, schemes: readonly string[]): Cause[] {
+  const causes = validateText(secretName, dnsSubdomain, "spec.secretName");
+  if (url === undefined)
+    return secretName === undefined
+      ? [required("spec.url", "or `secretName`, for a Secret with the key `url`")]
+      : causes;
+  if (/^[^/]*\/\/[^/?#]*@/.test(url))
+    return [
+      ...causes,
+      forbidden("spec.url", "must not contain a user or password: put them into the Secret of `secretName`"),
+    ];
+  const fault = urlFault(url, schemes);
+  return fault === undefined ? causes : [...causes, invalid("spec.url", url.slice(0, 200), fault)];
+}
+
+type Destination = ApiObject & {
+  readonly spec: DestinationSpec;
+  readonly status: {
+    readonly conditions?: readonly (Condition & { readonly message?: string | undefined })[] | undefined;
+  };
+};
+
+export const addressColumn: Column<Destination> = {
+  name: "Address",
+  description: "Where messages go.",
+  cell: ({ spec }) => spec.url ?? `<Secret ${spec.secretName}>`,
+};
+
+export const deliveryColumn: Column<Destination> = {
+  name: "Delivery",
+  description: "Whether the last message arrived, or why not.",
+  cell: ({ status }) => {
+    const condition = findCondition(status.conditions, deliveringCondition);
+    if (condition === undefined) return "not tried";
+    return condition.status === "True" ? "works" : `fails: ${condition.message}`;
+  },
+};

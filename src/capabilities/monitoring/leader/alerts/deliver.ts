@@ -1,0 +1,82 @@
+/** Sends one message to a receiver, and says why it has not arrived. */
+
+import { messageOf } from "../../../../lib/errors.ts";
+import type { Destination, WebAnswer } from "../../../../telemetry/ports.ts";
+import { type AlertReceiver, schemesOf } from "../../contract/alert-receiver.ts";
+import { type DestinationContext, withinTime } from "../destinations/destination-work.ts";
+import { findDestination } from "../destinations/find-destination.ts";
+import { alertmanagerRequest, jsonMessage, ntfyRequest, webhookRequest } from "./messages.ts";
+import type { Batch } from "./plan.ts";
+
+export interface Failure {
+  readonly cause: string;
+  /** The pause that the receiver has asked for. */
+  readonly pauseMs?: number;
+}
+
+const answerMsMax = 10_000;
+const pauseMsMax = 60 * 60_000;
+const alertmanagerPath = "/api/v2/alerts";
+
+/** Undefined if it has arrived. A heartbeat does not use `batch`. */
+export async function deliver(
+  context: DestinationContext,
+  { spec }: AlertReceiver,
+  batch: Batch,
+  signal: AbortSignal,
+): Promise<Failure | undefined> {
+  try {
+    const destination = findDestination(spec, schemesOf(spec.type), context);
+    return await withinTime(context.clock, answerMsMax, signal, (bounded) =>
+      send(context, spec, destination, batch, bounded),
+    );
+  } catch (thrown) {
+    return { cause: messageOf(thrown) };
+  }
+}
+
+async function send(
+  { carrier, fleet, clock, random }: DestinationContext,
+  { type, topic = "" }: AlertReceiver["spec"],
+  destination: Destination,
+  batch: Batch,
+  signal: AbortSignal,
+): Promise<Failure | undefined> {
+  if (type === "mqtt") {
+    const session = await carrier.connect(
+      destination,
+      { clientId: `bramble-${random.below(2 ** 32).toString(16)}` },
+      signal,
+    );
+    await session.deliver(topic, jsonMessage(fleet, batch), false).finally(() => session.close());
+    return undefined;
+  }
+  const request = {
+    ntfy: () => ntfyRequest(fleet, batch),
+    webhook: () => webhookRequest(fleet, batch),
+    alertmanager: () => alertmanagerRequest(fleet, batch, clock.nowMs()),
+    heartbeat: () => ({ method: "GET" }) as const,
+  }[type]();
+  const url = type === "alertmanager" ? withAlertsPath(destination.url) : destination.url;
+  return failureOf(await carrier.request({ ...destination, url }, request, signal), clock.nowMs());
+}
+
+function withAlertsPath(text: string): string {
+  const url = new URL(text);
+  const path = url.pathname.replace(/\/$/, "");
+  url.pathname = path.endsWith(alertmanagerPath) ? path : path + alertmanagerPath;
+  return url.href;
+}
+
+function failureOf({ status, location, retryAfter }: WebAnswer, nowMs: number): Failure | undefined {
+  if (status >= 200 && status < 300) return undefined;
+  if (status >= 300 && status < 400) {
+    // Its path may repeat a secret of ours.
+    const host = URL.parse(location ?? "")?.origin ?? "another path";
+    return { cause: `it redirects to ${host}, which is not followed: name the final address` };
+  }
+  const hint =
+    status === 401 || status === 403 ? ": check the credentials" : status === 404 ? ": check the address" : "";
+  const askedMs = /^\d+$/.test(retryAfter ?? "") ? Number(retryAfter) * 1000 : Date.parse(retryAfter ?? "") - nowMs;
+  return { cause: `it answers ${status}${hint}`, ...(askedMs > 0 && { pauseMs: Math.min(askedMs, pauseMsMax) }) };
+}

@@ -1,0 +1,79 @@
+/** The message for each type of receiver. Pure. */
+
+import { formatTime } from "../../../../api/meta/time.ts";
+import type { WebRequest } from "../../../../telemetry/ports.ts";
+import type { Alert } from "../../contract/alert-receiver.ts";
+import type { Batch } from "./plan.ts";
+
+const alertsShown = 12;
+/** ntfy turns a longer message into an attachment. Some characters take three bytes. */
+const textLengthMax = 1_300;
+/** Alertmanager ends an alert by itself at its `endsAt`, which must not happen while an uplink is down. */
+const alertmanagerKeepsMs = 7 * 24 * 60 * 60_000;
+
+/** For webhooks and MQTT. */
+export function jsonMessage(fleet: string, batch: Batch): string {
+  const { status, alerts } = batch;
+  return JSON.stringify({
+    ...{ fleet, status, title: titleOf(batch), message: textOf(batch) },
+    alerts: alerts.map(({ isSent: _, ...alert }) => alert),
+  });
+}
+
+export function webhookRequest(fleet: string, batch: Batch): WebRequest {
+  return { method: "POST", headers: { "content-type": "application/json" }, body: jsonMessage(fleet, batch) };
+}
+
+export function ntfyRequest(fleet: string, batch: Batch): WebRequest {
+  const isOver = batch.status === "resolved";
+  const isCritical = batch.alerts.some(({ severity }) => severity === "critical");
+  const [first] = batch.alerts;
+  const headers = {
+    "content-type": "text/plain; charset=utf-8",
+    title: headerText(`${fleet}: ${titleOf(batch)}`),
+    priority: isOver ? "default" : isCritical ? "urgent" : "high",
+    tags: `${isOver ? "white_check_mark" : isCritical ? "rotating_light" : "warning"},${first?.id}`,
+  };
+  return { method: "POST", headers, body: textOf(batch) };
+}
+
+/** For `/api/v2/alerts`, where the labels are an alert's identity. */
+export function alertmanagerRequest(fleet: string, { status, alerts }: Batch, nowMs: number): WebRequest {
+  const body = alerts.map(({ id, problem, severity, node, namespace, title, advice, impact, startsAt, endsAt }) => ({
+    labels: { alertname: "BrambleProblem", fleet, id, problem, severity, node, namespace },
+    annotations: { summary: title, description: [impact, advice].filter(Boolean).join("\n") },
+    startsAt,
+    endsAt: status === "resolved" ? endsAt : formatTime(nowMs + alertmanagerKeepsMs),
+  }));
+  return { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
+}
+
+function titleOf({ status, alerts }: Batch): string {
+  const [first] = alerts;
+  const areBoards = alerts.every(({ problem }) => /^node\..*\.offline$/.test(problem));
+  if (areBoards && status === "resolved")
+    return alerts.length === 1 ? `Resolved: ${first?.node} is back` : `Resolved: ${alerts.length} boards are back`;
+  const many = areBoards ? `${alerts.length} boards are offline` : `${alerts.length} problems`;
+  return `${status === "resolved" ? "Resolved: " : ""}${alerts.length === 1 ? first?.title : many}`;
+}
+
+function textOf({ status, alerts }: Batch): string {
+  const linesOf = ({ title, impact, advice, startsAt, endsAt }: Alert) => {
+    const heading = endsAt === undefined ? title : `${title} (from ${startsAt} to ${endsAt})`;
+    if (alerts.length > 1) return [`- ${heading}${impact && status === "firing" ? ` (${impact})` : ""}`];
+    return status === "resolved" ? [heading] : [heading, impact ?? [], advice ?? []].flat();
+  };
+  const parts: string[] = [];
+  for (const alert of alerts.slice(0, alertsShown)) {
+    const part = linesOf(alert).join("\n").slice(0, textLengthMax).toWellFormed();
+    if (parts.length > 0 && [...parts, part].join("\n").length > textLengthMax) break;
+    parts.push(part);
+  }
+  return [...parts, ...(parts.length < alerts.length ? [`and ${alerts.length - parts.length} more`] : [])].join("\n");
+}
+
+/** RFC 2047 for what is not plain ASCII, or could be taken for that encoding. */
+function headerText(text: string): string {
+  if (/^[ -~]*$/.test(text) && !text.includes("=?")) return text;
+  return `=?UTF-8?B?${btoa(String.fromCharCode(...new TextEncoder().encode(text)))}?=`;
+}

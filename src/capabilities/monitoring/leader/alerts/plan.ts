@@ -1,0 +1,173 @@
+/**
+ * Decides which alerts of one receiver begin and end. The result is written to the receiver's status before anything is
+ * sent, so an alert keeps its id and is not lost when the leader changes.
+ */
+
+import { formatTime, parseTime } from "../../../../api/meta/time.ts";
+import { fnv1a } from "../../../../lib/fnv.ts";
+import type { Alert, AlertReceiver } from "../../contract/alert-receiver.ts";
+import { receiverTroubleId } from "../outlet-troubles.ts";
+import { endMs, type Problem, type Problems } from "./problems.ts";
+
+export interface AlertView {
+  readonly problems: Problems;
+  readonly isCordoned: (node: string) => boolean;
+  /** Whether the board is online, and has sent this voter its measurements. */
+  readonly isHeard: (node: string) => boolean;
+  /** When this leader began to watch, by the monotonic clock. */
+  readonly beganMs: number;
+  readonly nowMs: number;
+  readonly monotonicMs: number;
+}
+
+export interface AlertPlan {
+  readonly alerts: readonly Alert[];
+  /** When to plan again although nothing changes; infinite for never. */
+  readonly againMs: number;
+}
+
+/** A problem that ends sooner is no alert: a board changes its voter, a pod is restarted once. */
+const lastsMs = 15_000;
+/** When one alert begins, those that have lasted this long come along: the boards of a site are missed seconds apart. */
+const joinsMs = 4_000;
+/** Each for boards, for all other open alerts, and for ended ones that wait to be delivered. */
+const alertsMax = 100;
+/** The alert that stands for all that exceed the limit. */
+const overflow = "more";
+
+export function planAlerts(receiver: AlertReceiver, view: AlertView): AlertPlan {
+  const { problems, nowMs, monotonicMs } = view;
+  const known = receiver.status.alerts ?? [];
+  const open = new Set(known.flatMap(({ problem, endsAt }) => (endsAt === undefined ? [problem] : [])));
+  const silenceMs = (parseTime(receiver.spec.silencedUntil ?? "") ?? 0) - nowMs;
+  const waiting = Array.from(problems).filter(
+    ([key, problem]) => !open.has(key) && problem.goneMs === undefined && isWanted(receiver, key, problem, view),
+  );
+  const ageOf = ([, { firstSeenMs }]: Entry) => monotonicMs - firstSeenMs;
+  const due =
+    silenceMs <= 0 && waiting.some((each) => ageOf(each) >= lastsMs)
+      ? waiting.filter((each) => ageOf(each) >= joinsMs)
+      : [];
+  const { taken, left } = withinLimits(due, open);
+  const more = left.length > 0 && !open.has(overflow) ? [[overflow, overflowProblem(left)] as const] : [];
+
+  // The alert for the overflow ends with the next other one, or at once if it is the last.
+  const overflowMs = left.length > 0 ? undefined : open.size > 1 ? joinsMs : endMs;
+  const absences = new Map(
+    known
+      .filter(({ endsAt }) => endsAt === undefined)
+      .map((alert) => [alert, alert.problem === overflow ? overflowMs : absenceMs(alert, view)]),
+  );
+  const isEnding = absences.values().some((ms) => ms !== undefined && ms >= endMs);
+  const after = known.map((alert) => (isEnding && (absences.get(alert) ?? 0) >= joinsMs ? ended(alert, nowMs) : alert));
+
+  const delays = [
+    silenceMs,
+    ...waiting.map((each) => lastsMs - ageOf(each)),
+    ...absences.values().map((ms) => (ms === undefined ? 0 : endMs - ms)),
+  ];
+  return {
+    alerts: [...withoutOldest(after), ...[...taken, ...more].map(([key, problem]) => begun(key, problem, view))],
+    againMs: delays.filter((ms) => ms > 0).reduce((one, other) => Math.min(one, other), Number.POSITIVE_INFINITY),
+  };
+}
+
+type Entry = readonly [key: string, problem: Problem];
+
+function isWanted(
+  { metadata, spec }: AlertReceiver,
+  key: string,
+  problem: Problem,
+  { isCordoned }: AlertView,
+): boolean {
+  const { severity, about = [], namespaces = [], nodes = [] } = spec.match ?? {};
+  if (key === receiverTroubleId(metadata.name)) return false;
+  if (problem.nodes.length > 0 && problem.nodes.every(isCordoned)) return false;
+  return (
+    (severity !== "critical" || problem.severity === "critical") &&
+    (about.length === 0 || problem.about.some((subject) => about.includes(subject))) &&
+    (namespaces.length === 0 || problem.namespaces.some((name) => namespaces.includes(name))) &&
+    (nodes.length === 0 || problem.nodes.some((node) => nodes.includes(node)))
+  );
+}
+
+/** Failing pods must not crowd out a board that is lost. */
+function withinLimits(due: readonly Entry[], open: ReadonlySet<string>) {
+  const isOfBoard = (key: string) => key.startsWith("node.");
+  const taken: Entry[] = [];
+  const left: Entry[] = [];
+  for (const [ofBoards, entries] of Map.groupBy(due, ([key]) => isOfBoard(key))) {
+    const room = Math.max(
+      0,
+      alertsMax - [...open].filter((key) => key !== overflow && isOfBoard(key) === ofBoards).length,
+    );
+    const sorted = entries.toSorted(([, one], [, other]) => one.severity.localeCompare(other.severity));
+    taken.push(...sorted.slice(0, room));
+    left.push(...sorted.slice(room));
+  }
+  return { taken, left };
+}
+
+function overflowProblem(left: readonly Entry[]): Problem {
+  return {
+    about: [],
+    namespaces: [],
+    severity: left.some(([, { severity }]) => severity === "critical") ? "critical" : "warning",
+    title: `${left.length} more problems`,
+    advice: "See all of them: bramble status",
+    nodes: [],
+    firstSeenMs: left[0]?.[1].firstSeenMs ?? 0,
+  };
+}
+
+/** For how long the alert's problem has been absent; undefined while it lasts, or may last unseen. */
+function absenceMs(
+  { problem: key, node }: Alert,
+  { problems, isHeard, beganMs, monotonicMs }: AlertView,
+): number | undefined {
+  const problem = problems.get(key);
+  if (problem !== undefined && problem.goneMs === undefined) return undefined;
+  const isToldByBoard = /^(node|claim)\./.test(key) && !key.endsWith(".offline");
+  if (isToldByBoard && node !== undefined && !isHeard(node)) return undefined;
+  return monotonicMs - (problem?.goneMs ?? beganMs);
+}
+
+function begun(key: string, problem: Problem, { nowMs, monotonicMs }: AlertView): Alert {
+  const { severity, title, advice, impact, node, namespace, firstSeenMs } = problem;
+  const startsAt = formatTime(nowMs - (monotonicMs - firstSeenMs));
+  const id = `${Math.floor(nowMs / 1000).toString(36)}-${fnv1a(key).toString(36)}`;
+  return { id, problem: key, severity, title, advice, impact, node, namespace, startsAt };
+}
+
+function ended(alert: Alert, nowMs: number): Alert {
+  // Alertmanager refuses an end before the beginning, which a clock that was set back would give.
+  return { ...alert, endsAt: formatTime(Math.max(nowMs, parseTime(alert.startsAt) ?? 0)) };
+}
+
+/** Of incidents that began and ended while the receiver was unreachable, the oldest are given up. */
+function withoutOldest(alerts: readonly Alert[]): readonly Alert[] {
+  const dropped = new Set(
+    alerts.filter(({ endsAt, isSent }) => endsAt !== undefined && isSent !== true).slice(0, -alertsMax),
+  );
+  return alerts.filter((alert) => !dropped.has(alert));
+}
+
+export interface Batch {
+  readonly status: "firing" | "resolved";
+  readonly alerts: readonly Alert[];
+}
+
+/** The alerts of the next message. An incident is told to its end before a later one of the same problem begins. */
+export function nextBatch(alerts: readonly Alert[]): Batch | undefined {
+  const ends = alerts.filter(({ isSent, endsAt }) => isSent === true && endsAt !== undefined);
+  if (ends.length > 0) return { status: "resolved", alerts: ends };
+  const unsent = alerts.filter(({ isSent }) => isSent !== true);
+  const past = unsent.filter(({ endsAt }) => endsAt !== undefined);
+  return unsent.length === 0 ? undefined : { status: "firing", alerts: past.length > 0 ? past : unsent };
+}
+
+export function afterDelivery(alerts: readonly Alert[], { status, alerts: sent }: Batch): readonly Alert[] {
+  const ids = new Set(sent.map(({ id }) => id));
+  if (status === "resolved") return alerts.filter(({ id }) => !ids.has(id));
+  return alerts.map((alert) => (ids.has(alert.id) ? { ...alert, isSent: true } : alert));
+}

@@ -1,0 +1,102 @@
+/** Follows how long problems last. All entries of `attention` about one application are one problem, and an application
+ * that only misses an offline board belongs to the problem of that board. Pure. */
+
+import { oneLine } from "../../../../lib/one-line.ts";
+import type { Attention } from "../../../../protocol/telemetry/news.ts";
+import type { Attentions } from "../../../../telemetry/attention/attention-watch.ts";
+import type { Application } from "../../../../telemetry/verdicts/application.ts";
+import { withLog } from "../../../rollouts/contract/failure-text.ts";
+import type { Alert, AlertSubject } from "../../contract/alert-receiver.ts";
+
+export interface Problem extends Pick<Alert, "severity" | "title" | "advice" | "impact" | "node" | "namespace"> {
+  readonly about: readonly AlertSubject[];
+  /** Of the objects that it concerns. */
+  readonly namespaces: readonly string[];
+  /** Of the boards that it occurs on; empty if it belongs to none. */
+  readonly nodes: readonly string[];
+  /** By the monotonic clock, like the next. */
+  readonly firstSeenMs: number;
+  /** Set while it is absent, but may still come back. */
+  readonly goneMs?: number;
+}
+
+/** By what alerts call `problem`. */
+export type Problems = ReadonlyMap<string, Problem>;
+
+/** A problem has ended when it has been absent for so long. */
+export const endMs = 10_000;
+
+const subjects: ReadonlyMap<string | undefined, AlertSubject> = new Map([
+  ["node", "boards"],
+  ["device", "boards"],
+  ["upgrade", "boards"],
+  ["reboot", "boards"],
+  ["claim", "storage"],
+  ["copy", "storage"],
+  ["volume", "storage"],
+  ["backup", "storage"],
+  ["receiver", "monitoring"],
+  ["export", "monitoring"],
+]);
+
+/**
+ * `before` is undefined at a leader's first look. Its predecessor may have watched a problem for a while, so that one then
+ * counts from its own date, though from no more than `endMs` ago: the date may be by a wrong clock.
+ */
+export function trackProblems(
+  before: Problems | undefined,
+  { attentions, applications }: { readonly attentions: Attentions; readonly applications: readonly Application[] },
+  { nowMs, monotonicMs }: { readonly nowMs: number; readonly monotonicMs: number },
+): Problems {
+  const problems = new Map<string, Problem>();
+  for (const [key, problem] of before ?? []) {
+    const { goneMs = monotonicMs } = problem;
+    if (monotonicMs - goneMs < endMs) problems.set(key, { ...problem, goneMs });
+  }
+  const stranded = applications.filter(({ offline }) => offline.length > 0);
+  const explained = new Set(stranded.map((each) => applicationKey(each.namespace, each)));
+  for (const [key, entries] of Map.groupBy(attentions, ([id, entry]) => keyOf(id, entry))) {
+    const all = entries.map(([, entry]) => entry);
+    const [first] = all;
+    if (first === undefined || explained.has(key)) continue;
+    const concerned =
+      key === `node.${first.node}.offline` ? stranded.filter(({ offline }) => offline.includes(first.node ?? "")) : [];
+    const ageMs = before === undefined ? Math.min(Math.max(nowMs - Date.parse(first.since), 0), endMs) : 0;
+    const nodes = [...new Set(all.flatMap(({ node }) => node ?? []))];
+    problems.set(key, {
+      about: [
+        subjects.get(key.split(".")[0]) ?? "applications",
+        ...(concerned.length > 0 ? (["applications"] as const) : []),
+      ],
+      namespaces: [first, ...concerned].flatMap(({ namespace }) => namespace ?? []),
+      severity: all.some(({ severity }) => severity === "critical") ? "critical" : "warning",
+      title: oneLine(first.title, 300) + (all.length > 1 ? ` (and ${all.length - 1} more of this application)` : ""),
+      advice: withLog(
+        oneLine(first.advice, 600),
+        first.log
+          ?.split("\n")
+          .slice(-10)
+          .map((line) => oneLine(line, 200))
+          .join("\n"),
+      ),
+      ...(first.impact !== undefined && { impact: oneLine(first.impact, 600) }),
+      ...(first.namespace !== undefined && { namespace: first.namespace }),
+      ...(nodes.length === 1 && { node: nodes[0] }),
+      nodes,
+      firstSeenMs: problems.get(key)?.firstSeenMs ?? monotonicMs - ageMs,
+    });
+  }
+  return problems;
+}
+
+/** The failure of a version is news, even after an alert about its crashing pods. */
+function keyOf(id: string, { namespace, application }: Attention): string {
+  return application === undefined || id.startsWith("version.") ? id : applicationKey(namespace, application);
+}
+
+function applicationKey(
+  namespace: string | undefined,
+  { resource, name }: Pick<Application, "resource" | "name">,
+): string {
+  return `application.${namespace}.${resource}.${name}`;
+}

@@ -1,0 +1,166 @@
+/** The leader's loop for one receiver: plans its alerts, records them, and delivers them. No receiver waits for another. */
+
+import { formatTime } from "../../../../api/meta/time.ts";
+import { backoffMs } from "../../../../lib/backoff.ts";
+import { messageOf } from "../../../../lib/errors.ts";
+import { oneLine } from "../../../../lib/one-line.ts";
+import { sameJson } from "../../../../lib/same-json.ts";
+import type { Attentions } from "../../../../telemetry/attention/attention-watch.ts";
+import type { TroubleView } from "../../../../telemetry/attention/plan.ts";
+import {
+  type Alert,
+  type AlertReceiver,
+  defaultHeartbeatSeconds,
+  testAnnotation,
+} from "../../contract/alert-receiver.ts";
+import { destinationNamespace } from "../../contract/destination.ts";
+import { type DestinationContext, type DestinationJob, withDelivery } from "../destinations/destination-work.ts";
+import { deliver } from "./deliver.ts";
+import { type AlertView, afterDelivery, type Batch, nextBatch, planAlerts } from "./plan.ts";
+import { type Problems, trackProblems } from "./problems.ts";
+
+const retry = { delayMsMin: 2_000, delayMsMax: 30_000 };
+/** One failure may be an accident. */
+const failuresMin = 2;
+/** Alertmanager forgets its alerts when it restarts. */
+const reminderMs = 5 * 60_000;
+/** By then every board that measures at all has done so, also over a metered link. */
+const measuredMsMax = 20 * 60_000;
+const never = Number.POSITIVE_INFINITY;
+
+export async function sendAlerts(context: DestinationContext, job: DestinationJob<AlertReceiver>): Promise<void> {
+  const sender = new AlertSender(context, job);
+  const unwatch = context.telemetry.watchAttention((attentions, view) => sender.see(attentions, view));
+  try {
+    while (!job.signal.aborted) {
+      const delayMs = await sender.step().catch((thrown: unknown) => {
+        context.log.debug("cannot write the status of a receiver", { reason: messageOf(thrown) });
+        return retry.delayMsMin;
+      });
+      await job.bell.wait(context.clock, delayMs);
+    }
+  } finally {
+    unwatch();
+  }
+}
+
+class AlertSender {
+  readonly #context: DestinationContext;
+  readonly #job: DestinationJob<AlertReceiver>;
+  readonly #beganMs: number;
+  #problems: Problems | undefined;
+  #boards: Pick<AlertView, "isCordoned" | "isHeard"> = { isCordoned: () => false, isHeard: () => false };
+  #failures = 0;
+  /** Like the next, by the monotonic clock. */
+  #retryAtMs = 0;
+  #sentMs = Number.MIN_SAFE_INTEGER;
+  /** The settings with which the failures were counted. */
+  #settings = "";
+
+  constructor(context: DestinationContext, job: DestinationJob<AlertReceiver>) {
+    this.#context = context;
+    this.#job = job;
+    this.#beganMs = context.clock.monotonicMs();
+  }
+
+  see(attentions: Attentions, { nodes, presence, metrics, applications, nowMs }: TroubleView): void {
+    const names = (isMeant: (node: (typeof nodes)[number]) => boolean) =>
+      new Set(nodes.filter(isMeant).map(({ metadata }) => metadata.name));
+    const cordoned = names(({ spec }) => spec.unschedulable === true);
+    const isPatient = this.#context.clock.monotonicMs() - this.#beganMs < measuredMsMax;
+    const unheard = names(
+      ({ metadata: { name } }) => presence(name).state === "offline" || (isPatient && !metrics(name)),
+    );
+    this.#boards = { isCordoned: (node) => cordoned.has(node), isHeard: (node) => !unheard.has(node) };
+    this.#problems = trackProblems(
+      this.#problems,
+      { attentions, applications },
+      {
+        nowMs,
+        monotonicMs: this.#context.clock.monotonicMs(),
+      },
+    );
+    this.#job.bell.ring();
+  }
+
+  /** Does the next thing that is due, and resolves with the time until another one is. Throws `ApiError`. */
+  async step(): Promise<number> {
+    const { clock } = this.#context;
+    const receiver = this.#job.current();
+    this.#noteSettings(receiver);
+    const test = receiver.metadata.annotations?.[testAnnotation];
+    if (test && test !== receiver.status.test?.id) return this.#test(receiver, test);
+    const moment = { nowMs: clock.nowMs(), monotonicMs: clock.monotonicMs() };
+    const view = { ...this.#boards, ...moment, problems: this.#problems ?? new Map(), beganMs: this.#beganMs };
+    const { alerts, againMs } =
+      receiver.spec.type === "heartbeat" ? { alerts: [], againMs: never } : planAlerts(receiver, view);
+    await this.#write({ alerts: [...alerts] });
+    const news = nextBatch(alerts);
+    const dueMs = Math.max(this.#retryAtMs, news === undefined ? this.#sentMs + this.#repeatMs(receiver, alerts) : 0);
+    if (dueMs > clock.monotonicMs()) return Math.min(againMs, dueMs - clock.monotonicMs());
+    await this.#send(receiver, news ?? { status: "firing", alerts });
+    return 0;
+  }
+
+  /** How often the receiver gets a request without news. */
+  #repeatMs({ spec }: AlertReceiver, alerts: readonly Alert[]): number {
+    if (spec.type === "heartbeat") return (spec.intervalSeconds ?? defaultHeartbeatSeconds) * 1000;
+    return spec.type === "alertmanager" && alerts.length > 0 ? reminderMs : never;
+  }
+
+  /** A corrected address is tried at once. */
+  #noteSettings({ metadata, spec }: AlertReceiver): void {
+    const secret = this.#context.secrets.get(`${destinationNamespace}/${spec.secretName}`);
+    const settings = `${metadata.generation} ${secret?.metadata.resourceVersion}`;
+    if (settings !== this.#settings) this.#retryAtMs = 0;
+    this.#settings = settings;
+  }
+
+  async #send(receiver: AlertReceiver, batch: Batch): Promise<void> {
+    const { clock, random } = this.#context;
+    const failure = await deliver(this.#context, receiver, batch, this.#job.signal);
+    if (failure === undefined) {
+      this.#failures = 0;
+      this.#sentMs = clock.monotonicMs();
+      const alerts = [...afterDelivery(this.#job.current().status.alerts ?? [], batch)];
+      return this.#write({ alerts, ...this.#delivery(undefined) });
+    }
+    this.#retryAtMs = clock.monotonicMs() + Math.max(failure.pauseMs ?? 0, backoffMs(retry, this.#failures, random));
+    this.#failures += 1;
+    // Causes may take turns for a whole day, and each new one would be a write.
+    const isNews = this.#failures >= failuresMin && (this.#failures & (this.#failures - 1)) === 0;
+    if (isNews || (failure.pauseMs ?? 0) > retry.delayMsMax) await this.#write(this.#delivery(failure.cause));
+  }
+
+  async #test(receiver: AlertReceiver, id: string): Promise<number> {
+    const { clock } = this.#context;
+    const alert = {
+      ...{ id: `test-${oneLine(id, 40).replace(/\W/g, "")}`, problem: "test", severity: "warning" as const },
+      ...{ title: "This is a test", advice: "Alerts of this fleet reach you.", startsAt: formatTime(clock.nowMs()) },
+    };
+    let failure = await deliver(this.#context, receiver, { status: "firing", alerts: [alert] }, this.#job.signal);
+    if (failure === undefined && receiver.spec.type === "alertmanager") {
+      // Long enough for Alertmanager to pass it on.
+      const alerts = [{ ...alert, endsAt: formatTime(clock.nowMs() + reminderMs) }];
+      failure = await deliver(this.#context, receiver, { status: "resolved", alerts }, this.#job.signal);
+    }
+    if (failure === undefined) this.#retryAtMs = 0;
+    await this.#write(
+      failure === undefined
+        ? { test: { id }, ...this.#delivery(undefined) }
+        : { test: { id, error: oneLine(failure.cause, 300) } },
+    );
+    return 0;
+  }
+
+  #delivery(cause: string | undefined): Pick<AlertReceiver["status"], "conditions"> {
+    return { conditions: withDelivery(this.#job.current().status.conditions, cause, this.#context.clock.nowMs()) };
+  }
+
+  async #write(change: AlertReceiver["status"]): Promise<void> {
+    const receiver = this.#job.current();
+    const { alerts = [], ...rest } = { ...receiver.status, ...change };
+    const status = { ...rest, ...(alerts.length > 0 && { alerts }) };
+    if (!sameJson(status, receiver.status)) await this.#job.writeStatus({ ...receiver, status });
+  }
+}

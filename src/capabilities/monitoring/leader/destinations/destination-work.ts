@@ -1,0 +1,95 @@
+/** What the leader's work for one receiver or broker gets, and how it waits and reports. */
+
+import { withCondition } from "../../../../api/meta/condition.ts";
+import { formatTime } from "../../../../api/meta/time.ts";
+import type { ApiClient } from "../../../../client/api-client.ts";
+import type { Environment } from "../../../../client/controller.ts";
+import type { Clock } from "../../../../lib/clock.ts";
+import { oneLine } from "../../../../lib/one-line.ts";
+import type { Carrier } from "../../../../telemetry/ports.ts";
+import type { Telemetry } from "../../../../telemetry/telemetry.ts";
+import { deliveringCondition } from "../../contract/destination.ts";
+import type { TelemetryExport } from "../../contract/telemetry-export.ts";
+import type { DestinationSources } from "./find-destination.ts";
+
+export interface DestinationContext extends Environment, DestinationSources {
+  readonly fleet: string;
+  /** Its writes are fenced by the leader's term. */
+  readonly client: ApiClient;
+  readonly telemetry: Pick<Telemetry, "outlets" | "watchAttention">;
+  readonly carrier: Carrier;
+}
+
+/** The work for one object. It ends when that is deleted, or when this voter no longer leads. */
+export interface DestinationJob<T> {
+  /** The object as it is now. */
+  current(): T;
+  /** Resolves once `current` has the status. Throws `ApiError`, for example after a conflict. */
+  writeStatus(next: T): Promise<void>;
+  /** Rings after each change of the object, of its Secret, or of a Service. */
+  readonly bell: Bell;
+  readonly signal: AbortSignal;
+}
+
+/** A silence ends by the wall clock, which may be set meanwhile. */
+const waitMsMax = 10 * 60_000;
+
+/** Wakes a loop. A ring is kept until the loop waits again. */
+export class Bell {
+  #hasRung = false;
+  #wake = () => {};
+
+  ring(): void {
+    this.#hasRung = true;
+    this.#wake();
+  }
+
+  /** Resolves after a ring, or at the latest after `delayMs`, which may be infinite. */
+  async wait(clock: Clock, delayMs: number): Promise<void> {
+    if (!this.#hasRung) {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const cancel = Number.isFinite(delayMs)
+        ? clock.after(Math.min(Math.max(0, delayMs), waitMsMax), resolve)
+        : undefined;
+      this.#wake = resolve;
+      await promise;
+      cancel?.();
+    }
+    this.#hasRung = false;
+  }
+}
+
+type Conditions = TelemetryExport["status"]["conditions"];
+
+const causeLengthMax = 300;
+
+/** `cause` is undefined after a success. */
+export function withDelivery(conditions: Conditions, cause: string | undefined, nowMs: number): Conditions {
+  const next =
+    cause === undefined
+      ? ({ status: "True", reason: "Delivered" } as const)
+      : ({ status: "False", reason: "DeliveryFailed", message: oneLine(cause, causeLengthMax) } as const);
+  return withCondition(conditions, { type: deliveringCondition, ...next }, formatTime(nowMs));
+}
+
+/** Runs one attempt, which is aborted after `limitMs`. */
+export async function withinTime<T>(
+  clock: Clock,
+  limitMs: number,
+  signal: AbortSignal,
+  attempt: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const ending = new AbortController();
+  const stop = () => ending.abort(signal.reason);
+  const cancel = clock.after(limitMs, () => ending.abort(new Error(`it does not answer within ${limitMs / 1000} s`)));
+  signal.throwIfAborted();
+  signal.addEventListener("abort", stop, { once: true });
+  try {
+    return await attempt(ending.signal);
+  } catch (thrown) {
+    throw ending.signal.aborted ? ending.signal.reason : thrown;
+  } finally {
+    cancel();
+    signal.removeEventListener("abort", stop);
+  }
+}

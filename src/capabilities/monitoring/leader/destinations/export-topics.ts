@@ -1,0 +1,135 @@
+/**
+ * Publishes the public topics on a user's own broker. All voters use one client id there, so the broker itself admits one
+ * publisher at a time, and a last will says when there is none.
+ */
+
+import { isConditionTrue } from "../../../../api/meta/condition.ts";
+import { backoffMs } from "../../../../lib/backoff.ts";
+import { messageOf } from "../../../../lib/errors.ts";
+import { sameJson } from "../../../../lib/same-json.ts";
+import { telemetryRoot, telemetryTopic } from "../../../../protocol/telemetry/topics.ts";
+import { BrokerOutlet } from "../../../../telemetry/broker-outlet.ts";
+import type { BrokerSession, Destination } from "../../../../telemetry/ports.ts";
+import { discoveryFilter, isDiscoveryOf } from "../../../../telemetry/topics/discovery.ts";
+import { brokerSchemes, deliveringCondition } from "../../contract/destination.ts";
+import type { TelemetryExport } from "../../contract/telemetry-export.ts";
+import { type DestinationContext, type DestinationJob, withDelivery, withinTime } from "./destination-work.ts";
+import { findDestination } from "./find-destination.ts";
+
+type Job = DestinationJob<TelemetryExport>;
+
+interface Settings {
+  readonly destination: Destination;
+  readonly homeAssistant: boolean;
+}
+
+const retry = { delayMsMin: 1_000, delayMsMax: 30_000 };
+const connectMsMax = 10_000;
+/** A connection that ends sooner has failed: two fleets with one name disconnect each other. */
+const stableMs = 60_000;
+/** A broker that restarts is back by then. */
+const failuresMin = 3;
+
+export async function exportTopics(context: DestinationContext, job: Job): Promise<void> {
+  const { clock, random } = context;
+  let failures = 0;
+  while (!job.signal.aborted) {
+    const [beganMs, settings] = [clock.monotonicMs(), settingsOf(context, job)];
+    const isSame = () => !job.signal.aborted && sameJson(settings, settingsOf(context, job));
+    const cause =
+      typeof settings === "string" ? settings : await publish(context, job, settings, isSame).catch(messageOf);
+    failures = clock.monotonicMs() - beganMs >= stableMs ? 1 : failures + 1;
+    const isLasting = failures >= failuresMin || !isDelivering(job);
+    if (cause !== undefined && isLasting && isSame()) await report(context, job, cause);
+    const retryAtMs = clock.monotonicMs() + backoffMs(retry, failures, random);
+    while (isSame() && clock.monotonicMs() < retryAtMs) await job.bell.wait(clock, retryAtMs - clock.monotonicMs());
+    if (!isSame()) failures = 0;
+  }
+}
+
+/** Or why there are none. */
+function settingsOf(context: DestinationContext, job: Job): Settings | string {
+  const { spec } = job.current();
+  try {
+    return { destination: findDestination(spec, brokerSchemes, context), homeAssistant: spec.homeAssistant };
+  } catch (thrown) {
+    return messageOf(thrown);
+  }
+}
+
+/** Resolves with the cause when the connection is lost, and without one when `isSame` no longer holds. */
+async function publish(
+  context: DestinationContext,
+  job: Job,
+  { destination, homeAssistant }: Settings,
+  isSame: () => boolean,
+): Promise<string | undefined> {
+  const { clock, fleet, telemetry } = context;
+  const session = await withinTime(clock, connectMsMax, job.signal, (signal) => open(context, destination, signal));
+  const outlet = new BrokerOutlet({
+    publishRetained: (topic, payload) => session.send(topic, payload, true),
+    publish: (topic, payload) => session.send(topic, payload, false),
+  });
+  const remove = telemetry.outlets.add(outlet, { homeAssistant, hasWill: true });
+  let cause: string | undefined;
+  void session.ended.then((why) => {
+    cause = why;
+    job.bell.ring();
+  });
+  try {
+    // Objects may have been deleted, and problems solved, while nobody published here.
+    const retained = await session.retainedTopics([`${telemetryRoot(fleet)}/#`, discoveryFilter]);
+    outlet.setSpeaking(true);
+    for (const topic of retained) if (isOwn(fleet, topic) && !outlet.has(topic)) outlet.retain(topic, undefined);
+    while (cause === undefined && isSame()) {
+      const isWritten = await report(context, job, undefined);
+      await job.bell.wait(clock, isWritten ? Number.POSITIVE_INFINITY : retry.delayMsMin);
+    }
+    return cause;
+  } finally {
+    remove();
+    session.close();
+  }
+}
+
+/** The first message is acknowledged, which shows whether this user may publish. */
+async function open(
+  { carrier, fleet }: DestinationContext,
+  destination: Destination,
+  signal: AbortSignal,
+): Promise<BrokerSession> {
+  const topic = telemetryTopic(fleet, { about: "fleetAvailability" });
+  const session = await carrier.connect(
+    destination,
+    { clientId: `bramble-${fleet}`, will: { topic, payload: "offline" } },
+    signal,
+  );
+  try {
+    await session.deliver(topic, "online", true);
+    return session;
+  } catch (thrown) {
+    session.close();
+    throw thrown;
+  }
+}
+
+function isOwn(fleet: string, topic: string): boolean {
+  return topic.startsWith(`${telemetryRoot(fleet)}/`) || isDiscoveryOf(fleet, topic);
+}
+
+function isDelivering(job: Job): boolean {
+  return isConditionTrue(job.current().status.conditions, deliveringCondition);
+}
+
+/** Resolves with whether the status has it now. */
+async function report({ clock, log }: DestinationContext, job: Job, cause: string | undefined): Promise<boolean> {
+  const current = job.current();
+  const status = { conditions: withDelivery(current.status.conditions, cause, clock.nowMs()) };
+  try {
+    if (!sameJson(status, current.status)) await job.writeStatus({ ...current, status });
+    return true;
+  } catch (thrown) {
+    log.debug("cannot write the status of an export", { reason: messageOf(thrown) });
+    return false;
+  }
+}

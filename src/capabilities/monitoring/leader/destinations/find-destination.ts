@@ -1,0 +1,56 @@
+/** Puts together where a receiver or a broker is, from its object, its Secret and the fleet's Services. Pure. */
+
+import type { Secret } from "../../../../api/kinds/secret.ts";
+import type { Service } from "../../../../api/kinds/service.ts";
+import { clusterDomain } from "../../../../api/services/cluster-dns.ts";
+import type { ObjectCache } from "../../../../client/object-cache.ts";
+import { ownValue } from "../../../../lib/own-value.ts";
+import { textOfBytes } from "../../../../lib/text-of-bytes.ts";
+import type { Destination } from "../../../../telemetry/ports.ts";
+import { type DestinationSpec, destinationNamespace, urlFault } from "../../contract/destination.ts";
+
+export interface DestinationSources {
+  readonly secrets: Pick<ObjectCache<Secret>, "get">;
+  readonly services: Pick<ObjectCache<Service>, "get">;
+}
+
+/** Throws an error that names the cause and the remedy, and no secret. */
+export function findDestination(
+  { url: given, secretName }: DestinationSpec,
+  schemes: readonly string[],
+  { secrets, services }: DestinationSources,
+): Destination {
+  const place = `${destinationNamespace}/${secretName}`;
+  const secret = secretName === undefined ? undefined : secrets.get(place);
+  if (secretName !== undefined && secret === undefined) throw new Error(`the Secret ${place} is missing: create it`);
+  const text = textIn(secret, "url")?.trim() ?? given;
+  if (text === undefined) throw new Error(`the Secret ${place} has no key "url": add it, or set spec.url`);
+  const fault = urlFault(text, schemes);
+  const url = fault === undefined ? URL.parse(text) : null;
+  if (url === null)
+    throw new Error(`the url${text === given ? "" : ` in the Secret ${place}`} ${fault ?? "is invalid"}`);
+  const username = textIn(secret, "username") ?? (decodeURIComponent(url.username) || undefined);
+  const password = textIn(secret, "password") ?? (decodeURIComponent(url.password) || undefined);
+  url.username = "";
+  url.password = "";
+  return {
+    ...{ url: url.href, address: serviceAddress(url.hostname, services), username, password },
+    ...{ token: textIn(secret, "token")?.trim(), caPem: textIn(secret, "ca.crt") },
+  };
+}
+
+/** Secrets are often made from files, with a BOM or a last line end. An empty value counts as absent. */
+function textIn(secret: Secret | undefined, key: string): string | undefined {
+  const encoded = ownValue(secret?.data, key) ?? "";
+  const bytes = Uint8Array.from(atob(encoded), (character) => character.charCodeAt(0));
+  return textOfBytes(bytes).replace(/[\r\n]+$/, "") || undefined;
+}
+
+/** Only pods know the fleet's names, so `ntfy.default.svc` is looked up here. */
+function serviceAddress(host: string, services: DestinationSources["services"]): string | undefined {
+  const [name, namespace, svc, ...domain] = host.toLowerCase().split(".");
+  if (svc !== "svc" || !["", clusterDomain].includes(domain.join("."))) return undefined;
+  const { clusterIP = "None" } = services.get(`${namespace}/${name}`)?.spec ?? {};
+  if (clusterIP === "None") throw new Error(`there is no Service ${namespace}/${name} with a cluster IP`);
+  return clusterIP;
+}

@@ -1,0 +1,146 @@
+/** One connection to a user's broker. MQTT 5 is tried first, because only that version tells when a message is refused. */
+import "../../../platform/mqtt/packet-numbers.ts";
+import { connect as connectTcp, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
+import { MqttClient } from "mqtt";
+import { messageOf } from "../../../lib/errors.ts";
+import { systemClock } from "../../../platform/host/system-clock.ts";
+import { createPingTimer } from "../../../platform/mqtt/ping-timer.ts";
+import type { BrokerSession, BrokerSessionOptions, Destination } from "../../../telemetry/ports.ts";
+import { placeOf, unreachable } from "./connect-options.ts";
+
+/** The broker publishes the will after one and a half times this. */
+const keepAliveSeconds = 10;
+/** More than all topics of a large fleet. */
+const unsentBytesMax = 8 * 1024 * 1024;
+/** Retained messages follow a subscription at once; nothing marks their end. */
+const quietMs = 500;
+const retainedMsMax = 5_000;
+const retainedTopicsMax = 100_000;
+/** Reason codes of both versions for wrong credentials and missing rights. */
+const refusals: ReadonlySet<unknown> = new Set([4, 5, 0x86, 0x87]);
+
+/** Aborting ends the session, also an open one. */
+export async function connectBroker(
+  destination: Destination,
+  options: BrokerSessionOptions,
+  signal: AbortSignal,
+): Promise<BrokerSession> {
+  const newer = new Session(destination, options, 5, signal);
+  try {
+    return await newer.opened;
+  } catch (thrown) {
+    if (signal.aborted || !newer.mayBeOlder) throw thrown;
+    return new Session(destination, options, 4, signal).opened;
+  }
+}
+
+class Session implements BrokerSession {
+  readonly opened: Promise<BrokerSession>;
+  readonly ended: Promise<string>;
+  /** A server was reached, and has not refused the credentials. */
+  mayBeOlder = false;
+  readonly #destination: Destination;
+  readonly #hasWill: boolean;
+  readonly #socket: Socket;
+  readonly #client: MqttClient;
+  #error: Error | undefined;
+
+  constructor(destination: Destination, { clientId, will }: BrokerSessionOptions, version: 4 | 5, signal: AbortSignal) {
+    const { isSecure, ...place } = placeOf(destination);
+    const { username, password = destination.token } = destination;
+    this.#destination = destination;
+    this.#hasWill = will !== undefined;
+    this.#socket = isSecure ? connectTls(place) : connectTcp(place.port, place.host);
+    this.#socket.once(isSecure ? "secureConnect" : "connect", () => {
+      this.mayBeOlder = true;
+    });
+    this.#socket.on("error", (error) => this.#fail(error));
+    this.#client = new MqttClient(() => this.#socket, {
+      ...{ clientId, protocolVersion: version, clean: true, keepalive: keepAliveSeconds, reschedulePings: false },
+      ...{ reconnectPeriod: 0, queueQoSZero: false, resubscribe: false, timerVariant: createPingTimer(systemClock) },
+      // MQTT 3.1.1 has no password without a user.
+      ...((username ?? password) !== undefined && { username: username ?? "bramble" }),
+      ...(password !== undefined && { password }),
+      ...(will !== undefined && {
+        will: { topic: will.topic, payload: Buffer.from(will.payload), qos: 1, retain: true },
+      }),
+    });
+    this.#client.on("error", (error) => this.#fail(error));
+    this.#client.on("disconnect", ({ reasonCode }) =>
+      this.#fail(
+        new Error(reasonCode === 0x8e ? "another fleet with this name publishes there" : "it has ended the connection"),
+      ),
+    );
+    const stop = () => this.#fail(signal.reason);
+    signal.addEventListener("abort", stop, { once: true });
+    this.ended = new Promise((resolve) =>
+      this.#socket.once("close", () => {
+        signal.removeEventListener("abort", stop);
+        this.#client.end(true);
+        resolve(unreachable(destination, this.#error ?? new Error("it has closed the connection")).message);
+      }),
+    );
+    this.opened = this.#unlessEnded(new Promise((resolve) => this.#client.once("connect", () => resolve(this))));
+  }
+
+  async deliver(topic: string, payload: string, retain: boolean): Promise<void> {
+    const published = this.#client.publishAsync(topic, payload, { qos: 1, retain }).catch((thrown: unknown) => {
+      throw unreachable(
+        this.#destination,
+        isRefusal(thrown) ? new Error(`this user may not publish on ${topic}`) : (this.#error ?? thrown),
+      );
+    });
+    await this.#unlessEnded(published);
+  }
+
+  send(topic: string, payload: Uint8Array, retain: boolean): void {
+    if (this.#socket.writableLength > unsentBytesMax) this.#fail(new Error("it takes messages too slowly"));
+    if (this.#socket.destroyed) return;
+    // Without a callback, which would wait for the socket's next "drain" with a listener of its own.
+    this.#client.publish(topic, Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength), {
+      qos: 0,
+      retain,
+    });
+  }
+
+  async retainedTopics(filters: readonly string[]): Promise<readonly string[]> {
+    const topics: string[] = [];
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const [limit, quiet] = [setTimeout(resolve, retainedMsMax), setTimeout(resolve, quietMs)];
+    const take = (topic: string, _: Buffer, { retain }: { readonly retain: boolean }) => {
+      if (!retain) return;
+      if (topics.length < retainedTopicsMax) topics.push(topic);
+      quiet.refresh();
+    };
+    this.#client.on("message", take).subscribe([...filters], { qos: 0 }, () => {});
+    await Promise.race([promise, this.ended]);
+    for (const timer of [limit, quiet]) clearTimeout(timer);
+    this.#client.off("message", take);
+    if (!this.#socket.destroyed) this.#client.unsubscribe([...filters], () => {});
+    return topics;
+  }
+
+  close(): void {
+    // A goodbye would cancel the will.
+    if (!this.#hasWill && this.#client.connected) this.#client.end();
+    else this.#socket.destroy();
+    setTimeout(() => this.#socket.destroy(), quietMs).unref();
+  }
+
+  #fail(thrown: unknown): void {
+    const isRefused = isRefusal(thrown);
+    if (isRefused) this.mayBeOlder = false;
+    const error = thrown instanceof Error ? thrown : new Error(messageOf(thrown));
+    this.#error ??= isRefused ? new Error("it refuses the user or the password") : error;
+    this.#socket.destroy();
+  }
+
+  #unlessEnded<T>(work: Promise<T>): Promise<T> {
+    return Promise.race([work, this.ended.then((cause) => Promise.reject(new Error(cause)))]);
+  }
+}
+
+function isRefusal(thrown: unknown): boolean {
+  return thrown instanceof Error && "code" in thrown && refusals.has(thrown.code);
+}

@@ -1,0 +1,49 @@
+/** How sockets reach a receiver or a broker, and what is said when they do not. */
+import { isIP } from "node:net";
+import type { ConnectionOptions } from "node:tls";
+import { messageOf, tellingError } from "../../../lib/errors.ts";
+import type { Destination } from "../../../telemetry/ports.ts";
+
+const usualPorts: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "mqtt:": 1883, "mqtts:": 8883 };
+
+export interface Place extends ConnectionOptions {
+  readonly host: string;
+  readonly port: number;
+  readonly isSecure: boolean;
+}
+
+export function placeOf({ url, address, caPem }: Destination): Place {
+  const { protocol, hostname, port } = new URL(url);
+  const name = hostname.replace(/^\[|\]$/g, "");
+  return {
+    host: address ?? name,
+    port: Number(port) || (usualPorts[protocol] ?? 0),
+    isSecure: protocol.endsWith("s:"),
+    ...(isIP(name) === 0 && { servername: name }),
+    ...(caPem !== undefined && { ca: caPem }),
+  };
+}
+
+const causes: Readonly<Record<string, string>> = {
+  ECONNREFUSED: "nothing listens there",
+  ENOTFOUND: "its name is unknown",
+  EAI_AGAIN: "its name cannot be resolved",
+  EHOSTUNREACH: "no machine answers there",
+  ENETUNREACH: "there is no route to it",
+  ETIMEDOUT: "it does not answer in time",
+  ECONNRESET: "it has closed the connection",
+  CERT_NOT_YET_VALID: "its certificate is not valid yet: check the leader's clock",
+};
+const unknownAuthority = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/;
+
+/** The same text for the same cause, because each new one is written to the fleet's state. */
+export function unreachable({ url }: Destination, thrown: unknown): Error {
+  const error = tellingError(thrown);
+  const code = error instanceof Error && "code" in error ? String(error.code) : "";
+  const cause = unknownAuthority.test(code)
+    ? 'its certificate is not trusted: put its authority into the Secret, as "ca.crt"'
+    : code === "EPROTO" || code.startsWith("ERR_SSL")
+      ? "TLS has failed: check the address's scheme and port"
+      : (causes[code] ?? messageOf(thrown));
+  return new Error(`${new URL(url).host}: ${cause}`, { cause: thrown });
+}

@@ -1,0 +1,44 @@
+/** Carries alerts and topics to servers that an administrator has named, over HTTP and MQTT. */
+import { request as httpRequest } from "node:http";
+import { request as httpsRequest } from "node:https";
+import type { Carrier, Destination, WebAnswer, WebRequest } from "../../../telemetry/ports.ts";
+import { connectBroker } from "./broker-session.ts";
+import { placeOf, unreachable } from "./connect-options.ts";
+
+export const outsideCarrier: Carrier = { request, connect: connectBroker };
+
+function request(
+  destination: Destination,
+  { method, headers, body }: WebRequest,
+  signal: AbortSignal,
+): Promise<WebAnswer> {
+  const { isSecure, ...place } = placeOf(destination);
+  const { host, pathname, search } = new URL(destination.url);
+  return new Promise<WebAnswer>((resolve, reject) => {
+    const sent = (isSecure ? httpsRequest : httpRequest)({
+      ...place,
+      ...{ method, signal, path: pathname + search, agent: false },
+      headers: { host, "user-agent": "bramble", ...headers, ...authorization(destination) },
+    });
+    sent.on("error", reject).once("response", (response) => {
+      resolve({
+        status: response.statusCode ?? 0,
+        location: response.headers.location,
+        retryAfter: response.headers["retry-after"],
+      });
+      sent.destroy();
+    });
+    // A server that answers "101 Switching Protocols" causes neither of the two.
+    sent.once("close", () => reject(new Error("it has closed the connection")));
+    sent.end(body);
+  }).catch((thrown: unknown) => {
+    throw unreachable(destination, thrown);
+  });
+}
+
+function authorization({ token, username, password = "" }: Destination): Record<string, string> {
+  if (token !== undefined) return { authorization: `Bearer ${token}` };
+  return username === undefined
+    ? {}
+    : { authorization: `Basic ${Buffer.from(`${username}:${password}`).toString("base64")}` };
+}

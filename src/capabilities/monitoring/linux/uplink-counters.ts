@@ -1,0 +1,61 @@
+/** Counts the IPv4 packets that pass the board's default route beyond its LAN, in a table that does nothing else. */
+import { z } from "zod";
+import type { RunCommand } from "../../../platform/host/run-command.ts";
+import { unlessAbsent } from "../../../platform/nftables/unless-absent.ts";
+import type { WireBytes } from "../board/uplink/plan.ts";
+
+const name = "bramble-uplink";
+const table = `ip ${name}`;
+
+export interface Uplink {
+  readonly link: string;
+  /** `192.168.1.0/24` */
+  readonly lans: readonly string[];
+  readonly meshPort: number;
+  readonly controlPorts: readonly number[];
+}
+
+export function renderUplinkTable({ link, lans, meshPort, controlPorts }: Uplink): string {
+  const near = (field: string) =>
+    [...new Set([...lans, "0.0.0.0", "169.254.0.0/16", "224.0.0.0/3"])]
+      .map((range) => `ip ${field} != ${range}`)
+      .join(" ");
+  const [inward, outward] = [
+    `iifname ${JSON.stringify(link)} ${near("saddr")}`,
+    `oifname ${JSON.stringify(link)} ${near("daddr")}`,
+  ];
+  const ports = `{ ${[...new Set(controlPorts)].join(", ")} }`;
+  const chain = (hook: string, rules: readonly string[]) =>
+    `\tchain ${hook} {\n\t\ttype filter hook ${hook} priority 100; policy accept;\n${rules.map((rule) => `\t\t${rule}\n`).join("")}\t}\n`;
+  return [
+    `table ${table} {\n}\ndelete table ${table}\ntable ${table} {\n`,
+    ...["own", "mesh", "control", "forwarded"].map((counter) => `\tcounter ${counter} {\n\t}\n`),
+    `\tchain purposes {\n\t\tcounter name own\n`,
+    ...["sport", "dport"].map((port) => `\t\tudp ${port} ${meshPort} counter name mesh return\n`),
+    ...["sport", "dport"].map((port) => `\t\ttcp ${port} ${ports} counter name control return\n`),
+    "\t}\n",
+    chain("input", [`${inward} jump purposes`]),
+    chain("output", [`${outward} jump purposes`]),
+    chain("forward", [`${inward} counter name forwarded`, `${outward} counter name forwarded`]),
+    "}\n",
+  ].join("");
+}
+
+const listingSchema = z.object({
+  nftables: z.array(z.object({ counter: z.object({ name: z.string(), bytes: z.number() }).optional() })),
+});
+
+/** The bytes since the last call; undefined if there is no table. */
+export async function takeUplinkCounts(run: RunCommand): Promise<WireBytes | undefined> {
+  const listing = await unlessAbsent(run, table, ["nft", "--json", "reset", "counters", "table", "ip", name]);
+  const counters = listingSchema
+    .parse(JSON.parse(listing || '{"nftables":[]}'))
+    .nftables.flatMap(({ counter }) => counter ?? []);
+  const of = (wanted: string) => counters.find((counter) => counter.name === wanted)?.bytes ?? 0;
+  if (counters.length === 0) return undefined;
+  return { own: of("own"), mesh: of("mesh"), control: of("control"), forwarded: of("forwarded") };
+}
+
+export async function removeUplinkTable(run: RunCommand): Promise<void> {
+  await unlessAbsent(run, table, ["nft", "delete", "table", "ip", name]);
+}

@@ -1,0 +1,121 @@
+/** Counts the bytes that cross the board's uplink, for `bramble uplink`. A board without a default route starts no process for it. */
+import { readFile } from "node:fs/promises";
+import { networkInterfaces } from "node:os";
+import { join } from "node:path";
+import { type BoardPartContext, type RunningPart, startLoop } from "../../../daemon/board/board-part.ts";
+import { pulseMs, untilNext } from "../../../lib/clock.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { formatPrefix } from "../../../lib/ipv4.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import { kernelText } from "../../../platform/host/measurements/kernel-text.ts";
+import { defaultLink } from "../../../platform/host/network/default-link.ts";
+import { lanLinks } from "../../../platform/host/network/own-address.ts";
+import { runCommand } from "../../../platform/host/run-command.ts";
+import { writeDurably } from "../../../platform/host/write-durably.ts";
+import { type UplinkUse, uplinkUseSchema } from "../../../protocol/telemetry/node-telemetry.ts";
+import {
+  byPurpose,
+  noBytes,
+  noPayload,
+  noWireBytes,
+  type PayloadBytes,
+  totalOf,
+  withBytes,
+} from "../board/uplink/plan.ts";
+import { renderUplinkTable, takeUplinkCounts } from "./uplink-counters.ts";
+
+/** The route may come a while after the start, and is looked at more often than the counters. */
+const routeCheckMs = 15 * pulseMs;
+const countMs = 225 * pulseMs;
+/** The most that a power cut makes the board forget. An idle board takes days for it. */
+const unsavedBytesMax = 20e6;
+
+const notSaved: Fault = {
+  reason: "UplinkNotSaved",
+  message: "the board's use of its uplink cannot be stored",
+  remedy: "free space on its disk, or replace the card; see bramble doctor on the board",
+  condition: "Degraded",
+};
+
+export async function startUplink(context: BoardPartContext): Promise<RunningPart> {
+  const { board, clock, found } = context;
+  const path = join(board.directory.path, "uplink.json");
+  const isOwnHome = board.identity.voterId !== undefined && board.identity.sharedBroker === undefined;
+  let use = withBytes(await readUse(path), noBytes, clock.nowMs());
+  let payload: Record<keyof PayloadBytes, number> = { ...noPayload };
+  let [unsavedBytes, dueAtMs] = [0, 0];
+  let applied: string | undefined;
+  let problem: string | undefined;
+
+  async function count(table: string | undefined): Promise<void> {
+    let wire = noWireBytes;
+    try {
+      const counted = (table ?? applied) === undefined ? undefined : await takeUplinkCounts(runCommand);
+      wire = counted ?? wire;
+      if (table !== undefined && (table !== applied || counted === undefined))
+        await runCommand(["nft", "-f", "-"], table);
+      problem = undefined;
+    } catch (thrown) {
+      problem = `the kernel does not count packets: ${messageOf(thrown)}`.slice(0, 1_000);
+    }
+    applied = table;
+    const more = byPurpose(wire, payload, isOwnHome);
+    payload = { ...noPayload };
+    unsavedBytes += totalOf(more);
+    use = withBytes(use, more, clock.nowMs());
+    dueAtMs = clock.monotonicMs() + countMs;
+  }
+
+  async function save(): Promise<void> {
+    await writeDurably(path, JSON.stringify(use));
+    unsavedBytes = 0;
+  }
+
+  const reconcile = async () => {
+    const table = tableFor(context);
+    if (table !== applied || clock.monotonicMs() >= dueAtMs || payload.registry > unsavedBytesMax) await count(table);
+    if (unsavedBytes > unsavedBytesMax) await save();
+    return { againMs: untilNext(clock, routeCheckMs) };
+  };
+  const loop = startLoop({ name: "uplink", failure: notSaved, reconcile }, context);
+  const last = (): UplinkUse => ({ ...use, ...(problem !== undefined && { problem }) });
+  found.traffic.subscribe(({ kind, bytes }) => {
+    payload[kind] += bytes;
+  });
+  found.uplink.send({
+    last,
+    async current() {
+      dueAtMs = 0;
+      loop.wake();
+      await loop.whenIdle();
+      return last();
+    },
+  });
+  return {
+    async stop() {
+      await loop.stop();
+      // The kernel's counters go with a reboot.
+      await count(applied);
+      if (unsavedBytes > 0)
+        await save().catch((thrown: unknown) => context.log.warn(notSaved.message, { error: messageOf(thrown) }));
+    },
+  };
+}
+
+/** A file that cannot be read begins the count anew. */
+async function readUse(path: string): Promise<UplinkUse> {
+  try {
+    return uplinkUseSchema.parse(JSON.parse(await readFile(path, "utf8")));
+  } catch {
+    return { month: "", bytes: noBytes };
+  }
+}
+
+function tableFor({ board: { identity } }: BoardPartContext): string | undefined {
+  const link = defaultLink(kernelText("/proc/self/net/route"));
+  if (link === undefined) return undefined;
+  const { api, mqtt, telemetry, wireguard } = identity.ports;
+  const shared = Number(URL.parse(identity.sharedBroker?.url ?? "")?.port || mqtt);
+  const lans = lanLinks(networkInterfaces()).map(({ prefix }) => formatPrefix(prefix));
+  return renderUplinkTable({ link, lans, meshPort: wireguard, controlPorts: [api, mqtt, telemetry, shared] });
+}

@@ -1,0 +1,88 @@
+/** The fleet's DNS zones on this board. It takes Services and returns the zones that change. */
+
+import type { BoardServiceChange } from "../../../api/services/board-service.ts";
+import { parseAddress } from "../../../lib/ipv4.ts";
+import { isDomainName, serviceRecords, type ZoneRecord } from "./service-records.ts";
+import { Zone } from "./zone.ts";
+
+/** Version of the specification that the records follow. */
+const schemaVersion = "1.1.0";
+
+export interface FleetZonesOptions {
+  /** `cluster.local` */
+  readonly domain: string;
+  /** The name server's address for pods, `10.43.0.10`. */
+  readonly address: string;
+  /** Prefixes of addresses that have reverse names: those of pods and of Services. */
+  readonly prefixes: readonly string[];
+}
+
+export class FleetZones {
+  readonly zones: readonly Zone[];
+  readonly #domain: string;
+  readonly #recordsOf = new Map<string, readonly ZoneRecord[]>();
+  #boardRecords: readonly ZoneRecord[] = [];
+
+  constructor({ domain, address, prefixes }: FleetZonesOptions) {
+    const nameServer = `ns.dns.${domain}.`;
+    this.#domain = domain;
+    this.zones = [`${domain}.`, ...reverseZones(prefixes)].map((name) => new Zone(name, nameServer));
+    this.#change([], [`${nameServer} A ${address}`, `dns-version.${domain}. TXT ${schemaVersion}`]);
+  }
+
+  /** Returns the zones that have changed. */
+  update({ upserts, removes }: BoardServiceChange): readonly Zone[] {
+    const gone: ZoneRecord[] = [];
+    const come: ZoneRecord[] = [];
+    for (const key of removes) {
+      gone.push(...(this.#recordsOf.get(key) ?? []));
+      this.#recordsOf.delete(key);
+    }
+    for (const service of upserts) {
+      const key = `${service.namespace}/${service.name}`;
+      const records = serviceRecords(service, this.#domain);
+      gone.push(...(this.#recordsOf.get(key) ?? []));
+      come.push(...records);
+      this.#recordsOf.set(key, records);
+    }
+    return this.#change(gone, come);
+  }
+
+  /** Pods find `b2` as `b2.cluster.local`, by their search list. Returns the zones that have changed. */
+  setBoards(boards: readonly { readonly node: string; readonly address: string }[]): readonly Zone[] {
+    const before = this.#boardRecords;
+    this.#boardRecords = boards
+      .filter(
+        ({ node, address }) =>
+          isDomainName(node) && !/(^|\.)(svc|pod|dns)$/.test(node) && parseAddress(address) !== undefined,
+      )
+      .map(({ node, address }) => `${node}.${this.#domain}. A ${address}`);
+    return this.#change(before, this.#boardRecords);
+  }
+
+  /** Leaves out records outside every zone, such as the reverse name of an address that is not the fleet's. */
+  #change(gone: readonly ZoneRecord[], come: readonly ZoneRecord[]): readonly Zone[] {
+    return this.zones.filter((zone) => {
+      const isInside = (record: ZoneRecord) => record.slice(0, record.indexOf(" ")).endsWith(`.${zone.name}`);
+      return zone.change(gone.filter(isInside), come.filter(isInside));
+    });
+  }
+}
+
+const bitsPerLabel = 8;
+
+/**
+ * `10.42.0.0/16` gives `42.10.in-addr.arpa.`. A prefix that ends within a label gives one zone for each value of that
+ * label.
+ */
+export function reverseZones(prefixes: readonly string[]): readonly string[] {
+  const zones = prefixes.flatMap((prefix) => {
+    const [network = "", length = "32"] = prefix.split("/");
+    const labels = Math.max(1, Math.ceil(Number(length) / bitsPerLabel));
+    const parts = network.split(".").slice(0, labels).map(Number);
+    const last = parts.pop() ?? 0;
+    const count = 2 ** (labels * bitsPerLabel - Number(length));
+    return Array.from({ length: count }, (_, offset) => [...parts, last + offset].reverse().join("."));
+  });
+  return Array.from(new Set(zones), (labels) => `${labels}.in-addr.arpa.`);
+}

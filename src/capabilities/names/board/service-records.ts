@@ -1,0 +1,93 @@
+/** The DNS records of one Service, as defined by Kubernetes' specification of DNS-based service discovery (1.1.0). */
+import type { BoardService, BoardServiceEndpoint } from "../../../api/services/board-service.ts";
+
+/** In the format of a zone file, without TTL and class: `web.default.svc.cluster.local. A 10.43.0.7`. */
+export type ZoneRecord = string;
+
+const labelLengthMax = 63;
+const nameLengthMax = 253;
+
+/** Each multiplies the Service's addresses. */
+const aliasesMax = 32;
+
+export function serviceRecords(service: BoardService, domain: string): readonly ZoneRecord[] {
+  const own = ownRecords(service, domain);
+  const suffix = `${service.namespace}.svc.${domain}`;
+  const start = `${service.name}.${suffix}. A `;
+  const aliases = (service.aliases ?? []).slice(0, aliasesMax).map((alias) => `${alias.toLowerCase()}.${suffix}`);
+  const addresses = (alias: string) =>
+    own.flatMap((record) => (record.startsWith(start) ? `${alias}. A ${record.slice(start.length)}` : []));
+  return [...own, ...aliases.filter(isDomainName).flatMap(addresses)];
+}
+
+function ownRecords(service: BoardService, domain: string): readonly ZoneRecord[] {
+  const name = `${service.name}.${service.namespace}.svc.${domain}.`;
+  const { type, clusterIP, externalName = "", ports } = service;
+  if (type === "ExternalName") {
+    const target = externalName.replace(/\.$/, "").toLowerCase();
+    return isDomainName(target) ? [`${name} CNAME ${target}.`] : [];
+  }
+  if (clusterIP === undefined) return headlessRecords(service, name);
+  return [
+    `${name} A ${clusterIP}`,
+    ...ports.flatMap((port) => serverRecord(port, name, name)),
+    `${reverseName(clusterIP)} PTR ${name}`,
+    ...namedEndpointRecords(service, name),
+  ];
+}
+
+/**
+ * The ready pods that have a host name of their own, such as those of a StatefulSet. The specification asks for these
+ * names in headless Services only, but Kubernetes' name servers answer them in every Service, and programs rely on it.
+ */
+function namedEndpointRecords({ endpoints }: BoardService, name: string): readonly ZoneRecord[] {
+  return endpoints.flatMap(({ ready, hostname, address }) => {
+    if (!ready || hostname === undefined) return [];
+    const own = `${hostname}.${name}`;
+    return [`${own} A ${address}`, `${reverseName(address)} PTR ${own}`];
+  });
+}
+
+/** Empty without a ready endpoint: then the name does not exist. */
+function headlessRecords({ endpoints }: BoardService, name: string): readonly ZoneRecord[] {
+  return endpoints
+    .filter(({ ready }) => ready)
+    .flatMap((endpoint) => {
+      const { address, ports } = endpoint;
+      const own = `${endpointLabel(endpoint)}.${name}`;
+      return [
+        `${name} A ${address}`,
+        `${own} A ${address}`,
+        ...ports.flatMap((port) => serverRecord(port, name, own)),
+        `${reverseName(address)} PTR ${own}`,
+      ];
+    });
+}
+
+/** Ports without a name have no SRV record. */
+function serverRecord(
+  port: { readonly name: string; readonly protocol: string; readonly port: number },
+  name: string,
+  target: string,
+): readonly ZoneRecord[] {
+  return port.name === ""
+    ? []
+    : [`_${port.name}._${port.protocol.toLowerCase()}.${name} SRV 0 100 ${port.port} ${target}`];
+}
+
+function endpointLabel({ hostname, address }: BoardServiceEndpoint): string {
+  return hostname ?? address.replaceAll(".", "-");
+}
+
+function reverseName(address: string): string {
+  return `${address.split(".").reverse().join(".")}.in-addr.arpa.`;
+}
+
+/** Without the final dot. People can write anything as `externalName`, and it must not break the zone. */
+export function isDomainName(name: string): boolean {
+  const labels = name.split(".");
+  return (
+    name.length <= nameLengthMax &&
+    labels.every((label) => /^[a-z0-9_-]+$/.test(label) && label.length <= labelLengthMax)
+  );
+}

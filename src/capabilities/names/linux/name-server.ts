@@ -1,0 +1,203 @@
+/**
+ * Keeps one name server running and answering. A running server is never reconfigured: a new one starts beside it on
+ * another port, and the old one ends once the new one has the zones and the board's rules direct queries to it.
+ */
+import { createHash } from "node:crypto";
+import { delay, pulseMs } from "../../../lib/clock.ts";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
+import { Silence } from "../../../platform/host/frozen-process.ts";
+import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts";
+import { kernelNames } from "../../../platform/host/measurements/kernel-text.ts";
+import { renderServerConfig, type ServerConfig } from "../board/server-config.ts";
+import { askNameServer } from "./ask-name-server.ts";
+import { knownSettings, startServer } from "./server-process.ts";
+import { type RecordedServer, writeServerRecord } from "./server-record.ts";
+import type { NameServerAddress } from "./zone-primary.ts";
+
+/** On the bridge's address, where other programs rarely listen. */
+const ports = [10_053, 10_054, 10_055, 10_056] as const;
+const answersWithinMs = 15_000;
+const askMs = 500;
+const pauseMs = 20;
+/** For queries that were routed to the old one before the rules changed. */
+const farewellMs = 10_000;
+/** Most probes only check that the process exists. */
+const probesPerQuery = 6;
+const probeAnswerMs = 2_000;
+/** After so many failures in a row pods are better off with the board's own resolver. */
+const failuresMax = 3;
+
+const notRunning: Fault = {
+  reason: "NameServerFailed",
+  message: "pods cannot resolve the names of Services, because the board's name server does not work",
+  remedy: "see bramble doctor on the board",
+  condition: "Degraded",
+};
+
+export type WantedServer = Omit<ServerConfig, "port">;
+
+interface IdentifiedServer extends WantedServer {
+  /** Of its configuration, its port aside. */
+  readonly digest: string;
+}
+
+export interface NameServerOptions extends PartContext {
+  readonly recordPath: string;
+  /** The board's rules should route queries there from now on, and changes of zones should be sent there. */
+  readonly onAnswering: (server: NameServerAddress) => void;
+  /** Whether pods may rely on it. */
+  readonly onTrust: (isTrusted: boolean) => void;
+}
+
+export class NameServer {
+  readonly #options: NameServerOptions;
+  /** The one that answers comes first; the others are on their way out, or not there yet. */
+  #servers: readonly RecordedServer[];
+  #wanted: IdentifiedServer | undefined;
+  #farewellAtMs = 0;
+  #failures = 0;
+  readonly #loop: PartLoop;
+  readonly #silence = new Silence();
+  #probes = 0;
+  /** The fewest files that the current server has had open. */
+  #filesMin = Number.POSITIVE_INFINITY;
+
+  /** `servers`: those of an earlier process. */
+  constructor(servers: readonly RecordedServer[], options: NameServerOptions) {
+    this.#servers = servers;
+    this.#options = options;
+    this.#loop = new PartLoop(
+      {
+        name: "names",
+        failure: notRunning,
+        reconcile: (damage, signal) => this.#reconcile(damage, signal),
+        probe: { everyMs: pulseMs, run: () => this.#probe() },
+      },
+      options,
+    );
+  }
+
+  want(wanted: WantedServer): void {
+    const digest = digestOf(wanted);
+    if (digest === this.#wanted?.digest) return;
+    this.#wanted = { ...wanted, digest };
+    this.#loop.wake();
+  }
+
+  /** Whether the server waits for a resolver's answer now: it has a socket for each such query. */
+  isWaiting(): boolean {
+    const [current] = this.#servers;
+    const files = current === undefined ? 0 : kernelNames(`/proc/${current.pid}/fd`).length;
+    if (files > 0) this.#filesMin = Math.min(this.#filesMin, files);
+    return files > this.#filesMin;
+  }
+
+  /** Leaves the server running: pods need it while this process is away. */
+  stop(): Promise<void> {
+    return this.#loop.stop();
+  }
+
+  async #probe(): Promise<string | undefined> {
+    const { clock } = this.#options;
+    const [current] = this.#servers;
+    if (current === undefined || !isRunning(current)) return "the name server had ended";
+    this.#probes += 1;
+    if (this.#probes % probesPerQuery !== 0 && !this.#silence.isSuspect) return undefined;
+    const askedMs = clock.monotonicMs();
+    // It answers this name itself, however many queries wait for a resolver.
+    if ((await askNameServer(current, "localhost", "A", probeAnswerMs)) !== undefined) this.#silence.end();
+    else if (this.#silence.miss([current.pid], askedMs, clock.monotonicMs())) return "the name server was frozen";
+    return undefined;
+  }
+
+  async #reconcile(damage: string | undefined, signal: AbortSignal): Promise<Outcome> {
+    const { onTrust, clock } = this.#options;
+    const wanted = this.#wanted;
+    const [current] = this.#servers;
+    if (wanted === undefined) return {};
+    if (damage === undefined && current?.config === wanted.digest && isRunning(current)) {
+      await this.#endOthers(current, wanted.primaryPort);
+      return { againMs: this.#servers.length > 1 ? this.#farewellAtMs - clock.monotonicMs() : undefined };
+    }
+    try {
+      await this.#replace(wanted, signal);
+    } catch (error) {
+      this.#failures += 1;
+      if (!signal.aborted && (this.#failures === failuresMax || error instanceof UsageError)) onTrust(false);
+      throw error;
+    }
+    this.#failures = 0;
+    this.#silence.end();
+    onTrust(true);
+    return { againMs: farewellMs };
+  }
+
+  async #replace(wanted: IdentifiedServer, signal: AbortSignal): Promise<void> {
+    const { log, onAnswering, clock } = this.#options;
+    const others = this.#servers.filter(isRunning);
+    // Another program may have the port.
+    const free = ports.filter((port) => !others.some((other) => other.port === port));
+    const port = free[this.#failures % free.length] ?? ports[0];
+    const { address } = wanted;
+    const { explain, ...started } = await startServer(
+      renderServerConfig({ ...wanted, port }, await knownSettings()),
+      log,
+    );
+    const next: RecordedServer = { ...started, address, port, config: wanted.digest };
+    await this.#record([...others, next], wanted.primaryPort);
+    try {
+      await this.#untilAnswering(next, wanted.zones, signal);
+    } catch (error) {
+      endProcess(next, "SIGKILL");
+      await this.#record(others, wanted.primaryPort);
+      throw new Error(await explain(messageOf(error)), { cause: error });
+    }
+    await this.#record([next, ...others], wanted.primaryPort);
+    log.info("the name server of this board answers", { address, port });
+    // Before pods ask it.
+    this.#filesMin = Number.POSITIVE_INFINITY;
+    this.isWaiting();
+    onAnswering({ address, port });
+    this.#farewellAtMs = clock.monotonicMs() + farewellMs;
+  }
+
+  async #untilAnswering(server: RecordedServer, zones: readonly string[], signal: AbortSignal): Promise<void> {
+    const { clock } = this.#options;
+    const deadlineMs = clock.monotonicMs() + answersWithinMs;
+    for (const zone of zones) {
+      while ((await serialOf(server, zone)) === undefined) {
+        if (!isRunning(server)) throw new Error("ended before it answered");
+        if (clock.monotonicMs() > deadlineMs) throw new Error(`does not answer for ${zone}`);
+        await delay(clock, pauseMs, signal);
+      }
+    }
+  }
+
+  async #endOthers(current: RecordedServer, primaryPort: number): Promise<void> {
+    const others = this.#servers.slice(1);
+    if (others.length === 0 || this.#options.clock.monotonicMs() < this.#farewellAtMs) return;
+    for (const server of others) endProcess(server, "SIGKILL");
+    await this.#record([current], primaryPort);
+  }
+
+  async #record(servers: readonly RecordedServer[], primaryPort: number): Promise<void> {
+    this.#servers = servers;
+    await writeServerRecord(this.#options.recordPath, { primaryPort, servers: [...servers] });
+  }
+}
+
+/** Of the zone as the server has it; undefined while it has none. */
+export async function serialOf(server: NameServerAddress, zone: string): Promise<number | undefined> {
+  const answer = await askNameServer(server, zone.slice(0, -1), "SOA", askMs);
+  const [record] = answer?.answers ?? [];
+  return record?.type === "SOA" ? record.data.serial : undefined;
+}
+
+function digestOf(wanted: WantedServer): string {
+  return createHash("sha256")
+    .update(renderServerConfig({ ...wanted, port: 0 }, []))
+    .digest("hex")
+    .slice(0, 16);
+}

@@ -1,0 +1,107 @@
+/** Name resolution on a board: its name server, the route to it, and the resolver settings of pods. */
+import { fleetNamesMap, readFleetNames } from "../../../api/rules/fleet-names.ts";
+import { serviceRangeOf } from "../../../api/services/service-range.ts";
+import { type BoardPartContext, type RunningPart, startLoop, together } from "../../../daemon/board/board-part.ts";
+import { boardsOfSlice } from "../../../daemon/board/read-slice.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import { sameJson } from "../../../lib/same-json.ts";
+import { gatewayOf } from "../../../network/render/links.ts";
+import { type BoardResolvers, readBoardResolvers } from "../../../platform/host/network/board-resolvers.ts";
+import { otherHolder } from "../board/address-claim.ts";
+import { forwardersOf } from "../board/forwarders.ts";
+import { resolversPart } from "./resolvers-part.ts";
+import { type Names, startNames } from "./start-names.ts";
+
+interface NamesState {
+  readonly resolvers: BoardResolvers;
+  /** The prefix of this board's pods. */
+  readonly podCidr: string | undefined;
+  /** `data` of the ConfigMap with the fleet's own names. */
+  readonly ownNames: Readonly<Record<string, string>> | undefined;
+  /** Whether pods may rely on the board's name server. */
+  readonly isTrusted: boolean;
+  /** Another Service that has the name server's address. */
+  readonly holder: string | undefined;
+}
+
+export async function startBoardNames(context: BoardPartContext): Promise<RunningPart> {
+  const { node, board, desired, found, health } = context;
+  const { cidr, dnsAddress } = serviceRangeOf(board.identity.serviceCidr);
+  let state: NamesState = {
+    resolvers: readBoardResolvers(),
+    podCidr: undefined,
+    ownNames: undefined,
+    isTrusted: false,
+    holder: undefined,
+  };
+  let names: Names | undefined;
+  const change = (changes: Partial<NamesState>) => {
+    const before = state;
+    state = { ...state, ...changes };
+    if (!sameJson(state, before)) apply(state, dnsAddress, names, found);
+  };
+  apply(state, dnsAddress, names, found);
+  const started = await startNames({
+    ...{
+      ...context,
+      prefixes: [board.identity.podCidr, cidr],
+      address: dnsAddress,
+      log: context.log.with({ room: "names" }),
+    },
+    onServer(listener) {
+      found.dnsRoute.send({ address: dnsAddress, listener });
+      found.areNamesSettled.send(true);
+    },
+    onTrust(isTrusted) {
+      change({ isTrusted });
+      if (!isTrusted) found.areNamesSettled.send(true);
+    },
+  });
+  names = started;
+  desired.followSlice(({ view, objects }) => {
+    const ownNames = view.configMap(fleetNamesMap.namespace, fleetNamesMap.name)?.data;
+    started.setBoards(boardsOfSlice(objects));
+    change({ podCidr: view.node(node)?.spec.podCIDR, ownNames });
+  });
+  desired.services.subscribe((services) => {
+    change({ holder: otherHolder(services, state.holder, dnsAddress) });
+    health.set("name-address", state.holder === undefined ? [] : [addressTaken(state.holder, dnsAddress)]);
+    started.update(services);
+  });
+  const resolvers = resolversPart({
+    ...context,
+    known: state.resolvers,
+    names,
+    onChange: (next) => change({ resolvers: next }),
+  });
+  return together(started, startLoop(resolvers, context));
+}
+
+function apply(
+  state: NamesState,
+  dnsAddress: string,
+  names: Names | undefined,
+  found: BoardPartContext["found"],
+): void {
+  const { resolvers, podCidr, ownNames, isTrusted, holder } = state;
+  const resolution = {
+    clusterDns: isTrusted && holder === undefined ? dnsAddress : undefined,
+    boardResolvConf: resolvers.forPods,
+  };
+  if (!sameJson(resolution, found.nameResolution.value)) found.nameResolution.send(resolution);
+  if (holder !== undefined) found.areNamesSettled.send(true);
+  if (podCidr === undefined || holder !== undefined) return;
+  const { address } = gatewayOf(podCidr);
+  const forwarders = forwardersOf(resolvers.own, [dnsAddress, address], new Map(resolvers.interfaces));
+  const own = ownNames && readFleetNames(ownNames, [dnsAddress]).names;
+  names?.setSettings({ address, clients: podCidr, forwarders, own });
+}
+
+function addressTaken(holder: string, address: string): Fault {
+  return {
+    reason: "NameServerAddressTaken",
+    message: `pods cannot resolve the names of Services: the Service ${holder} has the name server's address ${address}`,
+    remedy: "delete that Service, and create it again without this clusterIP",
+    condition: "Degraded",
+  };
+}

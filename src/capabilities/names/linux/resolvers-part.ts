@@ -1,0 +1,84 @@
+/**
+ * Follows the board's own resolvers, and reports when none answers. They are asked only while the name server waits for them,
+ * so a board whose pods need no outside names sends nothing.
+ */
+import { type Clock, pulseMs, untilNext } from "../../../lib/clock.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import type { Part } from "../../../lib/parts/part-loop.ts";
+import { sameJson } from "../../../lib/same-json.ts";
+import { type BoardResolvers, readBoardResolvers } from "../../../platform/host/network/board-resolvers.ts";
+import { askNameServer } from "./ask-name-server.ts";
+import type { Names } from "./start-names.ts";
+
+/** A lease may come long after the board has started, and its link may move to another network. */
+const checkMs = 3 * pulseMs;
+const answerMsMax = 3_500;
+/** After an answer. */
+const askAgainMs = 30_000;
+/** The resolvers matter no more when pods have not waited for them for so long. */
+const neededMs = 60_000;
+
+export interface ResolversOptions {
+  readonly clock: Clock;
+  readonly known: BoardResolvers;
+  readonly names: Pick<Names, "isWaiting" | "forwarders">;
+  readonly onChange: (resolvers: BoardResolvers) => void;
+  /** Another than the board's own in tests. */
+  readonly root?: string;
+}
+
+export function resolversPart({ clock, known, names, onChange, root }: ResolversOptions): Part {
+  let last = known;
+  let neededUntilMs = 0;
+  let nextMs = 0;
+  let hadSome = false;
+  const findFaults = async (): Promise<readonly Fault[]> => {
+    const nowMs = clock.monotonicMs();
+    if (names.isWaiting()) neededUntilMs = nowMs + neededMs;
+    const { forwarders } = names;
+    hadSome ||= forwarders.length > 0;
+    // A site may have no resolver at all.
+    if (forwarders.length === 0) return hadSome ? [lost] : [];
+    if (nowMs >= neededUntilMs || nowMs < nextMs) return [];
+    if (!(await Promise.all(forwarders.map(answers))).includes(true)) return [silent(forwarders)];
+    neededUntilMs = 0;
+    nextMs = nowMs + askAgainMs;
+    return [];
+  };
+  return {
+    name: "resolvers",
+    failure: silent(["of the board"]),
+    async reconcile() {
+      const now = readBoardResolvers(root);
+      // An empty file is about to be written anew, and without servers there is nothing to hand on.
+      if (now.own !== "" && !sameJson(now, last)) {
+        onChange(now);
+        last = now;
+        nextMs = 0;
+      }
+      return { faults: await findFaults(), againMs: untilNext(clock, checkMs) };
+    },
+  };
+}
+
+/** Any answer will do, also a refusal. `forwarder` is an address, with `@port` if that is not 53. */
+async function answers(forwarder: string): Promise<boolean> {
+  const [address = "", port = "53"] = forwarder.split("@");
+  return (await askNameServer({ address, port: Number(port) }, ".", "SOA", answerMsMax)) !== undefined;
+}
+
+const lost: Fault = {
+  reason: "ResolverLost",
+  message: "pods cannot resolve names outside the fleet: the board's /etc/resolv.conf names no resolver any more",
+  remedy: "check the board's DHCP lease, or name a server there; if it is to have none, restart bramble",
+  condition: "Degraded",
+};
+
+function silent(forwarders: readonly string[]): Fault {
+  return {
+    reason: "ResolverSilent",
+    message: `pods cannot resolve names outside the fleet: the resolver ${forwarders.join(", ")} does not answer`,
+    remedy: "check the site's router and uplink, or name another server in the board's /etc/resolv.conf",
+    condition: "Degraded",
+  };
+}

@@ -1,0 +1,284 @@
+/** The part that keeps the last good pods of DaemonSets, and runs them as stand-ins when `planStanding` says so. */
+
+import type { AgentContext } from "../../../agent/agent-context.ts";
+import type { BoardSlice } from "../../../agent/desired-state.ts";
+import { isEngineAway } from "../../../agent/engine/engine-away.ts";
+import type { Problem } from "../../../agent/pod/container-status.ts";
+import { label, observePod } from "../../../agent/pod/observed-pod.ts";
+import { readLogEnd } from "../../../agent/pod/termination-messages.ts";
+import type { SliceView } from "../../../agent/slice/slice-view.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import type { PodStatus } from "../../../api/kinds/pod-status.ts";
+import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
+import { pulseMs, untilNext } from "../../../lib/clock.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
+import { sameJson } from "../../../lib/same-json.ts";
+import { trialOf } from "../contract/trial.ts";
+import { daemonSetOf, withKeptValues, withStandIn } from "./good-pod.ts";
+import { ImagesAhead } from "./images-ahead.ts";
+import type { KeptSet, KeptSets, Sets } from "./kept-sets.ts";
+import { firstStanding, isOnTrial, livePods, planStanding, type SetFacts, type Verdict } from "./plan.ts";
+import { PodCourses } from "./pod-courses.ts";
+import { standInUid } from "./stand-in-uid.ts";
+import { imagesProblem, verdictStatus } from "./statuses.ts";
+
+export interface GoingBackOptions extends Pick<PartContext, "health"> {
+  readonly keptSets: KeptSets;
+  readonly slice: () => BoardSlice;
+  /** Whether a voter has confirmed the slice, and can reach the fleet's leader as far as this board knows. */
+  readonly isLinked: () => boolean;
+  /** Whether something of the pod is on the board. */
+  readonly isOnBoard: (uid: string) => boolean;
+  /** Must call `withStandIns`. */
+  readonly onDecision: () => void;
+  readonly onProblemAhead: (uid: string) => void;
+}
+
+const checkMs = 3 * pulseMs;
+const [logLinesMax, logBytesMax] = [10, 2_048];
+
+export class GoingBack {
+  readonly #context: AgentContext;
+  readonly #options: GoingBackOptions;
+  readonly #loop: PartLoop;
+  readonly #courses: PodCourses;
+  /** In effect; the same as on the disk, unless that takes no writes. */
+  #sets: Sets;
+  /** The slice's pods by their DaemonSets. */
+  #pods: ReadonlyMap<string | undefined, readonly Pod[]> = new Map();
+  /** Of pods that wait for a stand-in's end, by uid. */
+  readonly #ahead = new Map<string, ImagesAhead>();
+  /** When each state was first seen, by a name for it. */
+  #sinceMs: ReadonlyMap<string, number> = new Map();
+  /** The uids of pods whose verdict has been reported. */
+  #reported: ReadonlySet<string> = new Set();
+  #wasEverLinked = false;
+  #hasBegun = false;
+
+  constructor(context: AgentContext, options: GoingBackOptions) {
+    this.#context = context;
+    this.#options = options;
+    this.#sets = options.keptSets.stored;
+    this.#courses = new PodCourses(context, options.slice);
+    const part = { name: "rollouts", failure, isReportedElsewhere: isEngineAway, reconcile: () => this.#reconcile() };
+    this.#loop = new PartLoop(part, { ...context, health: options.health });
+  }
+
+  /** The view with the stand-ins, and without the pods that the board has ended. */
+  withStandIns(view: SliceView): SliceView {
+    this.#pods = Map.groupBy(view.pods.values(), daemonSetOf);
+    let shown = view;
+    for (const { good, standing } of this.#sets.values()) {
+      const { verdict, hasStandIn, standIns } = standing;
+      if (verdict) shown = { ...shown, pods: new Map(Array.from(shown.pods).filter(([uid]) => uid !== verdict.uid)) };
+      if (hasStandIn) shown = withStandIn(shown, good, standInUid(good.pod.metadata.uid, standIns));
+    }
+    return shown;
+  }
+
+  /** The context for a pod's worker: a stand-in has its own values and images. */
+  contextFor(uid: string): AgentContext {
+    const { good } =
+      this.#sets.values().find((set) => standInUid(set.good.pod.metadata.uid, set.standing.standIns) === uid) ?? {};
+    if (good === undefined) return this.#context;
+    return {
+      ...this.#context,
+      slice: () => withKeptValues(this.#context.slice(), good),
+      keptImage(reference) {
+        const { id, digest } = good.images.find(({ image }) => image === reference) ?? {};
+        return id === undefined ? undefined : { id, ...(digest !== undefined && { digest }) };
+      },
+    };
+  }
+
+  /** The engine answers, and each pod on the board has a worker. */
+  begin(): void {
+    this.#hasBegun = true;
+    this.wake();
+  }
+
+  /** The slice, the link or the pods on the board have changed. */
+  wake(): void {
+    if (this.#hasBegun && this.#sets.size + this.#options.keptSets.stored.size > 0) this.#loop.wake();
+  }
+
+  podSeen(pod: Pod, status: PodStatus | undefined): void {
+    const set = trialOf(pod) && daemonSetOf(pod);
+    if (set === undefined) return;
+    const isNews = this.#courses.seen(pod, status, this.#sets.get(set)?.good);
+    if (this.#hasBegun && (isNews || !this.#sets.has(set))) this.#loop.wake();
+  }
+
+  podGone(uid: string): void {
+    this.#courses.forget(uid);
+    this.wake();
+  }
+
+  problemAhead(uid: string): Problem | undefined {
+    const state = this.#ahead.get(uid)?.state;
+    return state && imagesProblem(state);
+  }
+
+  /** Ids and names. */
+  get neededImages(): readonly string[] {
+    return Array.from(this.#sets.values()).flatMap(({ good: { images, pod } }) => [
+      ...images.map(({ id }) => id),
+      // Those of volumes.
+      ...imageUsesOf(pod).flatMap(({ image }) => (images.some((one) => one.image === image) ? [] : image)),
+    ]);
+  }
+
+  async end(): Promise<void> {
+    await this.#loop.stop();
+    for (const images of this.#ahead.values()) images.end();
+  }
+
+  async #reconcile(): Promise<Outcome> {
+    const known = this.#pods;
+    const sets = await this.#decide(await this.#withGoodPods());
+    try {
+      await this.#options.keptSets.save(sets);
+    } finally {
+      // A pod that has arrived meanwhile may have started, and no stand-in must start beside it.
+      if (known !== this.#pods) this.#loop.wake();
+      // Also if the disk takes no writes: then a power cut only makes the board decide again.
+      else this.#takeEffect(sets);
+    }
+    const isPending = Array.from(sets).some(([name, { standing }]) => {
+      const live = livePods(this.#podsOf(name), standing);
+      return standing.hasStandIn || standing.verdict !== undefined || live.length === 0 || live.some(isOnTrial);
+    });
+    const faults = Array.from(sets).flatMap(([name, set]) => (set.standing.hasStandIn ? standInFault(name, set) : []));
+    return { faults, againMs: isPending ? untilNext(this.#context.clock, checkMs) : undefined };
+  }
+
+  async #withGoodPods(): Promise<Sets> {
+    const sets = new Map(this.#sets);
+    for (const [name, pods] of this.#pods) {
+      const { standing = firstStanding, good: known } = sets.get(name ?? "") ?? {};
+      if (name === undefined || standing.hasStandIn) continue;
+      const good = livePods(pods, standing).filter((pod) => trialOf(pod) !== undefined && !isOnTrial(pod));
+      // Of two, as during a surge, the one that is kept already stays until it ends.
+      const pod = good.find(({ metadata }) => metadata.uid === known?.pod.metadata.uid) ?? good[0];
+      const next = pod && (await this.#courses.asGoodPod(pod));
+      if (next !== undefined) sets.set(name, { good: next, standing });
+    }
+    return sets;
+  }
+
+  async #decide(before: Sets): Promise<Sets> {
+    const nowMs = this.#context.clock.monotonicMs();
+    const [earlier, sinceMs] = [this.#sinceMs, new Map<string, number>()];
+    this.#sinceMs = sinceMs;
+    const lastedMs = (state: string, holds = true) => {
+      if (holds) sinceMs.set(state, earlier.get(state) ?? nowMs);
+      return nowMs - (sinceMs.get(state) ?? nowMs);
+    };
+    const isUp = this.#options.isLinked();
+    this.#wasEverLinked ||= isUp;
+    const link = { isUp, wasEverUp: this.#wasEverLinked, forMs: lastedMs(isUp ? "linked" : "away") };
+    const sets = new Map<string, KeptSet>();
+    for (const [name, { good, standing }] of before) {
+      const pods = this.#podsOf(name);
+      const courses = new Map(pods.map((pod) => [pod, this.#courses.courseOf(pod, standing.hasStandIn)]));
+      const { verdict } = standing;
+      const facts: SetFacts = {
+        ...{ good: good.pod, pods, link },
+        vacantMs: lastedMs(`vacant ${name}`, pods.length === 0),
+        backMs: lastedMs(`back ${name}`, verdict !== undefined && !this.#options.isOnBoard(verdict.uid)),
+        courseOf: (pod) => courses.get(pod) ?? this.#courses.courseOf(pod, false),
+        hasImages: ({ metadata }) => this.#ahead.get(metadata.uid ?? "")?.state === "there",
+      };
+      const next = planStanding(standing, facts);
+      if (next !== undefined)
+        sets.set(name, { good, standing: { ...next, verdict: next.verdict && (await this.#withLog(next.verdict)) } });
+    }
+    return sets;
+  }
+
+  /** Before the pod's containers are removed. */
+  async #withLog(verdict: Verdict): Promise<Verdict> {
+    if (verdict.log !== undefined) return verdict;
+    const { runtime } = this.#context;
+    const read = async () => {
+      const { containers } = observePod(verdict.uid, await runtime.list(`${label.uid}=${verdict.uid}`));
+      const crashed = containers.find(({ name, state }) => name === verdict.container && state === "exited");
+      const container = crashed ?? containers.find(({ role }) => role === "app") ?? containers[0];
+      return container === undefined ? "" : readLogEnd(runtime, container.id, logLinesMax, logBytesMax);
+    };
+    return { ...verdict, log: (await read().catch(() => "")).trimEnd() };
+  }
+
+  #takeEffect(sets: Sets): void {
+    const decisions = (of: Sets) => Array.from(of, ([name, { standing }]) => [name, standing]);
+    const isNews = !sameJson(decisions(sets), decisions(this.#sets));
+    // Also those that are dropped now, because the leader has deleted their pods meanwhile.
+    this.#reportVerdicts([...sets.values(), ...this.#sets.values()]);
+    this.#sets = sets;
+    this.#fetchForSuccessors();
+    if (isNews) this.#options.onDecision();
+  }
+
+  #fetchForSuccessors(): void {
+    const waiting = Array.from(this.#sets).flatMap(([name, { standing }]) =>
+      standing.hasStandIn ? livePods(this.#podsOf(name), standing) : [],
+    );
+    for (const [uid, images] of this.#ahead) {
+      if (waiting.some(({ metadata }) => metadata.uid === uid)) continue;
+      images.end();
+      this.#ahead.delete(uid);
+    }
+    for (const pod of waiting) {
+      const { uid = "" } = pod.metadata;
+      const onChange = () => {
+        this.#options.onProblemAhead(uid);
+        this.wake();
+      };
+      const images = this.#ahead.get(uid) ?? new ImagesAhead(this.#context, undefined, onChange);
+      this.#ahead.set(uid, images);
+      images.update(pod, true);
+    }
+  }
+
+  /** Once in each process: the reporter repeats its items until a voter has them. */
+  #reportVerdicts(sets: readonly KeptSet[]): void {
+    const { report, events, clock } = this.#context;
+    const reported = new Set<string>();
+    for (const { verdict } of sets.map(({ standing }) => standing)) {
+      if (verdict?.reason === undefined || this.#options.isOnBoard(verdict.uid)) continue;
+      const { uid, reason } = verdict;
+      const pod = this.#options.slice().view.pods.get(uid);
+      const isDone = reported.has(uid) || this.#reported.has(uid);
+      reported.add(uid);
+      if (pod === undefined || isDone) continue;
+      const { namespace = "default", name } = pod.metadata;
+      const status = verdictStatus(verdict, clock.nowMs());
+      report({ type: "podStatus", namespace, name, uid, status });
+      events.record(pod, "Warning", reason, `The board went back to the last good pod by itself: ${status.message}`);
+    }
+    this.#reported = reported;
+  }
+
+  #podsOf(set: string): readonly Pod[] {
+    return this.#pods.get(set) ?? [];
+  }
+}
+
+const failure: Fault = {
+  reason: "GoodPodNotKept",
+  message: "the board cannot store the last good pod of a DaemonSet, so it may not go back to it after a power cut",
+  remedy: "free space on its disk, or replace the card; see bramble doctor on the board",
+  condition: "Degraded",
+};
+
+function standInFault(name: string, { good, standing }: KeptSet): Fault {
+  const why = standing.verdict === undefined ? "until the next one can start" : `because ${standing.verdict.cause}`;
+  return {
+    reason: "WentBack",
+    message: `the board runs ${good.pod.metadata.name}, the last good pod of the DaemonSet ${name}, ${why}`,
+    remedy: "it ends when the fleet sends the next pod; see bramble rollout status",
+    condition: "Degraded",
+    isSteady: true,
+  };
+}

@@ -1,0 +1,102 @@
+/** The last good pod of a DaemonSet as a board keeps it, and the stand-in that is made from it. Pure. */
+import { z } from "zod";
+import type { BoardSlice } from "../../../agent/desired-state.ts";
+import { type SliceView, viewSlice } from "../../../agent/slice/slice-view.ts";
+import { type Pod, podSchema } from "../../../api/kinds/pod.ts";
+import { controllerOf } from "../../../api/meta/owner.ts";
+import { referencesOf } from "../../../api/pod-references.ts";
+import { selectsPod } from "../../../api/rules/network-policy/pod-isolation.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+import { contentVersion } from "../../../lib/content-version.ts";
+import { memoize } from "../../../lib/memoize.ts";
+import { apiObject, type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
+import { nextVersionAnnotation } from "../contract/next-version.ts";
+import { trialAnnotation } from "../contract/trial.ts";
+import { isStandIn } from "./stand-in-uid.ts";
+
+export const goodPodSchema = z.object({
+  pod: podSchema,
+  /** Its ConfigMaps, Secrets, claims and volumes, as they were when its containers last became Ready. */
+  values: z.array(apiObject).readonly(),
+  /** Its NetworkPolicies and its namespace. */
+  policies: z.array(apiObject).readonly(),
+  /** By id, because the next version may take their names. */
+  images: z.array(z.object({ image: z.string(), id: z.string(), digest: z.string().optional() })).readonly(),
+});
+export type GoodPod = z.infer<typeof goodPodSchema>;
+
+/** `default/sensor`; undefined for a pod of another controller. */
+export function daemonSetOf(pod: Pod): string | undefined {
+  const owner = controllerOf(pod);
+  return owner?.kind === "DaemonSet" ? `${pod.metadata.namespace}/${owner.name}` : undefined;
+}
+
+/** Without what changes while the pod runs, and without what only the fleet can provide. */
+export function podToKeep({ apiVersion, kind, metadata, spec }: Pod): Pod {
+  const { name, namespace, uid, labels, ownerReferences, creationTimestamp } = metadata;
+  const { [nextVersionAnnotation]: _next, [trialAnnotation]: _trial, ...annotations } = metadata.annotations ?? {};
+  const { ephemeralContainers: _ephemeral, readinessGates: _gates, ...kept } = spec;
+  // The claim of an ephemeral volume is deleted with its pod.
+  const volumes = spec.volumes?.map((volume) => (volume.ephemeral ? { name: volume.name, emptyDir: {} } : volume));
+  return {
+    ...{ apiVersion, kind, status: {} },
+    metadata: { name, namespace, uid, labels, annotations, ownerReferences, creationTimestamp },
+    spec: { ...kept, ...(volumes && { volumes }) },
+  };
+}
+
+export function valuesOf(pod: Pod, { objects, view }: BoardSlice): readonly SliceObject[] {
+  const { namespace = "" } = pod.metadata;
+  const keys = referencesOf(podToKeep(pod)).flatMap(({ kind, name }) => [
+    `${kind} ${namespace}/${name}`,
+    ...(kind === "PersistentVolumeClaim" ? [`PersistentVolume /${view.claim(namespace, name)?.spec.volumeName}`] : []),
+  ]);
+  return objects.filter((object) => keys.includes(sliceKey(object)));
+}
+
+export function policiesOf(pod: Pod, { objects, view }: BoardSlice): readonly SliceObject[] {
+  const { namespace = "" } = pod.metadata;
+  const policies = view.networkPolicies.filter((policy) => selectsPod(policy, pod));
+  if (policies.length === 0) return [];
+  const keys = [
+    `Namespace /${namespace}`,
+    ...policies.map(({ metadata }) => `NetworkPolicy ${namespace}/${metadata.name}`),
+  ];
+  return objects.filter((object) => keys.includes(sliceKey(object)));
+}
+
+export const versionOf = memoize(({ pod, values, policies, images }: GoodPod): string => {
+  const objects = [...values, ...policies].map((object) => `${sliceKey(object)} ${object.metadata.resourceVersion}`);
+  return contentVersion([pod.metadata.uid, objects.toSorted(), images.map(({ id }) => id).toSorted()]);
+});
+
+const keptView = memoize(({ values, policies }: GoodPod) =>
+  viewSlice(new Map([...values, ...policies].map((object) => [sliceKey(object), object])), "", () => {}),
+);
+
+/** Adds the stand-in, with those of its claims and policies that have left the slice together with the DaemonSet's pods. */
+export function withStandIn(view: SliceView, good: GoodPod, uid: string): SliceView {
+  const kept = keptView(good);
+  const pod = { ...good.pod, metadata: { ...good.pod.metadata, uid, resourceVersion: "0" } };
+  const ofFleet = Array.from(view.pods).flatMap(([id, other]) => (isStandIn(id) ? [] : other));
+  // The slice has every policy that selects one of its pods, unless that policy was deleted.
+  const lacking = kept.networkPolicies.filter((policy) => !ofFleet.some((other) => selectsPod(policy, other)));
+  return {
+    ...view,
+    pods: new Map([...view.pods, [uid, pod]]),
+    networkPolicies: [...view.networkPolicies, ...lacking],
+    namespace: (name) => view.namespace(name) ?? kept.namespace(name),
+    claim: (namespace, name) => view.claim(namespace, name) ?? kept.claim(namespace, name),
+    persistentVolume(name) {
+      const former = kept.persistentVolume(name);
+      // A volume with a directory on this board is in the slice until it is deleted.
+      return view.persistentVolume(name) ?? (former?.metadata.labels?.[boardLabel] === undefined ? former : undefined);
+    },
+  };
+}
+
+/** The slice as the stand-in alone sees it: new values may be what has broken the next version. */
+export function withKeptValues(view: SliceView, good: GoodPod): SliceView {
+  const { configMap, secret } = keptView(good);
+  return { ...view, configMap, secret };
+}

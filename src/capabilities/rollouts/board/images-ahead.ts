@@ -1,0 +1,133 @@
+/** Gets the images of a pod that has not begun, as that pod itself will, and tries again after failures. */
+
+import type { AgentContext } from "../../../agent/agent-context.ts";
+import { ensurePodImage } from "../../../agent/pod/pod-image.ts";
+import { isFaultOfImage } from "../../../agent/pod/pull-failure.ts";
+import { sliceFingerprint } from "../../../agent/pod/references.ts";
+import { StepError } from "../../../agent/pod/step-error.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { type ImageUse, imageUsesOf } from "../../../api/rules/images/pod-images.ts";
+import { type BackoffLimits, backoffMs } from "../../../lib/backoff.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { buildInSlice } from "../../images/board/choose-build.ts";
+import type { Readiness } from "../contract/next-version.ts";
+
+const retry: BackoffLimits = { delayMsMin: 10_000, delayMsMax: 300_000 };
+const mustWait = new Error("the board may not fetch now");
+
+/** `unknown` until the engine has shown whether something is missing; `waiting` if so, and the board may not fetch. */
+export type FetchState = "unknown" | "waiting" | "there" | Readiness;
+
+export class ImagesAhead {
+  /** Of the images that the engine has by now. */
+  readonly imageIds = new Set<string>();
+  readonly #context: AgentContext;
+  readonly #nextVersion: string | undefined;
+  readonly #onChange: () => void;
+  #state: FetchState = "unknown";
+  #fingerprint = "";
+  /** The attempt that is to follow the one under way. */
+  #due: { readonly pod: Pod; readonly mayFetch: boolean } | undefined;
+  #attempt: AbortController | undefined;
+  #mayFetch = true;
+  #failures = 0;
+  #cancelRetry = () => {};
+
+  /** `nextVersion`: the pod is only announced, as this version. */
+  constructor(context: AgentContext, nextVersion: string | undefined, onChange: () => void) {
+    this.#context = context;
+    this.#nextVersion = nextVersion;
+    this.#onChange = onChange;
+  }
+
+  get state(): FetchState {
+    return this.#state;
+  }
+
+  /** Begins, and looks again whenever the pod's builds or Secrets change. A download pauses unless the board `mayFetch`. */
+  update(pod: Pod, mayFetch: boolean): void {
+    const { slice, node } = this.#context;
+    const builds = imageUsesOf(pod).map((use) => buildInSlice(pod, use, slice())?.digest);
+    const fingerprint = [sliceFingerprint(pod, slice(), node), ...builds].join(" ");
+    const haveHoursChanged = mayFetch !== this.#mayFetch && this.#state !== "there";
+    if (!mayFetch && this.#mayFetch) this.#attempt?.abort(mustWait);
+    const isInterrupted = this.#attempt?.signal.aborted === true;
+    this.#mayFetch = mayFetch;
+    if (fingerprint === this.#fingerprint && !haveHoursChanged && !isInterrupted) return;
+    this.#fingerprint = fingerprint;
+    this.#begin(pod);
+  }
+
+  end(): void {
+    this.#due = undefined;
+    this.#cancelRetry();
+    this.#attempt?.abort(new Error("the images are no longer needed"));
+  }
+
+  #begin(pod: Pod): void {
+    this.#cancelRetry();
+    this.#due = { pod, mayFetch: this.#mayFetch };
+    if (this.#attempt === undefined) void this.#run();
+  }
+
+  async #run(): Promise<void> {
+    while (this.#due !== undefined) {
+      const { pod, mayFetch } = this.#due;
+      this.#due = undefined;
+      this.#attempt = new AbortController();
+      const { signal } = this.#attempt;
+      try {
+        for (const use of imageUsesOf(pod)) await this.#fetch(pod, use, mayFetch, signal);
+        this.#failures = 0;
+        if (this.#due === undefined && !signal.aborted) this.#show("there");
+      } catch (thrown) {
+        if (signal.aborted) continue;
+        if (thrown === mustWait) this.#show("waiting");
+        else this.#failed(pod, thrown);
+      }
+    }
+    this.#attempt = undefined;
+  }
+
+  async #fetch(pod: Pod, { image, policy }: ImageUse, mayFetch: boolean, signal: AbortSignal): Promise<void> {
+    const fetching: Readiness = { reason: "Fetching", message: `fetching ${image}` };
+    const ahead = {
+      nextVersion: this.#nextVersion,
+      beforePull: () => {
+        if (!mayFetch) throw mustWait;
+        // After a failure only new bytes are news, because each change of the answer is a write on the voters.
+        if (this.#failures === 0 && !signal.aborted) this.#show(fetching);
+      },
+    };
+    const onBytes = () => {
+      if (!signal.aborted) this.#show(fetching);
+    };
+    const wanted = {
+      name: "",
+      image,
+      imagePullPolicy: policy === "Always" || policy === "Never" ? policy : undefined,
+    } as const;
+    const local = await ensurePodImage(pod, wanted, { isRestart: false, ahead, onBytes }, this.#context, signal);
+    this.imageIds.add(local.id);
+    if (local.isPulled === true) this.#context.events.record(pod, "Normal", "Pulled", local.message);
+  }
+
+  #failed(pod: Pod, thrown: unknown): void {
+    const { clock, random, events } = this.#context;
+    const isLasting = thrown instanceof StepError && (thrown.reason !== "ErrImagePull" || isFaultOfImage(thrown.cause));
+    const reason = isLasting ? "FetchFailed" : "FetchDelayed";
+    const message = messageOf(thrown);
+    events.record(pod, "Warning", reason, message);
+    // The texts of one cause may differ with each attempt.
+    if (typeof this.#state === "string" || this.#state.reason !== reason) this.#show({ reason, message });
+    if (this.#due === undefined)
+      this.#cancelRetry = clock.after(backoffMs(retry, this.#failures, random), () => this.#begin(pod));
+    this.#failures += 1;
+  }
+
+  #show(state: FetchState): void {
+    if (state === this.#state) return;
+    this.#state = state;
+    this.#onChange();
+  }
+}

@@ -1,0 +1,57 @@
+/** The last good pods of DaemonSets and the board's decisions about them, in memory and on the board's disk. */
+
+import type { KeptStore } from "../../../agent/ports.ts";
+import { sameJson } from "../../../lib/same-json.ts";
+import { type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
+import { type GoodPod, goodPodSchema, versionOf } from "./good-pod.ts";
+import { firstStanding, type Standing, standingSchema } from "./plan.ts";
+
+export interface KeptSet {
+  readonly good: GoodPod;
+  readonly standing: Standing;
+}
+
+/** By `daemonSetOf`. */
+export type Sets = ReadonlyMap<string, KeptSet>;
+
+export class KeptSets {
+  readonly #store: KeptStore;
+  #stored: Sets;
+
+  /** Records that cannot be read are passed over, and replaced when the DaemonSet has a good pod again. */
+  constructor(store: KeptStore, records: readonly SliceObject[]) {
+    const sets = new Map<string, KeptSet>();
+    for (const { kind, metadata, spec } of records) {
+      const good = kind === "GoodPod" ? goodPodSchema.safeParse(spec).data : undefined;
+      const decided = records.find((other) => other.kind === "Standing" && other.metadata.name === metadata.name);
+      const standing = standingSchema.safeParse(decided?.["spec"]).data ?? firstStanding;
+      if (good !== undefined) sets.set(metadata.name, { good, standing });
+    }
+    this.#store = store;
+    this.#stored = sets;
+  }
+
+  get stored(): Sets {
+    return this.#stored;
+  }
+
+  /** Writes the differences in one step. A decision has a record of its own, because values can be large. */
+  async save(sets: Sets): Promise<void> {
+    const upserts = Array.from(sets).flatMap(([name, { good, standing }]) => {
+      const before = this.#stored.get(name);
+      return [
+        ...(before !== undefined && versionOf(before.good) === versionOf(good) ? [] : [record("GoodPod", name, good)]),
+        ...(sameJson(before?.standing, standing) ? [] : [record("Standing", name, standing)]),
+      ];
+    });
+    const removes = Array.from(this.#stored.keys())
+      .filter((name) => !sets.has(name))
+      .flatMap((name) => [record("GoodPod", name), record("Standing", name)].map(sliceKey));
+    if (upserts.length + removes.length > 0) await this.#store.changeKept(upserts, removes);
+    this.#stored = sets;
+  }
+}
+
+function record(kind: "GoodPod" | "Standing", name: string, spec?: object): SliceObject {
+  return { apiVersion: "bramble.io/v1", kind, metadata: { name, resourceVersion: "0" }, spec };
+}

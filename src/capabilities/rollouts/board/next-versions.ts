@@ -1,0 +1,187 @@
+/** Answers the announcements on this board's pods: fetches their next images, and keeps to the hours of their rollouts. */
+
+import type { AgentContext } from "../../../agent/agent-context.ts";
+import type { SliceView } from "../../../agent/slice/slice-view.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
+import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
+import { sameJson } from "../../../lib/same-json.ts";
+import { changeInMs, type RolloutHours } from "../contract/hours.ts";
+import {
+  type BoardTime,
+  isSwitchOverdue,
+  type NextVersion,
+  nextPodOf,
+  nextVersionOf,
+  type Readiness,
+  readinessCondition,
+  readinessOf,
+  waitForHours,
+} from "../contract/next-version.ts";
+import { ImagesAhead } from "./images-ahead.ts";
+
+/** The board's clock and zone, by which hours are judged. */
+export interface LocalTime {
+  /** Undefined while the clock may be wrong. */
+  trustedMs(): number | undefined;
+  /** `Europe/Berlin` */
+  zoneName(): string;
+  readonly zones: TimeZones;
+}
+
+export interface NextVersionsOptions {
+  readonly localTime: LocalTime;
+  /** The answer on this pod has changed. */
+  readonly onAnswer: (uid: string) => void;
+  /** Hours may have begun or ended. Must call `withOverduePods` and `update`. */
+  readonly onTime: () => void;
+}
+
+/** The clock may be set, and the zone's offset may change. */
+const checkMsMax = 60_000;
+const untrustedCheckMs = 8_000;
+/** Fetched images stay protected from clean-up between the old pod's end and the next one's arrival. */
+const gapMs = 600_000;
+
+interface Announced {
+  readonly next: NextVersion;
+  readonly images: ImagesAhead;
+  waits: { readonly fetch?: Readiness | undefined; readonly switch?: Readiness | undefined };
+}
+
+export class NextVersions {
+  readonly #context: AgentContext;
+  readonly #options: NextVersionsOptions;
+  readonly #announced = new Map<string, Announced>();
+  /** Pods that have begun to end do not start again when the hours close meanwhile. */
+  #ending: ReadonlySet<string> = new Set();
+  #overdue: ReadonlySet<string> = new Set();
+  #fetched: readonly { readonly ids: readonly string[]; readonly untilMs: number }[] = [];
+  #cancelTimer = () => {};
+
+  constructor(context: AgentContext, options: NextVersionsOptions) {
+    this.#context = context;
+    this.#options = options;
+  }
+
+  /** The view in which pods that must outlast their deletion (`isSwitchOverdue`) are not deleted. */
+  withOverduePods(view: SliceView): SliceView {
+    const deleted = Array.from(view.pods).filter(([, pod]) => isTerminating(pod));
+    const overdue = deleted.filter(([uid, pod]) => !this.#ending.has(uid) && this.#isOverdue(pod));
+    this.#overdue = new Set(overdue.map(([uid]) => uid));
+    this.#ending = new Set(deleted.map(([uid]) => uid).filter((uid) => !this.#overdue.has(uid)));
+    if (overdue.length === 0) return view;
+    return { ...view, pods: new Map([...view.pods, ...overdue.map(([uid, pod]) => [uid, undeleted(pod)] as const)]) };
+  }
+
+  /** The view has changed, and the engine answers. */
+  update({ pods }: SliceView): void {
+    for (const [uid, { next }] of this.#announced) {
+      const pod = pods.get(uid);
+      if (pod === undefined || isPodFinished(pod) || !sameJson(nextVersionOf(pod), next)) this.#drop(uid);
+    }
+    let againMs = Number.POSITIVE_INFINITY;
+    for (const [uid, pod] of pods) {
+      const [next, nextPod] = [nextVersionOf(pod), nextPodOf(pod)];
+      if (next === undefined || nextPod === undefined || isTerminating(pod) || isPodFinished(pod)) continue;
+      againMs = Math.min(againMs, this.#answer(uid, next, nextPod));
+    }
+    this.#cancelTimer();
+    if (Number.isFinite(againMs)) this.#cancelTimer = this.#context.clock.after(againMs, this.#options.onTime);
+  }
+
+  answerOf(uid: string): ReturnType<typeof readinessCondition> | undefined {
+    const announced = this.#announced.get(uid);
+    const readiness = announced && this.#readinessOf(uid, announced);
+    return announced && readiness && readinessCondition(announced.next.version, readiness);
+  }
+
+  /** Ids of fetched images that no pod names yet. */
+  get neededImages(): readonly string[] {
+    const nowMs = this.#context.clock.monotonicMs();
+    this.#fetched = this.#fetched.filter(({ untilMs }) => untilMs > nowMs);
+    const announced = Array.from(this.#announced.values()).flatMap(({ images }) => [...images.imageIds]);
+    return [...announced, ...this.#fetched.flatMap(({ ids }) => ids)];
+  }
+
+  end(): void {
+    this.#cancelTimer();
+    for (const { images } of this.#announced.values()) images.end();
+  }
+
+  /** Returns when the hours are to be judged again. */
+  #answer(uid: string, next: NextVersion, nextPod: Pod): number {
+    const onChange = () => this.#options.onAnswer(uid);
+    const announced = this.#announced.get(uid) ?? {
+      ...{ next, waits: {} },
+      images: new ImagesAhead(this.#context, next.version, onChange),
+    };
+    this.#announced.set(uid, announced);
+    const { againMs, ...waits } = this.#judgeHours(next.hours);
+    const isNews = !sameJson(waits, announced.waits);
+    announced.waits = waits;
+    announced.images.update(nextPod, waits.fetch === undefined);
+    if (isNews) onChange();
+    return againMs;
+  }
+
+  #judgeHours(hours: RolloutHours | undefined): Announced["waits"] & { readonly againMs: number } {
+    const windows = [...(hours?.fetch ?? []), ...(hours?.switch ?? [])];
+    if (hours === undefined || windows.length === 0) return { againMs: Number.POSITIVE_INFINITY };
+    const time = this.#timeFor(hours);
+    if (typeof time === "string") {
+      const wait = { reason: "ClockNotTrusted", message: time } as const;
+      return { fetch: wait, switch: wait, againMs: checkMsMax };
+    }
+    const { nowMs, zone } = time;
+    return {
+      fetch: waitForHours("fetch", hours, time),
+      switch: waitForHours("switch", hours, time),
+      againMs: nowMs === undefined ? untrustedCheckMs : Math.min(checkMsMax, changeInMs(windows, zone, nowMs)),
+    };
+  }
+
+  /** Or why there is none. */
+  #timeFor({ timeZone }: RolloutHours): BoardTime | string {
+    const { localTime } = this.#options;
+    const name = timeZone ?? localTime.zoneName();
+    try {
+      const zone = localTime.zones(name);
+      zone(0);
+      return { nowMs: localTime.trustedMs(), zone };
+    } catch {
+      return `the time zone ${name} is unknown on this board; update its package tzdata`;
+    }
+  }
+
+  #readinessOf(uid: string, { images: { state }, waits }: Announced): Readiness | undefined {
+    if (this.#overdue.has(uid))
+      return { reason: "OutsideSwitchHours", message: `the deleted pod runs on: ${waits.switch?.message}` };
+    if (state === "unknown") return undefined;
+    if (state === "there") return waits.switch ?? { reason: "Ready", message: "its images are on the board" };
+    return waits.fetch ?? (state === "waiting" ? undefined : state);
+  }
+
+  #isOverdue(pod: Pod): boolean {
+    const next = nextVersionOf(pod);
+    if (next?.hours === undefined || isPodFinished(pod)) return false;
+    // Then the deletion is no switch, and the clock might never let it happen.
+    if (readinessOf(pod, next.version)?.reason === "ClockNotTrusted") return false;
+    const time = this.#timeFor(next.hours);
+    return typeof time !== "string" && isSwitchOverdue(pod, time);
+  }
+
+  #drop(uid: string): void {
+    const images = this.#announced.get(uid)?.images;
+    this.#announced.delete(uid);
+    images?.end();
+    const nowMs = this.#context.clock.monotonicMs();
+    const earlier = this.#fetched.filter(({ untilMs }) => untilMs > nowMs);
+    this.#fetched = [...earlier, { ids: [...(images?.imageIds ?? [])], untilMs: nowMs + gapMs }];
+  }
+}
+
+function undeleted(pod: Pod): Pod {
+  const { deletionTimestamp: _, deletionGracePeriodSeconds: __, resourceVersion, ...metadata } = pod.metadata;
+  return { ...pod, metadata: { ...metadata, resourceVersion: `${resourceVersion}-overdue` } };
+}

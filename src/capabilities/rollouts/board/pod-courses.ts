@@ -1,0 +1,92 @@
+/** Follows the pods of DaemonSets that go back by themselves: since when they run, and with which values they became Ready. */
+
+import type { AgentContext } from "../../../agent/agent-context.ts";
+import type { BoardSlice } from "../../../agent/desired-state.ts";
+import { label, observePod } from "../../../agent/pod/observed-pod.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import type { PodStatus } from "../../../api/kinds/pod-status.ts";
+import { isConditionTrue } from "../../../api/meta/condition.ts";
+import type { SliceObject } from "../../../protocol/board-link.ts";
+import { type GoodPod, podToKeep, policiesOf, valuesOf } from "./good-pod.ts";
+import type { PodCourse } from "./plan.ts";
+
+const waitsForImage: ReadonlySet<string | undefined> = new Set(["ErrImagePull", "ImagePullBackOff"]);
+
+interface Course {
+  status: PodStatus;
+  begunAtMs?: number;
+  /** Undefined while the pod is Ready or waits for an image. */
+  unreadyAtMs?: number | undefined;
+  /** Of the containers that last became Ready. Values that change later have proved nothing. */
+  proof?: { readonly containers: string; readonly values: readonly SliceObject[]; images?: GoodPod["images"] };
+}
+
+export class PodCourses {
+  readonly #context: AgentContext;
+  readonly #slice: () => BoardSlice;
+  readonly #courses = new Map<string, Course>();
+
+  constructor(context: AgentContext, slice: () => BoardSlice) {
+    this.#context = context;
+    this.#slice = slice;
+  }
+
+  /** A worker has compared the pod. `good` is the one that is kept for its DaemonSet. Returns whether that is news. */
+  seen(pod: Pod, status: PodStatus | undefined, good: GoodPod | undefined): boolean {
+    const { uid = "" } = pod.metadata;
+    const known = this.#courses.get(uid);
+    if (known !== undefined && (status === undefined || known.status === status)) return false;
+    const course: Course = { ...known, status: status ?? {} };
+    this.#courses.set(uid, course);
+    const ids = containersIn(course.status).flatMap(({ containerID }) => containerID ?? []);
+    if (ids.length > 0) course.begunAtMs ??= this.#context.clock.monotonicMs();
+    if (isReady(course.status) && course.proof?.containers !== ids.join()) {
+      const isAdopted = known === undefined && good?.pod.metadata.uid === uid;
+      course.proof = { containers: ids.join(), values: isAdopted ? good.values : valuesOf(pod, this.#slice()) };
+    }
+    return true;
+  }
+
+  forget(uid: string): void {
+    this.#courses.delete(uid);
+  }
+
+  /** To be asked regularly, because a download shows in no status. `isWaiting`: the pod may not start yet. */
+  courseOf(pod: Pod, isWaiting: boolean): PodCourse {
+    const course = this.#courses.get(pod.metadata.uid ?? "") ?? { status: {} };
+    const { status, begunAtMs } = course;
+    const nowMs = this.#context.clock.monotonicMs();
+    const isFetching =
+      this.#context.downloads.isUnderWay(pod) ||
+      containersIn(status).some(({ state }) => waitsForImage.has(state.waiting?.reason));
+    course.unreadyAtMs = isReady(status) || isFetching || isWaiting ? undefined : (course.unreadyAtMs ?? nowMs);
+    const begunMs = begunAtMs === undefined ? undefined : nowMs - begunAtMs;
+    return { status, begunMs, unreadyMs: nowMs - (course.unreadyAtMs ?? nowMs) };
+  }
+
+  /** Undefined unless the pod has been Ready. */
+  async asGoodPod(pod: Pod): Promise<GoodPod | undefined> {
+    const { uid = "" } = pod.metadata;
+    const proof = this.#courses.get(uid)?.proof;
+    if (proof === undefined) return undefined;
+    const policies = policiesOf(pod, this.#slice());
+    proof.images ??= await this.#imagesOf(uid);
+    return { pod: podToKeep(pod), values: proof.values, policies, images: proof.images };
+  }
+
+  async #imagesOf(uid: string): Promise<GoodPod["images"]> {
+    const { containers } = observePod(uid, await this.#context.runtime.list(`${label.uid}=${uid}`));
+    // The newest container comes last, and counts.
+    const ran = containers.filter(({ role }) => role !== "ephemeral").toReversed();
+    const images = ran.map(({ image, imageId: id, labels }) => ({ image, id, digest: labels[label.imageDigest] }));
+    return [...new Map(images.map((one) => [one.image, one])).values()];
+  }
+}
+
+function isReady({ conditions }: PodStatus): boolean {
+  return isConditionTrue(conditions, "Ready");
+}
+
+function containersIn({ initContainerStatuses = [], containerStatuses = [] }: PodStatus) {
+  return [...initContainerStatuses, ...containerStatuses];
+}

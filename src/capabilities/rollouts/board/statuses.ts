@@ -1,0 +1,19 @@
+/** What the board says about the pods that a stand-in replaces or holds up. Pure. */
+
+import type { Problem } from "../../../agent/pod/container-status.ts";
+import type { PodStatus } from "../../../api/kinds/pod-status.ts";
+import { formatTime } from "../../../api/meta/time.ts";
+import type { FetchState } from "./images-ahead.ts";
+import type { Verdict } from "./plan.ts";
+
+/** Of the pod that the board has ended. */
+export function verdictStatus({ reason, cause, log = "" }: Verdict, nowMs: number): PodStatus {
+  const notReady = { status: "False", reason: "PodFailed", lastTransitionTime: formatTime(nowMs) } as const;
+  const conditions = ["ContainersReady", "Ready"].map((type) => ({ type, ...notReady }));
+  return { phase: "Failed", reason, message: `${cause}\n${log}`.trimEnd(), conditions };
+}
+
+/** Why the next pod's images do not come; undefined while they do, because the leader takes any message for an obstacle. */
+export function imagesProblem(state: FetchState): Problem | undefined {
+  return typeof state === "string" || state.reason === "Fetching" ? undefined : { ...state, reason: "ErrImagePull" };
+}

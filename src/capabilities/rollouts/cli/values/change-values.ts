@@ -1,0 +1,76 @@
+/** `bramble values set` and `unset`. */
+import { closeSync, openSync, readSync } from "node:fs";
+import { contentBytesMax } from "../../../../api/validation/keyed-data.ts";
+import { configKey, dnsSubdomain } from "../../../../api/validation/names.ts";
+import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
+import { messageOf, UsageError } from "../../../../lib/errors.ts";
+import { boardSelector, planValueChange, type ValueChanges } from "../../contract/values/value-change.ts";
+import { missingBase, readFamily, shownValues } from "./read-families.ts";
+
+export interface ChangeFlags {
+  readonly board?: string;
+  readonly group?: string;
+}
+
+const standardInput = 0;
+
+export async function changeValues(
+  session: ObjectSession,
+  word: string,
+  changes: ValueChanges,
+  { board, group }: ChangeFlags,
+): Promise<void> {
+  const { kind, name, base, variants } = await readFamily(session, word);
+  if (base === undefined) throw missingBase(session, kind, name);
+  if (board !== undefined && dnsSubdomain(board) !== undefined)
+    throw new UsageError(`no board can have the name ${JSON.stringify(board)}: \`bramble get nodes\` lists them`);
+  const selector = board === undefined ? group : boardSelector(board);
+  if (selector === undefined)
+    throw new UsageError(
+      `give --board NAME or --group LABELS; the values for all boards are in ${shownValues(kind, name)} itself`,
+    );
+  const writes = planValueChange(base, variants, selector, changes);
+  for (const { variant, outcome, request } of writes) {
+    await session.ask(request);
+    session.io.out(`${shownValues(kind, variant)} ${outcome}\n`);
+  }
+  if (writes.length > 0) return;
+  const isRemoval = Array.from(changes.values()).includes(undefined);
+  const why = isRemoval
+    ? `has no value of its own for ${Array.from(changes.keys()).join(", ")}`
+    : "has these values already";
+  session.io.out(`${shownValues(kind, name)} unchanged: ${board ?? group} ${why}\n`);
+}
+
+/** `words` are `KEY=VALUE`, `files` are `KEY=FILE`. Messages never repeat a word, which may be a secret. */
+export function parseAssignments(words: readonly string[], files: readonly string[]): ValueChanges {
+  const changes = new Map<string, Uint8Array>();
+  const add = (word: string, form: string, read: (text: string) => Uint8Array) => {
+    const at = word.indexOf("=");
+    const key = word.slice(0, Math.max(0, at));
+    if (configKey(key) !== undefined)
+      throw new UsageError(`write ${form}, with a key of letters, digits, "-", "_" and "."; quote a value with spaces`);
+    if (changes.has(key)) throw new UsageError(`the key ${key} is given twice`);
+    changes.set(key, read(word.slice(at + 1)));
+  };
+  for (const word of words) add(word, "KEY=VALUE", (text) => new TextEncoder().encode(text));
+  for (const file of files) add(file, "--from-file KEY=FILE", readValueFile);
+  if (changes.size === 0) throw new UsageError("give a value: KEY=VALUE, or --from-file KEY=FILE");
+  return changes;
+}
+
+/** Byte for byte, as `kubectl create configmap --from-file` does. */
+function readValueFile(path: string): Uint8Array {
+  const bytes = new Uint8Array(contentBytesMax + 1);
+  let length = 0;
+  try {
+    const file = path === "-" ? standardInput : openSync(path, "r");
+    for (let count = 1; count > 0 && length < bytes.length; length += count)
+      count = readSync(file, bytes, length, bytes.length - length, null);
+    if (file !== standardInput) closeSync(file);
+  } catch (cause) {
+    throw new UsageError(`${path} cannot be read (${messageOf(cause)})`, { cause });
+  }
+  if (length > contentBytesMax) throw new UsageError(`${path} is larger than 1 MiB: put it into an image or a volume`);
+  return bytes.subarray(0, length);
+}

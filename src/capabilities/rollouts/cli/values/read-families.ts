@@ -1,0 +1,98 @@
+/** Reads ConfigMaps and Secrets with their variants, and the boards. */
+import { ApiError } from "../../../../api/api-error.ts";
+import { configMapResource } from "../../../../api/kinds/config-map.ts";
+import { nodeResource } from "../../../../api/kinds/node.ts";
+import { secretResource } from "../../../../api/kinds/secret.ts";
+import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
+import { ApiClient } from "../../../../client/api-client.ts";
+import { UsageError } from "../../../../lib/errors.ts";
+import type { Family } from "../../contract/values/family.ts";
+import { type Board, baseNameOf, boardOf, type Values, type ValuesKind } from "../../contract/values/variant.ts";
+
+export interface NamedFamily extends Family {
+  readonly kind: ValuesKind;
+  readonly name: string;
+}
+
+const kindsByWord: ReadonlyMap<string, ValuesKind> = new Map([
+  ["cm", "ConfigMap"],
+  ["configmap", "ConfigMap"],
+  ["configmaps", "ConfigMap"],
+  ["secret", "Secret"],
+  ["secrets", "Secret"],
+]);
+
+/** `configmap/sensor` */
+export const shownValues = (kind: string, name: string) => `${kind.toLowerCase()}/${name}`;
+
+/** All of the namespace, by name. A user who may not read Secrets gets the ConfigMaps, and a warning. */
+export async function readFamilies(session: ObjectSession, only?: ValuesKind): Promise<readonly NamedFamily[]> {
+  const client = new ApiClient(session.api);
+  const options = { namespace: session.namespace ?? "default" };
+  const families: NamedFamily[] = [];
+  if (only !== "Secret") families.push(...grouped("ConfigMap", (await client.list(configMapResource, options)).items));
+  try {
+    if (only !== "ConfigMap") families.push(...grouped("Secret", (await client.list(secretResource, options)).items));
+  } catch (error) {
+    if (only !== undefined || !isForbidden(error)) throw error;
+    session.io.err("Warning: Secrets are left out, because your roles do not allow listing them\n");
+  }
+  return families;
+}
+
+/** `word` is `configmap/NAME`, `secret/NAME` or `NAME`. Throws `UsageError`. */
+export async function readFamily(session: ObjectSession, word: string): Promise<NamedFamily> {
+  const slash = word.indexOf("/");
+  const kind = kindsByWord.get(word.slice(0, Math.max(0, slash)).toLowerCase());
+  if (slash >= 0 && kind === undefined)
+    throw new UsageError(`${word} has no values: write configmap/NAME or secret/NAME`);
+  const name = word.slice(slash + 1);
+  const all = await readFamilies(session, kind);
+  const [found, other] = all.filter((family) => family.name === name);
+  if (other !== undefined)
+    throw new UsageError(`a ConfigMap and a Secret have this name: write configmap/${name} or secret/${name}`);
+  if (found !== undefined) return found;
+  const parent = all.find(({ variants }) => variants.some(({ metadata }) => metadata.name === name));
+  if (parent !== undefined)
+    throw new UsageError(`${name} is a variant: name ${shownValues(parent.kind, parent.name)} instead`);
+  throw missingBase(session, kind, name);
+}
+
+export function missingBase({ namespace }: ObjectSession, kind: ValuesKind | undefined, name: string): UsageError {
+  const command = `kubectl create ${kind === "Secret" ? "secret generic" : "configmap"} ${name} -n ${namespace}`;
+  return new UsageError(
+    `the namespace ${namespace} has no ${kind ?? "ConfigMap or Secret"} ${name}: create it with the values for all boards, or empty with \`${command}\``,
+  );
+}
+
+/** Throws `UsageError` if there is no such board. */
+export async function readBoard(session: ObjectSession, name: string): Promise<Board> {
+  const node = await new ApiClient(session.api).find(nodeResource, { name });
+  if (node === undefined) throw new UsageError(`there is no board ${name}: \`bramble get nodes\` lists them`);
+  return boardOf(node);
+}
+
+/** Undefined for a user who may not list Nodes. */
+export async function readBoards(session: ObjectSession): Promise<readonly Board[] | undefined> {
+  try {
+    return (await new ApiClient(session.api).list(nodeResource)).items.map(boardOf);
+  } catch (error) {
+    if (isForbidden(error)) return undefined;
+    throw error;
+  }
+}
+
+function isForbidden(error: unknown): boolean {
+  return error instanceof ApiError && error.reason === "Forbidden";
+}
+
+function grouped(kind: ValuesKind, objects: readonly Values[]): readonly NamedFamily[] {
+  const byName = new Map(objects.map((object) => [object.metadata.name, object]));
+  const groups = Map.groupBy(objects, (object) => baseNameOf(object) ?? object.metadata.name);
+  return Array.from(groups, ([name, members]) => ({
+    kind,
+    name,
+    base: byName.get(name),
+    variants: members.filter((member) => baseNameOf(member) !== undefined),
+  })).sort((one, other) => (one.name < other.name ? -1 : 1));
+}

@@ -1,0 +1,53 @@
+/** `bramble values show`: all variants with their keys, or what one board gets and from where. */
+
+import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
+import { type OutputFormat, textTable } from "../../../../cli/output.ts";
+import { oneLine } from "../../../../lib/one-line.ts";
+import { boardsText, familyFaults, valuesIn, valuesOn, widestFirst } from "../../contract/values/family.ts";
+import { baseNameOf } from "../../contract/values/variant.ts";
+import { readBoard, readBoards, readFamilies, readFamily, shownValues } from "./read-families.ts";
+
+export interface ShowFlags {
+  readonly board?: string;
+  readonly showSecrets: boolean;
+  readonly output: OutputFormat;
+}
+
+const valueLengthMax = 60;
+
+export async function showValues(session: ObjectSession, word: string | undefined, flags: ShowFlags): Promise<void> {
+  const { io, namespace } = session;
+  const board = flags.board === undefined ? undefined : await readBoard(session, flags.board);
+  const families =
+    word === undefined
+      ? (await readFamilies(session)).filter(({ variants }) => variants.length > 0)
+      : [await readFamily(session, word)];
+  const rows = families.flatMap((family) => {
+    const { kind, name, base, variants } = family;
+    const values = board
+      ? valuesOn(family, board)
+      : [...(base ? [base] : []), ...widestFirst(variants)].flatMap(valuesIn);
+    const isHidden = kind === "Secret" && !flags.showSecrets;
+    return values.map(({ key, text, from }) => ({
+      object: shownValues(kind, name),
+      key,
+      ...(isHidden ? { hidden: true } : text === undefined ? { binary: true } : { value: text }),
+      from: from.metadata.name,
+      boards: baseNameOf(from) === undefined ? "all boards" : boardsText(from),
+    }));
+  });
+  if (flags.output === "json") io.out(`${JSON.stringify(rows, null, 2)}\n`);
+  else if (rows.length > 0) {
+    const cells = rows.map((row) => {
+      const value =
+        "value" in row ? oneLine(row.value, valueLengthMax) || '""' : "hidden" in row ? "<hidden>" : "<binary>";
+      return [row.object, row.key, value, row.from, oneLine(row.boards)];
+    });
+    io.out(textTable([["OBJECT", "KEY", "VALUE", "FROM", "FOR"], ...cells]));
+  } else if (families.length > 0) io.err("There are no values.\n");
+  else io.err(`No ConfigMap or Secret in the namespace ${namespace} has variants: \`bramble values set\` makes one.\n`);
+  const boards = board === undefined ? await readBoards(session) : [board];
+  if (boards === undefined) return;
+  for (const family of families)
+    for (const fault of familyFaults(family, boards, board)) io.err(`Warning: ${oneLine(fault)}\n`);
+}

@@ -1,0 +1,47 @@
+/** Registers `bramble values`. */
+import { type Command, Option } from "commander";
+import { type Flags, namespacedCommand, type Open } from "../../../../cli/objects/object-options.ts";
+import { outputValue } from "../../../../cli/output.ts";
+import { type ChangeFlags, changeValues, parseAssignments } from "./change-values.ts";
+import { type ShowFlags, showValues } from "./show-values.ts";
+
+const objectText = "configmap/NAME, secret/NAME, or NAME alone";
+
+export function addValuesCommands(program: Command, open: Open): void {
+  const values = program
+    .command("values")
+    .description("show and set the values of ConfigMaps and Secrets for each board");
+  namespacedCommand(
+    values.command("show").description("show the values for each board and group, or what one board gets"),
+  )
+    .argument("[object]", `${objectText}; by default all that have variants`)
+    .option("--board <board>", "show what this board gets, and from where")
+    .option("--show-secrets", "print the values of Secrets", false)
+    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .action(async (object: string | undefined, flags: Flags & ShowFlags) =>
+      showValues(await open(flags), object, flags),
+    );
+  changing(values.command("set").description("set values for one board or group"))
+    .argument("[values...]", "KEY=VALUE")
+    .option(
+      "--from-file <key=file>",
+      "take a value from a file, or with - from standard input; may be repeated",
+      (text: string, earlier: readonly string[] = []) => [...earlier, text],
+    )
+    .action(async (object: string, words: string[], flags: Flags & ChangeFlags & { readonly fromFile?: string[] }) => {
+      const changes = parseAssignments(words, flags.fromFile ?? []);
+      await changeValues(await open(flags), object, changes, flags);
+    });
+  changing(values.command("unset").description("remove values of one board or group, so that wider ones apply again"))
+    .argument("<keys...>")
+    .action(async (object: string, keys: string[], flags: Flags & ChangeFlags) =>
+      changeValues(await open(flags), object, new Map(keys.map((key) => [key, undefined])), flags),
+    );
+}
+
+function changing(command: Command): Command {
+  return namespacedCommand(command)
+    .argument("<object>", objectText)
+    .addOption(new Option("--board <board>", "for this board").conflicts("group"))
+    .option("--group <labels>", "for the boards with these labels, as in room=kitchen");
+}

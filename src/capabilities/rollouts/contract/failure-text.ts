@@ -1,0 +1,28 @@
+/** Tells which version has failed, where and why. */
+import type { RolloutFailure, RolloutStatus } from "./rollout-state.ts";
+
+/** `revision 3 failed on shed: …`; `others` counts further places. */
+export function failureText({ version, revision, node, cause }: RolloutFailure, others = 0): string {
+  const which = revision === undefined ? `version ${version}` : `revision ${revision}`;
+  const where = node === undefined ? "" : ` on ${node}${others > 0 ? ` and in ${others} more places` : ""}`;
+  return `${which} failed${where}: ${cause}`;
+}
+
+/** `text`, followed by the log if there is one. */
+export function withLog(text: string, log: string | undefined): string {
+  return log ? `${text}\nIts last log lines:\n${log}` : text;
+}
+
+/** The failure that the message of a Stopped or Undone rollout tells of; otherwise the first of its current version. */
+export function decisiveFailure({
+  phase,
+  version,
+  good,
+  message,
+  failures = [],
+}: RolloutStatus): RolloutFailure | undefined {
+  const own = failures.filter((failure) =>
+    phase === "Undone" ? failure.version !== good : failure.version === version,
+  );
+  return own.find(({ cause }) => message?.endsWith(cause)) ?? own[0];
+}

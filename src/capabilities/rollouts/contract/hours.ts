@@ -1,0 +1,92 @@
+/** Hours of the week in which a rollout may fetch or switch, written as `Mon-Fri 22:00-05:00`. */
+
+import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import { remembered } from "../../../lib/remembered.ts";
+
+export interface RolloutHours {
+  readonly fetch?: readonly string[] | undefined;
+  readonly switch?: readonly string[] | undefined;
+  /** Each board's own zone if absent. */
+  readonly timeZone?: string | undefined;
+}
+
+interface Window {
+  /** The days on which it opens; 0 is Monday. */
+  readonly days: ReadonlySet<number>;
+  readonly fromMinute: number;
+  readonly minutes: number;
+}
+
+const dayNames = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
+const minuteMs = 60_000;
+const dayMinutes = 24 * 60;
+const form = "must be days, times or both, such as 02:00-05:00, Sat,Sun or Mon-Fri 22:00-05:00";
+
+/** The window, or what is wrong with its text. */
+export function parseWindow(text: string): Window | string {
+  if (text.length > 100) return form;
+  const tight = text
+    .toLowerCase()
+    .replace(/\s+/g, " ")
+    .replace(/ ?([,\-–]) ?/g, "$1")
+    .replaceAll("–", "-")
+    .trim();
+  const [, dayText, from, to] = /^([a-z,-]+)? ?(?:(\d\d?:\d\d)-(\d\d?:\d\d))?$/.exec(tight) ?? [];
+  if (dayText === undefined && from === undefined) return form;
+  const days = parseDays(dayText ?? "mon-sun");
+  if (days === undefined) return "must name days as Mon, Tue, Wed, Thu, Fri, Sat and Sun";
+  const [fromMinute, toMinute] = [minuteOf(from ?? "0:00"), minuteOf(to ?? "24:00")];
+  if (fromMinute === undefined || toMinute === undefined || fromMinute === dayMinutes)
+    return "must have times from 00:00 to 24:00";
+  if (fromMinute === toMinute) return "never comes, because it ends when it begins; a whole day is 00:00-24:00";
+  return { days, fromMinute, minutes: toMinute - fromMinute + (toMinute < fromMinute ? dayMinutes : 0) };
+}
+
+function parseDays(text: string): ReadonlySet<number> | undefined {
+  const days = new Set<number>();
+  for (const part of text.split(",")) {
+    const ends = part.split("-").map((name) => dayNames.findIndex((day) => name.length >= 3 && day.startsWith(name)));
+    const [first = -1, last = first] = ends;
+    if (ends.length > 2 || ends.includes(-1)) return undefined;
+    for (let step = 0; step <= (last - first + 7) % 7; step += 1) days.add((first + step) % 7);
+  }
+  return days;
+}
+
+function minuteOf(text: string): number | undefined {
+  const [hour = 0, minute = 0] = text.split(":").map(Number);
+  return minute < 60 && hour * 60 + minute <= dayMinutes ? hour * 60 + minute : undefined;
+}
+
+/** Whether one of the windows is open. Without any, it always is. A window that cannot be read never opens. */
+export function isOpen(windows: readonly string[] | undefined, zone: TimeZone, atMs: number): boolean {
+  if (windows === undefined || windows.length === 0) return true;
+  const minute = minuteOfWeek(zone, atMs);
+  return openings(windows).some(({ start, minutes }) => inWeek(minute - start) < minutes);
+}
+
+/** Time until a window opens or closes, if the zone's offset stays as it is. Infinite without windows. */
+export function changeInMs(windows: readonly string[] | undefined, zone: TimeZone, atMs: number): number {
+  const minute = minuteOfWeek(zone, atMs);
+  const edges = openings(windows ?? []).flatMap(({ start, minutes }) => [start, start + minutes]);
+  return Math.min(...edges.map((edge) => (inWeek(edge - minute - 1) + 1) * minuteMs - (atMs % minuteMs)));
+}
+
+const windowOf = remembered(parseWindow, { keptMax: 200 });
+
+function openings(windows: readonly string[]) {
+  return windows.map(windowOf).flatMap((window) => {
+    if (typeof window === "string") return [];
+    return Array.from(window.days, (day) => ({ start: day * dayMinutes + window.fromMinute, minutes: window.minutes }));
+  });
+}
+
+function minuteOfWeek(zone: TimeZone, atMs: number): number {
+  // 1 January 1970 was a Thursday.
+  return inWeek(Math.floor((atMs + zone(atMs)) / minuteMs) + 3 * dayMinutes);
+}
+
+function inWeek(minute: number): number {
+  const week = 7 * dayMinutes;
+  return ((minute % week) + week) % week;
+}

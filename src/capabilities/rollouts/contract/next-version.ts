@@ -1,0 +1,129 @@
+/**
+ * Fetch first, switch later. The leader announces a DaemonSet's next version on the pod that it will replace. The board
+ * fetches the images, and answers with a condition of that pod. Only when it is true does the leader delete the pod.
+ */
+import { z } from "zod";
+import { containerSchema } from "../../../api/kinds/container.ts";
+import type { Node } from "../../../api/kinds/node.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
+import { jsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import { memoize } from "../../../lib/memoize.ts";
+import { isOpen, type RolloutHours } from "./hours.ts";
+
+export const nextVersionAnnotation = "bramble.io/next-version";
+export const nextVersionCondition = "bramble.io/NextVersionReady";
+/** A board's time zone, such as `Europe/Berlin`. Boards of releases that do not answer announcements have none. */
+export const timeZoneAnnotation = "bramble.io/time-zone";
+
+const windows = z.array(z.string()).readonly().optional();
+const hoursSchema = z.object({ fetch: windows, switch: windows, timeZone: z.string().optional() });
+
+const nextVersionSchema = z.object({
+  /** The `controller-revision-hash` of the next pod. */
+  version: z.string(),
+  images: z.array(z.object({ image: z.string(), policy: z.string() })).readonly(),
+  pullSecrets: z.array(z.string()).readonly(),
+  hours: hoursSchema.optional(),
+});
+export type NextVersion = z.infer<typeof nextVersionSchema>;
+
+export function nextVersionOf(pod: Pod): NextVersion | undefined {
+  return jsonAnnotation(pod, nextVersionAnnotation, nextVersionSchema);
+}
+
+/**
+ * The announced pod, as far as its images go: it has the same pins and pull Secrets as the real one will. Its name and uid
+ * are those of `pod`.
+ */
+export const nextPodOf = memoize((pod: Pod): Pod | undefined => {
+  const next = nextVersionOf(pod);
+  if (next === undefined) return undefined;
+  const { metadata } = pod;
+  const { [nextVersionAnnotation]: _, ...annotations } = metadata.annotations ?? {};
+  const containers = next.images.flatMap(
+    ({ image, policy }) => containerSchema.safeParse({ name: "next", image, imagePullPolicy: policy }).data ?? [],
+  );
+  const { initContainers: _init, ephemeralContainers: _ephemeral, volumes: _volumes, ...spec } = pod.spec;
+  return {
+    ...pod,
+    metadata: { ...metadata, annotations, labels: { ...metadata.labels, "controller-revision-hash": next.version } },
+    spec: { ...spec, containers, imagePullSecrets: next.pullSecrets.map((name) => ({ name })) },
+    status: {},
+  };
+});
+
+/** The pod, and the next one if that is announced. */
+export function withNextPod(pod: Pod): readonly Pod[] {
+  const next = nextPodOf(pod);
+  return next === undefined ? [pod] : [pod, next];
+}
+
+export function answersAnnouncements({ metadata }: Node): boolean {
+  return metadata.annotations?.[timeZoneAnnotation] !== undefined;
+}
+
+const reasons = [
+  "Ready",
+  "Fetching",
+  /** The download is tried again, and may succeed: no link, no space, a rate limit. */
+  "FetchDelayed",
+  /** The name is invalid, the registry lacks the image or a build for this board, or it refuses the credentials. */
+  "FetchFailed",
+  "OutsideFetchHours",
+  "OutsideSwitchHours",
+  "ClockNotTrusted",
+] as const;
+
+export interface Readiness {
+  readonly reason: (typeof reasons)[number];
+  readonly message: string;
+}
+
+export function readinessCondition(version: string, { reason, message }: Readiness) {
+  const status = reason === "Ready" ? ("True" as const) : ("False" as const);
+  return { type: nextVersionCondition, status, reason, message: `${version}: ${message}` };
+}
+
+/** What the pod's board has answered about this version; undefined if nothing yet. */
+export function readinessOf(pod: Pod, version: string): Readiness | undefined {
+  const { reason, message = "" } = findCondition(pod.status.conditions, nextVersionCondition) ?? {};
+  const known = reasons.find((one) => one === reason);
+  if (known === undefined || !message.startsWith(`${version}: `)) return undefined;
+  return { reason: known, message: message.slice(version.length + 2) };
+}
+
+export interface BoardTime {
+  /** Undefined while the clock may be wrong. */
+  readonly nowMs: number | undefined;
+  /** The zone that the hours name, or else the board's own. */
+  readonly zone: TimeZone;
+}
+
+/** Why the board must not do this now; undefined if it may. */
+export function waitForHours(
+  purpose: "fetch" | "switch",
+  hours: RolloutHours | undefined,
+  { nowMs, zone }: BoardTime,
+): Readiness | undefined {
+  const open = hours?.[purpose] ?? [];
+  if (open.length === 0) return undefined;
+  if (nowMs === undefined)
+    return { reason: "ClockNotTrusted", message: "the clock may be wrong; connect a board to a time server" };
+  if (isOpen(open, zone, nowMs)) return undefined;
+  const reason = purpose === "fetch" ? "OutsideFetchHours" : "OutsideSwitchHours";
+  return { reason, message: `outside the hours for ${purpose}ing (${open.join("; ")})` };
+}
+
+/**
+ * Whether a board keeps a deleted pod running: it was deleted for a switch within the hours, but the board has heard of
+ * that only after they ended. Pods that somebody deletes outside the hours end at once.
+ */
+export function isSwitchOverdue(pod: Pod, time: BoardTime): boolean {
+  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;
+  const hours = nextVersionOf(pod)?.hours;
+  if (deletionTimestamp === undefined || waitForHours("switch", hours, time) === undefined) return false;
+  const deletedMs = Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1000;
+  return isOpen(hours?.switch, time.zone, deletedMs);
+}

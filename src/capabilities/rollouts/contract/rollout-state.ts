@@ -1,0 +1,109 @@
+import { z } from "zod";
+import { defineResource } from "../../../api/define-resource.ts";
+import { labelSelectorSchema } from "../../../api/meta/label-selector.ts";
+import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
+import {
+  count,
+  define,
+  definitionPrefix,
+  flag,
+  int64,
+  requiredText,
+  text,
+  textList,
+} from "../../../api/meta/schema.ts";
+import { typeMeta } from "../../../api/meta/type-meta.ts";
+import { ageColumn, nameColumn, orNone } from "../../../api/printing.ts";
+import type { Resource } from "../../../api/resource.ts";
+import { hashName } from "../../../lib/hash-name.ts";
+import { brambleGroup } from "../../monitoring/contract/destination.ts";
+
+const prefix = definitionPrefix.bramble;
+
+const failureSchema = define(
+  `${prefix}.RolloutFailure`,
+  "A version has failed in one place.",
+  {
+    version: requiredText,
+    revision: int64,
+    member: requiredText,
+    node: text,
+    cause: requiredText,
+    log: text,
+    returnsTo: text,
+  },
+  {
+    member: "A DaemonSet's board, a StatefulSet's pod, or the number of a Deployment's replica.",
+    log: "The last lines of the container's log.",
+    returnsTo: "The version that runs there instead.",
+  },
+);
+export type RolloutFailure = z.infer<typeof failureSchema>;
+
+const stageSchema = define(
+  `${prefix}.RolloutStageStatus`,
+  "A stage that has begun.",
+  { name: requiredText, members: textList, nodeSelector: labelSelectorSchema.optional(), passed: flag },
+  { members: "Those that may get the version." },
+);
+export type StageStatus = z.infer<typeof stageSchema>;
+
+const statusSchema = define(
+  `${prefix}.RolloutStatus`,
+  "How far the current version is.",
+  {
+    version: requiredText,
+    attempt: count,
+    phase: z.enum(["Progressing", "Complete", "Stopped", "Undone"]),
+    good: text,
+    earlier: text,
+    abandoned: textList,
+    stages: z.array(stageSchema).optional(),
+    message: text,
+    needsAttention: flag,
+    approval: text,
+    failures: z.array(failureSchema).optional(),
+  },
+  {
+    version: "The hash of the workload's template.",
+    attempt: "Counts the changes of the template.",
+    phase: "`Stopped`: the version has failed, and stays. `Undone`: the workload is back at the good version.",
+    good: "The last version that has proved itself.",
+    earlier: "The good version before that.",
+    abandoned: "Versions that were given up before they proved themselves, while pods have them.",
+    stages: "Those that have begun; the last one is current.",
+    message: "What the rollout waits for, or why it has failed.",
+    needsAttention: "The rollout cannot go on until a person changes something.",
+    approval: "While a stage waits for a person: the value for the workload's `bramble.io/rollout-approved`.",
+  },
+);
+export type RolloutStatus = z.infer<typeof statusSchema>;
+
+const rolloutStateSchema = define(
+  `${prefix}.RolloutState`,
+  "The state of a workload that has a RolloutPolicy, goes back by itself, or is paused. The fleet makes and writes these.",
+  { ...typeMeta("bramble.io/v1", "RolloutState"), metadata: objectMetaSchema, status: statusSchema },
+  { status: "How far the current version is." },
+);
+export type RolloutState = z.infer<typeof rolloutStateSchema>;
+
+export const rolloutStateResource: Resource<RolloutState> = defineResource<RolloutState>({
+  ...brambleGroup,
+  kind: "RolloutState",
+  plural: "rolloutstates",
+  namespaced: true,
+  schema: rolloutStateSchema,
+  columns: [
+    nameColumn,
+    { name: "Phase", description: "Progressing, Complete, Stopped or Undone.", cell: ({ status }) => status.phase },
+    { name: "Stage", description: "The current one.", cell: ({ status }) => orNone(status.stages?.at(-1)?.name) },
+    ageColumn,
+    { name: "Message", description: "What it waits for.", cell: ({ status }) => status.message ?? "" },
+  ],
+});
+
+/** `daemonset.web`, for the workload's kind and name. */
+export function rolloutStateName(kind: string, name: string): string {
+  const full = `${kind.toLowerCase()}.${name}`;
+  return full.length <= 253 ? full : `${kind.toLowerCase()}.${hashName(name)}`;
+}

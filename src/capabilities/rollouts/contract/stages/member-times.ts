@@ -1,0 +1,81 @@
+/**
+ * For how long each member has been as it is, by the leader's monotonic clock. A new leader begins again, except with
+ * pods whose times are plausible: otherwise a stage of a day would never end in a fleet that loses power each night.
+ */
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import { findCondition } from "../../../../api/meta/condition.ts";
+import { parseTime } from "../../../../api/meta/time.ts";
+import { type Member, obstacleOf, restartsOf } from "./member.ts";
+
+export interface Times {
+  /** For how long the containers of its pod have been ready, without a restart. */
+  readonly steadyMs: number;
+  /** For how long it has had an obstacle, in all, since it was last steady. */
+  readonly lateMs: number;
+  /** For how long its board has been away, or back. */
+  readonly presenceMs: number;
+}
+
+export interface Moment {
+  readonly monotonicMs: number;
+  /** Undefined while the leader's clock may be wrong. */
+  readonly nowMs: number | undefined;
+}
+
+interface Seen extends Times {
+  /** Names the pod and its containers' run, while they are ready. */
+  readonly run: string | undefined;
+  readonly isLate: boolean;
+  readonly isAway: boolean;
+}
+
+export class MemberTimes {
+  #version: string | undefined;
+  #atMs = 0;
+  #seen = new Map<string, Seen>();
+
+  /** The times by the members' names. Must be called whenever one of them has changed. */
+  observe(version: string, members: readonly Member[], { monotonicMs, nowMs }: Moment): ReadonlyMap<string, Times> {
+    const passedMs = monotonicMs - this.#atMs;
+    const isSame = this.#version === version;
+    const steadyAtFirst = (pod: Pod | undefined) => (this.#version === undefined ? readyForMs(pod, nowMs) : 0);
+    const next = members.map((member): [string, Seen] => {
+      const { pod, isAway } = member;
+      const before = this.#seen.get(member.name);
+      const run = pod && readySince(pod) !== undefined ? `${pod.metadata.uid} ${restartsOf(pod)}` : undefined;
+      const isLate = obstacleOf(member, version) !== undefined;
+      const lateMs = before === undefined || !isSame ? 0 : before.lateMs + (before.isLate ? passedMs : 0);
+      const steadyMs = before !== undefined && before.run === run ? before.steadyMs + passedMs : steadyAtFirst(pod);
+      const presenceMs = before?.isAway === isAway ? before.presenceMs + passedMs : 0;
+      const isRecovered = run !== undefined && !isLate;
+      return [
+        member.name,
+        {
+          run,
+          isLate,
+          isAway,
+          presenceMs,
+          steadyMs: run === undefined ? 0 : steadyMs,
+          lateMs: isRecovered ? 0 : lateMs,
+        },
+      ];
+    });
+    this.#version = version;
+    this.#atMs = monotonicMs;
+    this.#seen = new Map(next);
+    return this.#seen;
+  }
+}
+
+/** `Ready` itself is false while the board is away. */
+function readySince({ status }: Pod): string | undefined {
+  const condition = findCondition(status.conditions, "ContainersReady");
+  return condition?.status === "True" ? (condition.lastTransitionTime ?? "") : undefined;
+}
+
+function readyForMs(pod: Pod | undefined, nowMs: number | undefined): number {
+  const sinceMs = pod && parseTime(readySince(pod) ?? "");
+  const createdMs = parseTime(pod?.metadata.creationTimestamp ?? "");
+  if (nowMs === undefined || sinceMs === undefined || createdMs === undefined || sinceMs < createdMs) return 0;
+  return Math.max(0, nowMs - sinceMs);
+}

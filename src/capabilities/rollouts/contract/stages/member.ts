@@ -1,0 +1,72 @@
+/** A place that gets a version: a DaemonSet's board, a StatefulSet's pod, or one of a Deployment's replicas. Pure. */
+import type { Node } from "../../../../api/kinds/node.ts";
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import { isPodFinished, isPodReady } from "../../../../api/kinds/pod-state.ts";
+import { findCondition, isConditionTrue } from "../../../../api/meta/condition.ts";
+import { readinessOf } from "../next-version.ts";
+import { crashedContainer, crashesMax, wentBackReason } from "../trial.ts";
+
+export interface Member {
+  readonly name: string;
+  readonly node: Node | undefined;
+  /** Whether its board is not Ready. */
+  readonly isAway: boolean;
+  /** Its pod of the version. */
+  readonly pod: Pod | undefined;
+  /** Its pod of another version, also while that ends. */
+  readonly old: Pod | undefined;
+  /** Whether it should have a pod of the version by now, but none can be created. */
+  readonly isMissing: boolean;
+  /** Whether the version does not run on this board, although the good one does. */
+  readonly isLeft: boolean;
+}
+
+export interface Cause {
+  readonly words: string;
+  /** The container whose log may tell more. */
+  readonly container?: string | undefined;
+  readonly log?: string | undefined;
+}
+
+/** Why the version has certainly failed here. */
+export function failureOf({ pod }: Member): Cause | undefined {
+  if (pod === undefined) return undefined;
+  if (pod.status.reason === wentBackReason) {
+    const [words = "", ...lines] = (pod.status.message ?? "").split("\n");
+    return { words: words || "its board went back by itself", log: lines.join("\n") };
+  }
+  const crashed = isConditionTrue(pod.status.conditions, "ContainersReady") ? undefined : crashedContainer(pod);
+  if (crashed === undefined) return undefined;
+  const words = `the container ${crashed.name} crashed ${crashesMax} times, last with exit code ${crashed.exitCode}`;
+  return { words, container: crashed.name };
+}
+
+/** What keeps the version from being Ready here, if that counts towards the deadline. Downloads and waits do not. */
+export function obstacleOf({ pod, old, isAway, isMissing }: Member, version: string): Cause | undefined {
+  if (isAway) return undefined;
+  if (pod !== undefined) return isPodReady(pod) ? undefined : podObstacle(pod);
+  const answer = old && readinessOf(old, version);
+  if (answer?.reason === "FetchFailed") return { words: answer.message };
+  return isMissing ? { words: "its pod cannot be created; the workload's events say why" } : undefined;
+}
+
+function podObstacle(pod: Pod): Cause | undefined {
+  const { conditions, message, initContainerStatuses = [], containerStatuses = [] } = pod.status;
+  if (isPodFinished(pod)) return { words: message ?? "its pod has failed" };
+  if (pod.spec.nodeName === undefined)
+    return { words: findCondition(conditions, "PodScheduled")?.message ?? "no board can take its pod" };
+  const containers = [...initContainerStatuses, ...containerStatuses];
+  // A pod's containers start one after the other, so one that runs may be waiting for a later one's image.
+  const init = initContainerStatuses.find(({ ready }) => !ready);
+  const next = init ?? containers.find(({ state }) => state.waiting) ?? containers.find(({ ready }) => !ready);
+  if (next === undefined) return containers.length === 0 ? undefined : { words: "its readiness gates are not met" };
+  const { waiting } = next.state;
+  if (waiting === undefined) return { words: `the container ${next.name} does not become ready`, container: next.name };
+  if (waiting.message === undefined) return undefined;
+  return { words: waiting.message, container: next.restartCount > 0 ? next.name : undefined };
+}
+
+export function restartsOf({ status }: Pod): number {
+  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+  return containers.reduce((total, { restartCount }) => total + restartCount, 0);
+}

@@ -1,0 +1,125 @@
+/** Divides the members among the stages, and decides whether a stage has passed. Pure. */
+
+import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
+import { isPodReady, isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { scaledValue } from "../../../../api/meta/int-or-string.ts";
+import { matchesLabelSelector } from "../../../../api/selectors/label-selector.ts";
+import { defaultWaitSeconds, type RolloutStage } from "../rollout-policy.ts";
+import type { Member } from "./member.ts";
+import type { Times } from "./member-times.ts";
+
+/** A board reports what happened while it was away within this time after its return. */
+const settleMs = 5_000;
+
+export interface Choice {
+  /** The members that no earlier stage has, in the order in which they are taken. */
+  readonly free: readonly Member[];
+  readonly total: number;
+  /** Those that the stage had before. */
+  readonly chosen: ReadonlySet<string>;
+  readonly hasPassed: boolean;
+}
+
+/** A stage with a `count` exchanges a board that went away before its turn for one that is there. */
+export function membersOf(
+  { nodeSelector, count }: RolloutStage,
+  { free, total, chosen, hasPassed }: Choice,
+): readonly Member[] {
+  const matching = free.filter(
+    ({ name, node, pod }) =>
+      nodeSelector === undefined ||
+      (pod !== undefined && chosen.has(name)) ||
+      matchesLabelSelector(nodeSelector, node?.metadata.labels),
+  );
+  if (count === undefined || count === "100%") return matching;
+  if (hasPassed) return matching.filter(({ name }) => chosen.has(name));
+  const rank = (member: Member): number => {
+    if (chosen.has(member.name) && (!member.isAway || hasBegun(member))) return 0;
+    if (member.pod !== undefined) return 1;
+    return member.isAway ? 4 : member.isLeft ? 3 : 2;
+  };
+  const taken = new Set(
+    matching.toSorted((one, other) => rank(one) - rank(other)).slice(0, scaledValue(count, total, "up")),
+  );
+  return matching.filter((member) => taken.has(member));
+}
+
+/**
+ * A Deployment's replicas are taken in order, and only their number matters. A stage with a selector has as many as there
+ * are old pods on its boards when it begins, or one if it has none but a pod could go there.
+ */
+export function replicasOf(
+  stage: RolloutStage,
+  { free, total, chosen }: Choice,
+  hosts: readonly Node[],
+): readonly Member[] {
+  const { nodeSelector, count = "100%" } = stage;
+  const sizeMax = scaledValue(count, total, "up") ?? total;
+  if (nodeSelector === undefined) return free.slice(0, sizeMax);
+  const there = free.filter(
+    ({ node, old, isAway }) => old && !isAway && matchesLabelSelector(nodeSelector, node?.metadata.labels),
+  );
+  const size = chosen.size || there.length || Number(hostsIn(stage, hosts).some(isNodeReady));
+  return free.slice(0, Math.min(size, sizeMax));
+}
+
+export function hostsIn({ nodeSelector }: RolloutStage, hosts: readonly Node[]): readonly Node[] {
+  return hosts.filter(({ metadata }) => matchesLabelSelector(nodeSelector, metadata.labels));
+}
+
+function hasBegun({ pod, old }: Member): boolean {
+  return pod !== undefined || old === undefined || isTerminating(old);
+}
+
+export interface Trial {
+  /** The stage's members, without those where the version has failed. */
+  readonly members: readonly Member[];
+  readonly times: ReadonlyMap<string, Times>;
+  /** How long each pod must be steady. */
+  readonly steadyMs: number;
+  readonly deadlineMs: number;
+}
+
+export interface StageProgress {
+  /** The members whose pod has been steady for long enough. */
+  readonly proved: number;
+  /** Members that are there, and have no Ready pod of the version. */
+  readonly pending: readonly Member[];
+  /** Members that went away with the version, which may be the cause. The stage waits for them until the deadline. */
+  readonly awaited: readonly Member[];
+  /** Time until the next member is proved or no longer awaited; undefined if time alone changes nothing. */
+  readonly recheckMs: number | undefined;
+}
+
+export function progressOf({ members, times, steadyMs, deadlineMs }: Trial): StageProgress {
+  let proved = 0;
+  const pending: Member[] = [];
+  const awaited: Member[] = [];
+  const waitsMs: number[] = [];
+  for (const member of members) {
+    const { pod, old, isAway, isLeft } = member;
+    const time = times.get(member.name) ?? { steadyMs: 0, presenceMs: 0 };
+    if (isAway) {
+      // Its pod counts as steady while nothing is heard of it.
+      const wasProved = pod !== undefined && time.steadyMs - time.presenceMs >= Math.max(steadyMs, settleMs);
+      const isSuspect = pod !== undefined || (old !== undefined && isTerminating(old));
+      if (!isSuspect || wasProved || time.presenceMs >= deadlineMs) continue;
+      awaited.push(member);
+      waitsMs.push(deadlineMs - time.presenceMs);
+    } else if (pod !== undefined && isPodReady(pod)) {
+      const leftMs = Math.max(steadyMs - time.steadyMs, settleMs - time.presenceMs);
+      if (leftMs > 0) waitsMs.push(leftMs);
+      else proved += 1;
+    } else if (!isLeft || old !== undefined) pending.push(member);
+  }
+  return { proved, pending, awaited, recheckMs: waitsMs.length === 0 ? undefined : Math.min(...waitsMs) };
+}
+
+export function waitSecondsOf({ waitSeconds = defaultWaitSeconds }: RolloutStage): number {
+  return waitSeconds;
+}
+
+/** A stage in which the version fails everywhere has proved nothing, however many failures it bears. */
+export function bears({ maxFailures = 0 }: RolloutStage, failures: number, members: number): boolean {
+  return failures === 0 || (failures < members && failures <= (scaledValue(maxFailures, members, "down") ?? 0));
+}

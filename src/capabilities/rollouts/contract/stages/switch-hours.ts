@@ -1,0 +1,30 @@
+/** Judges a policy's hours for switching on the leader: by its own clock, in the zone of each board. Pure. */
+import type { Node } from "../../../../api/kinds/node.ts";
+import { isTimeZone, type TimeZones } from "../../../../api/rules/cron-job/time-zone.ts";
+import type { RolloutHours } from "../hours.ts";
+import { timeZoneAnnotation, waitForHours } from "../next-version.ts";
+
+/** Why pods on this board must not be replaced now; undefined if they may. */
+export type ClosedFor = (node: Node | undefined) => string | undefined;
+
+/** `nowMs` is undefined while the clock may be wrong. */
+export function closedBy(
+  hours: RolloutHours | undefined,
+  nowMs: number | undefined,
+  zones: TimeZones,
+  purpose: "fetch" | "switch" = "switch",
+): ClosedFor {
+  if (!hours?.[purpose]?.length) return () => undefined;
+  const byZone = new Map<string, string | undefined>();
+  return (node) => {
+    const name = hours.timeZone ?? node?.metadata.annotations?.[timeZoneAnnotation] ?? "UTC";
+    if (!byZone.has(name))
+      byZone.set(name, waitForHours(purpose, hours, { nowMs, zone: zones(isTimeZone(name) ? name : "UTC") })?.message);
+    return byZone.get(name);
+  };
+}
+
+/** Hours begin at whole minutes, and no timer notices when the clock is set. */
+export function nextMinuteInMs(nowMs: number | undefined): number {
+  return 60_000 - ((nowMs ?? 0) % 60_000);
+}

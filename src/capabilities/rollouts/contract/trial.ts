@@ -1,0 +1,46 @@
+/**
+ * A pod of a version that has not proved itself is on trial. If it fails while its board is cut off, or cuts the board
+ * off, the board runs the last good pod of the DaemonSet instead, and later reports the pod as failed.
+ */
+import { z } from "zod";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { boardRestartsOf } from "../../../api/kinds/pod-disruption.ts";
+import { jsonAnnotation } from "../../../api/meta/json-annotation.ts";
+
+/**
+ * On a DaemonSet's pod, from its creation until its version is known to be good. Pods without it are good. With the
+ * value `{}`, the DaemonSet goes back by itself, but this pod is not on trial: its board keeps it as the last good one.
+ */
+export const trialAnnotation = "bramble.io/trial";
+
+const trialSchema = z.object({
+  /** How long the pod may be not Ready, apart from downloads. */
+  deadlineSeconds: z.number().optional(),
+});
+export type Trial = z.infer<typeof trialSchema>;
+
+export function trialOf(pod: Pod): Trial | undefined {
+  return jsonAnnotation(pod, trialAnnotation, trialSchema);
+}
+
+/** `status.reason` of a failed pod that its board has replaced by the last good one. The message says why, then the log's last lines. */
+export const wentBackReason = "WentBack";
+/** The same for a pod that the board suspected of cutting its link, wrongly: the link stayed away without it, too. */
+export const wentBackInVainReason = "WentBackInVain";
+
+export const crashesMax = 3;
+
+/** The container that has ended `crashesMax` times, with its last exit code. Ends with its board do not count. */
+export function crashedContainer({
+  status,
+}: Pick<Pod, "status">): { readonly name: string; readonly exitCode: number } | undefined {
+  const { initContainerStatuses = [], containerStatuses = [] } = status;
+  for (const container of [...initContainerStatuses, ...containerStatuses]) {
+    const { name, restartCount, state, lastState } = container;
+    const last = state?.terminated ?? lastState?.terminated;
+    const isDone = initContainerStatuses.includes(container) && state?.terminated?.exitCode === 0;
+    const ends = restartCount + (state?.running === undefined ? 1 : 0) - boardRestartsOf({ status });
+    if (last !== undefined && !isDone && ends >= crashesMax) return { name, exitCode: last.exitCode };
+  }
+  return undefined;
+}

@@ -1,0 +1,92 @@
+/** The values that one board gets: those of the base, overlaid key by key with the variants that select the board. */
+
+import { base64ByteLength } from "../../../../api/meta/base64.ts";
+import { contentBytesMax } from "../../../../api/validation/keyed-data.ts";
+import { memoize } from "../../../../lib/memoize.ts";
+import { appliesTo, type Board, baseNameOf, reaches, selectionOf, type Values } from "./variant.ts";
+
+export interface Entry {
+  /** As stored. */
+  readonly value: string;
+  readonly field: "data" | "binaryData";
+  readonly isBase64: boolean;
+  readonly from: Values;
+}
+
+/** Two variants of the same reach give a key different values. */
+export interface Tie {
+  readonly key: string;
+  readonly kept: Values;
+  readonly ignored: Values;
+}
+
+export interface Resolved {
+  readonly base: Values;
+  /** Those that apply, from the weakest to the strongest. */
+  readonly variants: readonly Values[];
+  readonly entries: ReadonlyMap<string, Entry>;
+  /** Only those that no narrower variant settles. */
+  readonly ties: readonly Tie[];
+  /** Variants that are left out, because the result would be larger than an object may be. */
+  readonly oversized: readonly Values[];
+}
+
+export const entriesOf = memoize((from: Values): ReadonlyMap<string, Entry> => {
+  const entries = new Map<string, Entry>();
+  for (const field of ["data", "binaryData"] as const) {
+    const isBase64 = field === "binaryData" || from.kind === "Secret";
+    for (const [key, value] of Object.entries(from[field] ?? {})) entries.set(key, { value, field, isBase64, from });
+  }
+  return entries;
+});
+
+/**
+ * `candidates` are variants of `base`. Where they tie or are too large together, the one that was changed last gives way:
+ * so the edit that made the mistake has no effect, on every voter alike. A base that is a variant itself takes none.
+ */
+export function resolveValues(base: Values, candidates: readonly Values[], board: Board): Resolved {
+  const matching = baseNameOf(base) === undefined ? candidates.filter((variant) => appliesTo(variant, board)) : [];
+  const newestFirst = matching.toSorted((one, other) => versionOf(other) - versionOf(one));
+  for (let count = 0; ; count += 1) {
+    const variants = newestFirst.slice(count).sort((one, other) => rankOf(one) - rankOf(other));
+    const entries = new Map([base, ...variants].flatMap((layer) => [...entriesOf(layer)]));
+    if (variants.length === 0 || sizeOf(entries) <= contentBytesMax)
+      return { base, variants, entries, ties: tiesOf(variants, entries), oversized: newestFirst.slice(0, count) };
+  }
+}
+
+/** The fields `data` and `binaryData` of the board's copy. */
+export function contentOf({ entries }: Resolved): Pick<Values, "data" | "binaryData"> {
+  const pairs = (field: Entry["field"]) =>
+    Array.from(entries).flatMap(([key, entry]) => (entry.field === field ? [[key, entry.value] as const] : []));
+  const binary = pairs("binaryData");
+  return {
+    data: Object.fromEntries(pairs("data")),
+    binaryData: binary.length === 0 ? undefined : Object.fromEntries(binary),
+  };
+}
+
+function tiesOf(variants: readonly Values[], entries: ReadonlyMap<string, Entry>): readonly Tie[] {
+  return variants.flatMap((ignored) =>
+    Array.from(entriesOf(ignored)).flatMap(([key, { value, field }]) => {
+      const winner = entries.get(key);
+      if (winner === undefined || rankOf(winner.from) !== rankOf(ignored)) return [];
+      return winner.value === value && winner.field === field ? [] : [{ key, kept: winner.from, ignored }];
+    }),
+  );
+}
+
+export function rankOf(variant: Values): number {
+  return reaches.indexOf(selectionOf(variant)?.reach ?? "group");
+}
+
+/** An object that is not stored yet is the newest. */
+function versionOf({ metadata }: Values): number {
+  return Number(metadata.resourceVersion ?? Number.MAX_SAFE_INTEGER);
+}
+
+function sizeOf(entries: ReadonlyMap<string, Entry>): number {
+  let size = 0;
+  for (const { value, isBase64 } of entries.values()) size += isBase64 ? base64ByteLength(value) : value.length;
+  return size;
+}

@@ -1,0 +1,135 @@
+/** The request that sets or removes keys for one board or group. `bramble values` and the dashboard share it. */
+
+import type { ApiRequest } from "../../../../api/exchange.ts";
+import { base64OfBytes } from "../../../../api/meta/base64.ts";
+import { UsageError } from "../../../../lib/errors.ts";
+import { hashName } from "../../../../lib/hash-name.ts";
+import { utf8Of } from "./family.ts";
+import { entriesOf } from "./resolve.ts";
+import {
+  baseNameOf,
+  hostnameLabel,
+  nodesAnnotation,
+  parseSelection,
+  type Selection,
+  selectionOf,
+  type Values,
+  variantOfLabel,
+} from "./variant.ts";
+
+/** By key; undefined removes the key. */
+export type ValueChanges = ReadonlyMap<string, Uint8Array | undefined>;
+
+export interface VariantWrite {
+  readonly variant: string;
+  readonly outcome: "created" | "changed" | "deleted";
+  readonly request: Pick<ApiRequest, "method" | "path" | "contentType" | "body">;
+}
+
+const labelLengthMax = 63;
+
+export function boardSelector(board: string): string {
+  return `${hostnameLabel}=${board}`;
+}
+
+/**
+ * Each key goes to the variant with this selector that has it, or else to the first with this selector, or to a new one. A
+ * variant without keys is deleted. Empty if nothing changes. Throws `UsageError`.
+ */
+export function planValueChange(
+  base: Values,
+  variants: readonly Values[],
+  selector: string,
+  changes: ValueChanges,
+): readonly VariantWrite[] {
+  const selection = parseSelection(selector);
+  if ("mistake" in selection) throw new UsageError(selection.mistake);
+  const { name } = base.metadata;
+  if (baseNameOf(base) !== undefined) throw new UsageError(`${name} is a variant: name ${baseNameOf(base)} instead`);
+  if (name.length > labelLengthMax)
+    throw new UsageError(`${name} can have no variants: give it a name of at most ${labelLengthMax} characters`);
+  const same = variants.filter((variant) => canonical(selectionOf(variant)) === canonical(selection));
+  if (same.length === 0) return creation(base, variants, selector, selection, changes);
+  return same.flatMap((variant, place) => {
+    const isHome = (key: string) =>
+      entriesOf(variant).has(key) || (place === 0 && !same.some((other) => entriesOf(other).has(key)));
+    return update(variant, new Map(Array.from(changes).filter(([key]) => isHome(key))));
+  });
+}
+
+function creation(
+  base: Values,
+  variants: readonly Values[],
+  selector: string,
+  selection: Selection,
+  changes: ValueChanges,
+): VariantWrite[] {
+  const stored = storedForms(base, changes).filter(({ value }) => value !== undefined);
+  if (stored.length === 0) return [];
+  const name = variantName(base, variants, selection);
+  const fields = Map.groupBy(stored, ({ field }) => field ?? "data");
+  const body = {
+    apiVersion: "v1",
+    kind: base.kind,
+    metadata: {
+      name,
+      labels: { [variantOfLabel]: base.metadata.name },
+      annotations: { [nodesAnnotation]: selector.trim() },
+    },
+    ...Object.fromEntries(
+      Array.from(fields, ([field, pairs]) => [field, Object.fromEntries(pairs.map(({ key, value }) => [key, value]))]),
+    ),
+  };
+  return [{ variant: name, outcome: "created", request: { method: "POST", path: collectionOf(base), body } }];
+}
+
+function update(variant: Values, changes: ValueChanges): VariantWrite[] {
+  const { name, resourceVersion } = variant.metadata;
+  const entries = entriesOf(variant);
+  const stored = storedForms(variant, changes).filter(
+    ({ key, field, value }) => entries.get(key)?.value !== value || entries.get(key)?.field !== field,
+  );
+  if (stored.length === 0) return [];
+  const path = `${collectionOf(variant)}/${name}`;
+  if (stored.length === entries.size && stored.every(({ value }) => value === undefined)) {
+    const body = { apiVersion: "v1", kind: "DeleteOptions", preconditions: { resourceVersion } };
+    return [{ variant: name, outcome: "deleted", request: { method: "DELETE", path, body } }];
+  }
+  const patchOf = (wanted: string) =>
+    Object.fromEntries(stored.map(({ key, field, value }) => [key, field === wanted ? value : null]));
+  const hasBinary = variant.binaryData !== undefined || stored.some(({ field }) => field === "binaryData");
+  const body = { data: patchOf("data"), ...(hasBinary && { binaryData: patchOf("binaryData") }) };
+  const request = { method: "PATCH", path, contentType: "application/merge-patch+json", body } as const;
+  return [{ variant: name, outcome: "changed", request }];
+}
+
+function storedForms({ kind }: Values, changes: ValueChanges) {
+  return Array.from(changes, ([key, bytes]) => {
+    if (bytes === undefined) return { key, field: undefined, value: undefined };
+    const text = kind === "Secret" ? base64OfBytes(bytes) : utf8Of(bytes);
+    return { key, field: text === undefined ? "binaryData" : "data", value: text ?? base64OfBytes(bytes) };
+  });
+}
+
+/** `sensor-b1`, `sensor-room-kitchen`; with a hash where that could be the name of another selector's variant. */
+function variantName(base: Values, variants: readonly Values[], selection: Selection): string {
+  const words = selection.requirements.flatMap(({ key, operator, values }) => [
+    ...(key === hostnameLabel ? [] : [key.slice(key.indexOf("/") + 1)]),
+    ...(operator === "NotIn" || operator === "DoesNotExist" ? ["not"] : []),
+    ...values,
+  ]);
+  const suffix = words.join("-").toLowerCase().slice(0, labelLengthMax);
+  const name = `${base.metadata.name}-${suffix.replace(/[^a-z0-9]+/g, "-")}`.replace(/-+$/, "");
+  const isTaken = [base, ...variants].some(({ metadata }) => metadata.name === name);
+  return isTaken ? `${name}-${hashName(canonical(selection))}` : name;
+}
+
+/** Equal for selectors that differ only in order and spelling. */
+function canonical(selection: Selection | undefined): string {
+  const parts = selection?.requirements.map(({ key, operator, values }) => `${key} ${operator} ${values.toSorted()}`);
+  return parts?.sort().join(";") ?? "";
+}
+
+function collectionOf({ kind, metadata }: Values): string {
+  return `/api/v1/namespaces/${metadata.namespace}/${kind.toLowerCase()}s`;
+}

@@ -1,0 +1,89 @@
+/** A variant: a ConfigMap or Secret whose keys replace those of another one, its base, on some boards. */
+
+import { type LabelRequirement, type Labels, matchesRequirements } from "../../../../api/selectors/label-selector.ts";
+import { parseLabelSelector } from "../../../../api/selectors/parse-label-selector.ts";
+import { memoize } from "../../../../lib/memoize.ts";
+import { ownValue } from "../../../../lib/own-value.ts";
+
+/** The name of the base, which has the variant's kind and namespace. */
+export const variantOfLabel = "bramble.io/variant-of";
+/** A label selector for Nodes. */
+export const nodesAnnotation = "bramble.io/nodes";
+/** On a workload: `"true"` restarts the pods whose values have changed. */
+export const restartAnnotation = "bramble.io/restart-on-change";
+export const hostnameLabel = "kubernetes.io/hostname";
+
+export type ValuesKind = "ConfigMap" | "Secret";
+type Texts = Readonly<Record<string, string>>;
+
+/** What ConfigMaps and Secrets have in common. */
+export interface Values {
+  readonly kind: string;
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace?: string | undefined;
+    readonly uid?: string | undefined;
+    readonly resourceVersion?: string | undefined;
+    readonly labels?: Labels | undefined;
+    readonly annotations?: Texts | undefined;
+  };
+  readonly immutable?: boolean | undefined;
+  readonly data?: Texts | undefined;
+  readonly binaryData?: Texts | undefined;
+}
+
+export interface Board {
+  readonly name: string;
+  readonly labels?: Labels | undefined;
+}
+
+/** From the widest to the narrowest. A narrower variant wins. */
+export const reaches = ["group", "boards", "board"] as const;
+
+export interface Selection {
+  readonly requirements: readonly LabelRequirement[];
+  readonly reach: (typeof reaches)[number];
+  /** The only boards that can match; undefined for a group. */
+  readonly names: readonly string[] | undefined;
+}
+
+export function baseNameOf({ metadata }: Pick<Values, "metadata">): string | undefined {
+  return ownValue(metadata.labels, variantOfLabel);
+}
+
+export function selectorOf({ metadata }: Pick<Values, "metadata">): string {
+  return ownValue(metadata.annotations, nodesAnnotation)?.trim() ?? "";
+}
+
+/** The selection, or why the text is none. */
+export function parseSelection(text: string): Selection | { readonly mistake: string } {
+  const parsed = parseLabelSelector(text);
+  const example = `write a selector of the boards' labels, such as room=kitchen or ${hostnameLabel}=NAME`;
+  if (!parsed.ok) return { mistake: `${parsed.message}; ${example}` };
+  const { requirements } = parsed;
+  if (requirements.length === 0) return { mistake: `a variant must select boards; ${example}` };
+  const names = requirements.find(({ key, operator }) => key === hostnameLabel && operator === "In")?.values;
+  return { requirements, names, reach: names === undefined ? "group" : names.length === 1 ? "board" : "boards" };
+}
+
+/** Undefined for an object that is no variant, or whose selector is invalid. */
+export const selectionOf = memoize((variant: Pick<Values, "metadata">): Selection | undefined => {
+  if (baseNameOf(variant) === undefined) return undefined;
+  const selection = parseSelection(selectorOf(variant));
+  return "mistake" in selection ? undefined : selection;
+});
+
+/** The board's name counts, not its label `kubernetes.io/hostname`, which a board could set to another board's name. */
+export function appliesTo(variant: Pick<Values, "metadata">, { name, labels }: Board): boolean {
+  const selection = selectionOf(variant);
+  return selection !== undefined && matchesRequirements(selection.requirements, { ...labels, [hostnameLabel]: name });
+}
+
+/** The labels that decide which boards get the variant. */
+export function selectedLabels(variant: Pick<Values, "metadata">): readonly string[] {
+  return selectionOf(variant)?.requirements.map(({ key }) => key) ?? [];
+}
+
+export function boardOf({ metadata: { name, labels } }: Pick<Values, "metadata">): Board {
+  return { name, labels };
+}

@@ -1,0 +1,38 @@
+/** The ConfigMaps and Secrets that have other values on one board. Shows nothing if there are none. */
+
+import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
+import { hrefOf } from "../../../dashboard/routes.ts";
+import { seenNamespaces } from "../../../dashboard/store.ts";
+import { appliesTo, type Board, baseNameOf } from "../contract/values/variant.ts";
+import { listVariants } from "./board-values.ts";
+
+export function BoardVariants({ board }: { readonly board: Board }) {
+  const namespaces = seenNamespaces.value;
+  const { value = [] } = useAnswer((api) => listVariants(api, namespaces), `${namespaces}`);
+  const own = value
+    .filter((variant) => appliesTo(variant, board))
+    .map(({ resource, metadata }) => ({
+      resource,
+      namespace: metadata.namespace,
+      name: baseNameOf({ metadata }) ?? "",
+      variant: metadata.name,
+    }));
+  const byBase = Map.groupBy(own, ({ variant: _, ...base }) => hrefOf({ view: "config", ...base, board: board.name }));
+  if (byBase.size === 0) return null;
+  return (
+    <section class="card" aria-labelledby="board-values">
+      <h2 id="board-values">Values for this board</h2>
+      <ul class="variants">
+        {Array.from(byBase, ([href, variants]) => (
+          <li key={href}>
+            {variants[0]?.resource === "secrets" ? "Secret" : "ConfigMap"}{" "}
+            <a href={href}>
+              {variants[0]?.namespace}/{variants[0]?.name}
+            </a>
+            , with {variants.map(({ variant }) => variant).join(", ")}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}

@@ -1,0 +1,44 @@
+/** What a staged rollout waits for, or why it has failed, and the buttons that steer it. */
+import { ActionButton } from "../../../dashboard/parts/actions.tsx";
+import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
+import { session } from "../../../dashboard/store.ts";
+
+export function WorkloadStaging({ workload }: { readonly workload: WorkloadState }) {
+  const { namespace, resource, name, staging, complete } = workload;
+  const { phase, message, approval, paused = false } = staging ?? {};
+  const action = { verb: "patch", group: "apps", resource, namespace, name };
+  // A Deployment has this button at the top of the page, like Jobs theirs.
+  const canPause = (resource === "daemonsets" || resource === "statefulsets") && (paused || !complete);
+  const hasFailed = phase === "Stopped" || phase === "Undone";
+  return (
+    <>
+      {message !== undefined && (
+        <p class={`notice rollout tone-${hasFailed ? "bad" : "quiet"}`} role="status">
+          {hasFailed
+            ? `${phase}: ${message}`
+            : `${message.charAt(0).toUpperCase()}${message.slice(1).replaceAll("`", "")}`}
+        </p>
+      )}
+      {(approval !== undefined || canPause) && (
+        <div class="actions rollout">
+          {approval !== undefined && (
+            <ActionButton
+              label="Approve"
+              action={action}
+              run={async () => session.value?.api.approve(workload, approval)}
+              done={`The next stage of ${name} begins.`}
+            />
+          )}
+          {canPause && (
+            <ActionButton
+              label={paused ? "Resume" : "Pause"}
+              action={action}
+              run={async () => session.value?.api.setPaused(workload, !paused)}
+              done={`The rollout of ${name} is ${paused ? "resumed" : "paused"}.`}
+            />
+          )}
+        </div>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,71 @@
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { nodeResource } from "../../../../api/kinds/node.ts";
+import { podResource } from "../../../../api/kinds/pod.ts";
+import { nextVersionOf, type Readiness, readinessCondition, timeZoneAnnotation } from "../../contract/next-version.ts";
+import { imageOf, RolloutFleet } from "../stages/testing/rollout-fleet.ts";
+
+let fleet: RolloutFleet;
+beforeEach(async () => {
+  fleet = await RolloutFleet.start("DaemonSet");
+  const patch = { metadata: { annotations: { [timeZoneAnnotation]: "UTC" } } };
+  // b4 has an earlier release, and is not asked.
+  for (const name of ["b1", "b2", "b3"]) await fleet.small.client.mergePatch(nodeResource, { name }, patch);
+});
+afterEach(() => fleet.small.stop());
+
+async function answer(board: string, reason: Readiness["reason"]): Promise<void> {
+  const pod = (await fleet.pods()).find(({ spec }) => spec.nodeName === board);
+  const next = pod && nextVersionOf(pod);
+  if (pod === undefined || next === undefined) throw new Error(`nothing is announced to ${board}`);
+  const others = pod.status.conditions?.filter(({ type }) => !type.startsWith("bramble.io/")) ?? [];
+  const conditions = [...others, readinessCondition(next.version, { reason, message: "no such image" })];
+  await fleet.small.client.updateStatus(podResource, { ...pod, status: { ...pod.status, conditions } });
+  await fleet.small.pass(500);
+}
+
+it("replaces a pod only when its board has the images of this very version", async () => {
+  await fleet.create({});
+  await fleet.setImage("v2");
+  await fleet.runs(["v1", "v1", "v1", "v2"]);
+  await answer("b1", "Fetching");
+  await answer("b2", "Ready");
+  expect(fleet.reached.get("v2")).toEqual(new Set(["b4", "b2"]));
+  await answer("b1", "OutsideSwitchHours");
+  await fleet.setImage("v3");
+  await answer("b3", "Ready");
+  expect(fleet.reached.get("v3")).toEqual(new Set(["b4", "b3"]));
+});
+
+it("shows an image that cannot be fetched on one pod that never runs, and restarts nothing when that is undone", async () => {
+  await fleet.create({});
+  const kept = async () =>
+    (await fleet.pods())
+      .filter(({ spec }) => spec.nodeName !== "b4")
+      .map(({ metadata }) => metadata)
+      .sort((one, other) => one.name.localeCompare(other.name));
+  const before = (await kept()).map(({ uid }) => uid);
+  await fleet.setImage("mistyped");
+  await answer("b1", "FetchFailed");
+  await answer("b2", "FetchDelayed");
+  const notices = (await fleet.pods()).filter(({ spec }) => spec.nodeName === undefined);
+  expect(notices.map(imageOf)).toEqual(["mistyped"]);
+  expect(notices[0]?.status.containerStatuses?.[0]?.state.waiting).toEqual({
+    reason: "ImagePullBackOff",
+    message: "b1 keeps its old pod, because it cannot fetch this one's images: no such image",
+  });
+  await fleet.setImage("v1");
+  await fleet.runs(["v1", "v1", "v1", "v1"]);
+  expect((await kept()).map(({ uid, annotations = {} }) => [uid, annotations])).toEqual(before.map((uid) => [uid, {}]));
+});
+
+it("undoes a version whose image does not exist, but not one whose download is delayed", async () => {
+  await fleet.setPolicy({ deadlineSeconds: 10 });
+  await fleet.create({ "bramble.io/rollout-policy": "careful" });
+  await fleet.setImage("v2");
+  await answer("b1", "FetchDelayed");
+  await fleet.small.pass(15_000);
+  expect(await fleet.status()).toMatchObject({ phase: "Progressing" });
+  await answer("b1", "FetchFailed");
+  await fleet.is("Undone");
+  expect((await fleet.status())?.message).toBe("revision 2 failed on b1: not Ready after 10 s: no such image");
+});

@@ -1,0 +1,103 @@
+/** The leader's side of "fetch first, switch later": what boards are told, and when their old pods may end. Pure. */
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import { withPodDefaults } from "../../../../api/kinds/pod-defaults.ts";
+import { isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { isConditionTrue } from "../../../../api/meta/condition.ts";
+import { versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
+import { imageUsesOf } from "../../../../api/rules/images/pod-images.ts";
+import type { BoardView } from "../../../../controllers/daemon-set/board-view.ts";
+import type { Target } from "../../../../controllers/daemon-set/targets.ts";
+import { memoize } from "../../../../lib/memoize.ts";
+import {
+  answersAnnouncements,
+  type NextVersion,
+  nextVersionAnnotation,
+  readinessOf,
+} from "../../contract/next-version.ts";
+import { trialAnnotation } from "../../contract/trial.ts";
+import type { TimedGate } from "../stages/gate.ts";
+
+export interface Annotating {
+  readonly pod: Pod;
+  /** `null` removes one. */
+  readonly annotations: Readonly<Record<string, string | null>>;
+}
+
+/** Whether the board runs another version than it should. */
+export function isOutdated({ placement, live, updated, target }: BoardView): boolean {
+  return (
+    placement === "run" &&
+    live.length > 0 &&
+    updated === undefined &&
+    target.set.spec.updateStrategy.type === "RollingUpdate"
+  );
+}
+
+/** Whether the old pods of this outdated board may be replaced now. */
+export function maySwitch(board: BoardView, gate: TimedGate | undefined): boolean {
+  const isHeld = gate !== undefined && (gate.isHalted || gate.closedFor(board.node) !== undefined);
+  if (isHeld && !isGivenUp(board, gate)) return false;
+  const pod = announcedPod(board, gate);
+  return pod === undefined || readinessOf(pod, board.target.hash)?.reason === "Ready";
+}
+
+/** The annotations that the board's pods lack. Nothing is written for a board that is away: its turn may be over when it returns. */
+export function annotationsFor(board: BoardView, gate: TimedGate | undefined): readonly Annotating[] {
+  const announced = isOutdated(board) ? announcedPod(board, gate) : undefined;
+  return board.pods.flatMap((pod) => {
+    const present = pod.metadata.annotations ?? {};
+    // A board may keep a pod that was deleted too late for the hours, for as long as the announcement stands.
+    const stands = isTerminating(pod) && (gate?.hours === undefined || isStillDue(board, pod, gate));
+    const next =
+      pod === announced ? announcement(board, pod, gate) : stands ? present[nextVersionAnnotation] : undefined;
+    const trial = isTerminating(pod) ? present[trialAnnotation] : trialText(gate, versionOfPod(pod));
+    const changed = Object.entries({ [nextVersionAnnotation]: next, [trialAnnotation]: trial })
+      .filter(([key, value]) => present[key] !== value)
+      .map(([key, value]) => [key, value ?? null] as const);
+    const isNews = pod === announced && present[nextVersionAnnotation] === undefined;
+    return changed.length === 0 || (board.away && isNews) ? [] : { pod, annotations: Object.fromEntries(changed) };
+  });
+}
+
+export function trialText(gate: TimedGate | undefined, version: string): string | undefined {
+  const trial = gate?.trialOf(version);
+  return trial && JSON.stringify(trial);
+}
+
+/** Why the board cannot fetch its target's images; undefined while it can. */
+export function fetchTrouble(board: BoardView): string | undefined {
+  const answers = isOutdated(board) && !board.away ? board.live.map((pod) => readinessOf(pod, board.target.hash)) : [];
+  return answers.find((answer) => answer?.reason === "FetchFailed" || answer?.reason === "FetchDelayed")?.message;
+}
+
+/** Undefined if the board is not asked. A pod that does not work loses nothing by an early end, unless there are hours. */
+function announcedPod(board: BoardView, gate: TimedGate | undefined): Pod | undefined {
+  if (!answersAnnouncements(board.node)) return undefined;
+  const bound = board.live.filter(({ spec }) => spec.nodeName !== undefined);
+  if (gate?.hours !== undefined && !isGivenUp(board, gate)) return bound[0];
+  return bound.find(({ status }) => isConditionTrue(status.conditions, "ContainersReady"));
+}
+
+function isStillDue({ name }: BoardView, pod: Pod, gate: TimedGate): boolean {
+  return gate.targetOf(name, false) !== versionOfPod(pod) && !gate.isGivenUp(name, versionOfPod(pod));
+}
+
+function isGivenUp({ name, live }: BoardView, gate: TimedGate): boolean {
+  return live.every((pod) => gate.isGivenUp(name, versionOfPod(pod)));
+}
+
+const imagesOf = memoize(({ set }: Target) => imageUsesOf({ spec: withPodDefaults(set.spec.template.spec) }));
+
+function announcement(board: BoardView, old: Pod, gate: TimedGate | undefined): string {
+  const { target } = board;
+  // Admission gives a pod the pull secrets of its service account, if it names none.
+  const { imagePullSecrets: own = [] } = target.set.spec.template.spec;
+  const secrets = own.length > 0 ? own : (old.spec.imagePullSecrets ?? []);
+  const next: NextVersion = {
+    version: target.hash,
+    images: imagesOf(target),
+    pullSecrets: secrets.flatMap(({ name }) => name ?? []),
+    hours: gate === undefined || isGivenUp(board, gate) ? undefined : gate.hours,
+  };
+  return JSON.stringify(next);
+}

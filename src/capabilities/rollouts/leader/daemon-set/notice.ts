@@ -1,0 +1,46 @@
+/** The pod that shows that a board cannot fetch the next version (`api/rules/rollout/notice-pod.ts`). Pure. */
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import { versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
+import type { BoardView } from "../../../../controllers/daemon-set/board-view.ts";
+import { boardOfPod, podForBoard } from "../../../../controllers/daemon-set/pod-for-board.ts";
+import type { Target } from "../../../../controllers/daemon-set/targets.ts";
+import { noticeGate } from "../../contract/notice-pod.ts";
+import { fetchTrouble } from "./fetch-first.ts";
+
+export interface Notice {
+  readonly board: string;
+  readonly target: Target;
+  readonly message: string;
+  readonly pod: Pod | undefined;
+}
+
+/** One for the whole DaemonSet. It stays with its board for as long as that has trouble. */
+export function planNotice(boards: readonly BoardView[], existing: readonly Pod[]): Notice | undefined {
+  const notices = boards.flatMap((board): Notice | [] => {
+    const { name, target } = board;
+    const trouble = fetchTrouble(board);
+    if (trouble === undefined) return [];
+    const pod = existing.find((each) => boardOfPod(each) === name && versionOfPod(each) === target.hash);
+    return {
+      board: name,
+      target,
+      pod,
+      message: `${name} keeps its old pod, because it cannot fetch this one's images: ${trouble}`,
+    };
+  });
+  return notices.find(({ pod }) => pod !== undefined) ?? notices[0];
+}
+
+export function noticePod({ board, target }: Notice, name: string): Pod {
+  const pod = podForBoard(target.set, board, target.hash, name);
+  return { ...pod, spec: { ...pod.spec, nodeName: undefined, schedulingGates: [{ name: noticeGate }] } };
+}
+
+export function noticeStatus({ spec, status }: Pod, message: string): Pod["status"] {
+  const state = { waiting: { reason: "ImagePullBackOff", message } };
+  const containerStatuses = spec.containers.map(({ name, image = "" }) => ({
+    ...{ name, image, imageID: "", state, lastState: {} },
+    ...{ ready: false, restartCount: 0 },
+  }));
+  return { ...status, containerStatuses };
+}

@@ -1,0 +1,15 @@
+/** Finds a workload's RolloutState in a cache. */
+
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { controllerOf } from "../../../api/meta/owner.ts";
+import { type ObjectCache, objectKey } from "../../../client/object-cache.ts";
+import { type RolloutState, rolloutStateName } from "../contract/rollout-state.ts";
+
+/** Ignores the state of an earlier workload with the same name. */
+export function findRolloutState(
+  states: ObjectCache<RolloutState>,
+  { kind, metadata: { name, namespace, uid } }: ApiObject,
+): RolloutState | undefined {
+  const state = states.get(objectKey({ metadata: { name: rolloutStateName(kind, name), namespace } }));
+  return state !== undefined && controllerOf(state)?.uid === uid ? state : undefined;
+}

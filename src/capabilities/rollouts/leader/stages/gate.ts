@@ -1,0 +1,74 @@
+/** What a rollout's state allows the workload's own controller to do. Pure. */
+
+import type { RolloutHours } from "../../contract/hours.ts";
+import type { RolloutStatus } from "../../contract/rollout-state.ts";
+import type { ClosedFor } from "../../contract/stages/switch-hours.ts";
+import type { Terms } from "../../contract/stages/terms.ts";
+import type { Trial } from "../../contract/trial.ts";
+import { fallbackOf } from "./plan.ts";
+
+export interface Gate {
+  /** The versions that members may get, whose revisions must stay. */
+  readonly versions: ReadonlySet<string>;
+  readonly good: string | undefined;
+  /** Versions that were given up before they proved themselves. */
+  readonly abandoned: readonly string[];
+  readonly hours: RolloutHours | undefined;
+  /** Whether the rollout has a deadline of its own, and waits on purpose or is about to be undone. */
+  readonly isProgressing: boolean;
+  /** How many members may have the current version. */
+  readonly admitted: number;
+  /** The version that the member is to have. `hasCurrent`: whether it has a pod of the current version already. */
+  targetOf(member: string, hasCurrent: boolean): string;
+  /** The version that the member has until its turn comes. */
+  fallbackOf(member: string): string;
+  /** Whether the member's pod of this version is given up, and replaced at any hour, also during a pause. */
+  isGivenUp(member: string, version: string): boolean;
+  /** Whether a failure of this version here is still to be recorded. Its pod must stay until then. */
+  awaitsVerdict(member: string, version: string): boolean;
+  /** Whether working pods stay as they are. */
+  readonly isHalted: boolean;
+  /** What a board must know about a pod of this version; undefined if the workload does not go back by itself. */
+  trialOf(version: string): Trial | undefined;
+}
+
+/** A gate at one moment. */
+export interface TimedGate extends Gate {
+  readonly closedFor: ClosedFor;
+}
+
+export function gateOf(status: RolloutStatus, terms: Terms): Gate {
+  const { version, good, phase, stages = [], failures = [], abandoned = [] } = status;
+  const isOpen = good === undefined || good === version;
+  const isHalted = terms.isPaused || (!isOpen && (phase === "Stopped" || terms.missingPolicy !== undefined));
+  const admitted = new Set(stages.flatMap(({ members = [] }) => members));
+  const failed = new Map(failures.map((failure) => [`${failure.member} ${failure.version}`, failure]));
+  const returnsTo = (member: string, from: string) => failed.get(`${member} ${from}`)?.returnsTo;
+  const targetOf = (member: string, hasCurrent: boolean): string => {
+    const gets = isOpen || hasCurrent || (admitted.has(member) && !isHalted);
+    return returnsTo(member, version) ?? (gets ? version : (fallbackOf(status, member) ?? version));
+  };
+  return {
+    versions: new Set(
+      [version, good, status.earlier, ...failures.map((each) => each.returnsTo)].flatMap((one) => one ?? []),
+    ),
+    good,
+    abandoned,
+    hours: terms.hours,
+    isProgressing: phase === "Progressing" || (phase === "Stopped" && !isOpen && terms.goesBack),
+    admitted: isOpen ? Number.POSITIVE_INFINITY : admitted.size,
+    isHalted,
+    targetOf,
+    fallbackOf: (member) => fallbackOf(status, member) ?? version,
+    // An unproved version that replaces another one waits for its hours like any other.
+    isGivenUp: (member, of) =>
+      returnsTo(member, of) !== undefined ||
+      (abandoned.includes(of) && (isOpen || targetOf(member, false) !== version)),
+    awaitsVerdict: (member, of) => of === version && phase !== "Stopped" && !failed.has(`${member} ${of}`),
+    trialOf: (of) => {
+      if (!terms.goesBack) return undefined;
+      const isUnproved = (of === version && !isOpen) || abandoned.includes(of);
+      return isUnproved ? { deadlineSeconds: terms.deadlineSeconds } : {};
+    },
+  };
+}

@@ -1,0 +1,84 @@
+/** Gives the controllers of workloads the gate of each one's rollout, from the caches. */
+
+import type { LabelSelector } from "../../../../api/meta/label-selector.ts";
+import type { ApiObject } from "../../../../api/meta/object-meta.ts";
+import { controllerOf } from "../../../../api/meta/owner.ts";
+import type { TimeZones } from "../../../../api/rules/cron-job/time-zone.ts";
+import type { ControllerContext } from "../../../../client/controller-context.ts";
+import { controllerKey, type Watch, watch } from "../../../../client/define-controller.ts";
+import type { Informer } from "../../../../client/informer.ts";
+import { objectKey } from "../../../../client/object-cache.ts";
+import { policyNameOf } from "../../contract/annotations.ts";
+import { rolloutPolicyResource } from "../../contract/rollout-policy.ts";
+import { type RolloutState, rolloutStateResource } from "../../contract/rollout-state.ts";
+import { type ClosedFor, closedBy, nextMinuteInMs } from "../../contract/stages/switch-hours.ts";
+import { type Terms, termsOf } from "../../contract/stages/terms.ts";
+import { findRolloutState } from "../find-rollout-state.ts";
+import { gateOf, type TimedGate } from "./gate.ts";
+import { isGoverned, type Workload } from "./workload.ts";
+
+export interface RolloutClock {
+  /** Undefined while the clock may be wrong. */
+  readonly timeMs: () => number | undefined;
+  readonly timeZones: TimeZones;
+}
+
+export class RolloutGates {
+  readonly #states;
+  readonly #policies;
+  readonly clock: RolloutClock;
+
+  constructor({ informers }: ControllerContext, clock: RolloutClock) {
+    this.#states = informers.for(rolloutStateResource);
+    this.#policies = informers.for(rolloutPolicyResource);
+    this.clock = clock;
+  }
+
+  /** Undefined if the workload asks for none. While it is `pending`, its state is about to be written, and nothing may change. */
+  of(workload: Workload, version: () => string): TimedGate | "pending" | undefined {
+    if (!isGoverned(workload)) return undefined;
+    const status = this.stateOf(workload)?.status;
+    if (status?.version !== version()) return "pending";
+    const terms = this.termsOf(workload);
+    return { ...gateOf(status, terms), closedFor: this.closedFor(terms) };
+  }
+
+  stateOf(workload: ApiObject): RolloutState | undefined {
+    return findRolloutState(this.#states.cache, workload);
+  }
+
+  /** The boards of the current stage, if the ReplicaSet's Deployment is in one with a selector. */
+  stageOf(set: ApiObject): { readonly version: string; readonly nodes: LabelSelector } | undefined {
+    const owner = controllerOf(set);
+    if (owner?.kind !== "Deployment") return undefined;
+    const { name, uid } = owner;
+    const status = this.stateOf({ ...owner, metadata: { name, uid, namespace: set.metadata.namespace } })?.status;
+    const nodes = status?.stages?.at(-1)?.nodeSelector;
+    return status && nodes && { version: status.version, nodes };
+  }
+
+  termsOf(workload: Workload): Terms {
+    return termsOf(workload, (name) => this.#policies.cache.get(name));
+  }
+
+  closedFor({ hours }: Terms): ClosedFor {
+    return closedBy(hours, this.clock.timeMs(), this.clock.timeZones);
+  }
+
+  /** Time until the hours must be looked at again; undefined if there are none. */
+  hoursRecheckMs({ hours }: Pick<Terms, "hours">): number | undefined {
+    return hours?.switch?.length ? nextMinuteInMs(this.clock.timeMs()) : undefined;
+  }
+
+  /** Wake the controller of these workloads when their states or policies change. */
+  watches<T extends ApiObject>(kind: string, workloads: Informer<T>): readonly Watch[] {
+    return [
+      watch(this.#states, ({ object }) => [controllerKey(object, kind) ?? []].flat()),
+      watch(this.#policies, ({ object }) =>
+        Array.from(workloads.cache.values())
+          .filter((workload) => policyNameOf(workload) === object.metadata.name)
+          .map(objectKey),
+      ),
+    ];
+  }
+}

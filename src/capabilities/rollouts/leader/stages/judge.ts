@@ -1,0 +1,46 @@
+/** Judges the rollout of one workload: joins its last state, its pods and the time that has passed. Without I/O. */
+
+import { isPodReady } from "../../../../api/kinds/pod-state.ts";
+import type { RolloutStatus } from "../../contract/rollout-state.ts";
+import { MemberTimes, type Moment } from "../../contract/stages/member-times.ts";
+import type { ClosedFor } from "../../contract/stages/switch-hours.ts";
+import type { Terms } from "../../contract/stages/terms.ts";
+import { planRollout, type RolloutPlan } from "./plan.ts";
+import { beginVersion } from "./versions.ts";
+import type { WorkloadView } from "./workload.ts";
+
+export interface Case {
+  readonly previous: RolloutStatus | undefined;
+  readonly view: WorkloadView;
+  readonly terms: Terms;
+  readonly closedFor: ClosedFor;
+}
+
+export class RolloutJudge {
+  readonly #times = new MemberTimes();
+
+  plan({ previous, view, terms, closedFor }: Case, moment: Moment): RolloutPlan {
+    const { version } = view;
+    const running = new Map<string, number>();
+    for (const pod of view.pods) {
+      const of = view.versionOf(pod) ?? "";
+      running.set(of, (running.get(of) ?? 0) + (of !== "" && isPodReady(pod) ? 1 : 0));
+    }
+    const previousMembers =
+      previous && previous.version !== version ? view.membersFor(previous.version, previous.good) : [];
+    const begun =
+      previous?.version === version ? previous : beginVersion({ previous, version, previousMembers, running });
+    const status = { ...begun, abandoned: begun.abandoned?.filter((other) => running.has(other)) };
+    // Outside the stages, a pod that cannot be created is one of the good version.
+    const admitted = new Set(status.stages?.flatMap(({ members = [] }) => members));
+    const members = view
+      .membersFor(version, status.good)
+      .map((member) => (member.isMissing && !admitted.has(member.name) ? { ...member, isMissing: false } : member));
+    return planRollout({
+      ...{ status, terms, members, layout: view.layout },
+      revision: view.revisions.find((revision) => revision.version === version)?.number,
+      times: this.#times.observe(version, members, moment),
+      closedFor: ({ node }) => closedFor(node),
+    });
+  }
+}

@@ -1,0 +1,97 @@
+import { earliest } from "../../../../controllers/earliest.ts";
+import { oneLine } from "../../../../lib/one-line.ts";
+import { failureText } from "../../contract/failure-text.ts";
+import type { RolloutFailure, RolloutStatus } from "../../contract/rollout-state.ts";
+import { type Cause, failureOf, type Member, obstacleOf } from "../../contract/stages/member.ts";
+import { oneStage } from "../../contract/stages/terms.ts";
+import { wentBackReason } from "../../contract/trial.ts";
+import { type RolloutSnapshot, walkStages } from "./walk-stages.ts";
+
+export interface RolloutPlan {
+  readonly status: RolloutStatus;
+  /** The failures in `status` that are new, each with the container whose log belongs to it. */
+  readonly found: readonly Found[];
+  readonly recheckMs: number | undefined;
+}
+
+export interface Found {
+  readonly failure: RolloutFailure;
+  readonly member: Member;
+  readonly container: string | undefined;
+}
+
+const causeLengthMax = 400;
+
+export function planRollout(snapshot: RolloutSnapshot): RolloutPlan {
+  const { status } = snapshot;
+  if (status.version === status.good) return afterwards(snapshot);
+  // A first version gets another chance for as long as it stays: what it needs may come later.
+  if (status.good === undefined) return onTrial({ ...snapshot, terms: { ...snapshot.terms, stages: oneStage } });
+  return status.phase === "Stopped" ? { status, found: [], recheckMs: undefined } : onTrial(snapshot);
+}
+
+/** A board may tell of a failure days later. It keeps the version that it went back to, and the others theirs. */
+function afterwards(snapshot: RolloutSnapshot): RolloutPlan {
+  const { status } = snapshot;
+  const late = snapshot.members.filter(({ pod }) => pod?.status.reason === wentBackReason);
+  const found = newFailures({ ...snapshot, members: late }, () => status.earlier);
+  const failures = [...(status.failures ?? []), ...found.map(({ failure }) => failure)];
+  return { status: { ...status, failures }, found, recheckMs: undefined };
+}
+
+function onTrial(snapshot: RolloutSnapshot): RolloutPlan {
+  const { status, terms, members, times } = snapshot;
+  const { version, good, attempt, earlier, abandoned } = status;
+  const failing = new Set(members.filter((member) => causeOf(member, snapshot)).map(({ name }) => name));
+  const known = (status.failures ?? []).filter(({ member }) => good !== undefined || failing.has(member));
+  const found = newFailures(snapshot, (member) => fallbackOf(status, member));
+  const failures = [...known, ...found.map(({ failure }) => failure)];
+  const own = failures.filter((failure) => failure.version === version);
+  const walk = walkStages(snapshot, new Set(own.map(({ member }) => member)));
+  const base = { version, attempt, good, earlier, abandoned, failures, stages: walk.stages };
+  if (walk.type === "passed") {
+    const complete = { ...base, phase: "Complete", good: version, earlier: good, stages: undefined } as const;
+    return { status: { ...complete, failures: own }, found, recheckMs: undefined };
+  }
+  const deadlineMs = terms.deadlineSeconds * 1000;
+  const late = members.filter((member) => !failing.has(member.name) && obstacleOf(member, version));
+  const deadlinesMs = late.map(({ name }) => deadlineMs - (times.get(name)?.lateMs ?? 0)).filter((ms) => ms > 0);
+  if (walk.type === "waits")
+    return {
+      status: { ...base, phase: "Progressing", ...walk.wait },
+      found,
+      recheckMs: earliest([walk.recheckMs, ...deadlinesMs]),
+    };
+  // Without going back, the failed pods stay for inspection.
+  if (!terms.goesBack) for (const { failure } of found) failure.returnsTo = undefined;
+  const [first = own[0]] = own.filter(({ member }) => walk.failed.has(member));
+  const message = first && failureText(first, own.length - 1);
+  return { status: { ...base, phase: "Stopped", message, needsAttention: true }, found, recheckMs: undefined };
+}
+
+/** The good version, unless that has failed for this member. */
+export function fallbackOf({ good, failures = [] }: RolloutStatus, member: string): string | undefined {
+  return failures.find((failure) => failure.member === member && failure.version === good)?.returnsTo ?? good;
+}
+
+function causeOf(member: Member, { status, terms, times }: RolloutSnapshot): Cause | undefined {
+  const failure = failureOf(member);
+  if (failure !== undefined || (times.get(member.name)?.lateMs ?? 0) < terms.deadlineSeconds * 1000) return failure;
+  const obstacle = obstacleOf(member, status.version);
+  return obstacle && { ...obstacle, words: `not Ready after ${terms.deadlineSeconds} s: ${obstacle.words}` };
+}
+
+function newFailures(snapshot: RolloutSnapshot, returnsTo: (member: string) => string | undefined): readonly Found[] {
+  const { status, revision } = snapshot;
+  const { version, failures = [] } = status;
+  const known = new Set(failures.filter((failure) => failure.version === version).map(({ member }) => member));
+  return snapshot.members.flatMap((member) => {
+    const cause = known.has(member.name) ? undefined : causeOf(member, snapshot);
+    if (cause === undefined) return [];
+    const failure = {
+      ...{ version, revision, member: member.name, node: member.node?.metadata.name },
+      ...{ cause: oneLine(cause.words, causeLengthMax), log: cause.log, returnsTo: returnsTo(member.name) },
+    };
+    return { failure, member, container: cause.container };
+  });
+}

@@ -1,0 +1,198 @@
+/** Keeps the RolloutState of each workload that asks for one, and puts the good template back when a version has failed. */
+import { controllerRevisionResource } from "../../../../api/kinds/apps/controller-revision.ts";
+import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
+import { replicaSetResource } from "../../../../api/kinds/apps/replica-set.ts";
+import { statefulSetResource } from "../../../../api/kinds/apps/stateful-set.ts";
+import { nodeResource } from "../../../../api/kinds/node.ts";
+import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
+import type { ApiObject } from "../../../../api/meta/object-meta.ts";
+import type { Resource } from "../../../../api/resource.ts";
+import { affectsPlacement } from "../../../../api/rules/daemon-set/placement.ts";
+import { podOwner } from "../../../../api/rules/pod-owner.ts";
+import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
+import type { ControllerContext } from "../../../../client/controller-context.ts";
+import { controllerKey, defineController, watch } from "../../../../client/define-controller.ts";
+import { objectKey } from "../../../../client/object-cache.ts";
+import { earliest } from "../../../../controllers/earliest.ts";
+import { byControllerUid } from "../../../../controllers/indexes.ts";
+import { undoneAnnotation, wantsRollout } from "../../contract/annotations.ts";
+import { type RolloutStatus, rolloutStateResource } from "../../contract/rollout-state.ts";
+import type { Terms } from "../../contract/stages/terms.ts";
+import type { RolloutGates } from "./gates.ts";
+import { RolloutJudge } from "./judge.ts";
+import type { Found } from "./plan.ts";
+import { StateWriter } from "./state-writer.ts";
+import { revisionMarks, undone } from "./undo.ts";
+import { daemonSetView, deploymentView, statefulSetView } from "./views.ts";
+import { type Holdings, isGoverned, type Workload, type WorkloadView } from "./workload.ts";
+
+/** The end of a container's log; undefined if it cannot be read soon. Never rejects. */
+export type LastLines = (pod: Pod, container: string, signal: AbortSignal) => Promise<string | undefined>;
+
+/** Delay after changes of pods: each reconcile looks at all of them. */
+const gatherMs = 100;
+/** Deadlines may be longer than a timer can wait. */
+const recheckMsMax = 3_600_000;
+/** Of failures that are found together, so many get their logs. */
+const logsMax = 3;
+
+export function rolloutControllers(
+  context: ControllerContext,
+  gates: RolloutGates,
+  lastLines: LastLines,
+): readonly Controller[] {
+  const revisions = context.informers.for(controllerRevisionResource).cache.indexBy(byControllerUid);
+  const sets = context.informers.for(replicaSetResource).cache.indexBy(byControllerUid);
+  const uidOf = ({ metadata }: ApiObject) => metadata.uid ?? "";
+  const shared = { context, gates, lastLines, writer: new StateWriter(context) };
+  return [
+    rolloutController(shared, daemonSetResource, "daemon-set-rollout", (set, held) =>
+      daemonSetView(set, revisions.get(uidOf(set)), held),
+    ),
+    rolloutController(shared, statefulSetResource, "stateful-set-rollout", (set, held) =>
+      statefulSetView(set, revisions.get(uidOf(set)), held),
+    ),
+    rolloutController(shared, deploymentResource, "deployment-rollout", (one, held) =>
+      deploymentView(one, sets.get(uidOf(one)), held),
+    ),
+  ];
+}
+
+interface Shared {
+  readonly context: ControllerContext;
+  readonly gates: RolloutGates;
+  readonly lastLines: LastLines;
+  readonly writer: StateWriter;
+}
+
+function rolloutController<T extends Workload>(
+  { context, gates, lastLines, writer }: Shared,
+  resource: Resource<T>,
+  name: string,
+  viewOf: (workload: T, holdings: Holdings) => WorkloadView,
+): Controller {
+  const { client, informers, clock } = context;
+  const workloads = informers.for(resource);
+  const pods = informers.for(podResource);
+  const nodes = informers.for(nodeResource);
+  const podsByController = pods.cache.indexBy(byControllerUid);
+  /** By the workload's key. Only these workloads are woken by pods and boards. */
+  const judges = new Map<string, RolloutJudge>();
+
+  async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    const workload = workloads.cache.get(key);
+    if (workload === undefined || workload.metadata.deletionTimestamp !== undefined || !isGoverned(workload)) {
+      judges.delete(key);
+      if (workload !== undefined && !wantsRollout(workload)) await forget(workload, signal);
+      return done;
+    }
+    const judge = judges.get(key) ?? new RolloutJudge();
+    judges.set(key, judge);
+    const view = viewOf(workload, {
+      nodes: new Map(Array.from(nodes.cache.values(), (node) => [node.metadata.name, node])),
+      podsOf: ({ metadata }) => podsByController.get(metadata.uid ?? ""),
+    });
+    const state = gates.stateOf(workload);
+    const terms = gates.termsOf(workload);
+    const moment = { monotonicMs: clock.monotonicMs(), nowMs: gates.clock.timeMs() };
+    const plan = judge.plan({ previous: state?.status, view, terms, closedFor: gates.closedFor(terms) }, moment);
+    const status = await withLogs(plan.status, plan.found, signal);
+    // The state comes first: it closes the stages, and a new leader goes on from it.
+    await writer.write(workload, state, status, signal);
+    if (status.phase === "Stopped")
+      await goBack(workload, view, status, terms, state?.status.phase !== "Stopped", signal);
+    else await tidy(workload, view, status, signal);
+    const delayMs = earliest([
+      plan.recheckMs,
+      status.phase === "Progressing" ? gates.hoursRecheckMs(terms) : undefined,
+    ]);
+    return delayMs === undefined ? done : { kind: "after", delayMs: Math.min(delayMs, recheckMsMax) };
+  }
+
+  /** The logs are read while the failed pods still exist. */
+  async function withLogs(status: RolloutStatus, found: readonly Found[], signal: AbortSignal): Promise<RolloutStatus> {
+    const read = found.slice(0, logsMax).map(async ({ failure, member: { pod }, container }) => {
+      const log = pod && container !== undefined ? await lastLines(pod, container, signal) : failure.log;
+      return [failure, { ...failure, log }] as const;
+    });
+    const logged = new Map(await Promise.all(read));
+    return { ...status, failures: status.failures?.map((failure) => logged.get(failure) ?? failure) };
+  }
+
+  async function goBack(
+    workload: T,
+    view: WorkloadView,
+    status: RolloutStatus,
+    terms: Terms,
+    isNew: boolean,
+    signal: AbortSignal,
+  ) {
+    const good = view.revisions.find(({ version }) => version === status.good);
+    if (good !== undefined && terms.goesBack) {
+      await change(undone(workload, good, status), signal);
+      writer.record(
+        workload,
+        "Warning",
+        "RolledBack",
+        `back at the template of revision ${good.number}, because ${status.message}`,
+      );
+    } else if (isNew) {
+      const remedy =
+        good === undefined
+          ? "there is no good version to return to: correct the template"
+          : "correct the template, or undo it";
+      writer.record(workload, "Warning", "RolloutStopped", `${status.message}; ${remedy}`);
+    }
+  }
+
+  async function tidy(workload: T, view: WorkloadView, status: RolloutStatus, signal: AbortSignal): Promise<void> {
+    for (const revision of view.revisions) {
+      const annotations = revisionMarks(revision, status);
+      if (annotations === undefined) continue;
+      await client.mergePatch(revision.resource, revision.object.metadata, { metadata: { annotations } }, signal);
+    }
+    if (status.phase !== "Undone") await unmark(workload, signal);
+  }
+
+  async function forget(workload: T, signal: AbortSignal): Promise<void> {
+    const state = gates.stateOf(workload);
+    if (state === undefined) return;
+    await unmark(workload, signal);
+    await client.remove(rolloutStateResource, state, {}, signal);
+  }
+
+  async function unmark(workload: T, signal: AbortSignal): Promise<void> {
+    const { [undoneAnnotation]: mark, ...annotations } = workload.metadata.annotations ?? {};
+    if (mark !== undefined) await change({ ...workload, metadata: { ...workload.metadata, annotations } }, signal);
+  }
+
+  /** Refused if somebody has changed the workload meanwhile. */
+  async function change(workload: T, signal: AbortSignal): Promise<void> {
+    const written = await client.update(resource, workload, signal);
+    await workloads.caughtUp(written.metadata.resourceVersion, signal);
+  }
+
+  const judged = (key: string | undefined) => (key !== undefined && judges.has(key) ? [key] : []);
+  const ownerKey = (pod: Pod) => {
+    const owner = judges.size === 0 ? undefined : podOwner(pod);
+    if (owner?.resource !== resource.plural) return undefined;
+    return objectKey({ metadata: { name: owner.name, namespace: pod.metadata.namespace } });
+  };
+  const byOwner = ({ object }: { readonly object: ApiObject }) => judged(controllerKey(object, resource.kind));
+  return defineController(context, {
+    name,
+    concurrency: 4,
+    for: resource,
+    watches: [
+      ...gates.watches(resource.kind, workloads),
+      watch(pods, ({ object }) => judged(ownerKey(object)), gatherMs),
+      watch(informers.for(controllerRevisionResource), byOwner),
+      watch(informers.for(replicaSetResource), byOwner, gatherMs),
+      watch(nodes, (change) =>
+        change.type === "updated" && !affectsPlacement(change.old, change.object) ? [] : judges.keys(),
+      ),
+    ],
+    reconcile,
+  });
+}

@@ -1,0 +1,99 @@
+/** Writes a workload's RolloutState, and records the events that its changes mean. */
+
+import { eventResource } from "../../../../api/kinds/event.ts";
+import type { ControllerContext } from "../../../../client/controller-context.ts";
+import { EventRecorder } from "../../../../client/event-recorder.ts";
+import { objectKey } from "../../../../client/object-cache.ts";
+import { controllerReference } from "../../../../controllers/pod-from-template.ts";
+import { canonicalJson } from "../../../../lib/canonical-json.ts";
+import { messageOf } from "../../../../lib/errors.ts";
+import { failureText, withLog } from "../../contract/failure-text.ts";
+import {
+  type RolloutState,
+  type RolloutStatus,
+  rolloutStateName,
+  rolloutStateResource,
+} from "../../contract/rollout-state.ts";
+import { oneStage } from "../../contract/stages/terms.ts";
+import type { Workload } from "./workload.ts";
+
+export class StateWriter {
+  readonly #context: ControllerContext;
+  readonly #recorder: EventRecorder;
+
+  constructor(context: ControllerContext) {
+    this.#context = context;
+    this.#recorder = new EventRecorder(context.client, eventResource, "rollout-controller", context);
+  }
+
+  /** Returns once the cache shows the status. */
+  async write(
+    workload: Workload,
+    state: RolloutState | undefined,
+    status: RolloutStatus,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { client, informers } = this.#context;
+    const next = compact(status);
+    if (state !== undefined && canonicalJson(compact(state.status)) === canonicalJson(next)) return;
+    const written = await (state === undefined
+      ? this.#create(workload, next, signal)
+      : client.update(rolloutStateResource, { ...state, status: next }, signal));
+    this.#tell(workload, state?.status, next);
+    await informers.for(rolloutStateResource).caughtUp(written.metadata.resourceVersion, signal);
+  }
+
+  record(workload: Workload, type: "Normal" | "Warning", reason: string, message: string): void {
+    this.#recorder.record(workload, { type, reason, message });
+  }
+
+  async #create(workload: Workload, status: RolloutStatus, signal: AbortSignal): Promise<RolloutState> {
+    const { kind, metadata } = workload;
+    const name = rolloutStateName(kind, metadata.name);
+    const ownerReferences = [controllerReference(workload)];
+    const state = {
+      apiVersion: "bramble.io/v1",
+      kind: "RolloutState",
+      metadata: { name, namespace: metadata.namespace, ownerReferences },
+      status,
+    } as const;
+    const { client, informers } = this.#context;
+    // An earlier workload of this name may have left its state behind.
+    const { resourceVersion } = informers.for(rolloutStateResource).cache.get(objectKey(state))?.metadata ?? {};
+    try {
+      return await (resourceVersion === undefined
+        ? client.create(rolloutStateResource, state, signal)
+        : client.update(rolloutStateResource, { ...state, metadata: { ...state.metadata, resourceVersion } }, signal));
+    } catch (error) {
+      if (!signal.aborted)
+        this.record(
+          workload,
+          "Warning",
+          "FailedCreate",
+          `no pod changes until its RolloutState exists: ${messageOf(error)}`,
+        );
+      throw error;
+    }
+  }
+
+  #tell(workload: Workload, before: RolloutStatus | undefined, status: RolloutStatus): void {
+    const { phase, message = "", stages = [], failures = [] } = status;
+    const same = before?.attempt === status.attempt ? before : undefined;
+    const known = new Set(before?.failures?.map(({ member, version }) => `${member} ${version}`));
+    for (const failure of failures.filter(({ member, version }) => !known.has(`${member} ${version}`)))
+      this.record(workload, "Warning", "VersionFailed", withLog(failureText(failure), failure.log));
+    const stage = stages.at(-1)?.name;
+    if (stage !== undefined && stage !== oneStage[0]?.name && stage !== same?.stages?.at(-1)?.name)
+      this.record(workload, "Normal", "StageBegun", `the stage ${stage} has begun`);
+    if (phase === "Complete" && same?.phase === "Progressing")
+      this.record(workload, "Normal", "VersionProved", "the current version has proved itself");
+    if (phase !== "Progressing" || message === same?.message) return;
+    if (status.needsAttention) this.record(workload, "Warning", "RolloutBlocked", message);
+    else if (status.approval !== undefined) this.record(workload, "Normal", "ApprovalNeeded", message);
+  }
+}
+
+/** Without empty lists and absent fields, as it is stored. */
+function compact(status: RolloutStatus): RolloutStatus {
+  return JSON.parse(JSON.stringify(status, (_, value) => (value === "" || value?.length === 0 ? undefined : value)));
+}

@@ -1,0 +1,39 @@
+/** What going back writes: to the workload, and to the revision that has failed. Pure. */
+
+import { changeCauseKey } from "../../../../api/rules/deployment/names.ts";
+import { failureAnnotation, undoneAnnotation } from "../../contract/annotations.ts";
+import { decisiveFailure, withLog } from "../../contract/failure-text.ts";
+import type { RolloutStatus } from "../../contract/rollout-state.ts";
+import type { Revision, Workload } from "./workload.ts";
+
+type Annotations = Readonly<Record<string, string | null>>;
+
+/** The workload with the template of `good`. */
+export function undone<T extends Workload>(workload: T, good: Revision, { message = "" }: RolloutStatus): T {
+  const { [changeCauseKey]: _, ...others } = workload.metadata.annotations ?? {};
+  const cause = good.object.metadata.annotations?.[changeCauseKey];
+  const annotations = {
+    ...others,
+    ...(cause !== undefined && { [changeCauseKey]: cause }),
+    [undoneAnnotation]: `the last update was undone, because ${message}`,
+  };
+  return {
+    ...workload,
+    metadata: { ...workload.metadata, annotations },
+    spec: { ...workload.spec, template: good.template() },
+  };
+}
+
+const causeMark = "undone, because ";
+
+/** The annotations that a revision lacks for `rollout history`; undefined if none. A version that is good after all loses them. */
+export function revisionMarks({ version, object }: Revision, status: RolloutStatus): Annotations | undefined {
+  const { [changeCauseKey]: cause = "", [failureAnnotation]: marked } = object.metadata.annotations ?? {};
+  const [own = ""] = cause.split(causeMark).map((part) => part.replace(/; $/, ""));
+  if (version === status.good)
+    return marked === undefined ? undefined : { [failureAnnotation]: null, [changeCauseKey]: own || null };
+  const failure = status.phase === "Undone" ? decisiveFailure(status) : undefined;
+  const text = withLog(status.message ?? "", failure?.log);
+  if (failure?.version !== version || marked === text) return undefined;
+  return { [failureAnnotation]: text, [changeCauseKey]: `${own && `${own}; `}${causeMark}${status.message}` };
+}

@@ -1,0 +1,173 @@
+/** Finds the versions and the members of each kind of workload. Pure. */
+import { type ControllerRevision, controllerRevisionResource } from "../../../../api/kinds/apps/controller-revision.ts";
+import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "../../../../api/kinds/apps/deployment.ts";
+import { type ReplicaSet, replicaSetResource } from "../../../../api/kinds/apps/replica-set.ts";
+import type { StatefulSet } from "../../../../api/kinds/apps/stateful-set.ts";
+import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import { isPodFinished, isPodReady, isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { isConditionTrue } from "../../../../api/meta/condition.ts";
+import { controllerOf } from "../../../../api/meta/owner.ts";
+import { placementOn } from "../../../../api/rules/daemon-set/placement.ts";
+import { hashLabel, templateHash, versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
+import { templateHashLabel } from "../../../../api/rules/deployment/names.ts";
+import { matchesNodeSelectorAndAffinity } from "../../../../api/rules/scheduling/node-affinity.ts";
+import { toleratesTaints } from "../../../../api/rules/scheduling/taints.ts";
+import { templateOf } from "../../../../api/rules/template-revision.ts";
+import { boardOfPod } from "../../../../controllers/daemon-set/pod-for-board.ts";
+import { revisionOf } from "../../../../controllers/deployment/annotations.ts";
+import { templateVersion } from "../../../../controllers/deployment/template-text.ts";
+import { memberName, revisionHashLabel, revisionLabel } from "../../../../controllers/stateful-set/identity.ts";
+import { isBelowPartition } from "../../../../controllers/stateful-set/rollout.ts";
+import { isNoticePod } from "../../contract/notice-pod.ts";
+import type { Member } from "../../contract/stages/member.ts";
+import { wentBackReason } from "../../contract/trial.ts";
+import type { Holdings, Revision, WorkloadView } from "./workload.ts";
+
+export function daemonSetView(set: DaemonSet, kept: readonly ControllerRevision[], holdings: Holdings): WorkloadView {
+  const current = templateHash(set);
+  const revisions = kept.map((revision) => controllerRevision(revision, hashLabel));
+  const pods = holdings.podsOf(set).filter((pod) => !isNoticePod(pod));
+  const versionOf = versionOfPod;
+  const setOf = (version: string | undefined): DaemonSet => {
+    const template = version === current ? undefined : revisions.find((each) => each.version === version)?.template();
+    return template === undefined ? set : { ...set, spec: { ...set.spec, template } };
+  };
+  const membersFor = (version: string, good: string | undefined) => {
+    const byBoard = Map.groupBy(pods, boardOfPod);
+    const [tried, fallback] = [setOf(version), setOf(good)];
+    const nodes = Array.from(holdings.nodes.values()).sort((one, other) =>
+      one.metadata.name < other.metadata.name ? -1 : 1,
+    );
+    return nodes.flatMap((node): Member | [] => {
+      const { name } = node.metadata;
+      const placement = placementOn(tried, node);
+      const isLeft = placement !== "run";
+      if (isLeft && (placement === "keep" || placementOn(fallback, node) !== "run")) return [];
+      const own = byBoard.get(name) ?? [];
+      return {
+        ...memberOf(name, node, own, (pod) => versionOf(pod) === version),
+        isLeft,
+        isMissing: !isLeft && own.length === 0,
+      };
+    });
+  };
+  return { version: current, revisions, pods, layout: { type: "boards" }, versionOf, membersFor };
+}
+
+export function statefulSetView(
+  set: StatefulSet,
+  kept: readonly ControllerRevision[],
+  holdings: Holdings,
+): WorkloadView {
+  const revisions = kept.map((revision) => controllerRevision(revision, revisionHashLabel));
+  const pods = holdings.podsOf(set);
+  const versionOf = (pod: Pod) =>
+    revisions.find(({ object }) => object.metadata.name === pod.metadata.labels?.[revisionLabel])?.version;
+  const { replicas, ordinals, updateStrategy } = set.spec;
+  const names = Array.from({ length: replicas }, (_, index) => (ordinals?.start ?? 0) + index)
+    .filter((ordinal) => !isBelowPartition(set, ordinal, updateStrategy.rollingUpdate?.partition))
+    .map((ordinal) => memberName(set, ordinal))
+    .reverse();
+  const membersFor = (version: string) => {
+    const byName = Map.groupBy(pods, ({ metadata }) => metadata.name);
+    // A missing pod may be waiting for another one.
+    const isIdle = pods.every(isPodReady);
+    return names.map((name) => {
+      const own = byName.get(name) ?? [];
+      const member = memberOf(name, nodeOf(own[0], holdings), own, (pod) => versionOf(pod) === version);
+      return { ...member, isMissing: isIdle && own.length === 0 };
+    });
+  };
+  return { version: templateHash(set), revisions, pods, layout: { type: "pods" }, versionOf, membersFor };
+}
+
+/** A Deployment's pods have no identity. Its members are numbers, which the version's pods fill in the order of their age. */
+export function deploymentView(deployment: Deployment, sets: readonly ReplicaSet[], holdings: Holdings): WorkloadView {
+  const revisions = sets.map(replicaSetRevision);
+  const pods = sets.flatMap(holdings.podsOf);
+  const versionOf = (pod: Pod) =>
+    revisions.find(({ object }) => object.metadata.uid === controllerOf(pod)?.uid)?.version;
+  const membersFor = (version: string) => {
+    const staying = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod)).sort(byAge);
+    const [tried, old] = [true, false].map((is) => staying.filter((pod) => (versionOf(pod) === version) === is));
+    const set = sets.find((_, index) => revisions[index]?.version === version);
+    // Pods that fail as a whole are replaced, and leave no trace in a member.
+    const hasFailedPods = pods.some((pod) => versionOf(pod) === version && isPodFinished(pod));
+    const isRefused = isConditionTrue(set?.status.conditions, "ReplicaFailure") || hasFailedPods;
+    return Array.from({ length: deployment.spec.replicas }, (_, index): Member => {
+      const pod = tried?.[index];
+      const own = [pod ?? old?.[index - (tried?.length ?? 0)] ?? []].flat();
+      const member = memberOf(`${index + 1}`, nodeOf(own[0], holdings), own, (each) => each === pod);
+      return { ...member, isMissing: pod === undefined && isRefused && index < (set?.spec.replicas ?? 0) };
+    });
+  };
+  return {
+    version: templateVersion(deployment.spec.template),
+    revisions,
+    pods,
+    layout: { type: "replicas", hosts: hostsOf(deployment, holdings) },
+    versionOf,
+    membersFor,
+  };
+}
+
+/** None for pods with claims, which stay with their volumes. */
+function hostsOf(
+  {
+    spec: {
+      template: { spec },
+    },
+  }: Deployment,
+  { nodes }: Holdings,
+): readonly Node[] {
+  if (spec.nodeName !== undefined || spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim))
+    return [];
+  const takesPods = (node: Node) =>
+    !isNodeReady(node) || toleratesTaints(spec.tolerations, node.spec.taints, ["NoSchedule", "NoExecute"]);
+  return Array.from(nodes.values()).filter(
+    (node) => !node.spec.unschedulable && matchesNodeSelectorAndAffinity(spec, node) && takesPods(node),
+  );
+}
+
+function memberOf(name: string, node: Node | undefined, pods: readonly Pod[], isTried: (pod: Pod) => boolean): Member {
+  const tried = pods.filter((pod) => isTried(pod) && !isTerminating(pod));
+  return {
+    name,
+    node,
+    isAway: node !== undefined && !isNodeReady(node),
+    pod: tried.find(({ status }) => status.reason === wentBackReason) ?? tried[0],
+    old: pods.find((pod) => !isTried(pod)),
+    isMissing: false,
+    isLeft: false,
+  };
+}
+
+function nodeOf(pod: Pod | undefined, { nodes }: Holdings): Node | undefined {
+  return nodes.get(pod?.spec.nodeName ?? "");
+}
+
+function controllerRevision(object: ControllerRevision, label: string): Revision {
+  const version = object.metadata.labels?.[label] ?? "";
+  return {
+    version,
+    number: object.revision,
+    resource: controllerRevisionResource,
+    object,
+    template: () => templateOf(object),
+  };
+}
+
+function replicaSetRevision(object: ReplicaSet): Revision {
+  const { template } = object.spec;
+  const { [templateHashLabel]: _, ...labels } = template.metadata.labels ?? {};
+  return {
+    ...{ version: templateVersion(template), number: Number(revisionOf(object)), resource: replicaSetResource, object },
+    template: () => ({ ...template, metadata: { ...template.metadata, labels } }),
+  };
+}
+
+function byAge({ metadata: one }: Pod, { metadata: other }: Pod): number {
+  return `${one.creationTimestamp} ${one.name}` < `${other.creationTimestamp} ${other.name}` ? -1 : 1;
+}

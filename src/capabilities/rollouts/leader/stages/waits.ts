@@ -1,0 +1,64 @@
+/** What a rollout waits for, in words. They change seldom, because each change is written. Pure. */
+
+import { shortDuration } from "../../../../api/printing.ts";
+import { namesOf } from "../../../../controllers/boards-reached.ts";
+import type { RolloutStatus } from "../../contract/rollout-state.ts";
+import type { Member } from "../../contract/stages/member.ts";
+import type { StageProgress } from "../../contract/stages/stages.ts";
+import type { Terms } from "../../contract/stages/terms.ts";
+
+export type Wait = Pick<RolloutStatus, "message" | "needsAttention" | "approval">;
+
+export const waits = {
+  paused: { message: "paused, until `bramble rollout resume`" },
+  pods: { message: "the workload has no pods with which its version could prove itself" },
+  approval: (stage: string, approval: string) => ({
+    message: `the stage ${stage} waits for \`bramble rollout approve\``,
+    approval,
+  }),
+  policy: (name: string) => ({
+    message: `the RolloutPolicy ${name} does not exist: create it, or correct the annotation bramble.io/rollout-policy`,
+    needsAttention: true,
+  }),
+};
+
+/** Undefined if nothing is left to wait for. `subject` names the stage. */
+export function pendingWait(
+  subject: string,
+  { pending, awaited, recheckMs }: StageProgress,
+  steadySeconds: number,
+  { terms, closedFor }: { readonly terms: Terms; closedFor(member: Member): string | undefined },
+): Wait | undefined {
+  const unbegun = pending.filter(({ pod }) => pod === undefined);
+  if (unbegun.length > 0 && terms.isPaused) return waits.paused;
+  const closed = pending.map((member) => (member.pod === undefined ? closedFor(member) : undefined));
+  if (pending.length > 0)
+    return { message: `${subject} ${closed.includes(undefined) ? "is being updated" : `waits: ${closed[0]}`}` };
+  if (awaited.length > 0) {
+    const limit = shortDuration(terms.deadlineSeconds * 1000);
+    return {
+      message: `${subject} waits up to ${limit} for boards that went away with this version: ${namesOf(placesOf(awaited))}`,
+    };
+  }
+  if (recheckMs === undefined) return undefined;
+  return {
+    message: `${subject} is watched until its pods have been Ready for ${shortDuration(steadySeconds * 1000)}`,
+  };
+}
+
+export function noProof(subject: string, away: readonly string[]): Wait {
+  const why =
+    away.length > 0
+      ? `its boards are away (${namesOf(away)}); bring one back, or choose others`
+      : "none of its boards runs this version; check the boards' labels against the policy and the template";
+  return { message: `${subject} has proved nothing, because ${why}`, needsAttention: true };
+}
+
+export function leftOut(members: readonly Member[]): Wait {
+  const message = `no stage of the policy has ${namesOf(placesOf(members))}: label them, or add a last stage with only a name`;
+  return { message, needsAttention: true };
+}
+
+export function placesOf(members: readonly Member[]): readonly string[] {
+  return [...new Set(members.map(({ name, node }) => node?.metadata.name ?? name))];
+}

@@ -1,0 +1,103 @@
+/** Goes through the stages up to the first that has not passed. Pure. */
+import type { RolloutStage } from "../../contract/rollout-policy.ts";
+import type { RolloutStatus, StageStatus } from "../../contract/rollout-state.ts";
+import type { Member } from "../../contract/stages/member.ts";
+import type { Times } from "../../contract/stages/member-times.ts";
+import { bears, hostsIn, membersOf, progressOf, replicasOf, waitSecondsOf } from "../../contract/stages/stages.ts";
+import { oneStage, type Terms } from "../../contract/stages/terms.ts";
+import { leftOut, noProof, pendingWait, placesOf, type Wait, waits } from "./waits.ts";
+import type { Layout } from "./workload.ts";
+
+export interface RolloutSnapshot {
+  /** Its `version` is the workload's current one. */
+  readonly status: RolloutStatus;
+  readonly revision: number | undefined;
+  readonly terms: Terms;
+  readonly members: readonly Member[];
+  readonly times: ReadonlyMap<string, Times>;
+  readonly layout: Layout;
+  /** Why the member's old pod must not be replaced at this hour. */
+  closedFor(member: Member): string | undefined;
+}
+
+type Outcome =
+  | { readonly type: "passed" }
+  | { readonly type: "failed"; readonly failed: ReadonlySet<string> }
+  | { readonly type: "waits"; readonly wait: Wait; readonly recheckMs?: number | undefined };
+
+export type Walk = Outcome & { readonly stages: StageStatus[] };
+
+/** `failed` are the members where the version has failed. */
+export function walkStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>): Walk {
+  const { status, terms, members, layout } = snapshot;
+  const begun = new Map(status.stages?.map((stage) => [stage.name, stage]));
+  const standstill = standstillOf(snapshot);
+  if (standstill !== undefined) return { type: "waits", stages: status.stages ?? [], wait: standstill };
+  const stages: StageStatus[] = [];
+  let free = members;
+  for (const stage of terms.stages) {
+    const { name, nodeSelector } = stage;
+    const before = begun.get(name);
+    const isFirst = stages.length === 0;
+    const choice = {
+      free,
+      total: members.length,
+      chosen: new Set(before?.members),
+      hasPassed: before?.passed === true,
+    };
+    const own = layout.type === "replicas" ? replicasOf(stage, choice, layout.hosts) : membersOf(stage, choice);
+    const hosts = layout.type === "replicas" ? hostsIn(stage, layout.hosts).map(({ metadata }) => metadata.name) : [];
+    if (own.length === 0 && isFirst && hosts.length > 0)
+      return { type: "waits", stages, wait: noProof(subjectOf(stage, terms), hosts) };
+    if (own.length === 0 && (!isFirst || layout.type !== "boards")) continue;
+    const wait = before === undefined ? entryWait(stage, snapshot) : undefined;
+    if (wait !== undefined) return { type: "waits", stages, wait };
+    const taken = new Set(own.map((member) => member.name));
+    free = free.filter((member) => !taken.has(member.name));
+    const entry = { name, members: [...taken], ...(layout.type === "replicas" && { nodeSelector }) };
+    const working = own.filter((member) => !failed.has(member.name));
+    if (!bears(stage, own.length - working.length, own.length))
+      return { type: "failed", stages: [...stages, entry], failed: taken };
+    const isLast = free.length === 0;
+    const outcome = choice.hasPassed && !isLast ? undefined : stageWait(stage, working, { isFirst, isLast }, snapshot);
+    if (outcome !== undefined) return { ...outcome, stages: [...stages, entry] };
+    stages.push({ ...entry, passed: true });
+  }
+  return free.length === 0 ? { type: "passed", stages } : { type: "waits", stages, wait: leftOut(free) };
+}
+
+function standstillOf({ status, terms, members }: RolloutSnapshot): Wait | undefined {
+  if (terms.missingPolicy !== undefined && status.good !== undefined) return waits.policy(terms.missingPolicy);
+  return members.length === 0 ? waits.pods : undefined;
+}
+
+function entryWait({ name, approval }: RolloutStage, { status, terms }: RolloutSnapshot): Wait | undefined {
+  if (status.good === undefined) return undefined;
+  if (terms.isPaused) return waits.paused;
+  const token = `${status.version}.${status.attempt}/${name}`;
+  return approval === true && terms.approved !== token ? waits.approval(name, token) : undefined;
+}
+
+/** Undefined if the stage passes now. */
+function stageWait(
+  stage: RolloutStage,
+  members: readonly Member[],
+  { isFirst, isLast }: { readonly isFirst: boolean; readonly isLast: boolean },
+  snapshot: RolloutSnapshot,
+): Outcome | undefined {
+  const { terms, times } = snapshot;
+  // The last stage is watched until the deadline: a version that has passed it is no longer undone.
+  const lastSeconds = terms.goesBack ? Math.max(terms.deadlineSeconds, stage.waitSeconds ?? 0) : 0;
+  const seconds = isLast ? lastSeconds : waitSecondsOf(stage);
+  const progress = progressOf({ members, times, steadyMs: seconds * 1000, deadlineMs: terms.deadlineSeconds * 1000 });
+  const subject = subjectOf(stage, terms);
+  const away = placesOf(members.filter(({ isAway }) => isAway));
+  const wait =
+    pendingWait(subject, progress, seconds, snapshot) ??
+    (isFirst && progress.proved === 0 ? noProof(subject, away) : undefined);
+  return wait && { type: "waits", wait, recheckMs: progress.recheckMs };
+}
+
+function subjectOf({ name }: RolloutStage, { stages }: Terms): string {
+  return stages === oneStage ? "the workload" : `the stage ${name}`;
+}

@@ -1,0 +1,48 @@
+/** DaemonSets, Deployments and StatefulSets, as a rollout sees all of them. */
+import type { Node } from "../../../../api/kinds/node.ts";
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
+import type { ApiObject } from "../../../../api/meta/object-meta.ts";
+import type { AnyResource } from "../../../../api/resource.ts";
+import { stoppedLabel } from "../../../../api/rules/stopped-workload.ts";
+import { wantsRollout } from "../../contract/annotations.ts";
+import type { Member } from "../../contract/stages/member.ts";
+import type { Governed } from "../../contract/stages/terms.ts";
+
+export type Workload = ApiObject & Governed & { readonly spec: { readonly template: PodTemplateSpec } };
+
+/** Stopping a DaemonSet changes its template, but is no version to try out. */
+export function isGoverned(workload: Workload): boolean {
+  return wantsRollout(workload) && workload.spec.template.spec.nodeSelector?.[stoppedLabel] === undefined;
+}
+
+/** A ControllerRevision or a ReplicaSet. */
+export interface Revision {
+  readonly version: string;
+  readonly number: number;
+  readonly resource: AnyResource;
+  readonly object: ApiObject;
+  template(): PodTemplateSpec;
+}
+
+/** What the members are. */
+export type Layout =
+  | { readonly type: "boards" | "pods" }
+  /** `hosts`: the boards to which a new pod could go. */
+  | { readonly type: "replicas"; readonly hosts: readonly Node[] };
+
+export interface WorkloadView {
+  readonly version: string;
+  readonly revisions: readonly Revision[];
+  readonly pods: readonly Pod[];
+  readonly layout: Layout;
+  versionOf(pod: Pod): string | undefined;
+  /** `good` is the version that members have outside of the stages. */
+  membersFor(version: string, good: string | undefined): readonly Member[];
+}
+
+/** The cached objects that a view is made of. */
+export interface Holdings {
+  readonly nodes: ReadonlyMap<string, Node>;
+  podsOf(owner: ApiObject): readonly Pod[];
+}

@@ -1,0 +1,37 @@
+/** Versions that have failed, and staged rollouts that cannot go on by themselves. Pure. */
+
+import type { Trouble } from "../../../telemetry/attention/trouble.ts";
+import type { Application } from "../../../telemetry/verdicts/application.ts";
+import { decisiveFailure, failureText } from "../contract/failure-text.ts";
+
+export function stagingTrouble({ namespace, resource, kind, name, staging }: Application): Trouble | undefined {
+  if (staging === undefined) return undefined;
+  const { phase, message = "", needsAttention, good } = staging;
+  const shown = `${namespace}/${name}`;
+  const about = { severity: "warning", namespace, kind, name, workload: { resource, name } } as const;
+  const command = `bramble rollout status -n ${namespace} ${resource}/${name}`;
+  if (phase === "Progressing" && needsAttention)
+    return {
+      ...about,
+      title: `The rollout of ${shown} cannot go on`,
+      advice: `${sentence(message)} See its stages: ${command}`,
+      command,
+    };
+  const failure = decisiveFailure(staging);
+  if (failure === undefined) return undefined;
+  const { node, log } = failure;
+  const [title, remedy] =
+    phase === "Undone"
+      ? [`An update of ${shown} was undone`, "Apply a corrected version."]
+      : phase !== "Stopped"
+        ? [`${shown} has kept its earlier version on ${node}`, "The next version is tried there again."]
+        : good === undefined
+          ? [`${shown} has failed, and has no good version to return to`, "Apply a corrected version."]
+          : [`The rollout of ${shown} was stopped`, "Apply a corrected version, or undo this one."];
+  const why = phase === "Undone" || phase === "Stopped" ? message : failureText(failure);
+  return { ...about, title, advice: `${sentence(why)} ${remedy} See all boards: ${command}`, command, node, log };
+}
+
+function sentence(text: string): string {
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+}

@@ -1,0 +1,138 @@
+/** Admission of variants: whoever writes one changes its base on some boards, and needs the right to that. */
+import { ApiError } from "../../../../api/api-error.ts";
+import { isConfigMap, isSecret } from "../../../../api/kinds/kind-guards.ts";
+import { nodeResource } from "../../../../api/kinds/node.ts";
+import type { ApiObject } from "../../../../api/meta/object-meta.ts";
+import { type Cause, forbidden, invalid } from "../../../../api/validation/cause.ts";
+import { dnsSubdomain } from "../../../../api/validation/names.ts";
+import type {
+  AdmissionContext,
+  MutatingStep,
+  Submitted,
+  ValidatingStep,
+} from "../../../../apiserver/admission/admission.ts";
+import { objectKey } from "../../../../apiserver/storage/object-key.ts";
+import { readCollection } from "../../../../apiserver/storage/object-store.ts";
+import { sameJson } from "../../../../lib/same-json.ts";
+import { faultsOf } from "../../contract/values/family.ts";
+import {
+  baseNameOf,
+  boardOf,
+  nodesAnnotation,
+  parseSelection,
+  restartAnnotation,
+  selectorOf,
+  type Values,
+  variantOfLabel,
+} from "../../contract/values/variant.ts";
+
+const asValues = (object: ApiObject | undefined): Values | undefined =>
+  object !== undefined && (isConfigMap(object) || isSecret(object)) ? object : undefined;
+
+function asVariant(object: ApiObject | undefined): Values | undefined {
+  const values = asValues(object);
+  return values !== undefined && baseNameOf(values) !== undefined ? values : undefined;
+}
+
+/** Runs before the kind's validation, whose message about `other/name` as a label's value would not name the cause. */
+export const checkVariantMarks: MutatingStep = (_, { resource, name, subresource, object, oldObject, warn }) => {
+  const { annotations } = object.metadata;
+  const template = (object as { spec?: { template?: Partial<ApiObject> } }).spec?.template;
+  if (subresource === undefined && template?.metadata?.annotations?.[restartAnnotation] !== undefined)
+    warn(`${restartAnnotation} has no effect in a template: move it to the workload's own metadata.annotations`);
+  if (asValues(object) === undefined) return object;
+  const base = baseNameOf(object);
+  if (base === undefined) {
+    if (annotations?.[nodesAnnotation] !== undefined || annotations?.[variantOfLabel] !== undefined)
+      warn(`${name} is no variant, because it lacks the label ${variantOfLabel}`);
+    return object;
+  }
+  const isSame = oldObject !== undefined && sameJson(marksOf(oldObject), marksOf(object));
+  const causes = isSame ? [] : markMistakes(name, base, selectorOf(object));
+  if (causes.length > 0) throw ApiError.invalid(resource, name, causes);
+  return object;
+};
+
+function markMistakes(name: string, base: string, selector: string): Cause[] {
+  const causes: Cause[] = [];
+  const label = `metadata.labels[${variantOfLabel}]`;
+  if (base === name)
+    causes.push(invalid(label, base, "an object cannot be its own variant: give the variant another name"));
+  else if (dnsSubdomain(base) !== undefined)
+    causes.push(invalid(label, base, "must be the name of an object in the variant's own namespace"));
+  const selection = parseSelection(selector);
+  if ("mistake" in selection)
+    causes.push(invalid(`metadata.annotations[${nodesAnnotation}]`, selector, selection.mistake));
+  return causes;
+}
+
+/** Also judges deletions, and changes after which the object is no longer a variant. */
+export const guardVariants: ValidatingStep = (context, request) => {
+  const [before, after] = [asVariant(request.oldObject), asVariant(request.object)];
+  if (before === undefined && after === undefined) return undefined;
+  const effectOf = (variant?: Values) => variant && [marksOf(variant), variant.data, variant.binaryData];
+  return sameJson(effectOf(before), effectOf(after)) ? undefined : judge(context, request, before, after);
+};
+
+async function judge(
+  context: AdmissionContext,
+  request: Submitted,
+  before: Values | undefined,
+  after: Values | undefined,
+): Promise<undefined> {
+  const { resource, namespace, name, operation } = request;
+  for (const baseName of new Set([before, after].flatMap((variant) => (variant && baseNameOf(variant)) ?? []))) {
+    const base = asValues((await context.fleet.get(objectKey(resource, { namespace, name: baseName })))?.object);
+    const isImmutable = base?.immutable === true;
+    // Only whoever may delete an immutable object can give pods other values under its name.
+    if (!(await mayDo(context, request, isImmutable ? ["delete"] : ["update", "patch"], baseName))) {
+      const why = `a variant changes ${resource.kind} ${baseName} on some boards, so it needs the right to ${isImmutable ? "delete" : "update"} ${baseName}`;
+      throw ApiError.forbidden(resource, name, why);
+    }
+    if (
+      isImmutable &&
+      after !== undefined &&
+      baseNameOf(after) === baseName &&
+      (operation !== "CREATE" || !after.immutable)
+    ) {
+      const why = `${baseName} is immutable, so its variants must be created with \`immutable: true\`, and cannot be changed`;
+      throw ApiError.invalid(resource, name, [forbidden("immutable", why)]);
+    }
+  }
+  if (after !== undefined) await warnOfFaults(context, request, after);
+  return undefined;
+}
+
+async function mayDo(
+  { access }: AdmissionContext,
+  { identity, resource, namespace = "" }: Submitted,
+  verbs: readonly string[],
+  name: string,
+): Promise<boolean> {
+  const place = { group: "", version: "v1", resource: resource.plural, subresource: "", namespace, name };
+  for (const verb of verbs) {
+    const decision = await access.authorizer.authorize(identity, {
+      type: "resource",
+      verb,
+      ...place,
+      fields: new Map(),
+    });
+    if (decision.type === "allowed") return true;
+  }
+  return false;
+}
+
+async function warnOfFaults({ fleet }: AdmissionContext, request: Submitted, submitted: Values): Promise<void> {
+  const { resource, namespace, name, warn } = request;
+  const baseName = baseNameOf(submitted);
+  const variant = { ...submitted, metadata: { ...submitted.metadata, resourceVersion: undefined } };
+  const all = (await readCollection(fleet, resource, namespace)).flatMap(({ object }) => asValues(object) ?? []);
+  const others = all.filter((other) => baseNameOf(other) === baseName && other.metadata.name !== name);
+  const family = { base: all.find(({ metadata }) => metadata.name === baseName), variants: [...others, variant] };
+  const boards = (await readCollection(fleet, nodeResource, undefined)).map(({ object }) => boardOf(object));
+  for (const { message } of faultsOf(variant, family, boards)) warn(message);
+}
+
+function marksOf(object: Pick<Values, "metadata">): readonly (string | undefined)[] {
+  return [baseNameOf(object), selectorOf(object)];
+}

@@ -1,0 +1,105 @@
+/** The ConfigMaps and Secrets of informers as each board gets them. The work for a board does not grow with the fleet. */
+import { configMapResource } from "../../../../api/kinds/config-map.ts";
+import { nodeResource } from "../../../../api/kinds/node.ts";
+import { secretResource } from "../../../../api/kinds/secret.ts";
+import { versionsOf } from "../../../../client/define-controller.ts";
+import type { SharedInformers } from "../../../../client/shared-informers.ts";
+import { type Resolved, resolveValues } from "../../contract/values/resolve.ts";
+import {
+  appliesTo,
+  type Board,
+  baseNameOf,
+  boardOf,
+  selectedLabels,
+  selectionOf,
+  type Values,
+  type ValuesKind,
+} from "../../contract/values/variant.ts";
+
+const anyBoard = "*";
+
+/** `<namespace>/<base> <board>` for each board that a variant names, or with `*` for a group. */
+function byBaseAndBoard(variant: Values): readonly string[] {
+  const selection = selectionOf(variant);
+  const boards = selection === undefined ? [] : (selection.names ?? [anyBoard]);
+  return boards.map((board) => `${variant.metadata.namespace}/${baseNameOf(variant)} ${board}`);
+}
+
+function byBase(variant: Values): readonly string[] {
+  const base = baseNameOf(variant);
+  return base === undefined ? [] : [`${variant.metadata.namespace}/${base}`, anyBoard];
+}
+
+export class FleetValues {
+  readonly #kinds;
+  readonly #nodes;
+
+  /** `informers` must not run yet. */
+  constructor(informers: SharedInformers) {
+    const [configMaps, secrets] = [informers.for(configMapResource), informers.for(secretResource)];
+    const indexed = <I extends typeof configMaps | typeof secrets>(informer: I) => ({
+      informer,
+      byBoard: informer.cache.indexBy(byBaseAndBoard),
+      byBase: informer.cache.indexBy(byBase),
+    });
+    this.#kinds = { ConfigMap: indexed(configMaps), Secret: indexed(secrets) };
+    this.#nodes = informers.for(nodeResource);
+  }
+
+  /** Calls `handler` with each object that has changed, before and after the change. */
+  onChange(handler: (kind: ValuesKind, object: Values) => void): void {
+    const { ConfigMap, Secret } = this.#kinds;
+    ConfigMap.informer.onChange((change) => {
+      for (const object of versionsOf(change)) handler("ConfigMap", object);
+    });
+    Secret.informer.onChange((change) => {
+      for (const object of versionsOf(change)) handler("Secret", object);
+    });
+  }
+
+  stored(kind: ValuesKind, namespace: string, name: string) {
+    return this.#kinds[kind].informer.cache.get(`${namespace}/${name}`);
+  }
+
+  /** All variants of the kind, or those of one base. */
+  variants(kind: ValuesKind, base?: { readonly namespace: string; readonly name: string }): readonly Values[] {
+    return this.#kinds[kind].byBase.get(base === undefined ? anyBoard : `${base.namespace}/${base.name}`);
+  }
+
+  /** The variants of an object that select the board. */
+  variantsOn(board: string, kind: ValuesKind, namespace: string, name: string): readonly Values[] {
+    const { byBoard } = this.#kinds[kind];
+    const candidates = [anyBoard, board].flatMap((each): readonly Values[] =>
+      byBoard.get(`${namespace}/${name} ${each}`),
+    );
+    return candidates.filter((variant) => appliesTo(variant, this.board(board)));
+  }
+
+  /** Whether the object is a variant that does not select the board. The board never gets it, even if a pod names it. */
+  isWithheld(board: string, object: Pick<Values, "metadata">): boolean {
+    return baseNameOf(object) !== undefined && !appliesTo(object, this.board(board));
+  }
+
+  resolve(board: string, kind: ValuesKind, base: Values): Resolved {
+    const { namespace = "", name } = base.metadata;
+    return resolveValues(base, this.variantsOn(board, kind, namespace, name), this.board(board));
+  }
+
+  /** The boards that a variant selects. */
+  boardsOf(variant: Values): readonly Board[] {
+    const selection = selectionOf(variant);
+    if (selection === undefined) return [];
+    const { cache } = this.#nodes;
+    const nodes = selection.names?.flatMap((name) => cache.get(name) ?? []) ?? cache.values();
+    return Array.from(nodes, boardOf).filter((board) => appliesTo(variant, board));
+  }
+
+  /** Whether a Node's label decides which Secrets the board gets. */
+  selectsSecretsBy(label: string): boolean {
+    return this.#kinds.Secret.informer.cache.indexBy(selectedLabels).get(label).length > 0;
+  }
+
+  board(name: string): Board {
+    return { name, labels: this.#nodes.cache.get(name)?.metadata.labels };
+  }
+}

@@ -1,0 +1,175 @@
+/**
+ * Chooses the pods of a workload to restart because their values have changed. Pure. All state is in two annotations of
+ * the pods, so a new leader continues where the last one stopped.
+ */
+import type { Pod } from "../../../../../api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "../../../../../api/kinds/pod-state.ts";
+import { findCondition, isConditionTrue } from "../../../../../api/meta/condition.ts";
+import { earliest } from "../../../../../controllers/earliest.ts";
+import { availableInMs } from "../../../../../controllers/pod-availability.ts";
+import { listed } from "../../../contract/values/variant-faults.ts";
+import type { RestartRules } from "./restart-rules.ts";
+
+/** The digest of the values with which the pod started. */
+export const digestAnnotation = "bramble.io/values-digest";
+/** On a pod that is ended for its values, and on its replacement until that is available. */
+export const restartingAnnotation = "bramble.io/values-restarting";
+/** The digest of a pod for which the scheduler has found no board. */
+const noBoard = "none";
+
+export interface PodValues {
+  readonly digest: string;
+  /** Why a pod should not be restarted with these values. */
+  readonly fault?: string | undefined;
+}
+
+export interface ValuesSnapshot {
+  readonly rules: RestartRules;
+  /** The pods of the workload, in the order in which they are restarted. */
+  readonly pods: readonly Pod[];
+  /** Pods of a Deployment that have left their ReplicaSet, and serve until others are available. */
+  readonly released: readonly Pod[];
+  /** The values that a bound pod would get now. */
+  readonly valuesOf: (pod: Pod) => PodValues;
+  /** The digest of a pod's values when this leader saw it bound; undefined if it was bound before. */
+  readonly digestAtBinding: (pod: Pod) => string | undefined;
+  readonly isAway: (board: string) => boolean;
+  /** Pods that must not be restarted now, by uid, each with the reason. They hold up no other pod. */
+  readonly held: ReadonlyMap<string, string>;
+  readonly nowMs: number;
+}
+
+export interface PodMarks {
+  readonly pod: Pod;
+  readonly digest: string | undefined;
+  readonly isRestarting: boolean;
+}
+
+export interface ValuesPlan {
+  /** Annotations to write. */
+  readonly mark: readonly PodMarks[];
+  /** Pods to mark as restarting and to replace, in the way of `RestartRules.method`. */
+  readonly restart: readonly Pod[];
+  /** Pods that an earlier restart has left behind. */
+  readonly remove: readonly Pod[];
+  /** What the pods with old values wait for, with the remedy; undefined if there are none, or if restarts go on. */
+  readonly waitsFor: string | undefined;
+  /** Why some pods are not restarted with their new values. */
+  readonly fault: string | undefined;
+  readonly recheckMs: number | undefined;
+}
+
+export const digestOf = ({ metadata }: Pod) => metadata.annotations?.[digestAnnotation];
+export const isRestarting = ({ metadata }: Pod) => metadata.annotations?.[restartingAnnotation] !== undefined;
+const isLive = (pod: Pod) => !isTerminating(pod) && !isPodFinished(pod);
+/** The templates of workloads cannot have a deadline, so it comes from the method `stop`. */
+const isStopping = ({ spec }: Pod) => spec.activeDeadlineSeconds !== undefined;
+const hasDigest = (pod: Pod) => pod.spec.nodeName !== undefined && (digestOf(pod) ?? noBoard) !== noBoard;
+
+export function planValuesRestart(snapshot: ValuesSnapshot): ValuesPlan {
+  const { rules, pods, valuesOf, nowMs } = snapshot;
+  const live = pods.filter(isLive);
+  const waitsMs = live.map((pod) => availableInMs(pod, rules.minReadySeconds, nowMs) || undefined);
+  const rest = {
+    restart: [],
+    remove: planRemovals(snapshot),
+    waitsFor: undefined,
+    fault: undefined,
+    recheckMs: earliest(waitsMs),
+  };
+  if (!rules.isAsked) {
+    const marked = live.filter((pod) => digestOf(pod) !== undefined || isRestarting(pod));
+    return { ...rest, mark: marked.map((pod) => ({ pod, digest: undefined, isRestarting: false })) };
+  }
+  const outdated = live.filter((pod) => hasDigest(pod) && digestOf(pod) !== valuesOf(pod).digest);
+  const mark = planMarks(snapshot, live, outdated.length + snapshot.released.length > 0);
+  // The marks decide what may be restarted, and writing them causes the next reconcile.
+  if (mark.length > 0 || outdated.length === 0) return { ...rest, mark };
+  const fault = outdated.map((pod) => valuesOf(pod).fault).find((each) => each !== undefined);
+  const sound = outdated.filter((pod) => valuesOf(pod).fault === undefined && !isStopping(pod));
+  return { ...rest, mark, fault, ...planRestarts(snapshot, live, sound) };
+}
+
+/** A pod that is new while others have old values counts as restarted: nothing shows yet that the new values work. */
+function planMarks(snapshot: ValuesSnapshot, live: readonly Pod[], isUnderWay: boolean): readonly PodMarks[] {
+  return live.flatMap((pod) => {
+    const before = digestOf(pod);
+    const isBound = pod.spec.nodeName !== undefined;
+    if (!isBound && findCondition(pod.status.conditions, "PodScheduled")?.status !== "False") return [];
+    const digest = hasDigest(pod)
+      ? before
+      : isBound
+        ? (snapshot.digestAtBinding(pod) ?? snapshot.valuesOf(pod).digest)
+        : noBoard;
+    const restarting = (isRestarting(pod) || (before === undefined && isUnderWay)) && !isAvailable(snapshot, pod);
+    return digest === before && restarting === isRestarting(pod) ? [] : [{ pod, digest, isRestarting: restarting }];
+  });
+}
+
+function planRestarts(
+  snapshot: ValuesSnapshot,
+  live: readonly Pod[],
+  outdated: readonly Pod[],
+): Pick<ValuesPlan, "restart" | "waitsFor"> {
+  const { rules, held } = snapshot;
+  const reasonToKeep = (pod: Pod) =>
+    held.get(pod.metadata.uid ?? "") ??
+    rules.reasonToKeep(pod) ??
+    (isOnAbsentBoard(snapshot, pod) ? "boards that are away get the values when they return" : undefined);
+  const due = outdated.filter((pod) => reasonToKeep(pod) === undefined);
+  const [first] = outdated;
+  if (due.length === 0) return { restart: [], waitsFor: first && reasonToKeep(first) };
+  // Not by `Ready`, which is restored a moment after a board has returned.
+  const broken = due.filter((pod) => !isConditionTrue(pod.status.conditions, "ContainersReady"));
+  const unproved = unprovedRestarts(snapshot, live);
+  // A restarted pod that fails may get the next values at once: they may be the correction.
+  if (unproved !== undefined) return waiting(broken.filter(isRestarting), unproved);
+  if (rules.isUpdating) return waiting(broken, "a new template is being rolled out");
+  const unavailable = live.filter((pod) => !isOnAbsentBoard(snapshot, pod) && !isAvailable(snapshot, pod));
+  const working = due.filter((pod) => isAvailable(snapshot, pod));
+  const budget = Math.max(0, rules.atOnceMax - unavailable.length);
+  const why = `no more pods may be unavailable than ${namesOf(unavailable)}: repair them, or raise maxUnavailable`;
+  return waiting([...broken, ...working.slice(0, budget)], why);
+}
+
+function waiting(restart: readonly Pod[], why: string): Pick<ValuesPlan, "restart" | "waitsFor"> {
+  return { restart, waitsFor: restart.length > 0 ? undefined : why };
+}
+
+/** Why the pods that were restarted last have not shown that their values work; undefined if they have. */
+function unprovedRestarts(snapshot: ValuesSnapshot, live: readonly Pod[]): string | undefined {
+  const { rules, pods, released } = snapshot;
+  // A Deployment replaces the pods of a lost board elsewhere.
+  const isReplaced = (pod: Pod) => rules.kind === "Deployment" && !isLive(pod) && isOnAbsentBoard(snapshot, pod);
+  const restarting = pods.filter((pod) => isRestarting(pod) && !isReplaced(pod));
+  const lost = restarting.filter((pod) => isOnAbsentBoard(snapshot, pod)).flatMap(({ spec }) => spec.nodeName ?? []);
+  if (lost.length > 0)
+    return `${listed(lost)} went away during the restart, perhaps because of the new values: bring the board back, or delete its Node`;
+  if (restarting.length > 0)
+    return `the restarted pod ${namesOf(restarting)} is not available: if that lasts, read its log and correct the values`;
+  const isComing = rules.missing > 0 || released.some(isLive) || live.some((pod) => digestOf(pod) === undefined);
+  return isComing ? "the workload lacks pods: if that lasts, read its events" : undefined;
+}
+
+function planRemovals(snapshot: ValuesSnapshot): readonly Pod[] {
+  const { rules, pods } = snapshot;
+  const released = snapshot.released.filter((pod) => !isTerminating(pod));
+  const serving = released.filter((pod) => isAvailable(snapshot, pod));
+  const available = pods.filter((pod) => isAvailable(snapshot, pod)).length;
+  const needed = serving.slice(0, Math.max(0, rules.wanted - available));
+  const stopped = pods.filter((pod) => isRestarting(pod) && isPodFinished(pod) && !isTerminating(pod));
+  return [...released.filter((pod) => !needed.includes(pod)), ...(rules.kind === "Deployment" ? stopped : [])];
+}
+
+function isOnAbsentBoard({ isAway }: ValuesSnapshot, { spec }: Pod): boolean {
+  return spec.nodeName !== undefined && isAway(spec.nodeName);
+}
+
+function isAvailable(snapshot: ValuesSnapshot, pod: Pod): boolean {
+  const isStaying = isLive(pod) && !isStopping(pod) && !isOnAbsentBoard(snapshot, pod);
+  return isStaying && availableInMs(pod, snapshot.rules.minReadySeconds, snapshot.nowMs) === 0;
+}
+
+function namesOf(pods: readonly Pod[]): string {
+  return listed(pods.map(({ metadata }) => metadata.name));
+}

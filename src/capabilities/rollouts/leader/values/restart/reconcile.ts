@@ -1,0 +1,229 @@
+/** Restarts the pods whose values have changed, for workloads with the annotation `bramble.io/restart-on-change`. */
+
+import { daemonSetResource } from "../../../../../api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "../../../../../api/kinds/apps/deployment.ts";
+import { replicaSetResource } from "../../../../../api/kinds/apps/replica-set.ts";
+import { statefulSetResource } from "../../../../../api/kinds/apps/stateful-set.ts";
+import { eventResource } from "../../../../../api/kinds/event.ts";
+import { isNodeReady, nodeResource } from "../../../../../api/kinds/node.ts";
+import { type Pod, podResource } from "../../../../../api/kinds/pod.ts";
+import { templateHashLabel } from "../../../../../api/rules/deployment/names.ts";
+import { podOwner } from "../../../../../api/rules/pod-owner.ts";
+import { type Controller, done, type Outcome } from "../../../../../client/controller.ts";
+import type { ControllerContext } from "../../../../../client/controller-context.ts";
+import { defineController, versionsOf, type Watch, watch } from "../../../../../client/define-controller.ts";
+import { EventRecorder } from "../../../../../client/event-recorder.ts";
+import type { Change, Informer } from "../../../../../client/informer.ts";
+import { objectKey } from "../../../../../client/object-cache.ts";
+import { waitForDeletion } from "../../../../../client/wait-for-deletion.ts";
+import { earliest } from "../../../../../controllers/earliest.ts";
+import { byControllerUid } from "../../../../../controllers/indexes.ts";
+import { LastingEvents } from "../../../../../controllers/lasting-events.ts";
+import { controllerReference } from "../../../../../controllers/pod-from-template.ts";
+import { inParallel } from "../../../../../lib/in-parallel.ts";
+import { sameJson } from "../../../../../lib/same-json.ts";
+import { baseNameOf, restartAnnotation } from "../../../contract/values/variant.ts";
+import { FleetValues } from "../fleet-values.ts";
+import {
+  digestAnnotation,
+  digestOf,
+  isRestarting,
+  planValuesRestart,
+  restartingAnnotation,
+  type ValuesPlan,
+} from "./plan.ts";
+import { podValues, usesOf } from "./pod-values.ts";
+import { asksForRestarts, type RestartRules, restartRules, type Workload } from "./restart-rules.ts";
+
+/** Lets others hold back the restarts of single pods. */
+export interface RestartHolds {
+  /** The reasons by the pods' uids, and the time after which they may differ. */
+  of(
+    workload: Workload,
+    pods: readonly Pod[],
+  ): { readonly held: ReadonlyMap<string, string>; readonly recheckMs?: number | undefined };
+  /** The boards of a DaemonSet, or the pods of a StatefulSet, that keep an earlier template because the current one failed there. */
+  goneBack(workload: Workload): ReadonlySet<string>;
+  /** Calls `listener` when the result of `of` may have changed for any workload. */
+  onChange(listener: () => void): void;
+}
+
+/** One `apply` often changes several objects of a pod, or its template, too. */
+const settleMs = 1_000;
+const gatherMs = 20;
+/** A wait that is shorter is the normal course of a restart, and no event. */
+const reportAfterMs = 30_000;
+const writesMax = 32;
+
+const byAsking = (workload: Workload) => (asksForRestarts(workload) === true ? [""] : []);
+const keyOf = (workload: Workload) => `${workload.kind.toLowerCase()}s/${objectKey(workload)}`;
+
+export function valuesRestartController(
+  context: ControllerContext,
+  sha256: (text: string) => string,
+  holds: RestartHolds,
+): Controller {
+  const { client, informers, clock } = context;
+  const workloads = new Map<string, Informer<Workload>>([
+    ["daemonsets", informers.for(daemonSetResource)],
+    ["deployments", informers.for(deploymentResource)],
+    ["statefulsets", informers.for(statefulSetResource)],
+  ]);
+  const pods = informers.for(podResource);
+  const nodes = informers.for(nodeResource);
+  const podsByController = pods.cache.indexBy(byControllerUid);
+  const setsByController = informers.for(replicaSetResource).cache.indexBy(byControllerUid);
+  const values = new FleetValues(informers);
+  const valuesOf = podValues(values, sha256);
+  const recorder = new EventRecorder(client, eventResource, "values-controller", context);
+  const events = new LastingEvents(recorder);
+  /** By uid, until the pod has its annotation: the values may change before that is written. */
+  const digestsAtBinding = new Map<string | undefined, string>();
+  const waits = new Map<string, { readonly why: string; readonly sinceMs: number }>();
+
+  const asking = () => Array.from(workloads.values()).flatMap(({ cache }) => cache.indexBy(byAsking).get(""));
+  const find = (key: string) =>
+    workloads.get(key.slice(0, key.indexOf("/")))?.cache.get(key.slice(key.indexOf("/") + 1));
+
+  function podsOf({ kind, metadata: { uid = "" } }: Workload) {
+    const own = podsByController.get(uid);
+    if (kind !== "Deployment") return { pods: own, released: [] };
+    const members = setsByController.get(uid).flatMap(({ metadata }) => podsByController.get(metadata.uid ?? ""));
+    return { pods: members, released: own.filter(isRestarting) };
+  }
+
+  async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    const workload = find(key);
+    if (workload === undefined || workload.metadata.deletionTimestamp !== undefined) {
+      waits.delete(key);
+      return done;
+    }
+    const own = podsOf(workload);
+    const rules = restartRules(workload, own.pods, Array.from(nodes.cache.values()), holds.goneBack(workload));
+    const { held, recheckMs: holdMs } = holds.of(workload, own.pods);
+    // StatefulSets begin with their highest number.
+    const direction = workload.kind === "StatefulSet" ? -1 : 1;
+    const placeOf = ({ metadata, spec }: Pod) => (workload.kind === "DaemonSet" && spec.nodeName) || metadata.name;
+    const plan = planValuesRestart({
+      rules,
+      pods: own.pods.toSorted(
+        (one, other) => direction * placeOf(one).localeCompare(placeOf(other), "en", { numeric: true }),
+      ),
+      released: own.released,
+      valuesOf,
+      digestAtBinding: ({ metadata }) => digestsAtBinding.get(metadata.uid),
+      isAway: (board) => {
+        const node = nodes.cache.get(board);
+        return node === undefined || !isNodeReady(node);
+      },
+      held,
+      nowMs: clock.nowMs(),
+    });
+    await inParallel(plan.mark, writesMax, ({ pod, digest = null, isRestarting }) => {
+      const annotations = { [digestAnnotation]: digest, [restartingAnnotation]: isRestarting ? "true" : null };
+      return patch(pod, { annotations }, undefined, signal);
+    });
+    await inParallel(plan.remove, writesMax, (pod) => remove(pod, signal));
+    await inParallel(plan.restart, writesMax, (pod) => restart(workload, rules.method, pod, signal));
+    const delayMs = earliest([
+      plan.recheckMs,
+      report(key, workload, plan),
+      plan.waitsFor === undefined ? undefined : holdMs,
+    ]);
+    return delayMs === undefined ? done : { kind: "after", delayMs };
+  }
+
+  async function restart(workload: Workload, method: RestartRules["method"], pod: Pod, signal: AbortSignal) {
+    const release = { labels: { [templateHashLabel]: null }, ownerReferences: [controllerReference(workload)] };
+    const metadata = { annotations: { [restartingAnnotation]: "true" }, ...(method === "release" && release) };
+    await patch(pod, metadata, method === "stop" ? { activeDeadlineSeconds: 1 } : undefined, signal);
+    if (method === "delete") await remove(pod, signal);
+    const message = `Restarting pod ${pod.metadata.name} on ${pod.spec.nodeName}, because its values have changed`;
+    recorder.record(workload, { type: "Normal", reason: "ValuesChanged", message });
+  }
+
+  /** The uid keeps the patch off a later pod of the same name. */
+  async function patch(pod: Pod, metadata: object, spec: object | undefined, signal: AbortSignal): Promise<void> {
+    const body = { metadata: { ...metadata, uid: pod.metadata.uid }, ...(spec && { spec }) };
+    const written = await client.mergePatch(podResource, pod.metadata, body, signal);
+    await pods.caughtUp(written.metadata.resourceVersion, signal);
+  }
+
+  async function remove(pod: Pod, signal: AbortSignal): Promise<void> {
+    await client.remove(podResource, pod, {}, signal);
+    await waitForDeletion(pods, objectKey(pod), pod.metadata.uid, signal);
+  }
+
+  /** Returns the time until the present wait is worth an event. */
+  function report(key: string, workload: Workload, { waitsFor, fault, mark }: ValuesPlan): number | undefined {
+    const invalid = `the annotation ${restartAnnotation} has no effect: set it to "true" or "false"`;
+    events.report(
+      workload,
+      { type: "Warning", reason: "InvalidAnnotation" },
+      asksForRestarts(workload) === undefined ? invalid : undefined,
+    );
+    if (mark.length > 0) return undefined;
+    events.report(
+      workload,
+      { type: "Warning", reason: "ValuesUnusable" },
+      fault && `Pods are not restarted, because ${fault}`,
+    );
+    if (waitsFor === undefined) waits.delete(key);
+    else if (waits.get(key)?.why !== waitsFor) waits.set(key, { why: waitsFor, sinceMs: clock.monotonicMs() });
+    const wait = waits.get(key);
+    const leftMs = wait === undefined ? 0 : wait.sinceMs + reportAfterMs - clock.monotonicMs();
+    const message = wait === undefined || leftMs > 0 ? undefined : `Pods still have their old values: ${wait.why}`;
+    events.report(workload, { type: "Warning", reason: "ValuesRestartWaits" }, message);
+    return leftMs > 0 ? leftMs : undefined;
+  }
+
+  function concernedByPod(change: Change<Pod>): readonly string[] {
+    const { object: pod } = change;
+    const owner = podOwner(pod);
+    const key = `${owner?.resource}/${objectKey({ metadata: { ...pod.metadata, name: owner?.name ?? "" } })}`;
+    const workload = owner && find(key);
+    const isAsked = workload !== undefined && asksForRestarts(workload) === true;
+    const isBinding =
+      pod.spec.nodeName !== undefined && change.type === "updated" && change.old.spec.nodeName === undefined;
+    if (isAsked && isBinding) digestsAtBinding.set(pod.metadata.uid, valuesOf(pod).digest);
+    else if (change.type === "deleted" || digestOf(pod) === digestsAtBinding.get(pod.metadata.uid))
+      digestsAtBinding.delete(pod.metadata.uid);
+    return isAsked || (owner !== undefined && (digestOf(pod) !== undefined || isRestarting(pod))) ? [key] : [];
+  }
+
+  const valueChanges: Watch = (wake) =>
+    values.onChange((kind, object) => {
+      const name = baseNameOf(object) ?? object.metadata.name;
+      const isUser = (pod: Pod) =>
+        usesOf(pod).some((use) => use.kind === kind && [name, object.metadata.name].includes(use.name));
+      for (const workload of asking())
+        if (workload.metadata.namespace === object.metadata.namespace && podsOf(workload).pods.some(isUser))
+          wake(keyOf(workload), settleMs);
+    });
+
+  const isAnnotated = ({ metadata }: Workload) => metadata.annotations?.[restartAnnotation] !== undefined;
+  return defineController(context, {
+    name: "values-restart",
+    concurrency: 4,
+    watches: [
+      ...Array.from(workloads.values(), (informer) =>
+        watch(informer, (change) => versionsOf(change).filter(isAnnotated).map(keyOf), gatherMs),
+      ),
+      watch(pods, concernedByPod, gatherMs),
+      valueChanges,
+      watch(
+        nodes,
+        (change) => {
+          const facts = versionsOf(change).map((node) => [node.metadata.labels, node.spec.taints, isNodeReady(node)]);
+          return sameJson(facts[0], facts[1]) ? [] : asking().map(keyOf);
+        },
+        settleMs,
+      ),
+      (wake) =>
+        holds.onChange(() => {
+          for (const workload of asking()) wake(keyOf(workload));
+        }),
+    ],
+    reconcile,
+  });
+}

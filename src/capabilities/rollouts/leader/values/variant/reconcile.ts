@@ -1,0 +1,92 @@
+/** Records an event on each variant that does not have the effect that it asks for. It writes nothing else. */
+import { eventResource } from "../../../../../api/kinds/event.ts";
+import { nodeResource } from "../../../../../api/kinds/node.ts";
+import { podResource } from "../../../../../api/kinds/pod.ts";
+import { referencesOf } from "../../../../../api/pod-references.ts";
+import { type Controller, done, type Outcome } from "../../../../../client/controller.ts";
+import type { ControllerContext } from "../../../../../client/controller-context.ts";
+import { defineController, versionsOf, type Wake, watch } from "../../../../../client/define-controller.ts";
+import { EventRecorder } from "../../../../../client/event-recorder.ts";
+import { LastingEvents } from "../../../../../controllers/lasting-events.ts";
+import { sameJson } from "../../../../../lib/same-json.ts";
+import { appliesTo, baseNameOf, boardOf, type Values, type ValuesKind } from "../../../contract/values/variant.ts";
+import { variantFaults, variantReasons } from "../../../contract/values/variant-faults.ts";
+import { FleetValues } from "../fleet-values.ts";
+
+/** The objects of one `apply` come in any order. */
+const settleMs = 2_000;
+const kinds = ["ConfigMap", "Secret"] as const;
+
+const keyOf = ({ kind, metadata }: Values) => `${kind}/${metadata.namespace}/${metadata.name}`;
+
+export function variantController(context: ControllerContext): Controller {
+  const { client, informers } = context;
+  const values = new FleetValues(informers);
+  const events = new LastingEvents(new EventRecorder(client, eventResource, "variant-controller", context));
+  const hasVariants = () => kinds.some((kind) => values.variants(kind).length > 0);
+
+  async function reconcile(key: string): Promise<Outcome> {
+    const [kindName, namespace = "", name = ""] = key.split("/");
+    const kind = kindName === "Secret" ? kindName : "ConfigMap";
+    const variant = values.stored(kind, namespace, name);
+    const baseName = variant && baseNameOf(variant);
+    if (variant === undefined || baseName === undefined) return done;
+    const base = values.stored(kind, namespace, baseName);
+    const faults = variantFaults(variant, base, values.boardsOf(variant), (found, board) =>
+      values.resolve(board.name, kind, found),
+    );
+    for (const reason of variantReasons)
+      events.report(variant, { type: "Warning", reason }, faults.find((fault) => fault.reason === reason)?.message);
+    return done;
+  }
+
+  /** The object, its variants, and the variants that share a board with it. */
+  function concernedBy(kind: ValuesKind, object: Values): readonly Values[] {
+    const { namespace = "", name } = object.metadata;
+    const own = values.variants(kind, { namespace, name });
+    const base = baseNameOf(object);
+    if (base === undefined) return own;
+    return [
+      object,
+      ...own,
+      ...values.boardsOf(object).flatMap((board) => values.variantsOn(board.name, kind, namespace, base)),
+    ];
+  }
+
+  // The board can only report that the object is missing.
+  informers.for(podResource).onChange(({ type, object: pod }) => {
+    const { nodeName } = pod.spec;
+    if (type === "deleted" || nodeName === undefined || !hasVariants()) return;
+    const [named] = referencesOf(pod).flatMap(({ kind, name }) => {
+      const object =
+        kind === "PersistentVolumeClaim" ? undefined : values.stored(kind, pod.metadata.namespace ?? "", name);
+      return object !== undefined && values.isWithheld(nodeName, object) ? [object] : [];
+    });
+    const message =
+      named &&
+      `${nodeName} does not get ${named.kind} ${named.metadata.name}, which is a variant for other boards: name ${baseNameOf(named)} in the pod`;
+    events.report(pod, { type: "Warning", reason: "VariantWithheld" }, message);
+  });
+
+  return defineController(context, {
+    name: "variant",
+    watches: [
+      (wake: Wake) =>
+        values.onChange((kind, object) => {
+          for (const variant of concernedBy(kind, object)) wake(keyOf(variant), settleMs);
+        }),
+      watch(
+        informers.for(nodeResource),
+        (change) => {
+          if (change.type === "updated" && sameJson(change.old.metadata.labels, change.object.metadata.labels))
+            return [];
+          const boards = versionsOf(change).map(boardOf);
+          const all = kinds.flatMap((kind) => values.variants(kind));
+          return all.filter((variant) => boards.some((board) => appliesTo(variant, board))).map(keyOf);
+        },
+        settleMs,
+      ),
+    ],
+    reconcile,
+  });
+}

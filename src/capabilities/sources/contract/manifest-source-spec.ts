@@ -1,0 +1,124 @@
+/** The spec of a ManifestSource. Its texts become arguments of `git`, so only plain addresses and names are valid. */
+import { z } from "zod";
+import { define, definitionPrefix, flag, int32Value, requiredText, text } from "../../../api/meta/schema.ts";
+import { type Cause, forbidden, invalid, required } from "../../../api/validation/cause.ts";
+import { validateText } from "../../../api/validation/checks.ts";
+import { dnsSubdomain, innerPath, type TextRule } from "../../../api/validation/names.ts";
+
+const prefix = definitionPrefix.bramble;
+
+const gitSchema = define(
+  `${prefix}.GitManifests`,
+  "A folder in a git repository.",
+  { url: requiredText, branch: text, tag: text, path: text, secretName: text, allowRewrites: flag },
+  {
+    url: "`https://host/repository.git`, `ssh://user@host:port/repository.git` or `user@host:repository.git`.",
+    branch: "`main`, unless this or `tag` is given.",
+    tag: "A tag to follow instead of a branch.",
+    path: "The folder in the repository, with its subfolders; by default the whole repository.",
+    secretName:
+      "A Secret in this namespace. For HTTPS: `token`, or `username` and `password`, and `ca.crt`. For SSH: `ssh-privatekey` and `known_hosts`.",
+    allowRewrites: "Whether a commit that does not follow from the last one is applied without asking.",
+  },
+);
+export type GitManifests = z.infer<typeof gitSchema>;
+
+export const manifestSourceSpecSchema = define(
+  `${prefix}.ManifestSourceSpec`,
+  "Where the manifests are, and whose rights apply them.",
+  {
+    git: gitSchema.optional(),
+    folder: text,
+    serviceAccountName: requiredText,
+    intervalSeconds: int32Value.default(60),
+    prune: z.boolean().default(true),
+    suspend: flag,
+  },
+  {
+    git: "A repository. Give this or `folder`.",
+    folder: "An absolute path on the leader. Any voter may become the leader.",
+    serviceAccountName: "The ServiceAccount in this namespace with whose rights the objects are applied and pruned.",
+    intervalSeconds: "The time between two checks for new manifests and for changes by hand.",
+    prune: "Whether objects that leave the manifests are deleted. Claims, volumes and namespaces never are.",
+    suspend: "While true, nothing is fetched, applied or repaired.",
+  },
+);
+type Spec = z.infer<typeof manifestSourceSpecSchema>;
+
+/** The full name of the branch or tag. */
+export function refOf({ branch = "main", tag }: GitManifests): string {
+  return tag === undefined ? `refs/heads/${branch}` : `refs/tags/${tag}`;
+}
+
+export function placeOfRepository({ url, branch = "main", tag }: GitManifests): string {
+  return `${url} ${tag ?? branch}`;
+}
+
+export function placeOfSource({ git, folder = "" }: Spec): string {
+  return git === undefined ? folder : placeOfRepository(git);
+}
+
+const intervalSeconds = { min: 5, max: 86_400 };
+const lengthMax = 1_024;
+
+export function validateSourceSpec(spec: Spec): Cause[] {
+  const { git, folder, intervalSeconds: seconds } = spec;
+  const { min, max } = intervalSeconds;
+  return [
+    ...(git === undefined && folder === undefined ? [required("spec.git", "or `folder`")] : []),
+    ...(git !== undefined && folder !== undefined ? [forbidden("spec.folder", "give either `git` or `folder`")] : []),
+    ...(git === undefined ? [] : validateGit(git)),
+    ...validateText(folder, boardFolder, "spec.folder"),
+    ...validateText(spec.serviceAccountName, dnsSubdomain, "spec.serviceAccountName"),
+    ...(seconds < min || seconds > max ? [invalid("spec.intervalSeconds", seconds, `must be ${min} to ${max}`)] : []),
+  ];
+}
+
+function validateGit({ url, branch, tag, path, secretName }: GitManifests): Cause[] {
+  return [
+    // The refusal does not repeat a password.
+    ...(/^https?:\/\/[^/]*@|^ssh:\/\/[^/]*:[^/]*@/i.test(url)
+      ? [forbidden("spec.git.url", "must not contain a user or password: put them into the Secret of `secretName`")]
+      : validateText(url, gitUrl, "spec.git.url")),
+    ...(branch !== undefined && tag !== undefined ? [forbidden("spec.git.tag", "give either `branch` or `tag`")] : []),
+    ...validateText(branch, refName, "spec.git.branch"),
+    ...validateText(tag, refName, "spec.git.tag"),
+    ...validateText(path, (each) => plainText(each) ?? innerPath(each), "spec.git.path"),
+    ...validateText(secretName, dnsSubdomain, "spec.git.secretName"),
+    ...(secretName === undefined && gitUrl(url) === undefined && !isHttps(url)
+      ? [required("spec.git.secretName", "SSH needs a Secret with `ssh-privatekey` and `known_hosts`")]
+      : []),
+  ];
+}
+
+export function isHttps(url: string): boolean {
+  return url.startsWith("https://");
+}
+
+const host = String.raw`(?:[A-Za-z\d][\w.-]*|\[[\da-fA-F:.]+\])`;
+const user = String.raw`\w[\w.-]*@`;
+const repository = String.raw`[\w.~/][\w.~+%@/-]*`;
+const urlPattern = new RegExp(
+  String.raw`^(?:(?:https://|ssh://(?:${user})?)${host}(?::[1-9]\d{0,4})?/|${user}${host}:)${repository}$`,
+);
+
+const gitUrl: TextRule = (url) =>
+  plainText(url) ??
+  (urlPattern.test(url) && (!url.includes("://") || URL.canParse(url))
+    ? undefined
+    : "must be like https://host/repository.git, ssh://user@host/repository.git or user@host:repository.git");
+
+/** The rules of `git check-ref-format`. */
+const refName: TextRule = (name) =>
+  plainText(name) ??
+  (/[\s~^:?*[\\]|\.\.|@\{|\/\/|^[-./]|\/\.|[./]$|\.lock(\/|$)/.test(name)
+    ? "must be a name that git allows, such as main or release/1.2"
+    : undefined);
+
+const boardFolder: TextRule = (path) =>
+  plainText(path) ?? (path.startsWith("/") ? innerPath(path.replace(/^\/+/, "")) : "must be an absolute path");
+
+const plainText: TextRule = (value) => {
+  if (value.length > lengthMax) return `must be no more than ${lengthMax} characters`;
+  return /\p{Cc}/u.test(value) ? "must not contain control characters" : undefined;
+};

@@ -1,0 +1,88 @@
+import { z } from "zod";
+import { defineResource } from "../../../api/define-resource.ts";
+import { conditionSchema, findCondition } from "../../../api/meta/condition.ts";
+import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
+import { define, definitionPrefix, mapList, requiredText, text } from "../../../api/meta/schema.ts";
+import { time } from "../../../api/meta/time.ts";
+import { typeMeta } from "../../../api/meta/type-meta.ts";
+import { ageColumn, nameColumn } from "../../../api/printing.ts";
+import type { Resource } from "../../../api/resource.ts";
+import { brambleGroup } from "../../monitoring/contract/destination.ts";
+import { manifestSourceSpecSchema, placeOfSource, validateSourceSpec } from "./manifest-source-spec.ts";
+
+const prefix = definitionPrefix.bramble;
+
+/** True while the fleet's objects are as the manifests say. Otherwise its message has the cause and the remedy. */
+export const syncedCondition = "Synced";
+/** The reason of `Synced` while a workload stays on the version that the fleet went back to. */
+export const undoneReason = "Undone";
+/** On a source: the revision that a person has accepted, although it is empty or comes from a rewritten history. */
+export const acceptAnnotation = "bramble.io/accept";
+
+const appliedObjectSchema = define(`${prefix}.AppliedObject`, "An object that a source keeps.", {
+  apiVersion: requiredText,
+  kind: requiredText,
+  namespace: text,
+  name: requiredText,
+});
+export type AppliedObject = z.infer<typeof appliedObjectSchema>;
+
+const manifestSourceSchema = define(
+  `${prefix}.ManifestSource`,
+  "A git repository or a folder whose manifests the leader applies, and keeps applied.",
+  {
+    ...typeMeta("bramble.io/v1", "ManifestSource"),
+    metadata: objectMetaSchema,
+    spec: manifestSourceSpecSchema,
+    status: define(
+      `${prefix}.ManifestSourceStatus`,
+      "What has been applied.",
+      {
+        revision: text,
+        origin: text,
+        appliedTime: time,
+        objects: z.array(appliedObjectSchema).optional(),
+        conditions: mapList(conditionSchema, "type").optional(),
+      },
+      {
+        revision: "The commit that was applied last; for a folder, a digest of its manifests.",
+        origin: "The repository and branch of that commit, or the board and folder.",
+        appliedTime: "When that revision was first applied.",
+        objects: "The objects that the source has applied, and may prune.",
+        conditions: "`Synced`, with the file and line of a mistake.",
+      },
+    ).default({}),
+  },
+  { spec: "Where the manifests are, and whose rights apply them.", status: "What has been applied." },
+);
+export type ManifestSource = z.infer<typeof manifestSourceSchema>;
+
+/** As git abbreviates commits. */
+export function shortRevision(revision: string): string {
+  return revision.slice(0, 10);
+}
+
+const synced = ({ status }: ManifestSource) => findCondition(status.conditions, syncedCondition);
+
+export const manifestSourceResource: Resource<ManifestSource> = defineResource<ManifestSource>({
+  ...brambleGroup,
+  kind: "ManifestSource",
+  plural: "manifestsources",
+  namespaced: true,
+  schema: manifestSourceSchema,
+  columns: [
+    nameColumn,
+    { name: "From", description: "The repository or folder.", wide: true, cell: ({ spec }) => placeOfSource(spec) },
+    {
+      name: "Revision",
+      description: "The commit that was applied last.",
+      cell: ({ status }) => shortRevision(status.revision ?? "<none>"),
+    },
+    { name: "State", description: "In one word.", cell: (source) => synced(source)?.reason ?? "Pending" },
+    ageColumn,
+    { name: "Message", description: "What was done, or what to do.", cell: (source) => synced(source)?.message ?? "" },
+  ],
+  desired: ({ spec }) => spec,
+  initialStatus: () => ({}),
+  validate: ({ spec }) => validateSourceSpec(spec),
+});

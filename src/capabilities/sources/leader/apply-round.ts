@@ -1,0 +1,185 @@
+/** Applies the objects of one revision, and prunes those that have left it. A refused object harms only itself. */
+import { ApiError } from "../../../api/api-error.ts";
+import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
+import { planPrune, rankOf, sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
+import { exactCause } from "../../../api/validation/cause.ts";
+import type { EventDetails } from "../../../client/event-recorder.ts";
+import { objectKey } from "../../../client/object-cache.ts";
+import { isConflict } from "../../../client/refusal.ts";
+import { contentVersion } from "../../../lib/content-version.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import type { AppliedObject, ManifestSource } from "../contract/manifest-source.ts";
+import { configurationOf, type Round, undoneBecause } from "./plan.ts";
+import type { Located, SourceObjects } from "./source-objects.ts";
+
+export interface RoundOptions {
+  readonly source: ManifestSource;
+  readonly objects: SourceObjects;
+  readonly sourceAt: (key: string) => ManifestSource | undefined;
+  /** By path: the configuration and the object's version after it was applied. While both stay, it is not sent again. */
+  readonly settled: Map<string, string>;
+  /** Whether the revision has been applied before, so that a change is a repair. */
+  readonly isRepair: boolean;
+  readonly record: (event: EventDetails) => void;
+  /** Lets the leader do its other work. */
+  readonly pause: () => Promise<void>;
+}
+
+interface Progress {
+  readonly kept: Map<string, AppliedObject>;
+  readonly uids: Set<string | undefined>;
+  readonly failures: string[];
+  readonly undone: string[];
+}
+
+const attemptsMax = 5;
+
+/** `known`: failures that were found before. */
+export async function applyRound(
+  options: RoundOptions,
+  manifests: readonly PlacedObject[],
+  known: readonly string[] = [],
+): Promise<Round> {
+  const { source, settled } = options;
+  const progress: Progress = { kept: new Map(), uids: new Set(), failures: [...known], undone: [] };
+  const places = new Map<string, PlacedObject>();
+  for (const manifest of manifests.toSorted((one, other) => rankOf(one.object) - rankOf(other.object))) {
+    await options.pause();
+    try {
+      const located = await locate(options, manifest);
+      const twin = places.get(located.path);
+      if (twin !== undefined) throw new UsageError(`${twin.placeOf()} has it, too: remove one of them`);
+      places.set(located.path, manifest);
+      await applyObject(options, manifest, located, progress);
+    } catch (thrown) {
+      const shown = shownName({ kind: manifest.object.kind, name: manifest.name });
+      progress.failures.push(`${manifest.placeOf(fieldOf(thrown))}: ${shown}: ${refusalOf(thrown, source)}`);
+    }
+  }
+  for (const path of settled.keys()) if (!places.has(path)) settled.delete(path);
+  const earlier = (source.status.objects ?? []).filter((ref) => !progress.kept.has(keyOf(ref)));
+  // An object that was refused may be the successor of one that has left.
+  const remaining = progress.failures.length > 0 ? earlier : await prune(options, earlier, progress);
+  const objects = [...progress.kept.values(), ...remaining].sort((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1));
+  return { objects, failures: progress.failures, undone: progress.undone };
+}
+
+async function locate({ source, objects }: RoundOptions, { object, name }: PlacedObject): Promise<Located> {
+  const { apiVersion, kind, metadata } = object;
+  const namespace = metadata.namespace || source.metadata.namespace;
+  const located = await objects.locate({ apiVersion, kind, namespace, name });
+  if (located !== undefined) return located;
+  throw new UsageError(`the fleet does not serve ${kind} of ${apiVersion}: see \`bramble api-resources\``);
+}
+
+async function applyObject(options: RoundOptions, manifest: PlacedObject, located: Located, progress: Progress) {
+  const { ref } = located;
+  const configuration = configurationOf(manifest.object, ref.namespace, objectKey(options.source));
+  for (let attempts = 1; ; attempts += 1) {
+    const live = await options.objects.find(located);
+    refuseForeign(options, ref, live);
+    const why = undoneBecause(configuration, live);
+    try {
+      const object = why === undefined ? await write(options, manifest, located, configuration, live) : live;
+      if (why !== undefined) progress.undone.push(`${shownName(ref)}: ${why.replace(/\.$/, "")}`);
+      progress.kept.set(keyOf(ref), ref);
+      progress.uids.add(object?.metadata.uid);
+      return;
+    } catch (thrown) {
+      if (!isConflict(thrown) || attempts === attemptsMax) throw thrown;
+    }
+  }
+}
+
+async function write(
+  { objects, settled, isRepair, record }: RoundOptions,
+  manifest: PlacedObject,
+  located: Located,
+  configuration: PlainObject,
+  live: PlainObject | undefined,
+): Promise<PlainObject> {
+  const version = contentVersion(configuration);
+  const stateOf = ({ metadata }: PlainObject) => `${version} ${metadata.resourceVersion}`;
+  if (live !== undefined && settled.get(located.path) === stateOf(live)) return live;
+  const { object, warnings } = await objects.apply(located, configuration, live);
+  const wasApplied = settled.has(located.path);
+  settled.set(located.path, stateOf(object));
+  if (object.metadata.resourceVersion === live?.metadata.resourceVersion) return object;
+  const shown = shownName(located.ref);
+  if (isRepair && wasApplied) {
+    const message = `${shown} was ${live === undefined ? "deleted" : "changed"}, and is again as ${manifest.placeOf()} says`;
+    record({ type: "Normal", reason: "Repaired", message });
+  } else {
+    for (const text of warnings)
+      record({ type: "Warning", reason: "ManifestWarning", message: `${manifest.placeOf()}: ${shown}: ${text}` });
+  }
+  return object;
+}
+
+/** Two sources would overwrite each other in every interval. */
+function refuseForeign({ source, sourceAt }: RoundOptions, ref: AppliedObject, live: PlainObject | undefined): void {
+  const owner = live?.metadata.annotations?.[sourceAnnotation];
+  if (owner === undefined || owner === objectKey(source)) return;
+  if (sourceAt(owner)?.status.objects?.some((each) => keyOf(each) === keyOf(ref)) === true)
+    throw new UsageError(`the source ${owner} keeps it: remove it from one of the two`);
+}
+
+/** Returns the objects that could not be looked at or deleted, for the next round. */
+async function prune(options: RoundOptions, earlier: readonly AppliedObject[], progress: Progress) {
+  const { source, objects, record } = options;
+  const remaining: AppliedObject[] = [];
+  const attempt = async (ref: AppliedObject, action: () => Promise<void>) => {
+    try {
+      await action();
+    } catch (thrown) {
+      progress.failures.push(`${shownName(ref)} cannot be pruned: ${refusalOf(thrown, source)}`);
+      remaining.push(ref);
+    }
+  };
+  const own: (Located & { readonly live: PlainObject })[] = [];
+  for (const ref of earlier)
+    await attempt(ref, async () => {
+      const located = await objects.locate(ref);
+      const live = located && (await objects.find(located));
+      if (located && live?.metadata.annotations?.[sourceAnnotation] === objectKey(source))
+        own.push({ ...located, live });
+    });
+  const plan = planPrune(own, progress.uids);
+  for (const { ref } of source.spec.prune ? plan.spare : [...plan.remove, ...plan.spare]) {
+    const message = `${shownName(ref)} has left the manifests, and is not pruned: delete it when it is no longer needed`;
+    record({ type: "Normal", reason: "NotPruned", message });
+  }
+  for (const each of source.spec.prune ? plan.remove : [])
+    await attempt(each.ref, async () => {
+      await objects.remove(each, each.live);
+      record({ type: "Normal", reason: "Pruned", message: `${shownName(each.ref)} has left the manifests` });
+    });
+  return remaining;
+}
+
+/** Throws what is no refusal of the object: a fleet that cannot answer is retried, and says nothing about the manifests. */
+function refusalOf(thrown: unknown, { spec }: ManifestSource): string {
+  if (thrown instanceof UsageError) return thrown.message;
+  if (!(thrown instanceof ApiError) || ["ServerTimeout", "Timeout"].includes(thrown.reason)) throw thrown;
+  const message = thrown.message.replace(/^.* strict decoding error: |^\S+ "[^"]*" is invalid: /, "");
+  const lacksRight = thrown.reason === "Forbidden" && / cannot \w+ resource /.test(message);
+  return lacksRight
+    ? `${message}: bind a role with that right to the ServiceAccount ${spec.serviceAccountName}`
+    : message;
+}
+
+function fieldOf(thrown: unknown): string | undefined {
+  if (!(thrown instanceof ApiError)) return undefined;
+  const [{ field = undefined, message = "" } = {}] = thrown.details?.causes ?? [];
+  if (field !== undefined) return exactCause({ field, message }).field;
+  return /unknown field "([^"]+)"/.exec(thrown.message)?.[1];
+}
+
+function keyOf({ apiVersion, kind, namespace = "", name }: AppliedObject): string {
+  return `${namespace} ${kind} ${name} ${apiVersion}`;
+}
+
+function shownName({ kind, name }: Pick<AppliedObject, "kind" | "name">): string {
+  return `${kind} ${name}`;
+}

@@ -1,0 +1,161 @@
+/** The decisions of a ManifestSource: whether a revision may be applied, what to do with each object, and the status. */
+
+import { base64OfText } from "../../../api/meta/base64.ts";
+import { withCondition } from "../../../api/meta/condition.ts";
+import { isPlainObject } from "../../../api/meta/schema.ts";
+import { formatTime, parseTime } from "../../../api/meta/time.ts";
+import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { sourceAnnotation, templateAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
+import { contentVersion } from "../../../lib/content-version.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { undoneAnnotation } from "../../rollouts/contract/annotations.ts";
+import {
+  type AppliedObject,
+  acceptAnnotation,
+  type ManifestSource,
+  shortRevision,
+  syncedCondition,
+  undoneReason,
+} from "../contract/manifest-source.ts";
+import { type Snapshot, SourceError } from "./ports.ts";
+
+export function revisionName({ spec }: ManifestSource, revision: string): string {
+  return `${spec.git === undefined ? "revision" : "commit"} ${shortRevision(revision)}`;
+}
+
+function isAccepted({ metadata }: ManifestSource, revision: string): boolean {
+  const accepted = metadata.annotations?.[acceptAnnotation] ?? "";
+  return accepted.length >= 7 && revision.startsWith(accepted);
+}
+
+/** A consent is used once: an empty folder has the same revision every time. Undefined if there is none to remove. */
+export function withoutConsent(source: ManifestSource, revision: string): ManifestSource["metadata"] | undefined {
+  const { [acceptAnnotation]: _, ...annotations } = source.metadata.annotations ?? {};
+  return isAccepted(source, revision) ? { ...source.metadata, annotations } : undefined;
+}
+
+/** Why a person must look at this revision first; undefined if it may be applied. */
+export function objectionTo(snapshot: Snapshot, source: ManifestSource): SourceError | undefined {
+  const { metadata, spec, status } = source;
+  const { revision, origin, objects, isRewritten, changedMs } = snapshot;
+  if (revision === status.revision && (objects.length > 0 || status.objects === undefined)) return undefined;
+  if (isAccepted(source, revision)) return undefined;
+  const shown = revisionName(source, revision);
+  const accept = `bramble annotate -n ${metadata.namespace} manifestsource ${metadata.name} --overwrite ${acceptAnnotation}=${shortRevision(revision)}`;
+  if (objects.length === 0) {
+    const remedy = status.objects === undefined ? "" : `. If all objects of this source shall go, run: ${accept}`;
+    const place = spec.folder ?? spec.git?.path ?? "the repository";
+    return new SourceError("Empty", `${shown} has no objects in ${place}: check the path, or add manifests${remedy}`);
+  }
+  if (isRewritten === true)
+    return new SourceError(
+      "Rewritten",
+      `${shown} is not applied, because its recent history lacks the applied ${revisionName(source, status.revision ?? "")}, as after a forced push. Restore the branch, or accept the commit: ${accept}`,
+    );
+  // After a change of leader, the same folder is read on another board.
+  const isOtherCopy = origin !== status.origin && status.origin?.endsWith(`:${spec.folder}`) === true;
+  if (isOtherCopy && changedMs !== undefined && changedMs < (parseTime(status.appliedTime ?? "") ?? 0))
+    return new SourceError(
+      "Outdated",
+      `${origin} is older than the manifests that were applied from ${status.origin}. Copy those to every voter, or accept the older ones: ${accept}`,
+    );
+  return undefined;
+}
+
+/** The kinds whose versions the fleet can undo. */
+export function isWorkload({ apiVersion, kind }: PlainObject): boolean {
+  return /^(apps|extensions)\//.test(apiVersion) && ["DaemonSet", "Deployment", "StatefulSet"].includes(kind);
+}
+
+/** What the source applies for a manifest. Exported manifests have fields that only the server may set. */
+export function configurationOf(manifest: PlainObject, namespace: string | undefined, sourceKey: string): PlainObject {
+  const { uid: _uid, resourceVersion: _version, managedFields: _managers, namespace: _, ...own } = manifest.metadata;
+  const { [undoneAnnotation]: _undone, ...given } = own.annotations ?? {};
+  const { spec } = manifest;
+  const template = isWorkload(manifest) && isPlainObject(spec) ? spec["template"] : undefined;
+  const annotations = {
+    ...given,
+    [sourceAnnotation]: sourceKey,
+    ...(template !== undefined && { [templateAnnotation]: contentVersion(template) }),
+  };
+  return {
+    ...withSecretData(manifest),
+    metadata: { ...own, ...(namespace !== undefined && { namespace }), annotations },
+  };
+}
+
+/** The applier of `stringData` does not own the keys of `data`, so a key that leaves the manifest would stay. */
+function withSecretData(manifest: PlainObject): PlainObject {
+  const { stringData, ...rest } = manifest;
+  const data = manifest["data"] ?? {};
+  if (manifest.apiVersion !== "v1" || manifest.kind !== "Secret" || !isPlainObject(stringData)) return manifest;
+  const entries = Object.entries(stringData);
+  const encoded = entries.flatMap(([key, value]) => (typeof value === "string" ? [[key, base64OfText(value)]] : []));
+  // The server explains other values.
+  if (encoded.length < entries.length || !isPlainObject(data)) return manifest;
+  return { ...rest, data: { ...data, ...Object.fromEntries(encoded) } };
+}
+
+/** Why the fleet undid the template of `configuration`; undefined if it did not, or if that was another template. */
+export function undoneBecause(configuration: PlainObject, live: PlainObject | undefined): string | undefined {
+  const template = configuration.metadata.annotations?.[templateAnnotation];
+  const { [templateAnnotation]: applied, [undoneAnnotation]: why } = live?.metadata.annotations ?? {};
+  return template !== undefined && template === applied ? why : undefined;
+}
+
+/** The result of applying one revision. */
+export interface Round {
+  readonly objects: readonly AppliedObject[];
+  /** Each with its place, cause and remedy. */
+  readonly failures: readonly string[];
+  /** Workloads that stay on the version that the fleet went back to. */
+  readonly undone: readonly string[];
+  /** On its Compose files, each with file and line. */
+  readonly notes?: readonly string[];
+}
+
+export interface Verdict {
+  readonly status: "True" | "False" | "Unknown";
+  readonly reason: string;
+  readonly message: string;
+}
+
+export function verdictOf(shown: string, { objects, failures, undone, notes = [] }: Round): Verdict {
+  const firstOf = ([first, ...more]: readonly string[]) =>
+    oneLine(first ?? "", 700) + (more.length > 0 ? ` (and ${more.length} more: see the source's events)` : "");
+  if (failures.length > 0)
+    return { status: "False", reason: "Refused", message: `${shown} is applied in part: ${firstOf(failures)}` };
+  if (undone.length > 0)
+    return {
+      status: "False",
+      reason: undoneReason,
+      message: `${shown} is applied, except for ${firstOf(undone)}. Push a fix: the workload is left alone until its pod template changes`,
+    };
+  const count = `${objects.length} ${objects.length === 1 ? "object" : "objects"}`;
+  const noted = notes.length === 0 ? "" : `. \`bramble convert\` shows all notes on Compose files: ${firstOf(notes)}`;
+  return { status: "True", reason: "Synced", message: `${shown} is applied: ${count}${noted}` };
+}
+
+/** Has no time of the last check, so that a source without a change writes nothing. */
+export function statusOf(
+  { metadata, status }: ManifestSource,
+  verdict: Verdict,
+  applied: { readonly snapshot: Snapshot; readonly round: Round } | undefined,
+  nowMs: number,
+): ManifestSource["status"] {
+  const now = formatTime(nowMs);
+  const message = oneLine(verdict.message, 1_000);
+  const condition = { type: syncedCondition, ...verdict, message, observedGeneration: metadata.generation };
+  const conditions = withCondition(status.conditions, condition, now);
+  if (applied === undefined) return { ...status, conditions };
+  const { snapshot, round } = applied;
+  const { revision, origin } = snapshot;
+  const appliedTime = revision === status.revision ? status.appliedTime : now;
+  return {
+    revision,
+    origin,
+    appliedTime,
+    ...(round.objects.length > 0 && { objects: [...round.objects] }),
+    conditions,
+  };
+}

@@ -1,0 +1,52 @@
+/** Admission of ManifestSources: their author needs every right that the leader will use for them. */
+import { ApiError } from "../../../api/api-error.ts";
+import { isManifestSource } from "../../../api/kinds/kind-guards.ts";
+import { ofKind } from "../../../apiserver/admission/admission.ts";
+import type { ResourceAttributes } from "../../../apiserver/authorization/request-attributes.ts";
+import { sameJson } from "../../../lib/same-json.ts";
+import { acceptAnnotation, type ManifestSource } from "../contract/manifest-source.ts";
+
+interface Need extends Pick<ResourceAttributes, "verb" | "group" | "resource" | "namespace" | "name"> {
+  readonly why: string;
+}
+
+/** Any change counts: another URL gets the Secret, and another path gets the account's rights. */
+export const requireSourceRights = ofKind(isManifestSource, async ({ access }, request, source) => {
+  const { identity, resource, name, namespace = "", oldObject } = request;
+  if (oldObject !== undefined && isManifestSource(oldObject) && sameJson(orders(oldObject), orders(source)))
+    return undefined;
+  for (const { why, ...need } of needsOf(source, namespace)) {
+    const asked = { ...need, type: "resource", version: "v1", subresource: "", fields: new Map() } as const;
+    if ((await access.authorizer.authorize(identity, asked)).type === "allowed") continue;
+    const right = `${need.verb} ${need.resource}${need.group && `.${need.group}`} ${JSON.stringify(need.name)}`;
+    const user = JSON.stringify(identity.user);
+    throw ApiError.forbidden(resource, name, `${why}, so user ${user} needs the right to ${right}`);
+  }
+  return undefined;
+});
+
+function orders({ spec, metadata }: ManifestSource) {
+  return { spec, accepted: metadata.annotations?.[acceptAnnotation] };
+}
+
+function needsOf({ spec: { serviceAccountName, git, folder } }: ManifestSource, namespace: string): Need[] {
+  const core = { group: "", namespace };
+  const needs: Need[] = [
+    {
+      ...{ ...core, verb: "impersonate", resource: "serviceaccounts", name: serviceAccountName },
+      why: "the source acts as its ServiceAccount",
+    },
+  ];
+  if (git?.secretName !== undefined)
+    needs.push({
+      ...{ ...core, verb: "get", resource: "secrets", name: git.secretName },
+      why: "the source sends its Secret to the repository",
+    });
+  // Outside any namespace: the administrator of one has no right to the boards' files.
+  if (folder !== undefined)
+    needs.push({
+      ...{ group: "bramble.io", namespace: "", verb: "get", resource: "folders", name: folder },
+      why: "the source reads files of the leader",
+    });
+  return needs;
+}

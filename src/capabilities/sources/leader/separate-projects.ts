@@ -1,0 +1,81 @@
+/** Decides what a source applies of its Compose projects, which share the source's namespace. Pure. */
+
+import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
+import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
+import { leftData } from "../../compose/contract/left-data.ts";
+import {
+  clashOf,
+  type ProjectObjects,
+  separateProject,
+  withClaimNames,
+} from "../../compose/contract/separate-project.ts";
+import { type DataWorkload, workloadsAmong } from "../../compose/contract/workload-data.ts";
+import type { Snapshot, SourceProject } from "./ports.ts";
+
+export interface Separation {
+  readonly objects: readonly PlacedObject[];
+  /** Projects that are not applied, or that share data by accident. */
+  readonly failures: readonly string[];
+  /** On the Compose files. */
+  readonly notes: readonly string[];
+  /** On what this round changes. */
+  readonly warnings: readonly string[];
+}
+
+interface Namespace {
+  readonly name: string;
+  /** Its claims and workloads. */
+  readonly live: readonly PlainObject[];
+  /** Whether the source with this key is this one, or is gone. */
+  isOwnSource(key: string): boolean;
+}
+
+export function separateProjects({ objects: all, projects = [] }: Snapshot, namespace: Namespace): Separation {
+  const { live } = namespace;
+  const ofProjects = new Set(projects.flatMap(({ objects }) => objects));
+  const manifests = all.filter((object) => !ofProjects.has(object));
+  const beside = manifests
+    .map(({ object }) => object)
+    .filter(({ metadata }) => (metadata.namespace ?? namespace.name) === namespace.name);
+  const plain = workloadsAmong(beside).map(({ object }) => object);
+  const servicesOf = ({ objects }: SourceProject) =>
+    workloadsAmong(objects.map(({ object }) => object)).map(({ service }) => service);
+  // Its project has been renamed, or the service has moved to another one.
+  const mayTakeOver = ({ object, project, service }: DataWorkload) =>
+    namespace.isOwnSource(object.metadata.annotations?.[sourceAnnotation] ?? "") &&
+    !projects.some((each) => each.key === project && servicesOf(each).includes(service));
+  const running = new Set(workloadsAmong(live).map(({ service }) => service));
+  const isNew = (project: SourceProject) => !servicesOf(project).some((service) => running.has(service));
+  const objects: PlacedObject[] = [];
+  const failures: string[] = [];
+  const notes: string[] = [];
+  const warnings: string[] = [];
+  // Projects that run come first, and so keep their names.
+  for (const project of projects.toSorted((one, other) => Number(isNew(one)) - Number(isNew(other)))) {
+    const given: ProjectObjects = {
+      ...project,
+      namespace: namespace.name,
+      objects: project.objects.map(({ object }) => object),
+    };
+    const placed = (object: PlainObject | undefined, text: string) =>
+      `${(project.objects.find((each) => each.object === object) ?? project.objects[0])?.placeOf()}: ${text}`;
+    const neighbours = { live, earlier: [...plain, ...objects.map(({ object }) => object)], mayTakeOver };
+    const clash = clashOf(given, neighbours);
+    if (clash !== undefined) {
+      failures.push(placed(clash.object, `this project is not applied, because ${clash.text}`));
+      continue;
+    }
+    const separated = separateProject(given, neighbours);
+    for (const each of project.objects) {
+      const object = separated.objects.get(each.object);
+      if (object !== undefined) objects.push({ ...each, object, name: object.metadata.name ?? "" });
+    }
+    notes.push(...project.notes.map((note) => withClaimNames(note, separated.renamed)));
+    for (const { object, type, text } of separated.findings)
+      if (type !== "lends") (type === "note" ? warnings : failures).push(placed(object, text));
+    const left = leftData({ key: project.key, objects: [...separated.objects.values()], inactive: [], live });
+    warnings.push(...left.map(({ text }) => placed(undefined, text)));
+  }
+  return { objects: [...objects, ...manifests], failures, notes, warnings };
+}

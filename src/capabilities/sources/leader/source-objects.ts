@@ -1,0 +1,84 @@
+/** Reads, applies and deletes single objects for a ManifestSource, with the rights of its ServiceAccount. */
+import type { ApiReply, ApiRequest, ApiTransport } from "../../../api/exchange.ts";
+import { type PlainObject, plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { type FoundKind, findKind } from "../../../client/find-scale.ts";
+import { successBody } from "../../../client/reply.ts";
+import { objectPath } from "../../../client/resource-path.ts";
+import type { AppliedObject } from "../contract/manifest-source.ts";
+import { isWorkload } from "./plan.ts";
+import { managersAfterTakeOver, sourceManager } from "./take-over.ts";
+
+export interface Located {
+  readonly ref: AppliedObject;
+  readonly path: string;
+}
+
+/** For one round. Each request throws the `ApiError` of a refusal. */
+export class SourceObjects {
+  readonly #client: ApiClient;
+  readonly #signal: AbortSignal;
+  readonly #kinds = new Map<string, FoundKind>();
+
+  constructor(transport: ApiTransport, signal: AbortSignal) {
+    this.#client = new ApiClient(transport);
+    this.#signal = signal;
+  }
+
+  /** Undefined if the fleet does not serve the kind. The namespace is dropped for kinds that have none. */
+  async locate({ apiVersion, kind, namespace, name }: AppliedObject): Promise<Located | undefined> {
+    const key = `${apiVersion} ${kind}`;
+    const served = this.#kinds.get(key) ?? (await findKind(this.#client, apiVersion, kind, this.#signal));
+    this.#kinds.set(key, served);
+    if (served.type === "missing") return undefined;
+    const ref = { apiVersion, kind, ...(served.namespaced && { namespace }), name };
+    return { ref, path: objectPath(served, ref) };
+  }
+
+  async find({ path }: Located): Promise<PlainObject | undefined> {
+    const reply = await this.#request({ method: "GET", path });
+    return reply.status === 404 ? undefined : objectIn(reply);
+  }
+
+  /** A workload must still be as `live`, or this is a conflict: the fleet may have undone it meanwhile. */
+  async apply(
+    { path }: Located,
+    configuration: PlainObject,
+    live: PlainObject | undefined,
+  ): Promise<{ readonly object: PlainObject; readonly warnings: readonly string[] }> {
+    const pinned = live !== undefined && isWorkload(live) && { resourceVersion: await this.#takeOver(path, live) };
+    const reply = await this.#request({
+      ...{ method: "PATCH", path, contentType: "application/apply-patch+yaml" },
+      query: { fieldManager: sourceManager, fieldValidation: "Strict", force: "true" },
+      body: { ...configuration, metadata: { ...configuration.metadata, ...pinned } },
+    });
+    return { object: objectIn(reply), warnings: reply.warnings ?? [] };
+  }
+
+  async remove({ path }: Located, { metadata: { uid } }: PlainObject): Promise<void> {
+    const body = { apiVersion: "v1", kind: "DeleteOptions", propagationPolicy: "Background", preconditions: { uid } };
+    const reply = await this.#request({ method: "DELETE", path, body });
+    if (reply.status !== 404) successBody(reply);
+  }
+
+  /** Returns the object's version afterwards. */
+  async #takeOver(path: string, live: PlainObject): Promise<string | undefined> {
+    const { resourceVersion } = live.metadata;
+    const managedFields = managersAfterTakeOver(live);
+    if (managedFields === undefined) return resourceVersion;
+    const reply = await this.#request({
+      ...{ method: "PATCH", path, contentType: "application/merge-patch+json" },
+      query: { fieldManager: sourceManager },
+      body: { metadata: { resourceVersion, managedFields } },
+    });
+    return objectIn(reply).metadata.resourceVersion;
+  }
+
+  #request(request: ApiRequest): Promise<ApiReply> {
+    return this.#client.transport.request(request, this.#signal);
+  }
+}
+
+function objectIn(reply: ApiReply): PlainObject {
+  return plainObjectSchema.parse(successBody(reply));
+}

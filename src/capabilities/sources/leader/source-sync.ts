@@ -1,0 +1,193 @@
+/** One ManifestSource on the leader: reads its manifests, applies them, and writes its status. */
+
+import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
+import { jobResource } from "../../../api/kinds/batch/job.ts";
+import { eventResource } from "../../../api/kinds/event.ts";
+import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
+import { secretResource } from "../../../api/kinds/secret.ts";
+import { serviceAccountResource } from "../../../api/kinds/service-account.ts";
+import { type PlainObject, plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
+import { done, type Outcome } from "../../../client/controller.ts";
+import type { ControllerContext } from "../../../client/controller-context.ts";
+import { type EventDetails, EventRecorder } from "../../../client/event-recorder.ts";
+import { objectKey } from "../../../client/object-cache.ts";
+import { delay } from "../../../lib/clock.ts";
+import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { sameJson } from "../../../lib/same-json.ts";
+import { type ManifestSource, manifestSourceResource } from "../contract/manifest-source.ts";
+import { placeOfSource } from "../contract/manifest-source-spec.ts";
+import { applyRound } from "./apply-round.ts";
+import { objectionTo, type Round, revisionName, statusOf, type Verdict, verdictOf, withoutConsent } from "./plan.ts";
+import { type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
+import { separateProjects } from "./separate-projects.ts";
+import { SourceObjects } from "./source-objects.ts";
+
+const suspended: Verdict = { status: "Unknown", reason: "Suspended", message: "spec.suspend is set" };
+/** A new failure is checked again soon: a Secret, a binding or a kind may be created a moment after what needs it. */
+const firstRetryMs = 5_000;
+const workMsMax = 50;
+const eventsMax = 10;
+const notesMax = 20;
+/** By namespace: two sources must not both find the name of a claim free. */
+const projectRounds = new KeyedMutex();
+
+export class SourceSync {
+  readonly uid: string;
+  readonly #context: ControllerContext;
+  readonly #ports: SourcePorts;
+  readonly #reader: SourceReader;
+  readonly #events: EventRecorder;
+  readonly #settled = new Map<string, string>();
+  readonly #closing = new AbortController();
+
+  private constructor(context: ControllerContext, ports: SourcePorts, uid: string, reader: SourceReader) {
+    this.uid = uid;
+    this.#context = context;
+    this.#ports = ports;
+    this.#reader = reader;
+    this.#events = new EventRecorder(context.client, eventResource, "manifest-source", context);
+  }
+
+  /** It closes itself when `signal` aborts. */
+  static async open(context: ControllerContext, ports: SourcePorts, source: ManifestSource, signal: AbortSignal) {
+    const { uid = "", namespace = "" } = source.metadata;
+    const sync = new SourceSync(context, ports, uid, await ports.openReader(uid, namespace));
+    const close = () => void sync.close();
+    signal.addEventListener("abort", close);
+    sync.#closing.signal.addEventListener("abort", () => signal.removeEventListener("abort", close));
+    return sync;
+  }
+
+  close(): Promise<void> {
+    this.#closing.abort();
+    return this.#reader.close();
+  }
+
+  async run(source: ManifestSource, signal: AbortSignal): Promise<Outcome> {
+    if (source.spec.suspend === true) return this.#report(source, suspended, undefined, signal);
+    let snapshot: Snapshot;
+    try {
+      snapshot = await this.#read(source, signal);
+    } catch (thrown) {
+      if (!(thrown instanceof SourceError)) throw thrown;
+      const { reason, message } = thrown;
+      return this.#report(source, { status: "False", reason, message }, undefined, signal);
+    }
+    // A fetch may take minutes. A source that was deleted, suspended or changed meanwhile is already in the queue again.
+    const current = this.#current(source);
+    if (current === undefined || !sameJson(current.spec, source.spec)) return done;
+    const round = await this.#apply(source, snapshot, signal);
+    const verdict = verdictOf(revisionName(source, snapshot.revision), round);
+    return this.#report(source, verdict, { snapshot, round }, signal);
+  }
+
+  #current(source: ManifestSource): ManifestSource | undefined {
+    const current = this.#context.informers.for(manifestSourceResource).cache.get(objectKey(source));
+    return current?.metadata.uid === this.uid ? current : undefined;
+  }
+
+  /** Throws `SourceError`. */
+  async #read(source: ManifestSource, signal: AbortSignal): Promise<Snapshot> {
+    const { client } = this.#context;
+    const { spec, status } = source;
+    const { namespace } = source.metadata;
+    const { git, folder = "", serviceAccountName } = spec;
+    const missing = (kind: string, name: string) =>
+      new SourceError("NotFound", `the ${kind} ${name} does not exist: create it in the namespace ${namespace}`);
+    if (!(await client.find(serviceAccountResource, { namespace, name: serviceAccountName }, signal)))
+      throw missing("ServiceAccount", serviceAccountName);
+    const name = git?.secretName;
+    const secret = name === undefined ? undefined : await client.find(secretResource, { namespace, name }, signal);
+    if (name !== undefined && secret === undefined) throw missing("Secret", name);
+    // Another repository or branch is its author's choice, and no rewritten history.
+    const after = status.origin === placeOfSource(spec) && git?.allowRewrites !== true ? status.revision : undefined;
+    const snapshot = await (git === undefined
+      ? this.#reader.readFolder(folder, signal)
+      : this.#reader.readRepository({ git, secret: secret?.data ?? {}, after }, signal));
+    const objection = objectionTo(snapshot, source);
+    if (objection !== undefined) throw objection;
+    return snapshot;
+  }
+
+  #apply(source: ManifestSource, snapshot: Snapshot, signal: AbortSignal): Promise<Round> {
+    const { clock, informers } = this.#context;
+    const { namespace = "" } = source.metadata;
+    let pausedMs = clock.monotonicMs();
+    const options = {
+      source,
+      objects: new SourceObjects(this.#ports.actAs({ namespace, name: source.spec.serviceAccountName }), signal),
+      sourceAt: (key: string) => informers.for(manifestSourceResource).cache.get(key),
+      settled: this.#settled,
+      isRepair: snapshot.revision === source.status.revision,
+      record: (event: EventDetails) => this.#record(source, event),
+      async pause() {
+        if (clock.monotonicMs() - pausedMs < workMsMax) return;
+        await delay(clock, 0, signal);
+        pausedMs = clock.monotonicMs();
+      },
+    };
+    if (snapshot.projects === undefined) return applyRound(options, snapshot.objects);
+    return projectRounds.run(namespace, async () => {
+      const live = await this.#claimsAndWorkloads(namespace, signal);
+      const isOwnSource = (key: string) => key === objectKey(source) || (key !== "" && !options.sourceAt(key));
+      const { objects, failures, notes, warnings } = separateProjects(snapshot, { name: namespace, live, isOwnSource });
+      for (const message of warnings.slice(0, notesMax))
+        this.#record(source, { type: "Warning", reason: "ComposeNote", message });
+      return { ...(await applyRound(options, objects, failures)), notes };
+    });
+  }
+
+  /** With the leader's rights, because a source's account need not be allowed to list. No cache, which may lag. */
+  async #claimsAndWorkloads(namespace: string, signal: AbortSignal): Promise<readonly PlainObject[]> {
+    const { client } = this.#context;
+    const lists = await Promise.all([
+      client.list(persistentVolumeClaimResource, { namespace }, signal),
+      client.list(deploymentResource, { namespace }, signal),
+      client.list(daemonSetResource, { namespace }, signal),
+      client.list(statefulSetResource, { namespace }, signal),
+      client.list(jobResource, { namespace }, signal),
+    ]);
+    return lists.flatMap(({ items }) => items.map((item) => plainObjectSchema.parse(item)));
+  }
+
+  async #report(
+    source: ManifestSource,
+    verdict: Verdict,
+    applied: Parameters<typeof statusOf>[2],
+    signal: AbortSignal,
+  ): Promise<Outcome> {
+    const { client, clock, informers } = this.#context;
+    const status = statusOf(source, verdict, applied, clock.nowMs());
+    const isChanged = !sameJson(status, source.status);
+    const current = this.#current(source);
+    if (current === undefined) return done;
+    const metadata =
+      applied?.round.failures.length === 0 ? withoutConsent(current, applied.snapshot.revision) : undefined;
+    if (isChanged || metadata !== undefined) {
+      const next = { ...current, ...(metadata && { metadata }), status };
+      const written = await client.updateStatus(manifestSourceResource, next, signal);
+      await informers.for(manifestSourceResource).caughtUp(written.metadata.resourceVersion, signal);
+      const { reason, message } = verdict;
+      const type = verdict.status === "False" ? "Warning" : "Normal";
+      const { failures = [], undone = [] } = applied?.round ?? {};
+      const further = (failures.length > 0 ? failures : undone).slice(1, eventsMax);
+      for (const text of [message, ...further]) this.#record(source, { type, reason, message: text });
+      for (const note of applied?.round.notes?.slice(0, notesMax) ?? [])
+        this.#record(source, { type: "Warning", reason: "ComposeNote", message: note });
+    }
+    if (verdict === suspended) return done;
+    const isNewFailure = verdict.status === "False" && !sameJson(reasonsOf(status), reasonsOf(source.status));
+    return { kind: "after", delayMs: isNewFailure ? firstRetryMs : source.spec.intervalSeconds * 1_000 };
+  }
+
+  #record(source: ManifestSource, event: EventDetails): void {
+    this.#events.record(source, { ...event, message: oneLine(event.message, 1_000) });
+  }
+}
+
+function reasonsOf({ conditions = [] }: ManifestSource["status"]): unknown {
+  return conditions.map(({ reason }) => reason);
+}

@@ -1,0 +1,80 @@
+/**
+ * Server-side apply removes only fields that the applier owns alone. So before a source applies a workload, it takes over
+ * what people and the automatic rollback have written into the pod template. Otherwise the pods would run a mix. Pure.
+ */
+import { isPlainObject } from "../../../api/meta/schema.ts";
+import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { undoneAnnotation } from "../../rollouts/contract/annotations.ts";
+
+export const sourceManager = "bramble-source";
+
+type Managers = NonNullable<PlainObject["metadata"]["managedFields"]>;
+/** `fieldsV1`: a tree whose leaves are empty. */
+type Fields = Readonly<Record<string, unknown>>;
+
+/** People, and the leader, which writes templates only to go back. Other managers are programs that mean what they add. */
+const overruled = /^(kubectl(-.*)?|bramble(-controller|-rollback)?)$/;
+const template = ["f:spec", "f:template"];
+/** Removing it would restart the pods a second time. */
+const restartMark = [...template, "f:metadata", "f:annotations", "f:kubectl.kubernetes.io/restartedAt"];
+/** It must go with the next template, also where that equals the one that the fleet went back to. */
+const undoneMark = ["f:metadata", "f:annotations", `f:${undoneAnnotation}`];
+
+/** The managers of `live` after that; undefined if there is nothing to take over. */
+export function managersAfterTakeOver({ apiVersion, metadata }: PlainObject): Managers | undefined {
+  const { managedFields = [] } = metadata;
+  const own = managedFields.find(({ manager, operation }) => manager === sourceManager && operation === "Apply");
+  let taken: Fields = {};
+  const others = managedFields
+    .filter((entry) => entry !== own)
+    .map((entry) => {
+      const fields = fieldsOf(entry);
+      const inTemplate = overruled.test(entry.manager ?? "") ? only(fields, template) : {};
+      const part = union(without(inTemplate, only(fields, restartMark)), only(fields, undoneMark));
+      taken = union(taken, part);
+      return { ...entry, fieldsV1: without(fields, part) };
+    });
+  if (isEmpty(taken)) return undefined;
+  const base = own ?? { manager: sourceManager, operation: "Apply", apiVersion, fieldsType: "FieldsV1" };
+  return [{ ...base, fieldsV1: union(fieldsOf(base), taken) }, ...others.filter(({ fieldsV1 }) => !isEmpty(fieldsV1))];
+}
+
+function fieldsOf(entry: Managers[number]): Fields {
+  return below(entry, "fieldsV1");
+}
+
+function below(fields: Fields, key: string): Fields {
+  const value = fields[key];
+  return isPlainObject(value) ? value : {};
+}
+
+function isEmpty(fields: Fields): boolean {
+  return Object.keys(fields).length === 0;
+}
+
+/** The branch at `path`, with the way to it. */
+function only(fields: Fields, [key, ...rest]: readonly string[]): Fields {
+  if (key === undefined) return fields;
+  const inner = only(below(fields, key), rest);
+  return Object.hasOwn(fields, key) && (rest.length === 0 || !isEmpty(inner)) ? { [key]: inner } : {};
+}
+
+function without(fields: Fields, removed: Fields): Fields {
+  return Object.fromEntries(
+    Object.entries(fields).flatMap(([key, value]) => {
+      if (!Object.hasOwn(removed, key)) return [[key, value]];
+      const rest = without(below(fields, key), below(removed, key));
+      return isEmpty(rest) ? [] : [[key, rest]];
+    }),
+  );
+}
+
+/** A leaf that gets fields below it stays owned itself, which `.` says. */
+function union(one: Fields, other: Fields): Fields {
+  const merged = Object.keys(other).map((key) => {
+    const [first, second] = [below(one, key), below(other, key)];
+    const losesLeaf = Object.hasOwn(one, key) && isEmpty(first) !== isEmpty(second);
+    return [key, { ...(losesLeaf && { ".": {} }), ...union(first, second) }];
+  });
+  return { ...one, ...Object.fromEntries(merged) };
+}

@@ -1,0 +1,133 @@
+/** Converts the Compose files of a source. It reads only the files that they name, and none outside the source. */
+import { posix } from "node:path";
+import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
+import { type Converted, convertProject } from "../../compose/contract/convert/convert-project.ts";
+import { composeFileNames, hasManifestKeys, isComposeFile } from "../../compose/contract/is-compose.ts";
+import { loadProject } from "../../compose/contract/load/load-project.ts";
+import { ComposeError, noteText } from "../../compose/contract/notes.ts";
+import { isWithin, type ProjectFiles } from "../../compose/contract/project-files.ts";
+import { SourceError, type SourceProject } from "../leader/ports.ts";
+import {
+  checkSizes,
+  type FileTree,
+  limits,
+  type Resolved,
+  resolve,
+  type SourceContent,
+  tooLarge,
+} from "./manifest-tree.ts";
+
+/** Where the source's root is for the converter. No absolute path of a board is below it. */
+const root = "/.source";
+/** A round ends at the first file that it needs and lacks. */
+const roundsMax = 100;
+
+export async function withProjects(
+  tree: FileTree,
+  files: readonly ManifestFile[],
+  namespace: string,
+): Promise<SourceContent> {
+  const lazy = new LazyFiles(tree, files);
+  const candidates = files.filter(({ path, bytes }) => isComposeFile(path, bytes)).map(({ path }) => `${root}/${path}`);
+  const usual = [...Map.groupBy(candidates, posix.dirname)].flatMap(([folder, paths]) =>
+    composeFileNames
+      .map((name) => `${folder}/${name}`)
+      .filter((path) => paths.includes(path))
+      .slice(0, 1),
+  );
+  const folders = usual.map(posix.dirname);
+  const isOfProject = (path: string) => folders.some((folder) => isWithin(folder, path));
+  const projects: SourceProject[] = [];
+  // Outer ones first: they may include the others.
+  for (const path of [
+    ...usual.toSorted((one, other) => one.length - other.length),
+    ...candidates.filter((each) => !isOfProject(each)),
+  ]) {
+    if (lazy.used.has(path)) continue;
+    const converted = await lazy.complete((files) => {
+      const defaultName = posix.dirname(path) === root ? namespace : undefined;
+      return convertProject(loadProject({ files, paths: [path], workingFolder: root, defaultName }), { namespace });
+    });
+    const objects = converted.objects.map(({ object, at }) => ({
+      object,
+      name: object.metadata.name ?? "",
+      placeOf: () => `${at.file}:${at.line}`,
+    }));
+    projects.push({ key: converted.key, shared: converted.shared, objects, notes: converted.notes.map(noteText) });
+  }
+  const isManifest = ({ path, bytes }: ManifestFile) =>
+    !lazy.used.has(`${root}/${path}`) && (hasManifestKeys(bytes) || !isOfProject(`${root}/${path}`));
+  return { files: files.filter(isManifest), projects };
+}
+
+/** The converter reads synchronously. So it runs again with the files that it has missed, until it misses none. */
+class LazyFiles {
+  /** The files whose content a conversion has read. */
+  readonly used = new Set<string>();
+  readonly #tree: FileTree;
+  readonly #entries = new Map<
+    string,
+    (Resolved & { readonly names: readonly string[]; readonly size: number }) | undefined
+  >();
+  readonly #contents: Map<string, Uint8Array>;
+
+  constructor(tree: FileTree, known: readonly ManifestFile[]) {
+    this.#tree = tree;
+    this.#contents = new Map(known.map(({ path, bytes }) => [path, bytes]));
+  }
+
+  /** Throws `SourceError`. */
+  async complete(convert: (files: ProjectFiles) => Converted): Promise<Converted> {
+    for (let round = 0; round < roundsMax; round += 1) {
+      const [missedEntries, missedContents] = [new Set<string>(), new Set<string>()];
+      const entry = (path: string) => {
+        if (!isWithin(root, path)) throw new Error(`it is outside ${this.#tree.name}`);
+        if (!this.#entries.has(path)) missedEntries.add(path);
+        return this.#entries.get(path);
+      };
+      const files: ProjectFiles = {
+        stat(path) {
+          const found = entry(path);
+          return found && { type: found.type === "submodule" ? "other" : found.type, size: found.size };
+        },
+        list: (path) => entry(path)?.names ?? [],
+        read: (path) => {
+          const real = entry(path)?.path ?? "";
+          this.used.add(path);
+          if (!this.#contents.has(real)) missedContents.add(real);
+          return this.#contents.get(real) ?? new Uint8Array();
+        },
+      };
+      const isComplete = () => missedEntries.size + missedContents.size === 0;
+      try {
+        const converted = convert(files);
+        if (isComplete()) return converted;
+      } catch (thrown) {
+        if (!(thrown instanceof ComposeError)) throw thrown;
+        if (isComplete()) throw new SourceError("InvalidManifest", thrown.message);
+      }
+      await this.#load([...missedEntries], [...missedContents]);
+    }
+    throw tooLarge("a Compose file names files that are nested too deep");
+  }
+
+  async #load(paths: readonly string[], contents: readonly string[]): Promise<void> {
+    const found = new Map<string, Resolved | undefined>();
+    const find = (path: string) => resolve(this.#tree, ".", posix.relative(root, path));
+    for (const path of paths) found.set(path, await find(path));
+    const files = [...found.values()].flatMap((each) => (each?.type === "file" ? each.path : []));
+    const sizes = await this.#tree.sizesOf(files);
+    for (const [path, entry] of found) {
+      const names = entry?.type === "folder" ? await this.#tree.namesIn(entry.path) : [];
+      this.#entries.set(path, entry && { ...entry, names, size: sizes[files.indexOf(entry.path)] ?? 0 });
+    }
+    if (this.#entries.size > limits.entries) throw tooLarge(`Compose files name more than ${limits.entries} files`);
+    const small = files.filter((path, index) => (sizes[index] ?? 0) <= smallBytes && !this.#contents.has(path));
+    for (const { path, bytes } of await this.#tree.read([...new Set([...contents, ...small])]))
+      this.#contents.set(path, bytes);
+    checkSizes([...this.#contents].map(([path, { length }]) => ({ path, size: length })));
+  }
+}
+
+/** Read before the converter asks for it, which saves a round. */
+const smallBytes = 8_192;

@@ -1,0 +1,54 @@
+/** Turns the Secret of a ManifestSource into the settings with which git reaches its repository. */
+import { join } from "node:path";
+import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import { isolatedSsh } from "../../../platform/host/isolated-ssh.ts";
+import { isHttps } from "../contract/manifest-source-spec.ts";
+import { type RepositoryRequest, SourceError } from "../leader/ports.ts";
+
+export interface GitAccess {
+  readonly config: Readonly<Record<string, string>>;
+  readonly environment: Readonly<Record<string, string>>;
+  /** By path; they must exist while git runs. */
+  readonly files: Readonly<Record<string, string>>;
+}
+
+/** The values reach the shell as variables only. */
+const credentialHelper = String.raw`!f() { test "$1" != get || printf 'username=%s\npassword=%s\n' "$SOURCE_USER" "$SOURCE_PASSWORD"; }; f`;
+
+/** `directory`: for the files. Throws `SourceError` where the Secret cannot be used. */
+export function gitAccess({ git, secret }: RepositoryRequest, directory: string): GitAccess {
+  const fault = (why: string) => new SourceError("AccessDenied", `the Secret ${git.secretName} ${why}`);
+  const textOf = (key: string) => {
+    try {
+      const bytes = Buffer.from(secret[key] ?? "", "base64");
+      return textOfBytes(bytes).replaceAll(/\r\n?/g, "\n").replace(/\n+$/, "") || undefined;
+    } catch {
+      throw fault(`has no text in its key ${key}: save the file as UTF-8`);
+    }
+  };
+  if (!isHttps(git.url)) {
+    const [key, hosts] = [textOf("ssh-privatekey"), textOf("known_hosts")];
+    if (key === undefined) throw fault("lacks the key ssh-privatekey: add the private key, without a passphrase");
+    if (hosts === undefined) throw fault("lacks the key known_hosts: add what `ssh-keyscan` prints for the server");
+    const { command, files } = isolatedSsh(key, hosts, directory);
+    return {
+      config: { "ssh.variant": "ssh" },
+      environment: { GIT_ALLOW_PROTOCOL: "ssh", GIT_SSH_COMMAND: command },
+      files,
+    };
+  }
+  const [user = "git", password, ca] = [textOf("username"), textOf("token") ?? textOf("password"), textOf("ca.crt")];
+  if (git.secretName !== undefined && password === undefined && ca === undefined)
+    throw fault("has nothing for HTTPS: give it the key token, password or ca.crt");
+  if (/\p{Cc}/u.test(`${user}${password}`)) throw fault("has several lines in its user, token or password: keep one");
+  const caFile = join(directory, "ca.crt");
+  return {
+    config: {
+      // For this server only, so that a redirection to another one does not get the password.
+      ...(password !== undefined && { [`credential.${new URL(git.url).origin}.helper`]: credentialHelper }),
+      ...(ca !== undefined && { "http.sslCAInfo": caFile }),
+    },
+    environment: { GIT_ALLOW_PROTOCOL: "https", SOURCE_USER: user, SOURCE_PASSWORD: password ?? "" },
+    files: ca === undefined ? {} : { [caFile]: `${ca}\n` },
+  };
+}

@@ -1,0 +1,229 @@
+/**
+ * One visit to a source's repository. Its local copy is bare and shallow, and has only the files that were needed. It stays
+ * between visits, so that a new commit costs only its changes.
+ */
+
+import { chmod, lchown, mkdir, readdir, rm, stat, writeFile } from "node:fs/promises";
+import { dirname, join, posix } from "node:path";
+import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { installProgram } from "../../../platform/host/install-program.ts";
+import { isInstalled } from "../../../platform/host/run-command.ts";
+import { isHttps, refOf } from "../contract/manifest-source-spec.ts";
+import { type RepositoryRequest, SourceError } from "../leader/ports.ts";
+import { type GitAccess, gitAccess } from "./git-access.ts";
+import { gitFailure, unreachable } from "./git-failure.ts";
+import { checkSizes, type EntryType, type FileTree, limits, type SourceContent } from "./manifest-tree.ts";
+import { gitUser, runGit } from "./run-git.ts";
+import { sourceContent } from "./source-content.ts";
+
+const askTimeoutMs = 60_000;
+const fetchTimeoutMs = 600_000;
+/** How many commits are fetched, step by step, in search of the one that was applied last. */
+const depths = [10, 100, 1_000];
+const entryTypes: Readonly<Record<string, EntryType>> = {
+  "04": "folder",
+  "10": "file",
+  "12": "link",
+  "16": "submodule",
+};
+const localRef = "refs/source";
+
+/** All methods throw `SourceError`. */
+export class GitSession {
+  readonly #directory: string;
+  readonly #request: RepositoryRequest;
+  readonly #access: GitAccess;
+  readonly #signal: AbortSignal;
+
+  private constructor(directory: string, request: RepositoryRequest, signal: AbortSignal) {
+    this.#directory = directory;
+    this.#request = request;
+    this.#access = gitAccess(request, directory);
+    this.#signal = signal;
+  }
+
+  /** The Secret's files exist only while `use` runs. */
+  static async during<T>(
+    directory: string,
+    request: RepositoryRequest,
+    signal: AbortSignal,
+    use: (session: GitSession) => Promise<T>,
+  ): Promise<T> {
+    const session = new GitSession(directory, request, signal);
+    const files = Object.entries(session.#access.files);
+    try {
+      await prepare(directory, request.git.url, files);
+      return await use(session);
+    } finally {
+      for (const [path] of files) await rm(path, { force: true });
+    }
+  }
+
+  /** What the branch or tag points to now. This is all that an unchanged repository is asked. */
+  async tip(): Promise<string> {
+    const { git } = this.#request;
+    const [ref, noun] = [refOf(git), git.tag === undefined ? "branch" : "tag"];
+    const listed = await this.#text([
+      "ls-remote",
+      git.tag === undefined ? "--heads" : "--tags",
+      "--refs",
+      "--",
+      git.url,
+    ]);
+    const tips = new Map(Array.from(listed.matchAll(/^([\da-f]+)\t(.+)$/gm), ([, id, name = ""]) => [name, id]));
+    const tip = tips.get(ref);
+    if (tip !== undefined) return tip;
+    const short = (name: string) => name.split("/").slice(2).join("/");
+    const others = [...tips.keys()].slice(0, 5).map(short).join(", ");
+    const remedy = others === "" ? "push it" : `push it, or set spec.git.${noun} to another one, such as ${others}`;
+    throw new SourceError("NotFound", `${git.url} has no ${noun} ${short(ref)}: ${remedy}`);
+  }
+
+  /** Fetches the newest commit, and returns it. */
+  async fetch(): Promise<string> {
+    if ((await this.#packedBytes()) > limits.downloadBytes / 4) await this.discard();
+    await this.#text(["init", "--quiet", "--bare", "--template="]);
+    await this.#text(["config", "--", "remote.origin.url", this.#request.git.url]);
+    await this.#fetchCommits(1);
+    return (await this.#text(["rev-parse", "--verify", `${localRef}^{commit}`])).trim();
+  }
+
+  /** The manifests of a fetched commit, with their paths in the repository. */
+  async content(commit: string, namespace: string): Promise<SourceContent> {
+    const listed = await this.#text(["ls-tree", "-r", "-t", "-z", commit]);
+    const entries = new Map(
+      Array.from(listed.matchAll(/(\d\d)\d+ \w+ (\w+)\t([^\0]+)\0/g), ([, mode = "", id = "", path = ""]) => [
+        path,
+        { id, type: entryTypes[mode] },
+      ]),
+    );
+    const folders = Map.groupBy(entries.keys(), (path) => posix.dirname(path));
+    const missing = new Set((await this.#text(["rev-list", "--objects", "--missing=print", "-1", commit])).split("\n"));
+    const withIds = (paths: readonly string[]) => paths.map((path) => ({ path, id: entries.get(path)?.id ?? "" }));
+    const read = (paths: readonly string[]) => this.#read(withIds(paths), missing);
+    const tree: FileTree = {
+      name: "the repository",
+      typeOf: async (path) => (path === "." ? "folder" : entries.get(path)?.type),
+      namesIn: async (folder) => (folders.get(folder) ?? []).map((path) => posix.basename(path)),
+      targetOf: async (link) => new TextDecoder().decode((await read([link]))[0]?.bytes),
+      sizesOf: (paths) => this.#sizes(withIds(paths), missing),
+      read,
+    };
+    return sourceContent(tree, this.#request.git.path ?? ".", namespace);
+  }
+
+  /** Whether `ancestor` is in the recent history of the fetched `commit`. */
+  async descends(commit: string, ancestor: string): Promise<boolean> {
+    // A commit names its parents, also where they have not been fetched.
+    const [header = ""] = (await this.#text(["cat-file", "commit", commit])).split("\n\n", 1);
+    if (commit === ancestor || header.split("\n").includes(`parent ${ancestor}`)) return true;
+    for (const depth of depths) {
+      await this.#fetchCommits(depth);
+      const history = (await this.#text(["rev-list", commit])).trim().split("\n");
+      if (history.includes(ancestor)) return true;
+      if (history.length < depth) break;
+    }
+    return false;
+  }
+
+  discard(): Promise<void> {
+    return rm(join(this.#directory, "repository"), { recursive: true, force: true });
+  }
+
+  async #fetchCommits(depth: number): Promise<void> {
+    await this.#fetch([`--depth=${depth}`, "origin", `+${refOf(this.#request.git)}:${localRef}`]);
+  }
+
+  /** A server that does not know the filter sends all files of the commit. */
+  async #fetch(args: readonly string[], input?: string): Promise<void> {
+    const options = ["--quiet", "--no-tags", "--no-recurse-submodules", "--no-write-fetch-head", "--filter=blob:none"];
+    // Otherwise the server would conclude from our commits that we have their files.
+    const negotiation = input === undefined ? [] : ["-c", "fetch.negotiationAlgorithm=noop"];
+    await this.#run([...negotiation, "fetch", ...options, ...args], input, fetchTimeoutMs);
+    if ((await this.#packedBytes()) > 2 * limits.downloadBytes) throw this.#tooLarge();
+  }
+
+  /** `missing` has `?ID` for each file that has not been fetched. */
+  async #sizes(files: readonly Blob[], missing: Set<string>): Promise<readonly number[]> {
+    const wanted = files.filter(({ id }) => missing.delete(`?${id}`));
+    if (wanted.length > 0) await this.#fetch(["--stdin", "origin"], lines(wanted));
+    const sizes = (await this.#run(["cat-file", "--batch-check=%(objectsize)"], lines(files))).toString().split("\n");
+    return files.map((_, index) => Number(sizes[index]));
+  }
+
+  async #read(files: readonly Blob[], missing: Set<string>): Promise<ManifestFile[]> {
+    const sizes = await this.#sizes(files, missing);
+    const sized = files.map(({ path }, index) => ({ path, size: sizes[index] ?? 0 }));
+    checkSizes(sized);
+    // Each file comes between two line ends.
+    const output = await this.#run(["cat-file", "--batch="], lines(files));
+    let end = -1;
+    return sized.map(({ path, size }) => {
+      const start = end + 2;
+      end = start + size;
+      return { path, bytes: output.subarray(start, end) };
+    });
+  }
+
+  async #text(args: readonly string[]): Promise<string> {
+    return (await this.#run(args)).toString();
+  }
+
+  async #run(args: readonly string[], input?: string, timeoutMs = askTimeoutMs): Promise<Buffer> {
+    const { url } = this.#request.git;
+    const run = { directory: this.#directory, access: this.#access, signal: this.#signal, timeoutMs, input };
+    const result = await runGit(args, run);
+    if (result.type === "done") return result.output;
+    if (result.type === "late") throw unreachable(url, `no complete answer within ${timeoutMs / 1_000} s`);
+    const isFull = (await this.#packSizes()).some((size) => size >= limits.downloadBytes);
+    if (result.type === "tooLarge" || isFull || /out of memory|No space left/i.test(result.stderr))
+      throw this.#tooLarge();
+    throw gitFailure(url, result.stderr);
+  }
+
+  #tooLarge(): SourceError {
+    return new SourceError(
+      "TooLarge",
+      `${this.#request.git.url} needs a download of more than 16 MB, or more memory than the leader has: keep the manifests in a smaller repository, or set uploadpack.allowFilter on its server`,
+    );
+  }
+
+  async #packedBytes(): Promise<number> {
+    return (await this.#packSizes()).reduce((sum, size) => sum + size, 0);
+  }
+
+  async #packSizes(): Promise<number[]> {
+    const packs = join(this.#directory, "repository/objects/pack");
+    const names = await readdir(packs).catch(() => []);
+    return Promise.all(names.map(async (name) => (await stat(join(packs, name))).size));
+  }
+}
+
+async function prepare(directory: string, url: string, files: readonly [path: string, text: string][]): Promise<void> {
+  const own = (path: string) => gitUser && lchown(path, gitUser.uid, gitUser.gid);
+  try {
+    if (!isInstalled("git")) await installProgram("git", "git ca-certificates");
+    if (!isHttps(url) && !isInstalled("ssh")) await installProgram("openssh-client");
+    await mkdir(directory, { recursive: true, mode: 0o700 });
+    await chmod(dirname(directory), 0o711);
+    await own(directory);
+    for (const [path, text] of files) {
+      // The directory belongs to git's user, so a link may be in the file's place.
+      await rm(path, { force: true });
+      await writeFile(path, text, { mode: 0o600, flag: "wx" });
+      await own(path);
+    }
+  } catch (thrown) {
+    throw new SourceError("Unreachable", `the leader cannot run git: ${messageOf(thrown)}`);
+  }
+}
+
+interface Blob {
+  readonly path: string;
+  readonly id: string;
+}
+
+function lines(files: readonly Blob[]): string {
+  return files.map(({ id }) => `${id}\n`).join("");
+}

@@ -1,0 +1,113 @@
+/** Finds the manifests in a tree of files, be it a commit or a folder. Links are followed only within the tree. */
+
+import { posix } from "node:path";
+import { isManifestName } from "../../../api/rules/manifests/manifest-object.ts";
+import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
+import { SourceError, type SourceProject } from "../leader/ports.ts";
+
+export type EntryType = "file" | "folder" | "link" | "submodule" | "other";
+
+/** Paths are relative to the root, which is ".", and lead through no link. */
+export interface FileTree {
+  /** What the root is, for messages: "the repository". */
+  readonly name: string;
+  /** Undefined if nothing is there. */
+  typeOf(path: string): Promise<EntryType | undefined>;
+  namesIn(folder: string): Promise<readonly string[]>;
+  targetOf(link: string): Promise<string>;
+  sizesOf(files: readonly string[]): Promise<readonly number[]>;
+  /** Throws `SourceError` for files that are too large. */
+  read(files: readonly string[]): Promise<ManifestFile[]>;
+}
+
+export interface SourceContent {
+  /** The manifests. */
+  readonly files: readonly ManifestFile[];
+  /** Of the Compose files. */
+  readonly projects?: readonly SourceProject[];
+}
+
+export const limits = {
+  fileBytes: 1_000_000,
+  manifestBytes: 4_000_000,
+  objects: 500,
+  entries: 5_000,
+  downloadBytes: 16_000_000,
+} as const;
+
+const linksMax = 20;
+
+/** The real paths of the manifests in `folder` and below, in order. Hidden names are skipped. Throws `SourceError`. */
+export async function manifestPaths(tree: FileTree, folder: string): Promise<string[]> {
+  const found: string[] = [];
+  const seen = new Set<string>();
+  let entries = 0;
+  const visit = async (shown: string, { path, type }: Resolved): Promise<void> => {
+    if (type === "submodule")
+      throw invalid(`${shown} is a submodule, which is not fetched: give it a source of its own`);
+    const isWanted = type === "folder" || isManifestName(shown);
+    if (!isWanted || seen.has(path)) return;
+    seen.add(path);
+    if (type === "other") throw invalid(`${shown} is not a regular file: remove it`);
+    if (type === "file") found.push(path);
+    for (const name of type === "folder" ? (await tree.namesIn(path)).toSorted() : []) {
+      if (name.startsWith(".")) continue;
+      if (++entries > limits.entries) throw tooLarge(`there are more than ${limits.entries} files in ${folder}`);
+      const inner = posix.join(path, name);
+      const resolved = await resolve(tree, path, name);
+      if (resolved === undefined) throw invalid(`the link ${inner} leads nowhere: remove it`);
+      await visit(inner, resolved);
+    }
+  };
+  const start = await resolve(tree, ".", folder);
+  if (start?.type !== "folder")
+    throw new SourceError("Empty", `${tree.name} has no folder ${folder}: restore it, or correct the source's path`);
+  await visit(folder, start);
+  return found;
+}
+
+export interface Resolved {
+  readonly path: string;
+  readonly type: Exclude<EntryType, "link">;
+}
+
+/** Follows `relative` from a folder, one name at a time as the kernel does. Undefined if nothing is there. */
+export async function resolve(tree: FileTree, from: string, relative: string): Promise<Resolved | undefined> {
+  const names = relative.split("/");
+  let current: Resolved = { path: from, type: "folder" };
+  let link = "";
+  const outside = () => invalid(`the link ${link} leads outside ${tree.name}: replace it by the files themselves`);
+  for (let links = 0, name = names.shift(); name !== undefined; name = names.shift()) {
+    if (name === "" || name === ".") continue;
+    const path = posix.join(current.path, name);
+    if (path === "..") throw outside();
+    const type: EntryType | undefined = current.type === "folder" ? await tree.typeOf(path) : undefined;
+    if (type === undefined) return undefined;
+    if (type !== "link") {
+      current = { path, type };
+      continue;
+    }
+    link ||= path;
+    if (++links > linksMax) throw invalid(`the link ${link} leads in a circle: remove it`);
+    const target = await tree.targetOf(path);
+    if (target.startsWith("/")) throw outside();
+    names.unshift(...target.split("/"));
+  }
+  return current;
+}
+
+/** Throws `SourceError` for files that are too large, before they are read. */
+export function checkSizes(files: readonly { readonly path: string; readonly size: number }[]): void {
+  const large = files.find(({ size }) => size > limits.fileBytes);
+  if (large !== undefined) throw new SourceError("TooLarge", `${large.path} is larger than 1 MB: split the file`);
+  if (files.reduce((sum, { size }) => sum + size, 0) > limits.manifestBytes)
+    throw tooLarge("the manifests are larger than 4 MB");
+}
+
+export function tooLarge(what: string): SourceError {
+  return new SourceError("TooLarge", `${what}: name a narrower folder, or divide it among several sources`);
+}
+
+function invalid(message: string): SourceError {
+  return new SourceError("InvalidManifest", message);
+}

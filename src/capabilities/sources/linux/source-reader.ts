@@ -1,0 +1,137 @@
+/** Reads the manifests of one ManifestSource. What a commit or a folder holds is fetched and parsed only once. */
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { setImmediate as otherWork } from "node:timers/promises";
+import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
+import { objectsOfFile } from "../../../api-machinery/manifests/objects-of-file.ts";
+import { type Clock, delay } from "../../../lib/clock.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { shortRevision } from "../contract/manifest-source.ts";
+import { placeOfRepository } from "../contract/manifest-source-spec.ts";
+import { type RepositoryRequest, type Snapshot, SourceError, type SourceReader } from "../leader/ports.ts";
+import { GitSession } from "./git-session.ts";
+import { limits, type SourceContent, tooLarge } from "./manifest-tree.ts";
+import { type FolderContent, readFolder } from "./read-folder.ts";
+
+export interface SourceReaderOptions {
+  /** In memory; the reader makes a directory of its own in it. */
+  readonly directory: string;
+  readonly uid: string;
+  /** The source's. */
+  readonly namespace: string;
+  /** The name of this board. */
+  readonly board: string;
+  readonly clock: Clock;
+}
+
+/** A folder counts once it has not changed for this long, so that a half-copied one prunes nothing. */
+const settleMs = 2_000;
+const settleTriesMax = 30;
+
+export function sourceReader({ directory, uid, namespace, board, clock }: SourceReaderOptions): SourceReader {
+  const home = join(directory, uid);
+  /** The last reading, or its mistake. `after`: the commit that was asked for among its ancestors. */
+  let known:
+    | { readonly key: string; readonly after?: string | undefined; readonly result: Snapshot | SourceError }
+    | undefined;
+  const resultOf = (result: Snapshot | SourceError) => {
+    if (result instanceof SourceError) throw result;
+    return result;
+  };
+
+  async function settledFolder(folder: string, first: FolderContent, signal: AbortSignal): Promise<FolderContent> {
+    for (let [content, tries] = [first, 0]; tries < settleTriesMax; tries += 1) {
+      await delay(clock, settleMs, signal);
+      const next = await readFolder(folder, board, namespace);
+      if (next.digest === content.digest) return next;
+      content = next;
+    }
+    throw new SourceError("InvalidManifest", `the manifests in ${folder} keep changing: stop what writes them`);
+  }
+
+  return {
+    readRepository: (request, signal) =>
+      GitSession.during(home, request, signal, async (session) => {
+        const { git, after } = request;
+        const key = JSON.stringify([placeOfRepository(git), git.path, await session.tip()]);
+        if (known?.key === key) {
+          const { result } = known;
+          if (result instanceof SourceError || known.after === after) return resultOf(result);
+          if (after === undefined || after === result.revision) return { ...result, isRewritten: false };
+        }
+        known = { key, after, result: await readCommit(session, request, namespace) };
+        return resultOf(known.result);
+      }),
+
+    async readFolder(folder, signal) {
+      let content = await readFolder(folder, board, namespace);
+      const keyOf = () => `${folder} ${content.digest}`;
+      if (known?.key !== keyOf()) {
+        content = await settledFolder(folder, content, signal);
+        const base = { revision: content.digest, origin: `${board}:${folder}` };
+        known = { key: keyOf(), result: await parse(content).then((parsed) => ({ ...base, ...parsed }), lasting) };
+      }
+      return { ...resultOf(known.result), changedMs: content.changedMs };
+    },
+
+    close: () => rm(home, { recursive: true, force: true, maxRetries: 3 }).catch(() => {}),
+  };
+}
+
+/** Returns the mistakes that the commit itself has, and throws those that another try may not have. */
+async function readCommit(
+  session: GitSession,
+  { git, after }: RepositoryRequest,
+  namespace: string,
+): Promise<Snapshot | SourceError> {
+  let prefix = "";
+  try {
+    const revision = await session.fetch();
+    prefix = `commit ${shortRevision(revision)} is not applied: `;
+    const parsed = await parse(await session.content(revision, namespace));
+    const isRewritten = after !== undefined && !(await descends(session, revision, after));
+    return { revision, origin: placeOfRepository(git), ...parsed, isRewritten };
+  } catch (thrown) {
+    // A git that was stopped leaves locks and parts of downloads.
+    if (!(thrown instanceof SourceError && thrown.reason === "InvalidManifest")) await session.discard();
+    const { reason, message } = lasting(thrown);
+    return new SourceError(reason, prefix + message);
+  }
+}
+
+/** A history that is too large to search does not show the earlier commit either. */
+async function descends(session: GitSession, commit: string, ancestor: string): Promise<boolean> {
+  try {
+    return await session.descends(commit, ancestor);
+  } catch (thrown) {
+    lasting(thrown);
+    await session.discard();
+    return false;
+  }
+}
+
+/** Throws again what may pass without a change of the manifests. */
+function lasting(thrown: unknown): SourceError {
+  const isLasting = thrown instanceof SourceError && ["InvalidManifest", "TooLarge", "Empty"].includes(thrown.reason);
+  if (!isLasting) throw thrown;
+  return thrown;
+}
+
+async function parse({ files, projects }: SourceContent): Promise<Pick<Snapshot, "objects" | "projects">> {
+  const objects: PlacedObject[] = projects?.flatMap((project) => project.objects) ?? [];
+  const tooMany = () => tooLarge(`there are more than ${limits.objects} objects`);
+  if (objects.length > limits.objects) throw tooMany();
+  try {
+    for (const file of files) {
+      await otherWork();
+      for (const object of objectsOfFile(file)) {
+        if (objects.push(object) > limits.objects) throw tooMany();
+        // The leader's heartbeats must not wait for all of it.
+        await otherWork();
+      }
+    }
+  } catch (thrown) {
+    throw thrown instanceof UsageError ? new SourceError("InvalidManifest", thrown.message) : thrown;
+  }
+  return { objects, ...(projects && { projects }) };
+}

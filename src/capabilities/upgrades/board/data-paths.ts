@@ -1,0 +1,31 @@
+/** Lists the places on a board where its workloads keep data. Pure. */
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+
+export interface DataPath {
+  readonly path: string;
+  /** For messages: `the pod home/mosquitto`. */
+  readonly user: string;
+  readonly isReadOnly: boolean;
+}
+
+/** Without volumes that have a relative path: those lie in the board's data directory. */
+export function dataPathsOf(pods: Iterable<Pod>, volumes: readonly PersistentVolume[]): readonly DataPath[] {
+  const ofVolumes = volumes.flatMap(({ metadata, spec }) => {
+    const path = (spec.local ?? spec.hostPath)?.path;
+    return path?.startsWith("/") ? [{ path, user: `the volume ${metadata.name}`, isReadOnly: false }] : [];
+  });
+  return [...ofVolumes, ...Array.from(pods).flatMap(hostPathsOf)];
+}
+
+function hostPathsOf({ metadata, spec }: Pod): readonly DataPath[] {
+  const mounts = [...spec.containers, ...(spec.initContainers ?? [])].flatMap(({ volumeMounts = [] }) => volumeMounts);
+  const user = `the pod ${metadata.namespace}/${metadata.name}`;
+  return (spec.volumes ?? []).flatMap(({ name, hostPath }) =>
+    mounts.flatMap((mount) =>
+      hostPath === undefined || mount.name !== name
+        ? []
+        : [{ path: `${hostPath.path}/${mount.subPath ?? ""}`, user, isReadOnly: mount.readOnly === true }],
+    ),
+  );
+}

@@ -1,0 +1,15 @@
+/** Which keys a board trusts after the fleet's changes. A voter alone can give a board its first keys, and no others. */
+import { Buffer } from "node:buffer";
+import { type KeyList, readKeyList } from "../contract/key-list.ts";
+import type { TrustOrder } from "../contract/orders.ts";
+import { isSignedBy, parsePublicKey, parseSignature } from "./minisign.ts";
+
+/** Returns `kept` itself if nothing changes. */
+export function followKeys(kept: KeyList | undefined, { changes }: TrustOrder): KeyList | undefined {
+  if (kept === undefined) return readKeyList(changes.at(-1)?.list ?? "");
+  return changes.reduce((current, { list, signature: text = "" }) => {
+    const [next, signature] = [readKeyList(list), parseSignature(text)];
+    if (next === undefined || signature === undefined || next.serial <= current.serial) return current;
+    return current.keys.some((key) => isSignedBy(Buffer.from(list), signature, parsePublicKey(key))) ? next : current;
+  }, kept);
+}

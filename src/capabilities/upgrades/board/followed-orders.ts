@@ -1,0 +1,114 @@
+/** One pass over all that the fleet asks of this board: keys, upgrades and a reboot. It ends with the board's report. */
+import type { z } from "zod";
+import { messageOf } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import type { Outcome } from "../../../lib/parts/part-loop.ts";
+import type { SliceObject } from "../../../protocol/board-link.ts";
+import type { UpgradeReport } from "../contract/board-report.ts";
+import { areSameKeys, type KeyList, readKeyList } from "../contract/key-list.ts";
+import { rebootOrderSchema, trustOrderSchema, upgradeOrderSchema } from "../contract/orders.ts";
+import { followKeys } from "./follow-keys.ts";
+import { type Move, Upgrader, type UpgraderOptions } from "./upgrader.ts";
+
+export interface FollowedOrdersOptions extends UpgraderOptions {
+  readonly bootId: string;
+  slice(): readonly SliceObject[];
+  report(report: UpgradeReport): void;
+  readKeys(): Promise<KeyList | undefined>;
+  writeKeys(list: KeyList): Promise<void>;
+  isRebootRequired(): boolean;
+  /** Resolves when the reboot has begun. */
+  reboot(): Promise<void>;
+}
+
+/** For a trial, a download, or a board that is about to reach its fleet. */
+const soonMs = 500;
+/** For what a person or apt changes on the board: its keys, its free space, the need of a reboot. */
+const laterMs = 60_000;
+
+const keysDiffer: Fault = {
+  reason: "ReleaseKeysDiffer",
+  message: "the board trusts other keys than the fleet lists, because none of its own has signed the change",
+  remedy: "if the fleet's keys are right, run on the board: bramble upgrade trust --local KEY.pub",
+  condition: "Degraded",
+};
+
+export class FollowedOrders {
+  readonly #options: FollowedOrdersOptions;
+  readonly #upgrader: Upgrader;
+  #seen = "";
+  /** Of the reboot that is ordered now. */
+  #reboot: { readonly obstacle?: string } | undefined;
+
+  constructor(options: FollowedOrdersOptions) {
+    this.#options = options;
+    this.#upgrader = new Upgrader(options);
+  }
+
+  /** Whether the orders have changed since the last `reconcile`. Most changes of a slice are about pods. */
+  hasNews(): boolean {
+    return this.#versions() !== this.#seen;
+  }
+
+  async reconcile(signal: AbortSignal): Promise<Outcome> {
+    const { report, slots } = this.#options;
+    this.#seen = this.#versions();
+    const orders = this.#specs("Upgrade", upgradeOrderSchema);
+    const isTrying = await this.#upgrader.judge(orders);
+    const { keys, faults } = await this.#followKeys();
+    const moves: Move[] = [];
+    for (const order of orders) moves.push(await this.#upgrader.moveFor(order, keys, isTrying));
+    const { reboot, againMs } = await this.#followReboot(isTrying);
+    const answers = moves.map(({ answer }) => answer);
+    const compatible = "slots" in slots.system ? slots.system.compatible : undefined;
+    report({ keys: [...keys], compatible, ...(answers.length > 0 && { answers }), reboot });
+    const act = moves.find((move) => move.act)?.act;
+    if (act !== undefined && !this.hasNews()) await act(signal);
+    const has = (state: string) => answers.some((answer) => answer.state === state);
+    if (act !== undefined) return { faults, againMs: 0 };
+    if (isTrying || has("fetching") || orders.some(({ step }) => step === "start")) return { faults, againMs: soonMs };
+    return { faults, againMs: againMs ?? (faults.length > 0 || has("refused") ? laterMs : undefined) };
+  }
+
+  async #followKeys(): Promise<{ readonly keys: readonly string[]; readonly faults: readonly Fault[] }> {
+    const { readKeys, writeKeys, log } = this.#options;
+    const [trust] = this.#specs("ReleaseTrust", trustOrderSchema);
+    const kept = await readKeys();
+    const next = trust === undefined ? kept : followKeys(kept, trust);
+    if (next !== undefined && next !== kept) {
+      await writeKeys(next);
+      log.info("the keys for releases have changed", { keys: next.keys });
+    }
+    const [keys, listed] = [next?.keys ?? [], readKeyList(trust?.changes.at(-1)?.list ?? "")?.keys];
+    return { keys, faults: listed === undefined || areSameKeys(keys, listed) ? [] : [keysDiffer] };
+  }
+
+  async #followReboot(isTrying: boolean): Promise<Pick<UpgradeReport, "reboot"> & Pick<Outcome, "againMs">> {
+    const { bootId: bootID, condition, isRebootRequired, reboot, log } = this.#options;
+    const [order] = this.#specs("Reboot", rebootOrderSchema);
+    const isOrdered = order?.bootID === bootID;
+    if (!isOrdered) this.#reboot = undefined;
+    else if (this.#reboot === undefined && !isTrying && condition().reachesFleet) {
+      log.info("rebooting the board");
+      this.#reboot = await reboot().then(
+        () => ({}),
+        (thrown: unknown) => ({ obstacle: oneLine(messageOf(thrown), 500) }),
+      );
+    }
+    if (order === undefined) return {};
+    return {
+      reboot: { bootID, isRequired: order.isWatched && isRebootRequired(), ...this.#reboot },
+      againMs: isOrdered && this.#reboot === undefined ? soonMs : order.isWatched ? laterMs : undefined,
+    };
+  }
+
+  #specs<T>(wanted: string, schema: z.ZodType<T>): readonly T[] {
+    return this.#options.slice().flatMap(({ kind, spec }) => (kind === wanted && schema.safeParse(spec).data) || []);
+  }
+
+  #versions(): string {
+    const orders = this.#options.slice().filter(({ kind }) => ["Upgrade", "ReleaseTrust", "Reboot"].includes(kind));
+    return orders.map(({ metadata }) => metadata.resourceVersion).join();
+  }
+}

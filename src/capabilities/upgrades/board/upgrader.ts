@@ -1,0 +1,173 @@
+/** Carries out a board's orders to upgrade, one step at a time, and ends its trials. */
+
+import { byteText } from "../../../lib/byte-text.ts";
+import { withDiskRemedy } from "../../../lib/disk-faults.ts";
+import type { Logger } from "../../../lib/logger.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import type { UpgradeAnswer } from "../contract/board-report.ts";
+import { type UpgradeOrder, type UpgradeTarget, upgradeTargets } from "../contract/orders.ts";
+import type { ReleaseFile } from "../contract/release-list.ts";
+import { compareVersions } from "../contract/versions.ts";
+import { acceptRelease } from "./accept-release.ts";
+import type { DataPath } from "./data-paths.ts";
+import type { FoundSlots, Installed, Slots } from "./ports.ts";
+import { type BoardCondition, judgeTrial, readNote, writeNote } from "./trial.ts";
+
+export interface UpgraderOptions {
+  readonly architecture: string;
+  readonly slots: Readonly<Record<UpgradeTarget, FoundSlots>>;
+  readonly log: Logger;
+  condition(): BoardCondition;
+  dataPaths(): readonly DataPath[];
+  /** Of the disk on which files arrive, after the board's trash has made way for the `needed` bytes. */
+  freeBytes(needed: number): Promise<number>;
+  /** The path of a blob that has arrived whole. */
+  findBlob(digest: string): Promise<string | undefined>;
+  /** Unpacks a blob into a temporary file of at most `size` bytes. */
+  unpack(path: string, size: number, signal: AbortSignal): Promise<{ readonly path: string } & AsyncDisposable>;
+}
+
+/** The answer to an order, and what the board does once it has given that answer. */
+export interface Move {
+  readonly answer: UpgradeAnswer;
+  readonly act?: (signal: AbortSignal) => Promise<void>;
+}
+
+type Verdict = Omit<UpgradeAnswer, "order"> & Pick<Move, "act">;
+
+/** For the fleet's state and the pods' logs. */
+const reserveBytes = 32 * 2 ** 20;
+
+export class Upgrader {
+  readonly #options: UpgraderOptions;
+  /** The hash of the file that this process has staged. The slots know only its version, which two builds may share. */
+  #staged: string | undefined;
+  #failure: { readonly round: string; readonly message: string } | undefined;
+  #isRestarting = false;
+
+  constructor(options: UpgraderOptions) {
+    this.#options = options;
+  }
+
+  /** Confirms or gives up what is due. Returns whether a trial goes on, or a restart is near. It needs no order. */
+  async judge(orders: readonly UpgradeOrder[]): Promise<boolean> {
+    const { log, condition } = this.#options;
+    for (const target of upgradeTargets) {
+      const found = this.#options.slots[target];
+      if (this.#isRestarting || "unavailable" in found) continue;
+      const { trial, running: version } = await found.slots.read();
+      if (trial === undefined) continue;
+      const isRecalled = orders.some((order) => order.isBack && order.target === target && order.version === version);
+      const verdict = isRecalled
+        ? ({ type: "giveUp", cause: "the upgrade was taken back" } as const)
+        : judgeTrial(target, trial, condition());
+      if (verdict.type === "wait") return true;
+      if (verdict.type === "giveUp") {
+        log.warn("returning to the previous version", { target, version, cause: verdict.cause });
+        await this.#restart(() => found.slots.giveUp(verdict.cause));
+      } else {
+        await found.slots.confirm();
+        log.info("the new version is confirmed", { target, version });
+      }
+    }
+    return this.#isRestarting;
+  }
+
+  /** Changes nothing. `isTrying` is what `judge` has returned. */
+  async moveFor(order: UpgradeOrder, keys: readonly string[], isTrying: boolean): Promise<Move> {
+    const { act, message, ...verdict } = await this.#verdictOn(order, keys, isTrying);
+    const answer = { order: order.id, ...verdict, ...(message !== undefined && { message: oneLine(message, 500) }) };
+    return { answer, ...(act && { act: (signal) => this.#attempt(order, act, signal) }) };
+  }
+
+  async #verdictOn(order: UpgradeOrder, keys: readonly string[], isTrying: boolean): Promise<Verdict> {
+    const { target, version, round, isBack } = order;
+    const found = this.#options.slots[target];
+    if (isTrying) return { state: "trying" };
+    if ("unavailable" in found) return { state: "unfit", message: found.unavailable };
+    const installed = await found.slots.read();
+    const { running, returned } = installed;
+    if ((running === version) !== isBack) return { state: "done", running };
+    if (returned !== undefined && readNote(returned.note).round === round)
+      return {
+        state: "returned",
+        running,
+        message: `${returned.from} was undone, and ${running} runs again: ${returned.cause}`,
+      };
+    if (this.#failure?.round === round) return { state: "failed", running, message: this.#failure.message };
+    if (isBack) return { running, ...this.#goBack(order, found.slots, installed) };
+    const accepted = acceptRelease(order, { ...found, architecture: this.#options.architecture, running, keys });
+    if ("state" in accepted) return { running, ...accepted };
+    return { running, file: accepted.file.name, ...(await this.#goOn(order, found.slots, installed, accepted.file)) };
+  }
+
+  /** Only to the version in the other slot, so an order cannot choose among older releases. */
+  #goBack(order: UpgradeOrder, slots: Slots, { running, previous }: Installed): Verdict {
+    if (previous === undefined || compareVersions(previous, running) > 0)
+      return { state: "unfit", message: `it has no version before ${running} to go back to` };
+    return this.#startOf(previous, order, slots);
+  }
+
+  async #goOn(order: UpgradeOrder, slots: Slots, { staged }: Installed, file: ReleaseFile): Promise<Verdict> {
+    const { step, version, blobs } = order;
+    // At every step: a pod may have come to the board since the check.
+    const obstacle = await slots.obstacle?.(this.#options.dataPaths());
+    if (obstacle !== undefined) return { state: "refused", message: obstacle };
+    const digest = blobs.find(({ name }) => name === file.name)?.digest;
+    const isStaged = staged === version && this.#staged === file.sha256;
+    if (isStaged && (step === "stage" || step === "start")) return this.#startOf(version, order, slots);
+    const path = digest && (await this.#options.findBlob(digest));
+    const shortage = isStaged ? undefined : await this.#shortage(order, slots, file, path !== undefined);
+    if (shortage !== undefined) return { state: "refused", message: shortage };
+    if (step === "check") return { state: "checked" };
+    if (digest === undefined)
+      return { state: "refused", message: `${file.name} was not sent to the fleet: run bramble upgrade --to again` };
+    const hindrance = this.#options.condition().faults.find(({ reason }) => reason === "ImageNotKept");
+    if (path === undefined) return { state: "fetching", message: hindrance?.message };
+    if (step === "fetch") return { state: "fetched" };
+    const act = async (signal: AbortSignal) => {
+      this.#staged = undefined;
+      await using plain =
+        digest === `sha256:${file.sha256}` ? undefined : await this.#options.unpack(path, file.size, signal);
+      await slots.stage(version, file, plain?.path ?? path, signal);
+      this.#staged = file.sha256;
+    };
+    return { state: "staging", act };
+  }
+
+  /** An order from the board's own disk may have been withdrawn since, so a voter must have confirmed it. */
+  #startOf(version: string, { step, round, target }: UpgradeOrder, slots: Slots): Verdict {
+    const condition = this.#options.condition();
+    if (step !== "start" || !condition.reachesFleet) return { state: "staged" };
+    const act = () => {
+      this.#options.log.info("restarting with another version", { target, version });
+      return this.#restart(() => slots.start(version, writeNote(round, condition)));
+    };
+    return { state: "trying", act };
+  }
+
+  /** A program takes its packed form and an unpacked copy besides its slot, which is mostly on the same disk. */
+  async #shortage({ target, step }: UpgradeOrder, slots: Slots, file: ReleaseFile, isFetched: boolean) {
+    const before = await slots.space(file);
+    const blobBytes = isFetched || step !== "check" ? 0 : file.size / (target === "program" ? 2 : 1);
+    const needed = reserveBytes + blobBytes + (target === "program" ? file.size + before.needed : 0);
+    const free = await this.#options.freeBytes(needed);
+    const short = [await slots.space(file), { needed, free }].find((each) => each.free < each.needed);
+    return short && `its disk has too little space, and needs ${byteText(short.needed)}: delete files or volumes on it`;
+  }
+
+  async #restart(begin: () => Promise<void>): Promise<void> {
+    await begin();
+    this.#isRestarting = true;
+  }
+
+  async #attempt({ round, version }: UpgradeOrder, act: NonNullable<Move["act"]>, signal: AbortSignal): Promise<void> {
+    try {
+      await act(signal);
+    } catch (thrown) {
+      signal.throwIfAborted();
+      this.#failure = { round, message: withDiskRemedy(thrown) };
+      this.#options.log.warn("cannot install a release", { version, cause: this.#failure.message });
+    }
+  }
+}

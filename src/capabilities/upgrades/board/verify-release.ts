@@ -1,0 +1,62 @@
+/** Whether a release comes from the holder of a trusted key. Its expiry and its files' bytes are for the caller to check. */
+import { Buffer } from "node:buffer";
+import {
+  type ReleaseList,
+  releaseList,
+  releaseListName,
+  type SignedRelease,
+  signatureName,
+} from "../contract/release-list.ts";
+import { isVersion } from "../contract/versions.ts";
+import { isSignedBy, type PublicKey, parseSignature } from "./minisign.ts";
+
+export type ReleaseRefusal = "Unsigned" | "UnknownKey" | "Changed" | "Malformed";
+
+export type VerifiedRelease =
+  | { readonly list: ReleaseList; readonly keyId: string }
+  | { readonly refusal: ReleaseRefusal; readonly message: string };
+
+/** A release without a signature's file has the signature `""`. */
+export function verifyRelease(signed: SignedRelease, keys: readonly PublicKey[]): VerifiedRelease {
+  if (signed.signature.trim() === "")
+    return refused("Unsigned", "the release is not signed: sign it with 'bramble release sign DIRECTORY --key FILE'");
+  const signature = parseSignature(signed.signature);
+  if (signature === undefined)
+    return refused("Malformed", `${signatureName} is cut short or is not a signature: copy the release again`);
+  const { keyId } = signature;
+  const candidates = keys.filter(({ id }) => id === keyId);
+  if (candidates.length === 0) {
+    const known =
+      keys.length === 0 ? "no key is trusted" : `only these are trusted: ${keys.map(({ id }) => id).join(", ")}`;
+    return refused(
+      "UnknownKey",
+      `the release is signed with the key ${keyId}, and ${known}; trust that key, or sign with a trusted one`,
+    );
+  }
+  if (!candidates.some((key) => isSignedBy(Buffer.from(signed.list), signature, key)))
+    return refused(
+      "Changed",
+      `${releaseListName} was changed or cut short after it was signed: copy the release again, or sign it again`,
+    );
+  const list = parseReleaseList(signed.list);
+  return list === undefined
+    ? refused(
+        "Malformed",
+        `${releaseListName} is signed, but is not the list of a release: make it with scripts/release`,
+      )
+    : { list, keyId };
+}
+
+/** Undefined if the text is not a list with a valid version. It checks no signature. */
+export function parseReleaseList(text: string): ReleaseList | undefined {
+  try {
+    const list = releaseList.parse(JSON.parse(text.replace(/^\uFEFF/, "")));
+    return isVersion(list.version) ? list : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function refused(refusal: ReleaseRefusal, message: string): VerifiedRelease {
+  return { refusal, message };
+}

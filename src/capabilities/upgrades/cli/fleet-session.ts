@@ -1,0 +1,96 @@
+/** A connection for commands that go on while voters restart. */
+import { ApiError } from "../../../api/api-error.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import type { Resource } from "../../../api/resource.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { isAlreadyExists, isNotFound } from "../../../client/refusal.ts";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { rolloutPolicyResource } from "../../rollouts/contract/rollout-policy.ts";
+
+const askEveryMs = 500;
+/** A fleet's only voter may have to reboot twice. */
+const silenceMsMax = 1_200_000;
+
+export class FleetSession {
+  client: ApiClient;
+  readonly io: CliContext;
+  readonly #connect: () => Promise<ApiClient>;
+
+  private constructor(client: ApiClient, connect: () => Promise<ApiClient>, io: CliContext) {
+    this.client = client;
+    this.#connect = connect;
+    this.io = io;
+  }
+
+  static async open(actions: CliActions, files: AdministratorFiles, io: CliContext): Promise<FleetSession> {
+    const connect = async () => new ApiClient((await actions.connect(files)).api);
+    return new FleetSession(await connect(), connect, io);
+  }
+
+  /** Tells a voter that lacks the kind from a fleet without such an object. */
+  async find<T extends ApiObject>(resource: Resource<T>, name: string): Promise<T | undefined> {
+    const { items } = await this.client.list(resource).catch((cause: unknown) => {
+      if (!isNotFound(cause)) throw cause;
+      throw new UsageError(
+        "this voter runs a release that can neither upgrade nor reboot boards: install a later one on each board by hand, once",
+        { cause },
+      );
+    });
+    return items.find(({ metadata }) => metadata.name === name);
+  }
+
+  /** Of two commands that replace the same object, one fails. */
+  async replace<T extends ApiObject>(resource: Resource<T>, before: T | undefined, next: T): Promise<T> {
+    if (before !== undefined) await this.client.remove(resource, before);
+    return this.client.create(resource, next).catch((cause: unknown) => {
+      if (!isAlreadyExists(cause)) throw cause;
+      throw new UsageError(`somebody else has just begun another ${resource.singular}: wait until it has ended`, {
+        cause,
+      });
+    });
+  }
+
+  async requirePolicy(name: string | undefined): Promise<void> {
+    if (name !== undefined && (await this.client.find(rolloutPolicyResource, { name })) === undefined)
+      throw new UsageError(`there is no RolloutPolicy ${name}: see \`bramble get rolloutpolicies\``);
+  }
+
+  /** Calls `isOver` with each reading of the object, until it returns true. */
+  async follow<T extends ApiObject>(
+    resource: Resource<T>,
+    { metadata }: T,
+    isOver: (object: T) => boolean,
+  ): Promise<T> {
+    for (; ; await this.io.pause(askEveryMs)) {
+      const object = await this.#persistently((client) => client.find(resource, { name: metadata.name }));
+      if (object === undefined || object.metadata.uid !== metadata.uid)
+        throw new UsageError(`somebody else has cancelled or replaced this ${resource.singular}`);
+      if (isOver(object)) return object;
+    }
+  }
+
+  async #persistently<T>(ask: (client: ApiClient) => Promise<T>): Promise<T> {
+    const { io } = this;
+    const deadlineMs = io.nowMs() + silenceMsMax;
+    for (let failures = 1; ; failures += 1) {
+      try {
+        return await ask(this.client);
+      } catch (thrown) {
+        if ((thrown instanceof ApiError && thrown.code < 429) || io.nowMs() >= deadlineMs) throw thrown;
+        if (failures === 10) io.err(`waiting for a voter: ${messageOf(thrown)}\n`);
+      }
+      await io.pause(2 * askEveryMs);
+      this.client = await this.#connect().catch(() => this.client);
+    }
+  }
+}
+
+/** Returns a function that prints a line for a subject whenever it is another one than before. */
+export function changePrinter(io: CliContext): (subject: string, text: string) => void {
+  const printed = new Map<string, string>();
+  return (subject, text) => {
+    if (printed.get(subject) !== text) io.out(`${subject}: ${text}\n`);
+    printed.set(subject, text);
+  };
+}

@@ -1,0 +1,36 @@
+/** Registers the commands about the program itself: completion, version and help. */
+import { Argument, type Command } from "commander";
+import type { CliContext } from "../../../cli/cli-actions.ts";
+import { refuseCommand } from "../../../cli/mistyped-commands.ts";
+import { completionScript, type Shell, shells, shellValue } from "../../../cli/objects/completion.ts";
+
+export function addProgramCommands(program: Command, io: CliContext): void {
+  program
+    .command("completion")
+    .description("print a script that lets a shell complete commands with Tab")
+    .addArgument(new Argument("<shell>", "which shell").choices(shells).argParser(shellValue))
+    .action((shell: Shell) => io.out(completionScript(program, shell)));
+  const version = `bramble ${io.version}`;
+  program
+    .version(version, "-V, --version", "print the version")
+    .command("version")
+    .description("print the version")
+    .action(() => io.out(`${version}\n`));
+  program
+    .command("help")
+    .description("show how a command is used")
+    .argument("[command...]", "as in `bramble help token create`")
+    .action((words: readonly string[]) => commandNamed(program, words).outputHelp());
+}
+
+/** Throws `UsageError` where the words name no command. */
+function commandNamed(program: Command, words: readonly string[]): Command {
+  let command = program;
+  for (const word of words) {
+    const next = command.commands.find((each) => each.name() === word || each.aliases().includes(word));
+    // Words behind a command that has none below it are its arguments.
+    if (next === undefined && command.commands.length === 0) break;
+    command = next ?? refuseCommand(command, word);
+  }
+  return command;
+}

@@ -1,0 +1,97 @@
+/** `bramble reboot`: reboots boards in turn, now or whenever they require it. */
+import { type Command, Option } from "commander";
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { parseOrRefuse } from "../../../api/parse-object.ts";
+import { parseLabelSelector } from "../../../api/selectors/parse-label-selector.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { administratorOptions } from "../../../cli/shared-options.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { choosesBoard } from "../contract/chooses-board.ts";
+import { type Reboot, rebootResource } from "../contract/reboot.ts";
+import { changePrinter, FleetSession } from "./fleet-session.ts";
+import { requireBoards } from "./start-upgrade.ts";
+
+interface RebootFlags extends AdministratorFiles {
+  readonly selector?: string;
+  readonly all?: boolean;
+  readonly whenRequired?: boolean;
+  readonly policy?: string;
+  readonly cancel?: boolean;
+  readonly wait: boolean;
+}
+
+export function addRebootCommand(program: Command, actions: CliActions, io: CliContext): void {
+  administratorOptions(program.command("reboot").description("reboot boards, one at a time and the leader last"))
+    .argument("[board...]")
+    .option("-l, --selector <labels>", "the boards with these labels, as in site=barn")
+    .addOption(new Option("--all", "all boards").conflicts("selector"))
+    .option("--when-required", "from now on, whenever a board has /run/reboot-required; by default all boards")
+    .option("--policy <name>", "the RolloutPolicy within whose hours for switching boards reboot")
+    .option("--cancel", "reboot no further board; with --when-required, end that")
+    .option("--no-wait", "return at once; the fleet goes on by itself")
+    .action(async (names: string[], flags: RebootFlags) => {
+      const name = flags.whenRequired ? "when-required" : "requested";
+      const next = flags.cancel ? undefined : rebootOf(name, names, flags);
+      const session = await FleetSession.open(actions, flags, io);
+      const before = await session.find(rebootResource, name);
+      const busy = before?.status.boards?.find(({ state }) => state === "Rebooting");
+      if (next === undefined) return cancel(session, before);
+      if (busy !== undefined || (!flags.whenRequired && before !== undefined && before.status.phase !== "Complete"))
+        throw new UsageError(
+          "earlier reboots have not ended: see `bramble get reboots`, or end them with `bramble reboot --cancel`",
+        );
+      const { items: nodes } = await session.client.list(nodeResource);
+      requireBoards(names, nodes);
+      if (!nodes.some((node) => choosesBoard(next, node)))
+        throw new UsageError("no board has these labels: see `bramble get nodes --show-labels`");
+      await session.requirePolicy(flags.policy);
+      const begun = await session.replace(rebootResource, before, next);
+      const hours = flags.policy === undefined ? "at any hour" : `within the hours of ${flags.policy}`;
+      if (flags.whenRequired) return io.out(`Boards that require it now reboot by themselves, in turn, ${hours}.\n`);
+      io.out("The boards reboot in turn, also without this command: see `bramble get reboots`.\n");
+      if (flags.wait) await followReboot(session, begun);
+    });
+}
+
+function rebootOf(name: string, nodeNames: readonly string[], flags: RebootFlags): Reboot {
+  const { selector, all, whenRequired, policy } = flags;
+  const isEveryBoard = all || (whenRequired && nodeNames.length === 0 && selector === undefined);
+  if (!isEveryBoard && nodeNames.length === 0 && selector === undefined)
+    throw new UsageError("no board is named: give names, --selector or --all");
+  const nodeSelector = isEveryBoard ? {} : selector === undefined ? undefined : selectorOf(selector);
+  const spec = { ...(nodeNames.length > 0 && { nodeNames }), nodeSelector, whenRequired, policy };
+  return parseOrRefuse(rebootResource, { apiVersion: "bramble.io/v1", kind: "Reboot", metadata: { name }, spec });
+}
+
+/** An empty text, as from a variable that is not set, must not reboot the whole fleet. */
+function selectorOf(text: string) {
+  const parsed = parseLabelSelector(text);
+  if ("requirements" in parsed && parsed.requirements.length > 0) return { matchExpressions: parsed.requirements };
+  throw new UsageError(
+    `--selector ${JSON.stringify(oneLine(text, 80))} is not a selector: use labels, as in site=barn`,
+  );
+}
+
+async function cancel({ client, io }: FleetSession, reboot: Reboot | undefined): Promise<void> {
+  if (reboot === undefined) throw new UsageError("there are no such reboots: see `bramble get reboots`");
+  await client.remove(rebootResource, reboot);
+  io.out("No further board reboots.\n");
+}
+
+async function followReboot(session: FleetSession, reboot: Reboot): Promise<void> {
+  const print = changePrinter(session.io);
+  const { status } = await session.follow(
+    rebootResource,
+    reboot,
+    ({ status: { phase, message = "", boards = [] } }) => {
+      for (const { name, state, message: why } of boards)
+        if (state !== "Waiting") print(name, why ? `${state}: ${oneLine(why)}` : state);
+      if (phase === "Running" && !boards.some(({ state }) => state === "Rebooting")) print("waiting", oneLine(message));
+      return phase === "Complete" || phase === "Stopped";
+    },
+  );
+  const message = oneLine(status.message ?? "");
+  if (!status.boards?.every(({ state }) => state === "Done")) throw new UsageError(message);
+  session.io.out(`${message}\n`);
+}

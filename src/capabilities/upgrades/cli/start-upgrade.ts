@@ -1,0 +1,175 @@
+/** `bramble upgrade --to`: checks a release here and on every board, sends its files, and hands the upgrade to the fleet. */
+
+import { type Node, nodeResource } from "../../../api/kinds/node.ts";
+import { parseOrRefuse } from "../../../api/parse-object.ts";
+import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
+import { ProgressBar } from "../../../cli/progress-bar.ts";
+import { byteText } from "../../../lib/byte-text.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { chooseReceiver } from "../../images/cli/load-images.ts";
+import { upgradeReportOf } from "../contract/board-report.ts";
+import { checkName, fileFor, type UpgradeTarget, upgradeName } from "../contract/orders.ts";
+import type { ReleaseFile, ReleaseList } from "../contract/release-list.ts";
+import { releaseTrustResource, trustedKeysOf } from "../contract/release-trust.ts";
+import { type Upgrade, type UpgradeFile, upgradeResource } from "../contract/upgrade.ts";
+import { isUnderWay, type UpgradeBoard } from "../contract/upgrade-status.ts";
+import type { FleetSession } from "./fleet-session.ts";
+import type { OpenedRelease } from "./upgrade-actions.ts";
+import { boardTable, hasSettled } from "./upgrade-status.ts";
+
+export interface StartFlags extends AdministratorFiles {
+  readonly to: string;
+  readonly dryRun?: boolean;
+  readonly system?: boolean;
+  readonly policy?: string;
+  readonly skip?: readonly string[];
+}
+
+/** Before the first signed release. */
+const earliestMs = Date.UTC(2026, 0, 1);
+/** The leader gives the boards half of this. */
+const checkMsMax = 60_000;
+
+/** Undefined if there is nothing to follow. */
+export async function startUpgrade(session: FleetSession, release: OpenedRelease, flags: StartFlags) {
+  const { client, io } = session;
+  const { policy, skip, dryRun } = flags;
+  await endedUpgrade(session);
+  const { items: nodes } = await client.list(nodeResource);
+  requireBoards(skip, nodes);
+  await session.requirePolicy(policy);
+  const list = release.verify(await fleetKeys(session, nodes));
+  requireValid(list, io.nowMs());
+  const [{ version }, target] = [list, targetOf(list, flags)];
+  const spec = { version, target, list: release.list, signature: release.signature, policy, skip };
+  const { phase, message = "", boards = [] } = (await askBoards(session, spec)).status;
+  io.out(`Release ${version}, for the boards' ${target}:\n\n${boardTable(boards, "PLAN", planOf)}\n`);
+  if (phase === "Refused") throw new UsageError(`the upgrade is refused, and nothing has changed: ${oneLine(message)}`);
+  warnOfThirdVersion(boards, version, session);
+  const files = neededFiles(list, target, boards, nodes);
+  if (files.length === 0) {
+    if (!boards.some(({ state }) => state === "Done"))
+      throw new UsageError(`no board can take the ${target} of this release: see the notes above`);
+    io.out(`There is nothing to do: the boards that can take ${version} have it.\n`);
+    return undefined;
+  }
+  const bar = new ProgressBar(io);
+  for (const file of dryRun && release.isRemote ? [] : files)
+    await release.check(file, (...progress) => bar.show(...progress)).finally(() => bar.clear());
+  if (dryRun) {
+    const sizes = files.map(({ name, size }) => `${name} (${byteText(size)})`).join(", ");
+    io.out(
+      `Dry run: ${oneLine(message)}. Without --dry-run, the fleet gets ${sizes}, and upgrades its boards in this order.\n`,
+    );
+    return undefined;
+  }
+  const board = chooseReceiver(nodes);
+  const sent: UpgradeFile[] = [];
+  for (const file of files) {
+    const sending = release.send(file, board, (...progress) => bar.show(...progress));
+    const { sentBytes, ...carried } = await sending.finally(() => bar.clear());
+    io.out(`${file.name} is on ${board}: ${byteText(sentBytes)} had to be sent\n`);
+    sent.push(carried);
+  }
+  const upgrade = upgradeOf(upgradeName, { ...spec, files: sent, receivedBy: board });
+  const started = await session.replace(upgradeResource, await endedUpgrade(session), upgrade);
+  io.out("The upgrade has begun, and goes on without this command: see `bramble upgrade status`.\n");
+  return started;
+}
+
+export function requireBoards(names: readonly string[] | undefined, nodes: readonly Node[]): void {
+  const unknown = names?.find((name) => !nodes.some(({ metadata }) => metadata.name === name));
+  if (unknown !== undefined) throw new UsageError(`there is no board ${unknown}: see \`bramble get nodes\``);
+}
+
+/** The fleet's last upgrade. Throws if that is still under way. */
+async function endedUpgrade(session: FleetSession): Promise<Upgrade | undefined> {
+  const last = await session.find(upgradeResource, upgradeName);
+  if (last === undefined || !isUnderWay(last.status)) return last;
+  throw new UsageError(
+    `the upgrade to ${oneLine(last.spec.version)} is under way, and a fleet has one at a time: see \`bramble upgrade status\`, or end it with \`bramble upgrade cancel\``,
+  );
+}
+
+/** Only for an early refusal: each board checks with its own. */
+async function fleetKeys(session: FleetSession, nodes: readonly Node[]): Promise<readonly string[]> {
+  const trust = await session.find(releaseTrustResource, upgradeName);
+  const keys = trust ? trustedKeysOf(trust) : [...new Set(nodes.flatMap((node) => upgradeReportOf(node).keys ?? []))];
+  if (keys.length > 0) return keys;
+  throw new UsageError(
+    "the fleet trusts no key yet: give it the one that signs your releases, with `bramble upgrade trust KEY.pub`",
+  );
+}
+
+function requireValid({ version, expires }: ReleaseList, nowMs: number): void {
+  if (expires === undefined) return;
+  if (nowMs < earliestMs)
+    throw new UsageError(
+      `this machine's clock says ${new Date(nowMs).toISOString()}, so it cannot tell whether the release has expired: set the clock`,
+    );
+  if (Date.parse(expires) > nowMs) return;
+  throw new UsageError(
+    `the signature of release ${version} expired at ${oneLine(expires, 40)}: take a newer release, or sign it again with \`bramble release sign\``,
+  );
+}
+
+function targetOf({ version, files }: ReleaseList, { system }: StartFlags): UpgradeTarget {
+  const has = (wanted: UpgradeTarget) => files.some(({ kind }) => kind === wanted);
+  const target = system || (has("system") && !has("program")) ? "system" : "program";
+  if (has(target)) return target;
+  throw new UsageError(`release ${version} lists no ${target}: add one to its directory, and sign it again`);
+}
+
+function upgradeOf(name: string, spec: object): Upgrade {
+  return parseOrRefuse(upgradeResource, { apiVersion: "bramble.io/v1", kind: "Upgrade", metadata: { name }, spec });
+}
+
+async function askBoards(session: FleetSession, spec: object): Promise<Upgrade> {
+  const { io } = session;
+  const left = await session.find(upgradeResource, checkName);
+  const check = await session.replace(upgradeResource, left, upgradeOf(checkName, spec));
+  const deadlineMs = io.nowMs() + checkMsMax;
+  const checked = await session.follow(upgradeResource, check, (now) => hasSettled(now) || io.nowMs() > deadlineMs);
+  await session.client.remove(upgradeResource, check);
+  if (hasSettled(checked)) return checked;
+  throw new UsageError(
+    "the leader has not checked the release: see `bramble voters list`, and whether it runs an older release",
+  );
+}
+
+function warnOfThirdVersion(boards: readonly UpgradeBoard[], version: string, { io }: FleetSession): void {
+  const others = new Set(boards.flatMap(({ from = version }) => (from === version ? [] : [from])));
+  if (others.size < 2) return;
+  io.err(
+    `Warning: the boards run ${oneLine([...others].join(" and "))}, and only neighbouring releases are tested together.\n`,
+  );
+}
+
+function planOf({ state }: UpgradeBoard): string {
+  const plans: Partial<Record<typeof state, string>> = {
+    Waiting: "upgrade",
+    Away: "upgrade when it returns",
+    Switching: "still restarting or on trial",
+    Done: "has it already",
+    Skipped: "skip",
+    Refused: "refused",
+  };
+  return plans[state] ?? "no answer";
+}
+
+function neededFiles(
+  list: ReleaseList,
+  target: UpgradeTarget,
+  boards: readonly UpgradeBoard[],
+  nodes: readonly Node[],
+) {
+  const owed = new Set(boards.filter(({ state }) => state !== "Done" && state !== "Skipped").map(({ name }) => name));
+  const files = nodes
+    .filter(({ metadata }) => owed.has(metadata.name))
+    .flatMap((node): ReleaseFile | [] => {
+      const model = { architecture: node.status.nodeInfo.architecture, compatible: upgradeReportOf(node).compatible };
+      return fileFor(list, target, model) ?? [];
+    });
+  return [...new Set(files)];
+}

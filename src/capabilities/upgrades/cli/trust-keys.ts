@@ -1,0 +1,78 @@
+/** `bramble upgrade trust`: tells the fleet, or this board alone, whose releases it may install. */
+
+import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
+import { parseOrRefuse } from "../../../api/parse-object.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { upgradeReportOf, whyTakesNoOrders } from "../contract/board-report.ts";
+import { areSameKeys, type KeyList, keysMax, readKeyList } from "../contract/key-list.ts";
+import { upgradeName } from "../contract/orders.ts";
+import { type ReleaseTrust, releaseTrustResource, trustedKeysOf } from "../contract/release-trust.ts";
+import { FleetSession } from "./fleet-session.ts";
+
+export interface TrustFlags extends AdministratorFiles {
+  readonly signWith?: string;
+  readonly local?: boolean;
+}
+
+const waitMsMax = 30_000;
+const askEveryMs = 250;
+
+export async function trustKeys(paths: readonly string[], flags: TrustFlags, actions: CliActions, io: CliContext) {
+  if (paths.length > keysMax) throw new UsageError(`a fleet trusts at most ${keysMax} keys: give fewer`);
+  const given = new Map<string, string>();
+  for (const { text, id } of await Promise.all(paths.map(actions.readPublicKey))) given.set(text, id);
+  const [keys, ids] = [[...given.keys()], [...given.values()].join(", ")];
+  if (flags.local) {
+    await actions.keepKeys(flags.dataDir, keys);
+    return io.out(`This board now installs releases that are signed by ${ids}, and no others.\n`);
+  }
+  const session = await FleetSession.open(actions, flags, io);
+  const before = await session.find(releaseTrustResource, upgradeName);
+  if (before === undefined || !areSameKeys(trustedKeysOf(before), keys)) {
+    const last = readKeyList(before?.spec.changes.at(-1)?.list ?? "");
+    // By the time, so that the lists of a fleet that was restored or begun anew still rise.
+    const serial = Math.max(Math.floor(io.nowMs() / 1_000), (last?.serial ?? 0) + 1);
+    const list = JSON.stringify({ serial, keys } satisfies KeyList);
+    await writeChange(session, before, { list, signature: await signatureOf(list, last, flags, actions) });
+  }
+  io.out(`The fleet trusts ${ids}.\n`);
+  await reportBoards(session, keys);
+}
+
+async function signatureOf(list: string, last: KeyList | undefined, { signWith }: TrustFlags, actions: CliActions) {
+  const signed = signWith === undefined ? undefined : await actions.signKeyList(list, signWith);
+  if (last === undefined || (signed !== undefined && last.keys.includes(signed.signer))) return signed?.signature;
+  const why = signed === undefined ? "the fleet has keys already" : `the fleet does not trust ${signWith}`;
+  throw new UsageError(
+    `${why}, and boards take only a change that one of its keys has signed: give that secret key with --sign-with. If all are lost, see the guide on upgrading`,
+  );
+}
+
+async function writeChange({ client }: FleetSession, before: ReleaseTrust | undefined, change: object): Promise<void> {
+  const trust = parseOrRefuse(releaseTrustResource, {
+    ...(before ?? { apiVersion: "bramble.io/v1", kind: "ReleaseTrust", metadata: { name: upgradeName } }),
+    spec: { changes: [...(before?.spec.changes ?? []), change] },
+  });
+  await (before === undefined
+    ? client.create(releaseTrustResource, trust)
+    : client.update(releaseTrustResource, trust));
+}
+
+async function reportBoards({ client, io }: FleetSession, keys: readonly string[]): Promise<void> {
+  const deadlineMs = io.nowMs() + waitMsMax;
+  const names = (nodes: readonly Node[]) => nodes.map(({ metadata }) => metadata.name).join(", ");
+  for (; ; await io.pause(askEveryMs)) {
+    const { items } = await client.list(nodeResource);
+    const lacking = items.filter((node) => !areSameKeys(upgradeReportOf(node).keys ?? [], keys));
+    const awaited = lacking.filter((node) => isNodeReady(node) && whyTakesNoOrders(node) === undefined);
+    if (awaited.length > 0 && io.nowMs() < deadlineMs) continue;
+    io.out(`${items.length - lacking.length} of ${items.length} boards have stored that.\n`);
+    for (const node of lacking.filter((each) => !awaited.includes(each)))
+      io.err(`${node.metadata.name}: ${whyTakesNoOrders(node) ?? "it follows when it is back"}\n`);
+    if (awaited.length === 0) return;
+    throw new UsageError(
+      `${names(awaited)} did not take the keys: a board that has others needs a change signed by one of them, or \`bramble upgrade trust --local\` on the board`,
+    );
+  }
+}

@@ -1,0 +1,27 @@
+/** What `bramble upgrade` needs of this machine. Each function throws `UsageError` for what a person can correct. */
+
+import type { ReleaseFile, ReleaseList, SignedRelease } from "../contract/release-list.ts";
+import type { UpgradeFile } from "../contract/upgrade.ts";
+
+export type OnProgress = (what: string, bytes: number, totalBytes: number) => void;
+
+/** Disposing of it removes its temporary files. */
+export interface OpenedRelease extends SignedRelease, AsyncDisposable {
+  /** Its files have to be downloaded. */
+  readonly isRemote: boolean;
+  /** The list, if one of the keys has signed it. */
+  verify(keys: readonly string[]): ReleaseList;
+  /** Gets the file, and compares it with the list. */
+  check(file: ReleaseFile, onProgress: OnProgress): Promise<void>;
+  /** After `check`. Resolves when the board has all of the file; goes on where an earlier call was interrupted. */
+  send(file: ReleaseFile, board: string, onProgress: OnProgress): Promise<UpgradeFile & { readonly sentBytes: number }>;
+}
+
+export interface TrustActions {
+  /** `text` is the key on one line. */
+  readPublicKey(path: string): Promise<{ readonly id: string; readonly text: string }>;
+  /** `signer` is the public key of the secret one in `keyPath`. */
+  signKeyList(list: string, keyPath: string): Promise<{ readonly signature: string; readonly signer: string }>;
+  /** Replaces the keys that the board on this machine trusts. */
+  keepKeys(dataDir: string, keys: readonly string[]): Promise<void>;
+}

@@ -1,0 +1,111 @@
+/** `bramble upgrade`: starts the fleet's upgrade, shows it, and steers it. */
+import { type Command, Option } from "commander";
+import { nodeResource } from "../../../api/kinds/node.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { nameValue } from "../../../cli/option-values.ts";
+import { type OutputFormat, outputValue } from "../../../cli/output.ts";
+import { administratorOptions } from "../../../cli/shared-options.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { untilAborted } from "../../../lib/until-aborted.ts";
+import { upgradeName } from "../contract/orders.ts";
+import { type Steering, steeringPatch } from "../contract/steering.ts";
+import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";
+import { FleetSession } from "./fleet-session.ts";
+import { requireBoards, type StartFlags, startUpgrade } from "./start-upgrade.ts";
+import { type TrustFlags, trustKeys } from "./trust-keys.ts";
+import { followUpgrade, hasSettled, requireSuccess, statusJson, statusText } from "./upgrade-status.ts";
+
+interface SteerFlags extends AdministratorFiles {
+  readonly wait?: boolean;
+  readonly skip?: readonly string[];
+}
+
+const noUpgrade = "the fleet has no upgrade: start one with `bramble upgrade --to RELEASE`";
+const noWait = ["--no-wait", "return at once; the fleet goes on by itself"] as const;
+
+export function addUpgradeCommands(program: Command, actions: CliActions, io: CliContext): void {
+  const upgrade = program.command("upgrade").description("upgrade all boards to a signed release: --to RELEASE");
+  const command = (name: string, description: string, isDefault = false) =>
+    administratorOptions(upgrade.command(name, { isDefault }).description(description));
+  const current = async (flags: AdministratorFiles) => {
+    const session = await FleetSession.open(actions, flags, io);
+    const found = await session.find(upgradeResource, upgradeName);
+    if (found === undefined) throw new UsageError(noUpgrade);
+    return { session, found };
+  };
+  const steer = (how: Steering, said: (upgrade: Upgrade) => string) => async (flags: SteerFlags) => {
+    const { session, found } = await current(flags);
+    if (flags.skip !== undefined) requireBoards(flags.skip, (await session.client.list(nodeResource)).items);
+    const patch = steeringPatch(found, how, flags.skip);
+    if (typeof patch === "string") throw new UsageError(`${patch}: see \`bramble upgrade status\``);
+    const changed = await session.client.mergePatch(upgradeResource, found.metadata, patch);
+    io.out(`${said(found)}\n`);
+    if (flags.wait) await followUpgrade(session, changed);
+  };
+
+  command("start", "check a release, send it to the fleet, and upgrade the boards in turn; the default command", true)
+    .requiredOption("--to <release>", "the release's directory, its release.json, or the URL of either")
+    .option("--dry-run", "check and show the plan, and change nothing")
+    .option("--system", "replace the system of board images, which reboots them, instead of the program")
+    .option("--policy <name>", "the RolloutPolicy with stages and hours")
+    .addOption(skipOption())
+    .option(...noWait)
+    .action(async (flags: StartFlags & SteerFlags) => {
+      const session = await FleetSession.open(actions, flags, io);
+      const started = await io.interruptible(async (signal) => {
+        await using release = await actions.openRelease(flags, flags.to, signal);
+        return await untilAborted(startUpgrade(session, release, flags), signal);
+      });
+      if (started !== undefined && flags.wait) await followUpgrade(session, started);
+    });
+  command("status", "show how far the upgrade is")
+    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .option("--wait", "wait until it has ended; fails if it is refused or stopped")
+    .action(async (flags: SteerFlags & { readonly output: OutputFormat }) => {
+      const { session, found } = await current(flags);
+      const shown = flags.wait ? await session.follow(upgradeResource, found, hasSettled) : found;
+      io.out(flags.output === "json" ? statusJson(shown) : statusText(shown));
+      if (flags.wait) requireSuccess(shown);
+    });
+  command("pause", "let no further board begin").action(
+    steer("pause", () => "The upgrade is paused. Boards that have restarted finish their trial."),
+  );
+  command("resume", "go on after a pause, or try again after a failure")
+    .addOption(skipOption())
+    .option(...noWait)
+    .action(steer("resume", () => "The upgrade goes on."));
+  command("approve", "let the stage begin that waits for a person").action(
+    steer("approve", ({ status }) => `The stage ${status.approval} begins.`),
+  );
+  command("back", "return the boards to the version that they had before; needs no download")
+    .option(...noWait)
+    .action(steer("back", ({ spec }) => `Boards that run ${spec.version} go back, in turn.`));
+  command("cancel", "forget the upgrade; each board keeps the version that it has").action(
+    async (flags: SteerFlags) => {
+      const { session, found } = await current(flags);
+      const switching = found.status.boards?.find(({ state }) => state === "Switching");
+      if (switching !== undefined)
+        throw new UsageError(
+          `${switching.name} is restarting: run \`bramble upgrade pause\`, and cancel when its trial has ended`,
+        );
+      await session.client.remove(upgradeResource, found);
+      io.out(`The upgrade to ${found.spec.version} is cancelled.\n`);
+    },
+  );
+  command("trust", "set the keys whose releases the boards install")
+    .argument("<key...>", "files of public keys; they replace the earlier ones")
+    .option("--sign-with <file>", "the secret key of one that the fleet trusts now; needed for every change")
+    .addOption(
+      new Option("--local", "as root on a board: set its keys alone, whatever they were").conflicts("signWith"),
+    )
+    .action((paths: string[], flags: TrustFlags) => trustKeys(paths, flags, actions, io));
+}
+
+function skipOption(): Option {
+  return new Option("--skip <boards>", "boards that stay as they are, separated by commas").argParser(
+    (text, given: readonly string[] = []) => [
+      ...given,
+      ...text.split(",").map((name) => nameValue("--skip")(name.trim())),
+    ],
+  );
+}

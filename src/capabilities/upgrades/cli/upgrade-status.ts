@@ -1,0 +1,64 @@
+/** Shows how far an upgrade is: once, or as it goes on. */
+
+import { textTable } from "../../../cli/output.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";
+import { boardsDoneText, type UpgradeBoard, upgradeRemedy } from "../contract/upgrade-status.ts";
+import { changePrinter, type FleetSession } from "./fleet-session.ts";
+
+export function statusJson({ spec: { version, target, policy }, status }: Upgrade): string {
+  const { phase = "Checking", message, approval } = status;
+  const boards = (status.boards ?? []).map(({ step: _step, order: _order, ...board }) => board);
+  return `${JSON.stringify({ version, target, policy, phase, message, approval, boards }, undefined, 2)}\n`;
+}
+
+export function statusText({ spec, status }: Upgrade): string {
+  const { phase = "Checking", message = "", boards = [] } = status;
+  const head = `Upgrade of the ${spec.target} to ${oneLine(spec.version)}: ${phase}, ${boardsDoneText(status)} boards done`;
+  const lines = [head, oneLine(message), upgradeRemedy(status) ?? ""].filter(Boolean);
+  return `${lines.join("\n")}\n\n${boardTable(boards, "STATE", ({ state }) => state)}`;
+}
+
+export function boardTable(
+  boards: readonly UpgradeBoard[],
+  head: string,
+  cell: (board: UpgradeBoard) => string,
+): string {
+  const rows = boards.map((board) => {
+    const { name, stage = "-", from = "-", message = "" } = board;
+    return [name, stage, oneLine(from), cell(board), oneLine(message)];
+  });
+  return textTable([["BOARD", "STAGE", "FROM", head, "NOTE"], ...rows]);
+}
+
+/** Whether the leader has seen the last change of the spec, and nothing more happens without a person or an absent board. */
+export function hasSettled({ metadata, status: { phase = "Checking", observedGeneration } }: Upgrade): boolean {
+  return observedGeneration === metadata.generation && !["Checking", "Running", "GoingBack"].includes(phase);
+}
+
+/** Throws `UsageError` if the upgrade is refused or stopped, or a board that is there cannot follow. */
+export async function followUpgrade(session: FleetSession, upgrade: Upgrade): Promise<void> {
+  const print = changePrinter(session.io);
+  const ended = await session.follow(upgradeResource, upgrade, (now) => {
+    const { boards = [], phase, message = "", observedGeneration } = now.status;
+    if (observedGeneration !== now.metadata.generation) return false;
+    for (const { name, state, message: why } of boards)
+      if (state !== "Checking" && state !== "Waiting") print(name, why ? `${state}: ${oneLine(why)}` : state);
+    const isBusy = boards.some(({ state }) => ["Checking", "Fetching", "Staging", "Switching"].includes(state));
+    if (phase === "Running" && !isBusy && !/^(waiting for|it is the turn)/.test(message))
+      print("waiting", oneLine(message));
+    return hasSettled(now);
+  });
+  requireSuccess(ended);
+  session.io.out(`${ended.status.phase}: ${oneLine(ended.status.message ?? "")}\n`);
+}
+
+export function requireSuccess({ status }: Upgrade): void {
+  const { phase, message = "" } = status;
+  if (phase === "Refused" || phase === "Stopped")
+    throw new UsageError(`the upgrade is ${phase.toLowerCase()}: ${oneLine(message)}. ${upgradeRemedy(status)}`);
+  const refusing = status.boards?.find(({ state }) => state === "Refused");
+  if (refusing !== undefined)
+    throw new UsageError(`${refusing.name} is left behind until it can follow: ${oneLine(refusing.message ?? "")}`);
+}

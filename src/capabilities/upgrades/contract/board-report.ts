@@ -1,0 +1,63 @@
+/** What a board tells the leader about upgrades, keys and reboots: an annotation of its Node. */
+import { z } from "zod";
+import type { Node } from "../../../api/kinds/node.ts";
+import { jsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { memoize } from "../../../lib/memoize.ts";
+import { compareVersions, versionOfKubelet } from "./versions.ts";
+
+export const upgradeAnnotation = "bramble.io/upgrade";
+/** The first release with the part `upgrade`. */
+const firstVersion = "0.6.0";
+
+const answerSchema = z.object({
+  /** The id of the order. */
+  order: z.string(),
+  state: z.enum([
+    /** The board can never replace this target. */
+    "unfit",
+    /** It does not accept this release, or not now. */
+    "refused",
+    "checked",
+    "fetching",
+    "fetched",
+    "staging",
+    "staged",
+    /** It is about to restart, or has not confirmed what it runs. */
+    "trying",
+    /** It runs what the order asks for. */
+    "done",
+    "failed",
+    "returned",
+  ]),
+  message: z.string().optional(),
+  running: z.string().optional(),
+  file: z.string().optional(),
+});
+export type UpgradeAnswer = z.infer<typeof answerSchema>;
+
+const reportSchema = z.object({
+  /** Those that the board trusts. */
+  keys: z.array(z.string()).optional(),
+  /** Of a board image with two slots. */
+  compatible: z.string().optional(),
+  answers: z.array(answerSchema).optional(),
+  /** About one boot, so that it says nothing after the next reboot. */
+  reboot: z.object({ bootID: z.string(), isRequired: z.boolean(), obstacle: z.string().optional() }).optional(),
+});
+export type UpgradeReport = z.infer<typeof reportSchema>;
+
+export const upgradeReportOf = memoize(
+  (node: Node): UpgradeReport => jsonAnnotation(node, upgradeAnnotation, reportSchema) ?? {},
+);
+
+/** Whether the board may have restarted with a new version. It can do so before its answer `trying` is stored. */
+export function mayBeTrying(node: Node): boolean {
+  return upgradeReportOf(node).answers?.some(({ state }) => state === "staged" || state === "trying") ?? false;
+}
+
+/** Why the board takes no orders; undefined if it does. */
+export function whyTakesNoOrders(node: Node): string | undefined {
+  const version = versionOfKubelet(node.status.nodeInfo.kubeletVersion);
+  if (version === undefined || compareVersions(version, firstVersion) >= 0) return undefined;
+  return `it runs ${version}, which can neither upgrade nor reboot itself: install ${firstVersion} or later on it by hand, once`;
+}

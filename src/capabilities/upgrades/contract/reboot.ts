@@ -1,0 +1,83 @@
+import { z } from "zod";
+import { defineResource } from "../../../api/define-resource.ts";
+import { labelSelectorSchema } from "../../../api/meta/label-selector.ts";
+import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
+import { define, definitionPrefix, flag, requiredText, text, textList } from "../../../api/meta/schema.ts";
+import { typeMeta } from "../../../api/meta/type-meta.ts";
+import { ageColumn, nameColumn } from "../../../api/printing.ts";
+import type { Resource } from "../../../api/resource.ts";
+import { required } from "../../../api/validation/cause.ts";
+import { validateLabelSelector } from "../../../api/validation/label-selector.ts";
+import { brambleGroup } from "../../monitoring/contract/destination.ts";
+
+const prefix = definitionPrefix.bramble;
+
+const boardSchema = define(
+  `${prefix}.RebootBoard`,
+  "How far one board is.",
+  {
+    name: requiredText,
+    bootID: text,
+    state: z.enum(["Waiting", "Rebooting", "Done", "Skipped", "Failed", "Missing"]),
+    ordered: flag,
+    message: text,
+  },
+  {
+    bootID: "The boot that is to end.",
+    state: "`Missing`: the board has not come back, and the others wait until it does.",
+    ordered: "The board may reboot now.",
+  },
+);
+export type RebootBoard = z.infer<typeof boardSchema>;
+
+const rebootSchema = define(
+  `${prefix}.Reboot`,
+  "Reboots boards, one at a time. `bramble reboot` makes it.",
+  {
+    ...typeMeta("bramble.io/v1", "Reboot"),
+    metadata: objectMetaSchema,
+    spec: define(
+      `${prefix}.RebootSpec`,
+      "Which boards, and when.",
+      { nodeNames: textList, nodeSelector: labelSelectorSchema.optional(), whenRequired: flag, policy: text },
+      {
+        nodeNames: "These boards.",
+        nodeSelector: "Boards with these labels; all if it is empty.",
+        whenRequired: "Not once, but whenever one of the boards has the file /run/reboot-required.",
+        policy: "The RolloutPolicy within whose hours for switching the boards reboot.",
+      },
+    ),
+    status: define(
+      `${prefix}.RebootStatus`,
+      "How far the reboots are.",
+      {
+        phase: z.enum(["Watching", "Running", "Stopped", "Complete"]).optional(),
+        message: text,
+        boards: z.array(boardSchema).optional(),
+      },
+      { phase: "`Watching`: no board requires a reboot. `Stopped`: a board is missing." },
+    ).default({}),
+  },
+  { spec: "Which boards, and when.", status: "How far the reboots are." },
+);
+export type Reboot = z.infer<typeof rebootSchema>;
+
+export const rebootResource: Resource<Reboot> = defineResource<Reboot>({
+  ...brambleGroup,
+  kind: "Reboot",
+  plural: "reboots",
+  namespaced: false,
+  schema: rebootSchema,
+  columns: [
+    nameColumn,
+    { name: "Phase", description: "How far it is.", cell: ({ status }) => status.phase ?? "" },
+    ageColumn,
+    { name: "Message", description: "What it waits for.", cell: ({ status }) => status.message ?? "" },
+  ],
+  desired: ({ spec }) => spec,
+  initialStatus: () => ({}),
+  validate: ({ spec: { nodeNames = [], nodeSelector } }) =>
+    nodeSelector === undefined && nodeNames.length === 0
+      ? [required("spec.nodeNames", "name boards, or give spec.nodeSelector; {} selects all")]
+      : validateLabelSelector(nodeSelector, "spec.nodeSelector"),
+});

@@ -1,0 +1,48 @@
+/** How the command line and the dashboard steer an Upgrade. */
+import type { Upgrade } from "./upgrade.ts";
+
+/** As much of it as the dashboard reads. */
+interface Steered {
+  readonly metadata: Pick<Upgrade["metadata"], "uid">;
+  readonly spec: Pick<Upgrade["spec"], "paused" | "attempt" | "skip" | "approved" | "back">;
+  readonly status: {
+    readonly phase?: string | undefined;
+    readonly approval?: string | undefined;
+    readonly boards?: readonly { readonly state: string }[] | undefined;
+  };
+}
+
+export type Steering = "pause" | "resume" | "approve" | "back";
+
+/** A merge patch for this very object, or why there is nothing to do. `skip` adds boards that stay as they are. */
+export function steeringPatch(upgrade: Steered, how: Steering, skip: readonly string[] = []) {
+  const change = changeOf(upgrade, how, skip);
+  return typeof change === "string" ? change : { metadata: { uid: upgrade.metadata.uid }, spec: change };
+}
+
+function changeOf(
+  { spec, status }: Steered,
+  how: Steering,
+  skip: readonly string[],
+): Partial<Upgrade["spec"]> | string {
+  const { phase, approval, boards = [] } = status;
+  const isOver = phase === "Complete" || phase === "Undone";
+  switch (how) {
+    case "pause":
+      return isOver && boards.every(({ state }) => state === "Done" || state === "Skipped")
+        ? "the upgrade has ended"
+        : { paused: true };
+    case "resume": {
+      const hasFailed = phase === "Stopped" || phase === "Refused";
+      if (!hasFailed && !spec.paused && skip.length === 0) return "the upgrade is neither paused nor stopped";
+      const skipped = skip.length === 0 ? {} : { skip: [...new Set([...(spec.skip ?? []), ...skip])] };
+      return { paused: false, attempt: spec.attempt + Number(hasFailed), ...skipped };
+    }
+    case "approve":
+      return approval === undefined
+        ? "no stage waits for approval"
+        : { approved: [...(spec.approved ?? []), approval] };
+    case "back":
+      return spec.back ? "the upgrade has been taken back already" : { back: true, paused: false };
+  }
+}

@@ -1,0 +1,100 @@
+import { z } from "zod";
+import { count, define, definitionPrefix, flag, int32, int64, requiredText, text } from "../../../api/meta/schema.ts";
+import { upgradeSteps } from "./orders.ts";
+
+const prefix = definitionPrefix.bramble;
+
+/** No stage of a RolloutPolicy can have this name. */
+export const votersStage = "Voters";
+
+const boardSchema = define(
+  `${prefix}.UpgradeBoard`,
+  "How far one board is.",
+  {
+    name: requiredText,
+    stage: text,
+    from: text,
+    file: text,
+    state: z.enum([
+      "Checking",
+      "Refused",
+      "Skipped",
+      "Away",
+      "Waiting",
+      "Fetching",
+      "Staging",
+      "Switching",
+      "Done",
+      "Failed",
+      "Returned",
+      "Missing",
+    ]),
+    message: text,
+    step: z.enum(upgradeSteps).optional(),
+    order: count,
+  },
+  {
+    from: "The version that the board had.",
+    file: "The file of the release that is for this board.",
+    state:
+      "`Failed`: the release could not be installed. `Returned`: it did not pass its trial. `Missing`: the board has not come back from its restart.",
+    step: "How far the board may go.",
+    order: "Counts the changes of `step`. The board's answer names the one that it has seen.",
+  },
+);
+export type UpgradeBoard = z.infer<typeof boardSchema>;
+
+const stageSchema = define(`${prefix}.UpgradeStage`, "A stage of plain boards.", { name: requiredText, passed: flag });
+export type UpgradeStage = z.infer<typeof stageSchema>;
+
+export const upgradeStatusSchema = define(
+  `${prefix}.UpgradeStatus`,
+  "How far the upgrade is.",
+  {
+    phase: z
+      .enum(["Checking", "Refused", "Running", "Paused", "Stopped", "Complete", "GoingBack", "Undone"])
+      .optional(),
+    message: text,
+    observedGeneration: int64,
+    attempt: int32,
+    back: flag,
+    approval: text,
+    stages: z.array(stageSchema).optional(),
+    boards: z.array(boardSchema).optional(),
+  },
+  {
+    phase: "`Refused`: a check has failed, and nothing has changed. `Stopped`: the release has failed on a board.",
+    message: "What the upgrade waits for, or why it has ended.",
+    attempt: "The one that the boards' states belong to.",
+    back: "The boards' states are about going back.",
+    approval: "The stage that waits for a person.",
+    stages: "In their order. The voters follow the last one.",
+    boards: "Those that the fleet had when the upgrade began, in their order.",
+  },
+);
+export type UpgradeStatus = z.infer<typeof upgradeStatusSchema>;
+
+/** Whether the upgrade would go on by itself, or after `resume`, so that another one must wait. */
+export function isUnderWay({ phase = "Checking", boards = [] }: UpgradeStatus): boolean {
+  const hasEnded = ["Refused", "Stopped", "Complete", "Undone"].includes(phase);
+  return !hasEnded || boards.some(({ state }) => state === "Switching");
+}
+
+export function boardsDone({ boards = [] }: UpgradeStatus): { readonly done: number; readonly total: number } {
+  const taking = boards.filter(({ state }) => state !== "Skipped");
+  return { done: taking.filter(({ state }) => state === "Done").length, total: taking.length };
+}
+
+/** `3 of 5` */
+export function boardsDoneText(status: UpgradeStatus): string {
+  const { done, total } = boardsDone(status);
+  return `${done} of ${total}`;
+}
+
+/** What a person can do about an upgrade that does not go on by itself. */
+export function upgradeRemedy({ phase, back }: UpgradeStatus): string | undefined {
+  if (phase === "Refused") return "Nothing has changed. Remove the cause, then run: bramble upgrade resume";
+  if (phase !== "Stopped") return undefined;
+  const again = "Try again with bramble upgrade resume, or go on without a board with resume --skip BOARD";
+  return back ? again : `${again}; bramble upgrade back undoes the upgrade on all boards`;
+}

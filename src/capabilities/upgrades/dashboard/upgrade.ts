@@ -1,0 +1,33 @@
+/** The fleet's Upgrade, as far as the page shows and steers it. */
+import { z } from "zod";
+import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { type Steering, steeringPatch } from "../contract/steering.ts";
+
+const [collection, name] = ["/apis/bramble.io/v1/upgrades", "fleet"];
+export const steerAction = { verb: "patch", group: "bramble.io", resource: "upgrades", name };
+
+const [text, flag, names] = [z.string().optional(), z.boolean().optional(), z.array(z.string()).optional()];
+const boardSchema = z.object({ name: z.string(), state: z.string(), stage: text, from: text, message: text });
+const upgradeSchema = z.object({
+  metadata: z.object({ name: z.string(), uid: text }),
+  spec: z.object({
+    ...{ version: z.string(), target: z.string(), policy: text, attempt: z.number().default(0) },
+    ...{ paused: flag, back: flag, skip: names, approved: names },
+  }),
+  status: z.object({ phase: text, message: text, approval: text, boards: z.array(boardSchema).default([]) }),
+});
+export type ShownUpgrade = z.infer<typeof upgradeSchema>;
+
+/** Null if the fleet has none. */
+export async function readUpgrade(api: KubeApi): Promise<ShownUpgrade | null> {
+  const { body } = await api.ask({ method: "GET", path: collection });
+  const { items } = z.object({ items: z.array(upgradeSchema) }).parse(body);
+  return items.find(({ metadata }) => metadata.name === name) ?? null;
+}
+
+export async function steerUpgrade(api: KubeApi, upgrade: ShownUpgrade, how: Steering): Promise<void> {
+  const patch = steeringPatch(upgrade, how);
+  if (typeof patch === "string") throw new UsageError(patch);
+  await api.merge(`${collection}/${name}`, patch);
+}

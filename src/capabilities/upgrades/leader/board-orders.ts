@@ -1,0 +1,60 @@
+/** The objects by which a board learns what the leader asks of it about upgrades, keys and reboots. Pure. */
+
+import type { Node } from "../../../api/kinds/node.ts";
+import { contentVersion } from "../../../lib/content-version.ts";
+import { memoize } from "../../../lib/memoize.ts";
+import type { SliceObject } from "../../../protocol/board-link.ts";
+import { choosesBoard } from "../contract/chooses-board.ts";
+import { orderId, type RebootOrder, type TrustOrder, type UpgradeOrder } from "../contract/orders.ts";
+import type { Reboot } from "../contract/reboot.ts";
+import type { ReleaseTrust } from "../contract/release-trust.ts";
+import type { Upgrade, UpgradeFile } from "../contract/upgrade.ts";
+
+export interface OrderSources {
+  readonly upgrades: readonly Upgrade[];
+  readonly trusts: readonly ReleaseTrust[];
+  readonly reboots: readonly Reboot[];
+}
+
+const boardsOf = memoize(({ status }: Upgrade) => new Map(status.boards?.map((board) => [board.name, board])));
+
+export function ordersFor(node: Node, { upgrades, trusts, reboots }: OrderSources): readonly SliceObject[] {
+  return [
+    ...trusts.map(({ metadata, spec }) => sliceObject("ReleaseTrust", metadata.name, spec satisfies TrustOrder)),
+    ...upgrades.flatMap((upgrade) => upgradeOrder(upgrade, node.metadata.name) ?? []),
+    ...(rebootOrder(reboots, node) ?? []),
+  ];
+}
+
+/** The file that the board is to fetch, or to go on keeping. */
+export function fileToKeep(upgrade: Upgrade, board: string): UpgradeFile | undefined {
+  const { step = "check", file } = boardsOf(upgrade).get(board) ?? {};
+  return step === "check" || upgrade.spec.back ? undefined : upgrade.spec.files?.find(({ name }) => name === file);
+}
+
+/** Follows the status: a board must not act on a change of the spec before the leader has. */
+function upgradeOrder(upgrade: Upgrade, board: string): SliceObject | undefined {
+  const { metadata, spec, status } = upgrade;
+  const { step, order = 0 } = boardsOf(upgrade).get(board) ?? {};
+  if (step === undefined) return undefined;
+  const { target, version, list, signature, files = [] } = spec;
+  const [id, isBack] = [orderId(metadata.uid, order), status.back ?? false];
+  const round = `${metadata.uid}/${status.attempt}${isBack ? "/back" : ""}`;
+  const blobs = files.map(({ name, layer }) => ({ name, digest: layer.digest }));
+  const given: UpgradeOrder = { id, round, step, isBack, target, version, list, signature, blobs };
+  return sliceObject("Upgrade", metadata.name, given, id);
+}
+
+function rebootOrder(reboots: readonly Reboot[], node: Node): [SliceObject] | undefined {
+  const board = node.metadata.name;
+  const isWatched = reboots.some((reboot) => reboot.spec.whenRequired && choosesBoard(reboot, node));
+  const own = reboots
+    .flatMap(({ status }) => status.boards ?? [])
+    .find(({ name, ordered }) => name === board && ordered);
+  const order: RebootOrder = { isWatched, ...(own && { bootID: own.bootID }) };
+  return isWatched || own ? [sliceObject("Reboot", board, order)] : undefined;
+}
+
+function sliceObject(kind: string, name: string, spec: object, resourceVersion = contentVersion(spec)): SliceObject {
+  return { apiVersion: "bramble.io/v1", kind, metadata: { name, resourceVersion }, spec };
+}

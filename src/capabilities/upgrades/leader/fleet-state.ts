@@ -1,0 +1,73 @@
+/** The fleet as upgrades and reboots see it, and the rules by which voters take turns. Pure. */
+
+import type { Node } from "../../../api/kinds/node.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
+import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
+import type { RolloutPolicy } from "../../rollouts/contract/rollout-policy.ts";
+
+/** A voter need not have a Node. */
+export interface Voter {
+  readonly node: string;
+  readonly isLeader: boolean;
+  /** It answers the leader, and has nearly all of its log. */
+  readonly isCaughtUp: boolean;
+}
+
+export interface FleetState {
+  /** By name. */
+  readonly nodes: ReadonlyMap<string, Node>;
+  readonly voters: readonly Voter[];
+  /** For how long this leader has seen the board's `presenceOf` and its boot unchanged. */
+  presenceMs(board: string): number;
+  policy(name: string): RolloutPolicy | undefined;
+  /** Undefined while the clock may be wrong. */
+  readonly timeMs: number | undefined;
+  readonly zones: TimeZones;
+}
+
+export function presenceOf(node: Node | undefined): "ready" | "notReady" | "away" {
+  const status = findCondition(node?.status.conditions, "Ready")?.status;
+  return status === "True" ? "ready" : status === "False" ? "notReady" : "away";
+}
+
+export function voterOn({ voters }: FleetState, board: string): Voter | undefined {
+  return voters.find(({ node }) => node === board);
+}
+
+export function unwellVoters({ voters, nodes }: FleetState): readonly string[] {
+  return voters
+    .filter(({ node, isCaughtUp }) => !isCaughtUp || (nodes.has(node) && presenceOf(nodes.get(node)) !== "ready"))
+    .map(({ node }) => node);
+}
+
+/** Whether a board may restart now, as far as the voters' majority goes. */
+export type Turn =
+  | { readonly type: "go" }
+  | { readonly type: "wait"; readonly why: string }
+  | { readonly type: "handOver"; readonly to: string };
+
+/** `isDone` marks the voters that need not hand over again later. */
+export function turnOf(board: string, fleet: FleetState, isDone: (voter: string) => boolean): Turn {
+  const own = voterOn(fleet, board);
+  if (own === undefined) return { type: "go" };
+  const unwell = unwellVoters(fleet).filter((voter) => voter !== board);
+  if (unwell.length > 0)
+    return { type: "wait", why: `the other voters must be Ready and caught up first: ${namesText(unwell)}` };
+  const others = fleet.voters.map(({ node }) => node).filter((node) => node !== board && fleet.nodes.has(node));
+  const to = own.isLeader ? (others.find(isDone) ?? others[0]) : undefined;
+  return to === undefined ? { type: "go" } : { type: "handOver", to };
+}
+
+/** Plain boards, then voters, then the leader. */
+export function rankOf(board: string, fleet: FleetState): number {
+  const voter = voterOn(fleet, board);
+  return voter === undefined ? 0 : voter.isLeader ? 2 : 1;
+}
+
+export function namesText(names: readonly string[]): string {
+  return names.length > 4 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", ");
+}
+
+export function missingPolicyText(name: string): string {
+  return `there is no RolloutPolicy ${name}: create it`;
+}

@@ -1,0 +1,35 @@
+/** Puts the boards of a new upgrade into their stages and their order. Pure. */
+import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
+import type { Member } from "../../rollouts/contract/stages/member.ts";
+import { membersOf } from "../../rollouts/contract/stages/stages.ts";
+import { type UpgradeBoard, type UpgradeStage, votersStage } from "../contract/upgrade-status.ts";
+import { type FleetState, presenceOf, rankOf } from "./fleet-state.ts";
+
+export interface LineUp {
+  readonly stages: readonly UpgradeStage[];
+  readonly boards: readonly UpgradeBoard[];
+}
+
+const withoutPods = { pod: undefined, old: undefined, isMissing: false, isLeft: false };
+
+export function lineUp(policyStages: readonly RolloutStage[], fleet: FleetState): LineUp {
+  const names = [...fleet.nodes.keys()].sort().sort((one, other) => rankOf(one, fleet) - rankOf(other, fleet));
+  const plain = names.filter((name) => rankOf(name, fleet) === 0);
+  let free = plain.map((name): Member => {
+    const node = fleet.nodes.get(name);
+    return { name, node, isAway: presenceOf(node) !== "ready", ...withoutPods };
+  });
+  const stages: UpgradeStage[] = [];
+  const boards: UpgradeBoard[] = [];
+  for (const stage of policyStages) {
+    const own = membersOf(stage, { free, total: plain.length, chosen: new Set(), hasPassed: false });
+    if (own.length === 0) continue;
+    free = free.filter((member) => !own.includes(member));
+    stages.push({ name: stage.name });
+    for (const { name } of own) boards.push({ name, stage: stage.name, state: "Checking", order: 0 });
+  }
+  for (const name of names.slice(plain.length)) boards.push({ name, stage: votersStage, state: "Checking", order: 0 });
+  for (const { name } of free)
+    boards.push({ name, state: "Skipped", message: "no stage of the policy has it", order: 0 });
+  return { stages, boards };
+}

@@ -1,0 +1,113 @@
+/** Works out one board's state from the state before, its presence and its answer. Pure. */
+
+import type { Node } from "../../../api/kinds/node.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
+import { type UpgradeAnswer, upgradeReportOf, whyTakesNoOrders } from "../contract/board-report.ts";
+import { orderId, type UpgradeTarget } from "../contract/orders.ts";
+import type { Upgrade } from "../contract/upgrade.ts";
+import type { UpgradeBoard } from "../contract/upgrade-status.ts";
+import { presenceOf } from "./fleet-state.ts";
+
+export interface ObservedBoard extends UpgradeBoard {
+  readonly node: Node;
+  /** To its current order. */
+  readonly answer: UpgradeAnswer["state"] | undefined;
+}
+
+type Verdict = Pick<UpgradeBoard, "state" | "message">;
+
+/** Well beyond a failed trial and the restart after it. */
+const switchMsMax: Readonly<Record<UpgradeTarget, number>> = { program: 300_000, system: 2_400_000 };
+/** For a board that is back, and says that its trial goes on: the owner of a slow board may have made trials longer. */
+const trialMsMax = 2_400_000;
+
+/** The board may be restarting, for all that the leader knows. */
+export function isSwitching({ state }: Pick<UpgradeBoard, "state">): boolean {
+  return state === "Switching" || state === "Missing";
+}
+
+export function hasFailed({ state }: Pick<UpgradeBoard, "state">): boolean {
+  return state === "Returned" || state === "Failed" || state === "Missing";
+}
+
+/** Whether a person has asked for another attempt, or for going back, since the status was written. */
+export function isNewRound({ spec, status }: Upgrade): boolean {
+  return spec.attempt !== status.attempt || isTurning({ spec, status });
+}
+
+function isTurning({ spec, status }: Pick<Upgrade, "spec" | "status">): boolean {
+  return (spec.back ?? false) !== (status.back ?? false);
+}
+
+/** `stateMs`: for how long the board has had its state. */
+export function observeBoard(upgrade: Upgrade, before: UpgradeBoard, node: Node, stateMs: number): ObservedBoard {
+  const id = orderId(upgrade.metadata.uid, before.order);
+  const answer = isNewRound(upgrade) ? undefined : upgradeReportOf(node).answers?.find(({ order }) => order === id);
+  const { message: _, ...kept } = before;
+  const board = {
+    ...kept,
+    ...(before.from === undefined && answer?.running !== undefined && { from: answer.running }),
+    ...(answer?.file !== undefined && { file: answer.file }),
+    ...verdictOn(upgrade, before, node, answer),
+  };
+  const isOnTrial = answer?.state === "trying" && presenceOf(node) !== "away";
+  const limitMs = isOnTrial ? trialMsMax : switchMsMax[upgrade.spec.target];
+  const isOverdue = before.state === "Missing" || (before.state === "Switching" && stateMs >= limitMs);
+  const message = isOnTrial
+    ? "its trial has not ended in time: see journalctl -u bramble on it"
+    : `it has not come back within ${limitMs / 60_000} minutes: see to its power and its link`;
+  const isMissing = board.state === "Switching" && isOverdue && !isNewRound(upgrade);
+  return { ...board, ...(isMissing && { state: "Missing", message }), node, answer: answer?.state };
+}
+
+function verdictOn(upgrade: Upgrade, before: UpgradeBoard, node: Node, answer: UpgradeAnswer | undefined): Verdict {
+  const { name, state, message, step } = before;
+  const isAway = presenceOf(node) === "away";
+  const same = { state, ...(message !== undefined && { message }) };
+  if (state === "Skipped" || (state === "Done" && !isTurning(upgrade))) return same;
+  const isSkipped = upgrade.spec.skip?.includes(name) === true;
+  const isGivenUp = state === "Missing" && isAway && (isNewRound(upgrade) || isSkipped);
+  const isUndecided = answer === undefined ? isSwitching(before) && !isGivenUp : isRestarting(answer, before);
+  if (isUndecided && !isGivenUp) return { state: "Switching" };
+  if (answer?.state === "done") return { state: "Done" };
+  if (isSkipped) return { state: "Skipped", message: "it is left out on request" };
+  if ((state === "Returned" || state === "Failed") && !isNewRound(upgrade)) return same;
+  const obstacle = whyTakesNoOrders(node);
+  if (obstacle !== undefined) return { state: "Refused", message: obstacle };
+  const verdict = answer && verdictOf(answer, upgrade);
+  if (verdict !== undefined && (hasFailed(verdict) || verdict.state === "Skipped")) return verdict;
+  if (isAway) return { state: "Away" };
+  if (presenceOf(node) === "notReady")
+    return { state: "Refused", message: `it is not Ready: ${findCondition(node.status.conditions, "Ready")?.message}` };
+  return verdict ?? (state === "Away" || isNewRound(upgrade) || step === undefined ? { state: "Checking" } : same);
+}
+
+function isRestarting({ state }: UpgradeAnswer, before: UpgradeBoard): boolean {
+  // The board was fit when it got its turn. So this is the new version, which cannot confirm, and will be undone.
+  if (state === "unfit") return isSwitching(before);
+  return (
+    state === "trying" || (before.step === "start" && ["fetching", "fetched", "staging", "staged"].includes(state))
+  );
+}
+
+function verdictOf({ state, message }: UpgradeAnswer, { spec }: Upgrade): Verdict {
+  const why = message === undefined ? {} : { message };
+  switch (state) {
+    case "unfit":
+      // Most fleets have boards without a system of two slots, but a program that is left behind must be a choice.
+      return { state: spec.target === "system" || spec.back ? "Skipped" : "Refused", ...why };
+    case "refused":
+      return { state: "Refused", ...why };
+    case "failed":
+      return { state: "Failed", ...why };
+    case "returned":
+      return { state: "Returned", ...why };
+    case "fetching":
+      return { state: "Fetching", ...why };
+    case "staging":
+    case "staged":
+      return { state: spec.back ? "Waiting" : "Staging" };
+    default:
+      return { state: "Waiting" };
+  }
+}

@@ -1,0 +1,84 @@
+/** Finds the stages whose boards may have the release by now. Pure. */
+import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
+import { waitSecondsOf } from "../../rollouts/contract/stages/stages.ts";
+import type { UpgradeStage } from "../contract/upgrade-status.ts";
+import { type FleetState, namesText, presenceOf, voterOn } from "./fleet-state.ts";
+import { hasFailed, type ObservedBoard } from "./observe-board.ts";
+
+export interface StageFacts {
+  readonly stages: readonly UpgradeStage[];
+  readonly boards: readonly ObservedBoard[];
+  /** Those of the policy; none without one. */
+  readonly rules: readonly RolloutStage[];
+  readonly approved: readonly string[];
+  /** The boards that a person has left out. */
+  readonly skip: readonly string[];
+  stateMs(board: string): number;
+}
+
+export interface OpenStages {
+  readonly stages: readonly UpgradeStage[];
+  /** Of stages that have not begun. */
+  readonly closed: ReadonlySet<string | undefined>;
+  /** Why the current stage has not passed, if it is not for boards that still need the release. */
+  readonly wait?: string;
+  readonly approval?: string;
+}
+
+/** The board is there, and has the release ahead of it. Boards that are away or refuse follow later. */
+export function isPending({ state }: ObservedBoard): boolean {
+  return ["Checking", "Waiting", "Fetching", "Staging", "Switching"].includes(state);
+}
+
+/**
+ * Boards that have the release and are not Ready: it may have killed them. They count until all stages have passed and the
+ * voters have the release. Later, only boards that were away follow, and one lost board need not hold them up.
+ */
+export function lostBoards({ stages, boards, skip }: StageFacts, fleet: FleetState): readonly string[] {
+  const isVoterPending = boards.some((board) => isPending(board) && voterOn(fleet, board.name) !== undefined);
+  if (!isVoterPending && stages.every(({ passed }) => passed)) return [];
+  return boards
+    .filter(({ name, state, node }) => state === "Done" && presenceOf(node) !== "ready" && !skip.includes(name))
+    .map(({ name }) => name);
+}
+
+/** A stage with a wait passes only when a member has been Ready with the release for all of it, or if all are skipped. */
+export function openStages(facts: StageFacts, fleet: FleetState): OpenStages {
+  const stages = [...facts.stages];
+  const closedFrom = (index: number) => new Set(stages.slice(index).map(({ name }) => name));
+  for (const [index, { name, passed }] of stages.entries()) {
+    if (passed) continue;
+    const rule = facts.rules.find((each) => each.name === name);
+    if (rule?.approval && !facts.approved.includes(name)) {
+      const wait = `the stage ${name} waits for: bramble upgrade approve`;
+      return { stages, closed: closedFrom(index), wait, approval: name };
+    }
+    const closed = closedFrom(index + 1);
+    const members = facts.boards.filter((board) => board.stage === name && !voterOn(fleet, board.name));
+    if (members.some((board) => isPending(board) || hasFailed(board))) return { stages, closed };
+    const waitMs = rule === undefined ? 0 : waitSecondsOf(rule) * 1_000;
+    const wait = stageWait(members, waitMs, facts, fleet);
+    if (wait !== undefined) return { stages, closed, wait: `the stage ${name} ${wait}` };
+    stages[index] = { name, passed: true };
+  }
+  return { stages, closed: new Set() };
+}
+
+function stageWait(
+  members: readonly ObservedBoard[],
+  waitMs: number,
+  facts: StageFacts,
+  fleet: FleetState,
+): string | undefined {
+  const names = (boards: readonly ObservedBoard[]) => namesText(boards.map(({ name }) => name));
+  const running = members.filter(({ state, node }) => state === "Done" && presenceOf(node) === "ready");
+  const watched = running.filter(({ name }) => Math.min(fleet.presenceMs(name), facts.stateMs(name)) < waitMs);
+  if (watched.length > 0) return `is being watched: ${names(watched)}`;
+  const awaited = members.filter(({ name, state }) => state !== "Skipped" && !facts.skip.includes(name));
+  if (waitMs === 0 || running.length > 0 || awaited.length === 0) return undefined;
+  return `has no board that tests the release: bring back ${names(awaited)}, or run ${skipCommand(awaited.map(({ name }) => name))}`;
+}
+
+export function skipCommand(boards: readonly string[]): string {
+  return `bramble upgrade resume --skip ${boards.join(",")}`;
+}

@@ -1,0 +1,113 @@
+/** Computes a Reboot's next status, which is also the boards' orders. Pure. */
+
+import type { Node } from "../../../api/kinds/node.ts";
+import { closedBy } from "../../rollouts/contract/stages/switch-hours.ts";
+import { upgradeReportOf, whyTakesNoOrders } from "../contract/board-report.ts";
+import { choosesBoard } from "../contract/chooses-board.ts";
+import type { Reboot, RebootBoard } from "../contract/reboot.ts";
+import { type FleetState, missingPolicyText, namesText, presenceOf, rankOf, turnOf } from "./fleet-state.ts";
+
+export interface RebootFacts {
+  /** For how long this leader has seen the board's state unchanged. */
+  stateMs(board: string): number;
+  /** A board that an upgrade or another Reboot restarts. */
+  readonly busy: string | undefined;
+}
+
+export interface RebootPlan {
+  readonly status: Reboot["status"];
+  readonly handOverTo: string | undefined;
+}
+
+const rebootMsMax = 600_000;
+/** For the pods of a board to start, before those of the next one end. */
+const settleMs = 30_000;
+
+export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts): RebootPlan {
+  const boards = listed(reboot, fleet).flatMap((board) => {
+    const node = fleet.nodes.get(board.name);
+    return node === undefined ? [] : [observe(board, node, fleet, facts)];
+  });
+  const planned = (phase: NonNullable<Reboot["status"]["phase"]>, message: string, handOverTo?: string) => ({
+    status: { phase, message, boards },
+    handOverTo,
+  });
+  const missing = boards.find(({ state }) => state === "Missing");
+  if (missing !== undefined) return planned("Stopped", `${missing.name}: ${missing.message}`);
+  const begun = boards.find(({ state }) => state === "Rebooting");
+  const waiting = boards
+    .filter(({ state }) => state === "Waiting")
+    .sort((one, other) => rankOf(one.name, fleet) - rankOf(other.name, fleet));
+  const closedFor = hoursOf(reboot, fleet);
+  const next = begun ?? waiting.find(({ name }) => closedFor(name) === undefined) ?? waiting[0];
+  if (next === undefined)
+    return reboot.spec.whenRequired
+      ? planned("Watching", "no board waits for a reboot")
+      : planned("Complete", endText(boards));
+  const turn = turnOf(next.name, fleet, (voter) => !waiting.some(({ name }) => name === voter));
+  const busy = facts.busy && `it waits for the restart of ${facts.busy}`;
+  const wait = closedFor(next.name) ?? (turn.type === "wait" ? turn.why : busy);
+  if (wait === undefined && turn.type === "go")
+    boards[boards.indexOf(next)] = { ...next, state: "Rebooting", ordered: true };
+  const message = wait === undefined || begun ? `it is the turn of ${next.name}` : `${next.name}: ${wait}`;
+  const isUp = bootOf(fleet.nodes.get(next.name)) === next.bootID;
+  return planned("Running", message, wait === undefined && turn.type === "handOver" && isUp ? turn.to : undefined);
+}
+
+const bootOf = (node: Node | undefined) => node?.status.nodeInfo.bootID;
+
+/** A single reboot is for the boards that were there at first. A standing one lists those that require it now. */
+function listed(reboot: Reboot, fleet: FleetState): readonly RebootBoard[] {
+  const { spec, status } = reboot;
+  if (!spec.whenRequired && status.boards !== undefined) return status.boards;
+  const known = new Map(status.boards?.map((board) => [board.name, board]));
+  return [...fleet.nodes.values()]
+    .sort((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1))
+    .flatMap((node): RebootBoard[] => {
+      const [{ name }, bootID] = [node.metadata, bootOf(node)];
+      const before = known.get(name);
+      if (before?.state === "Rebooting" || before?.state === "Missing") return [before];
+      if (!choosesBoard(reboot, node)) return [];
+      const own = upgradeReportOf(node).reboot;
+      const isRequired = own?.bootID === bootID && own?.isRequired === true && presenceOf(node) !== "away";
+      if (spec.whenRequired && !isRequired) return [];
+      return [before?.state === "Failed" && before.bootID === bootID ? before : { name, bootID, state: "Waiting" }];
+    });
+}
+
+function observe(before: RebootBoard, node: Node, fleet: FleetState, { stateMs }: RebootFacts): RebootBoard {
+  const { name, bootID, state } = before;
+  if (state === "Done" || state === "Skipped" || state === "Failed") return before;
+  const now = (next: RebootBoard["state"], message?: string) => ({
+    name,
+    bootID,
+    state: next,
+    ...(message && { message }),
+  });
+  const [presence, hasRebooted] = [presenceOf(node), bootOf(node) !== bootID];
+  const own = upgradeReportOf(node).reboot;
+  const obstacle = whyTakesNoOrders(node) ?? (own?.bootID === bootID ? own?.obstacle : undefined);
+  if (!hasRebooted && obstacle !== undefined) return now("Failed", obstacle);
+  if (state === "Waiting")
+    return hasRebooted ? now("Done") : presence === "away" ? now("Skipped", "it is away") : before;
+  if (hasRebooted && presence === "ready") return now(fleet.presenceMs(name) >= settleMs ? "Done" : "Rebooting");
+  if (state === "Rebooting" && stateMs(name) < rebootMsMax) return now("Rebooting");
+  const minutes = rebootMsMax / 60_000;
+  if (!hasRebooted && presence !== "away")
+    return now("Failed", `it has not rebooted within ${minutes} minutes: see journalctl on the board`);
+  return now("Missing", `it is not Ready ${minutes} minutes after its reboot: see to it, or remove it from the fleet`);
+}
+
+function hoursOf({ spec }: Reboot, fleet: FleetState): (board: string) => string | undefined {
+  const { policy: name } = spec;
+  const policy = name === undefined ? undefined : fleet.policy(name);
+  if (name !== undefined && policy === undefined) return () => missingPolicyText(name);
+  const closedFor = closedBy(policy?.spec.hours, fleet.timeMs, fleet.zones);
+  return (board) => closedFor(fleet.nodes.get(board));
+}
+
+function endText(boards: readonly RebootBoard[]): string {
+  const left = boards.filter(({ state }) => state !== "Done").map(({ name }) => name);
+  const done = `${boards.length - left.length} of ${boards.length} boards have rebooted`;
+  return left.length === 0 ? done : `${done}, but not ${namesText(left)}`;
+}

@@ -1,0 +1,66 @@
+/** Plans all Upgrades and Reboots together, so that they never restart boards at the same time. Pure. */
+import type { Reboot } from "../contract/reboot.ts";
+import type { Upgrade } from "../contract/upgrade.ts";
+import { type FleetState, presenceOf } from "./fleet-state.ts";
+import { planUpgrade } from "./plan.ts";
+import { planReboot } from "./plan-reboot.ts";
+import type { Stopwatches } from "./stopwatches.ts";
+
+export interface Restarts {
+  readonly upgrades: readonly Upgrade[];
+  readonly reboots: readonly Reboot[];
+}
+
+export interface RestartsPlan extends Restarts {
+  readonly handOverTo: string | undefined;
+}
+
+/**
+ * Returns the objects with their next statuses. Each takes a turn only if no other one had it before either, so the statuses
+ * may be written in any order, or only some of them.
+ */
+export function planRestarts(
+  before: Restarts,
+  state: Omit<FleetState, "presenceMs">,
+  stopwatches: Stopwatches,
+  monotonicMs: number,
+): RestartsPlan {
+  const ageOf = stopwatches.read(timedValues(before, state), monotonicMs);
+  const fleet = { ...state, presenceMs: (board: string) => ageOf(`presence/${board}`) };
+  const timesOf = ({ metadata: { uid } }: Upgrade | Reboot) => ({
+    stateMs: (board: string) => ageOf(`${uid}/${board}`),
+  });
+  let handOverTo: string | undefined;
+  const upgrades = before.upgrades.map((upgrade) => {
+    const facts = { ...timesOf(upgrade), attemptMs: ageOf(`${upgrade.metadata.uid}`) };
+    const plan = planUpgrade(upgrade, fleet, { ...facts, rebooting: rebooting(before.reboots) });
+    handOverTo ??= plan.handOverTo;
+    return { ...upgrade, status: plan.status };
+  });
+  const reboots: Reboot[] = [];
+  for (const reboot of before.reboots) {
+    const others = [...before.reboots.filter((other) => other !== reboot), ...reboots];
+    const busy = upgrading([...before.upgrades, ...upgrades]) ?? rebooting(others);
+    const plan = planReboot(reboot, fleet, { ...timesOf(reboot), busy });
+    handOverTo ??= plan.handOverTo;
+    reboots.push({ ...reboot, status: plan.status });
+  }
+  return { upgrades, reboots, handOverTo };
+}
+
+function rebooting(reboots: readonly Reboot[]): string | undefined {
+  return reboots.flatMap(({ status }) => status.boards ?? []).find(({ state }) => state === "Rebooting")?.name;
+}
+
+function upgrading(upgrades: readonly Upgrade[]): string | undefined {
+  const boards = upgrades.flatMap(({ status }) => status.boards ?? []);
+  return boards.find(({ state, step }) => state === "Switching" || step === "stage")?.name;
+}
+
+function* timedValues({ upgrades, reboots }: Restarts, { nodes }: Pick<FleetState, "nodes">) {
+  for (const [name, node] of nodes)
+    yield [`presence/${name}`, `${presenceOf(node)} ${node.status.nodeInfo.bootID}`] as const;
+  for (const { metadata, spec } of upgrades) yield [`${metadata.uid}`, `${spec.attempt}`] as const;
+  for (const { metadata, status } of [...upgrades, ...reboots])
+    for (const { name, state } of status.boards ?? []) yield [`${metadata.uid}/${name}`, state] as const;
+}

@@ -1,0 +1,206 @@
+/** Computes an Upgrade's next status, which is also the boards' orders. Pure. */
+
+import { closedBy } from "../../rollouts/contract/stages/switch-hours.ts";
+import { oneStage } from "../../rollouts/contract/stages/terms.ts";
+import { whyTakesNoOrders } from "../contract/board-report.ts";
+import { checkName, type UpgradeStep } from "../contract/orders.ts";
+import type { Upgrade } from "../contract/upgrade.ts";
+import type { UpgradeBoard, UpgradeStatus } from "../contract/upgrade-status.ts";
+import { type FleetState, missingPolicyText, namesText, presenceOf, unwellVoters } from "./fleet-state.ts";
+import { lineUp } from "./line-up.ts";
+import { hasFailed, isNewRound, isSwitching, type ObservedBoard, observeBoard } from "./observe-board.ts";
+import { isPending, lostBoards, openStages, skipCommand } from "./open-stages.ts";
+import { holdingStep, type Turns, takeTurns } from "./take-turns.ts";
+
+export interface UpgradeFacts {
+  /** For how long this leader has seen the board's state unchanged. */
+  stateMs(board: string): number;
+  /** The same of the attempt. */
+  readonly attemptMs: number;
+  /** A board that reboots. */
+  readonly rebooting: string | undefined;
+}
+
+export interface UpgradePlan {
+  readonly status: UpgradeStatus;
+  /** The voter that is to lead, so that this one can restart. */
+  readonly handOverTo: string | undefined;
+}
+
+type Course = Pick<UpgradeStatus, "phase" | "message" | "approval" | "stages"> & Partial<Omit<Turns, "message">>;
+
+const checkMsMax = 30_000;
+/** A board that is lost after its switch holds the others back at once, and stops the upgrade after this time. */
+const lostMsMax = 300_000;
+
+export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeFacts): UpgradePlan {
+  const { metadata, spec, status } = upgrade;
+  const policy = spec.policy === undefined ? undefined : fleet.policy(spec.policy);
+  const observedGeneration = metadata.generation;
+  if (status.boards === undefined && spec.policy !== undefined && policy === undefined) {
+    const message = missingPolicyText(spec.policy);
+    return { status: { phase: "Refused", message, observedGeneration }, handOverTo: undefined };
+  }
+  const { stages = [], boards: before = [] } =
+    status.boards === undefined ? lineUp(policy?.spec.stages?.length ? policy.spec.stages : oneStage, fleet) : status;
+  const boards = before.flatMap((board) => {
+    const node = fleet.nodes.get(board.name);
+    return node === undefined ? [] : [observeBoard(upgrade, board, node, facts.stateMs(board.name))];
+  });
+  const begun = { ...upgrade, status: { ...status, stages: [...stages] } };
+  const { steps, handOverTo, ...course } =
+    checksOf(begun, boards, fleet, facts) ?? courseOf(begun, boards, fleet, facts);
+  return {
+    status: {
+      ...{
+        observedGeneration,
+        attempt: spec.attempt,
+        ...(spec.back && { back: true }),
+        stages: [...stages],
+        ...course,
+      },
+      boards: boards.map((board) => withStep(board, steps?.get(board.name), upgrade)),
+    },
+    handOverTo,
+  };
+}
+
+/** Undefined once the checks have passed. A refusal lasts, so that nothing begins when nobody expects it any more. */
+function checksOf(
+  upgrade: Upgrade,
+  boards: readonly ObservedBoard[],
+  fleet: FleetState,
+  facts: UpgradeFacts,
+): Course | undefined {
+  const { phase = "Checking", message } = upgrade.status;
+  const onlyChecks = upgrade.metadata.name === checkName;
+  if (!onlyChecks && (upgrade.spec.back || (phase !== "Checking" && phase !== "Refused"))) return undefined;
+  if (phase !== "Checking" && !isNewRound(upgrade)) return { phase, message };
+  const obstacle = obstacleOf(boards, fleet, !isNewRound(upgrade) && facts.attemptMs >= checkMsMax);
+  if (obstacle !== undefined || !onlyChecks) return obstacle;
+  return { phase: "Complete", message: ["the checks have passed", ...byHandText(fleet)].join("; ") };
+}
+
+/** Until it `isLate`, the checks wait for what may pass by itself. */
+function obstacleOf(boards: readonly ObservedBoard[], fleet: FleetState, isLate: boolean): Course | undefined {
+  const refused = (message: string): Course => ({ phase: "Refused", message });
+  const silent = namesText(
+    boards.filter((board) => board.state === "Checking" || isSwitching(board)).map(({ name }) => name),
+  );
+  if (silent !== "" && !isLate) return { phase: "Checking", message: `asking ${silent}` };
+  for (const { node } of fleet.voters) {
+    const own = fleet.nodes.get(node);
+    const why = own && whyTakesNoOrders(own);
+    if (why !== undefined) return refused(`the voter ${node} cannot pass the upgrade on: ${why}`);
+  }
+  const refusing = boards.filter(({ state }) => state === "Refused");
+  if (refusing.length > 0) return refused(causeText(refusing));
+  const onTrial = namesText(boards.filter(({ answer }) => answer === "trying").map(({ name }) => name));
+  if (onTrial !== "") return refused(`an earlier upgrade is still on trial on ${onTrial}: try again in a few minutes`);
+  if (silent !== "") return refused(`no answer from ${silent}: see bramble status on each, or skip them`);
+  const unwell = unwellVoters(fleet);
+  if (unwell.length === 0) return undefined;
+  const message = `all voters must be Ready and caught up, unlike ${namesText(unwell)}: see bramble voters list`;
+  const mayCatchUp = !isLate && unwell.every((voter) => presenceOf(fleet.nodes.get(voter)) === "ready");
+  return mayCatchUp ? { phase: "Checking", message } : refused(message);
+}
+
+function courseOf(
+  { spec, status }: Upgrade,
+  boards: readonly ObservedBoard[],
+  fleet: FleetState,
+  facts: UpgradeFacts,
+): Course {
+  const failed = boards.filter(hasFailed);
+  if (failed.length > 0) return { phase: "Stopped", message: causeText(failed) };
+  const policy = spec.policy === undefined ? undefined : fleet.policy(spec.policy)?.spec;
+  const rules = policy?.stages ?? [];
+  const stageFacts = {
+    ...facts,
+    stages: status.stages ?? [],
+    boards,
+    rules,
+    approved: spec.approved ?? [],
+    skip: spec.skip ?? [],
+  };
+  const lost = spec.back ? [] : lostBoards(stageFacts, fleet);
+  if (lost.length > 0) return courseWithLost(lost, { spec, status }, fleet);
+  const open = openStages(stageFacts, fleet);
+  const stages = spec.back ? (status.stages ?? []) : [...open.stages];
+  if (!boards.some(isPending) && (spec.back || open.wait === undefined))
+    return {
+      phase: spec.back ? "Undone" : "Complete",
+      stages,
+      message: [...endText(boards, spec), ...byHandText(fleet)].join("; "),
+    };
+  if (spec.paused) return { phase: "Paused", stages, message: "no further board begins until: bramble upgrade resume" };
+  const phase = spec.back ? "GoingBack" : "Running";
+  if (!spec.back && spec.policy !== undefined && policy === undefined)
+    return { phase, message: missingPolicyText(spec.policy) };
+  // Going back does not wait for hours.
+  const hours = spec.back ? undefined : policy?.hours;
+  const closedFor = (purpose: "fetch" | "switch") => closedBy(hours, fleet.timeMs, fleet.zones, purpose);
+  const closedForFetching = hours?.fetch?.length ? closedFor("fetch") : undefined;
+  const opened = spec.back ? { stages, closed: new Set<string>() } : open;
+  const turnFacts = {
+    ...facts,
+    spec,
+    boards,
+    open: opened,
+    closedForSwitching: closedFor("switch"),
+    closedForFetching,
+  };
+  return {
+    phase,
+    stages,
+    ...takeTurns(turnFacts, fleet),
+    ...(!spec.back && open.approval && { approval: open.approval }),
+  };
+}
+
+/** No further board begins. The stop lasts under a new leader, whose times begin anew. */
+function courseWithLost(
+  lost: readonly string[],
+  { spec, status }: Pick<Upgrade, "spec" | "status">,
+  fleet: FleetState,
+): Course {
+  const cause = `${namesText(lost)}: not Ready any more after the switch to ${spec.version}`;
+  const isOverdue = status.phase === "Stopped" || lost.some((name) => fleet.presenceMs(name) >= lostMsMax);
+  if (!isOverdue) return { phase: spec.paused ? "Paused" : "Running", message: `${cause}; the other boards wait` };
+  return { phase: "Stopped", message: `${cause}. If the release is not the cause, run ${skipCommand(lost)}` };
+}
+
+function withStep(observed: ObservedBoard, given: UpgradeStep | undefined, upgrade: Upgrade): UpgradeBoard {
+  const { node: _node, answer: _answer, step: before, ...board } = observed;
+  if (board.state === "Done" || board.state === "Skipped") return board;
+  const step = given ?? (upgrade.spec.back ? "check" : holdingStep(observed));
+  const order = board.order + Number(step !== before || isNewRound(upgrade));
+  return { ...board, step, order, ...(step === "start" && { state: "Switching" }) };
+}
+
+function causeText(boards: readonly UpgradeBoard[]): string {
+  const [first] = boards;
+  const alike = boards.filter(({ message }) => message === first?.message);
+  const others = boards.length - alike.length;
+  const more = others === 0 ? "" : `; bramble upgrade status has the causes of ${others} more`;
+  return `${namesText(alike.map(({ name }) => name))}: ${first?.message}${more}`;
+}
+
+function endText(boards: readonly UpgradeBoard[], { version, back }: Upgrade["spec"]): readonly string[] {
+  const named = (state: UpgradeBoard["state"], what: string) => {
+    const names = boards.filter((board) => board.state === state).map(({ name }) => name);
+    return names.length === 0 ? [] : [`${what}: ${namesText(names)}`];
+  };
+  const done = boards.filter(({ state }) => state === "Done").length;
+  return [
+    `${done} of ${boards.length} boards ${back ? "are without" : "run"} ${version}`,
+    ...named("Away", "to follow when they return"),
+    ...named("Refused", "to follow when they can"),
+    ...named("Skipped", "skipped"),
+  ];
+}
+
+function byHandText({ voters, nodes }: FleetState): readonly string[] {
+  const names = voters.map(({ node }) => node).filter((node) => !nodes.has(node));
+  return names.length === 0 ? [] : [`voters without pods get a release by hand: ${namesText(names)}`];
+}

@@ -1,0 +1,93 @@
+/** Lets boards upgrade and reboot in turn. All of its state is in the objects' statuses, so any leader can go on. */
+
+import { nodeResource } from "../../../api/kinds/node.ts";
+import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
+import { type Controller, done, type Outcome } from "../../../client/controller.ts";
+import type { ControllerContext } from "../../../client/controller-context.ts";
+import { defineController, watch } from "../../../client/define-controller.ts";
+import { StatusWriter } from "../../../controllers/status-writer.ts";
+import { loadedImageResource } from "../../images/contract/loaded-image.ts";
+import { rolloutPolicyResource } from "../../rollouts/contract/rollout-policy.ts";
+import { isReleaseImage, upgradeName } from "../contract/orders.ts";
+import { rebootResource } from "../contract/reboot.ts";
+import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";
+import type { Voter } from "./fleet-state.ts";
+import { planRestarts } from "./plan-restarts.ts";
+import { releaseImages } from "./release-images.ts";
+import { Stopwatches } from "./stopwatches.ts";
+
+export interface UpgradePorts {
+  voters(): readonly Voter[];
+  /** Resolves when the voter on this board leads. */
+  handOver(board: string, signal: AbortSignal): Promise<void>;
+  /** Undefined while the clock may be wrong. */
+  timeMs(): number | undefined;
+  readonly timeZones: TimeZones;
+}
+
+/** Nothing announces that a voter has caught up, or that the clock was set. */
+const recheckMs = 1_000;
+/** One write covers the answers of many boards. */
+const gatherMs = 100;
+const key = "all";
+
+export function upgradeController(context: ControllerContext, ports: UpgradePorts): Controller {
+  const { client, informers, clock, log } = context;
+  const upgrades = informers.for(upgradeResource);
+  const reboots = informers.for(rebootResource);
+  const nodes = informers.for(nodeResource);
+  const policies = informers.for(rolloutPolicyResource);
+  const images = informers.for(loadedImageResource);
+  const upgradeWriter = new StatusWriter(client, upgradeResource, upgrades);
+  const rebootWriter = new StatusWriter(client, rebootResource, reboots);
+  const stopwatches = new Stopwatches();
+
+  async function keepImages(upgrade: Upgrade | undefined, signal: AbortSignal): Promise<void> {
+    const wanted = releaseImages(upgrade);
+    for (const image of [...images.cache.values()]) {
+      const isWanted = wanted.some(
+        ({ spec }) => spec.image === image.spec.image && spec.receivedBy === image.spec.receivedBy,
+      );
+      if (isReleaseImage(image.spec.image) && !isWanted) await client.remove(loadedImageResource, image, {}, signal);
+    }
+    for (const image of wanted)
+      if (images.cache.get(image.metadata.name) === undefined) await client.create(loadedImageResource, image, signal);
+  }
+
+  async function reconcile(_key: string, signal: AbortSignal): Promise<Outcome> {
+    const before = { upgrades: [...upgrades.cache.values()], reboots: [...reboots.cache.values()] };
+    const fleet = {
+      nodes: new Map(Array.from(nodes.cache.values(), (node) => [node.metadata.name, node])),
+      policy: (name: string) => policies.cache.get(name),
+      ...{ voters: ports.voters(), timeMs: ports.timeMs(), zones: ports.timeZones },
+    };
+    const plan = planRestarts(before, fleet, stopwatches, clock.monotonicMs());
+    for (const [at, upgrade] of before.upgrades.entries())
+      await upgradeWriter.write(upgrade, plan.upgrades[at]?.status ?? upgrade.status, undefined, signal);
+    for (const [at, reboot] of before.reboots.entries())
+      await rebootWriter.write(reboot, plan.reboots[at]?.status ?? reboot.status, undefined, signal);
+    await keepImages(upgrades.cache.get(upgradeName), signal);
+    if (plan.handOverTo !== undefined) {
+      log.info("handing leadership over before this board restarts", { to: plan.handOverTo });
+      await ports.handOver(plan.handOverTo, signal);
+    }
+    const isActive = [...plan.upgrades, ...plan.reboots].some(
+      ({ status: { phase, boards = [] } }) =>
+        ["Checking", "Running", "GoingBack"].includes(phase ?? "") || boards.some(({ state }) => state === "Switching"),
+    );
+    return isActive ? { kind: "after", delayMs: recheckMs } : done;
+  }
+
+  const whileInUse = () => (upgrades.cache.size + reboots.cache.size > 0 ? [key] : []);
+  return defineController(context, {
+    name: "upgrade",
+    watches: [
+      watch(upgrades, () => [key]),
+      watch(reboots, () => [key]),
+      watch(nodes, whileInUse, gatherMs),
+      watch(policies, whileInUse),
+      watch(images, ({ object }) => (isReleaseImage(object.spec.image) ? [key] : [])),
+    ],
+    reconcile,
+  });
+}

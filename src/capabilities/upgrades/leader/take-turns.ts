@@ -1,0 +1,115 @@
+/** Decides how far each board may go now: which ones fetch, which ones stage, and which ones restart. Pure. */
+
+import type { ClosedFor } from "../../rollouts/contract/stages/switch-hours.ts";
+import type { UpgradeStep } from "../contract/orders.ts";
+import type { Upgrade } from "../contract/upgrade.ts";
+import { type FleetState, namesText, presenceOf, rankOf, turnOf, voterOn } from "./fleet-state.ts";
+import { isSwitching, type ObservedBoard } from "./observe-board.ts";
+import { isPending, type OpenStages } from "./open-stages.ts";
+
+export interface TurnFacts {
+  readonly spec: Upgrade["spec"];
+  readonly boards: readonly ObservedBoard[];
+  readonly open: OpenStages;
+  readonly closedForSwitching: ClosedFor;
+  /** Undefined if the policy has no hours for fetching. */
+  readonly closedForFetching: ClosedFor | undefined;
+  /** A board that reboots. */
+  readonly rebooting: string | undefined;
+}
+
+export interface Turns {
+  /** Boards without one hold what they have. */
+  readonly steps: ReadonlyMap<string, UpgradeStep>;
+  readonly handOverTo: string | undefined;
+  readonly message: string;
+}
+
+/** The share of the plain boards that restarts together. Only with a system do their pods stop. */
+const shareAtOnce = { program: 1 / 4, system: 1 / 10 };
+
+/** The step of a board that is to go no further. It keeps a file that it has. */
+export function holdingStep({ step, state, answer }: ObservedBoard): UpgradeStep {
+  if (step === undefined || step === "check") return "check";
+  return state === "Fetching" && answer === "fetching" ? "check" : "fetch";
+}
+
+export function takeTurns(facts: TurnFacts, fleet: FleetState): Turns {
+  const { spec, boards, closedForSwitching } = facts;
+  const due = dueBoards(facts, fleet);
+  const steps = new Map<string, UpgradeStep>();
+  const waits: string[] = [];
+  for (const board of fetchers(facts, due)) {
+    const closed = facts.closedForFetching?.(board.node);
+    if (closed === undefined) steps.set(board.name, "fetch");
+    else if (due.includes(board) && board.step === "check") waits.push(`${board.name}: ${closed}`);
+  }
+  const isDone = (name: string) => boards.some((board) => board.name === name && board.state === "Done");
+  const taken = boards.filter(isSwitching);
+  let handOverTo: string | undefined;
+  for (const board of due.filter((each) => isPrepared(each, spec))) {
+    const { name, node, answer, step } = board;
+    if (!taken.includes(board) && !fitsBeside(board, taken, facts, fleet)) continue;
+    const turn = turnOf(name, fleet, isDone);
+    const reboot = facts.rebooting && `it waits for the reboot of ${facts.rebooting}`;
+    const wait = closedForSwitching(node) ?? (turn.type === "wait" ? turn.why : reboot);
+    if (wait !== undefined) {
+      waits.push(`${name}: ${wait}`);
+      continue;
+    }
+    if (!taken.includes(board)) taken.push(board);
+    const isStaged = step === "start" || answer === "staged";
+    if (isStaged && turn.type === "handOver") handOverTo = turn.to;
+    // A board whose start was called off is not asked again before it has answered.
+    if (!isSwitching(board) || step === "start") steps.set(name, isStaged && turn.type === "go" ? "start" : "stage");
+  }
+  return { steps, handOverTo, message: describe(taken, due, waits[0] ?? facts.open.wait) };
+}
+
+/** Pending boards whose turn has come, in their order. Those that have begun come first. */
+function dueBoards({ spec, boards, open }: TurnFacts, fleet: FleetState): readonly ObservedBoard[] {
+  const pending = boards.filter((board) => isPending(board));
+  const plain = pending.filter(({ name, stage }) => !voterOn(fleet, name) && (spec.back || !open.closed.has(stage)));
+  const havePassed = spec.back || open.stages.every(({ passed }) => passed);
+  const voters = pending
+    .filter(({ name }) => voterOn(fleet, name))
+    .toSorted((one, other) => rankOf(one.name, fleet) - rankOf(other.name, fleet));
+  const [nextVoter] = havePassed && plain.length === 0 ? voters : [];
+  const hasBegun = (board: ObservedBoard) => Number(isSwitching(board) || board.step === "stage");
+  return [...new Set([...voters.filter(isSwitching), ...plain, nextVoter ?? []].flat())].sort(
+    (one, other) => hasBegun(other) - hasBegun(one),
+  );
+}
+
+/** A release that no board has confirmed is not worth the other boards' uplinks, unless hours make them fetch ahead. */
+function fetchers({ spec, boards, closedForFetching, closedForSwitching }: TurnFacts, due: readonly ObservedBoard[]) {
+  if (spec.back) return [];
+  if (closedForFetching !== undefined || boards.some(provesRelease)) return boards.filter(isPending);
+  const first = due.find(({ node }) => closedForSwitching(node) === undefined) ?? due[0];
+  return first === undefined ? [] : [first];
+}
+
+function provesRelease({ state, node }: ObservedBoard): boolean {
+  return state === "Done" && presenceOf(node) === "ready";
+}
+
+function isPrepared({ step, answer, state }: ObservedBoard, { back }: Upgrade["spec"]): boolean {
+  if (state === "Switching" || state === "Staging" || step === "stage") return true;
+  return answer === (back ? "staged" : "fetched");
+}
+
+/** A voter restarts alone, and so does the first board that gets a file. */
+function fitsBeside(board: ObservedBoard, taken: readonly ObservedBoard[], facts: TurnFacts, fleet: FleetState) {
+  const { boards, spec } = facts;
+  if (taken.length === 0) return true;
+  const goesAlone = ({ name, file }: ObservedBoard) =>
+    voterOn(fleet, name) !== undefined || !boards.some((other) => other.file === file && provesRelease(other));
+  const plain = boards.filter(({ name, state }) => state !== "Skipped" && !voterOn(fleet, name));
+  return ![board, ...taken].some(goesAlone) && taken.length < Math.floor(plain.length * shareAtOnce[spec.target]);
+}
+
+function describe(taken: readonly ObservedBoard[], due: readonly ObservedBoard[], wait: string | undefined): string {
+  const names = (boards: readonly ObservedBoard[]) => namesText(boards.map(({ name }) => name));
+  if (taken.length > 0) return `it is the turn of ${names(taken)}`;
+  return wait ?? (due.length > 0 ? `waiting for ${names(due)}` : "waiting for the voters");
+}

@@ -1,0 +1,42 @@
+/** The orders about upgrades, keys and reboots in each board's slice. A fleet without these kinds computes nothing here. */
+
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
+import type { SharedInformers } from "../../../client/shared-informers.ts";
+import type { SliceObject } from "../../../protocol/board-link.ts";
+import { loadedImageResource } from "../../images/contract/loaded-image.ts";
+import { imageForKeeper } from "../../images/leader/image-source.ts";
+import { isReleaseImage, releaseImageOf } from "../contract/orders.ts";
+import { rebootResource } from "../contract/reboot.ts";
+import { releaseTrustResource } from "../contract/release-trust.ts";
+import { upgradeResource } from "../contract/upgrade.ts";
+import { fileToKeep, ordersFor } from "./board-orders.ts";
+
+export function upgradeSource(
+  informers: SharedInformers,
+  touchAll: () => void,
+): (board: string) => readonly SliceObject[] {
+  const upgrades = informers.for(upgradeResource);
+  const trusts = informers.for(releaseTrustResource);
+  const reboots = informers.for(rebootResource);
+  const images = informers.for(loadedImageResource);
+  const nodes = informers.for(nodeResource);
+  for (const informer of [upgrades, trusts, reboots]) informer.onChange(touchAll);
+  images.onChange(({ object }) => {
+    if (isReleaseImage(object.spec.image)) touchAll();
+  });
+  return (board) => {
+    const node = nodes.cache.get(board);
+    if (node === undefined || upgrades.cache.size + trusts.cache.size + reboots.cache.size === 0) return [];
+    const sources = {
+      upgrades: [...upgrades.cache.values()],
+      trusts: [...trusts.cache.values()],
+      reboots: [...reboots.cache.values()],
+    };
+    // A board fetches its file by keeping the image that carries it.
+    const kept = sources.upgrades
+      .flatMap((upgrade) => fileToKeep(upgrade, board) ?? [])
+      .flatMap((file) => images.cache.get(loadedImageName(releaseImageOf(file))) ?? []);
+    return [...ordersFor(node, sources), ...kept.map((image) => imageForKeeper(image, board))];
+  };
+}

@@ -1,0 +1,22 @@
+/** The file with the keys whose releases this board installs. */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { hasErrorCode, UsageError } from "../../../lib/errors.ts";
+import { keptKeysFile } from "../../../platform/host/fleet-directory.ts";
+import { writeDurably } from "../../../platform/host/write-durably.ts";
+import { type KeyList, readKeyList } from "../contract/key-list.ts";
+
+/** Undefined if the board has none. Throws for a damaged file: a board without keys would take any. */
+export async function readKeptKeys(dataDir: string): Promise<KeyList | undefined> {
+  const path = join(dataDir, keptKeysFile);
+  const text = await readFile(path, "utf8").catch((thrown: unknown) => {
+    if (!hasErrorCode(thrown, "ENOENT")) throw thrown;
+  });
+  const list = text === undefined ? undefined : readKeyList(text);
+  if (text !== undefined && list === undefined) throw new UsageError(`${path} is damaged`);
+  return list;
+}
+
+export function writeKeptKeys(dataDir: string, list: KeyList): Promise<void> {
+  return writeDurably(join(dataDir, keptKeysFile), `${JSON.stringify(list, undefined, 2)}\n`);
+}

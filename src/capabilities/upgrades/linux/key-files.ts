@@ -1,0 +1,40 @@
+/** The files of a key that signs releases. */
+import { readFile, stat } from "node:fs/promises";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import { requireNewFile } from "../../../platform/host/new-file.ts";
+import { writeDurably } from "../../../platform/host/write-durably.ts";
+import { generateKey, type PublicKey, parsePublicKey, parseSecretKey, type SecretKey } from "../board/minisign.ts";
+
+const keyBytesMax = 4_096;
+
+/** Returns the key's id. Throws `UsageError`, having written nothing, if one of the files exists. */
+export async function writeNewKey(secretPath: string, publicPath: string): Promise<string> {
+  for (const path of [secretPath, publicPath]) await requireNewFile(path);
+  const { publicKey, publicFile, secretFile } = generateKey();
+  await writeDurably(secretPath, secretFile);
+  await writeDurably(publicPath, publicFile, 0o644);
+  return publicKey.id;
+}
+
+/** Throws `UsageError`, as the next one does. */
+export async function readSecretKey(path: string): Promise<SecretKey> {
+  try {
+    return parseSecretKey(await keyText(path));
+  } catch (cause) {
+    throw new UsageError(`cannot sign with ${path}: ${messageOf(cause)}`, { cause });
+  }
+}
+
+export async function readPublicKey(path: string): Promise<PublicKey> {
+  try {
+    return parsePublicKey(await keyText(path));
+  } catch (cause) {
+    throw new UsageError(`cannot trust ${path}: ${messageOf(cause)}`, { cause });
+  }
+}
+
+async function keyText(path: string): Promise<string> {
+  if ((await stat(path)).size > keyBytesMax) throw new UsageError("it is too large for a key");
+  return textOfBytes(await readFile(path));
+}

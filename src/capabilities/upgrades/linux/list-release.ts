@@ -1,0 +1,115 @@
+/** Writes the lists of a release's directory: `SHA256SUMS` for `install.sh`, and `release.json` with its signature for fleets. */
+import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
+import { readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { readLargeFile } from "../../../platform/host/large-files.ts";
+import { type SecretKey, signContent } from "../board/minisign.ts";
+import { parseReleaseList } from "../board/verify-release.ts";
+import {
+  type ReleaseFile,
+  type ReleaseList,
+  releaseFile,
+  releaseList,
+  releaseListName,
+  signatureName,
+} from "../contract/release-list.ts";
+import { isVersion } from "../contract/versions.ts";
+
+const checksumsName = "SHA256SUMS";
+const yearMs = 365 * 86_400_000;
+
+export interface ListOptions {
+  /** Makes a new list. Without it, the version is that of the present list, whose files must be unchanged. */
+  readonly version?: string | undefined;
+  /** Of the programs; by default that of the present list. */
+  readonly packageMin?: string;
+  /** Without one, the release is unsigned afterwards. */
+  readonly key?: SecretKey | undefined;
+  /** For how long an upgrade to it can be started; a year by default. */
+  readonly validMs?: number | undefined;
+}
+
+/** Throws `UsageError`, having changed nothing, if the directory is no release. */
+export async function listRelease(directory: string, options: ListOptions): Promise<ReleaseList> {
+  const path = (name: string) => join(directory, name);
+  const names = await namesIn(directory);
+  const present = parseReleaseList(await readFile(path(releaseListName), "utf8").catch(() => ""));
+  const version = options.version ?? present?.version;
+  if (version === undefined)
+    throw new UsageError(
+      `${directory} has no valid ${releaseListName}: build it with scripts/release, or give --as VERSION`,
+    );
+  if (!isVersion(version)) throw new UsageError(`'${version}' is no version: give three or four numbers, as in 0.6.0`);
+  const packageMin = options.packageMin ?? present?.files.find(({ kind }) => kind === "program")?.packageMin;
+
+  const files: ReleaseFile[] = [];
+  for (const name of names) files.push({ name, ...purposeOf(name, packageMin), ...(await measure(path(name))) });
+  if (files.every(({ kind }) => kind === "other"))
+    throw new UsageError(
+      `${directory} has neither a program nor a system: give the directory that scripts/release wrote`,
+    );
+  if (options.version === undefined) requireUnchanged(present?.files ?? [], files);
+  const expires = new Date(Date.now() + (options.validMs ?? yearMs)).toISOString().replace(/\.\d+/, "");
+  const checksums = files.map(({ sha256, name }) => `${sha256}  ${name}\n`).join("");
+  const sha256 = createHash("sha256").update(checksums).digest("hex");
+  const list = {
+    version,
+    expires,
+    files: [...files, { name: checksumsName, kind: "other", size: checksums.length, sha256 }],
+  };
+  if (!releaseList.safeParse(list).success)
+    throw new UsageError(`${directory} has too many files for a release: remove those that are not part of it`);
+
+  const text = `${JSON.stringify(list, undefined, 2)}\n`;
+  await rm(path(signatureName), { force: true });
+  await writeFile(path(checksumsName), checksums);
+  await writeFile(path(releaseListName), text);
+  if (options.key !== undefined)
+    await writeFile(path(signatureName), signContent(Buffer.from(text), options.key, `bramble ${version}`));
+  return list;
+}
+
+/** Without the lists themselves, and without hidden files, which file managers leave. */
+async function namesIn(directory: string): Promise<readonly string[]> {
+  const entries = await readdir(directory, { withFileTypes: true }).catch((cause: unknown) => {
+    throw new UsageError(`cannot read the release's directory: ${messageOf(cause)}`, { cause });
+  });
+  const names = entries
+    .filter((entry) => !entry.isDirectory() && !entry.name.startsWith("."))
+    .map(({ name }) => name)
+    .filter((name) => ![checksumsName, releaseListName, signatureName].includes(name));
+  for (const name of names) {
+    if (name.endsWith(".key"))
+      throw new UsageError(
+        `${join(directory, name)} looks like a secret key, and would be published: move it elsewhere`,
+      );
+    if (!releaseFile.shape.name.safeParse(name).success)
+      throw new UsageError(`'${name}' cannot be a file of a release: use letters, digits and . _ + ~ - in its name`);
+  }
+  return names.sort();
+}
+
+function purposeOf(name: string, packageMin: string | undefined): { readonly kind: string } & Partial<ReleaseFile> {
+  const [, processor] = /^bramble-linux-(x64|arm64)$/.exec(name) ?? [];
+  if (processor !== undefined)
+    return { kind: "program", architecture: processor === "x64" ? "amd64" : processor, packageMin };
+  const [, compatible] = /^bramble-system-(.+)\.raucb$/.exec(name) ?? [];
+  return compatible === undefined ? { kind: "other" } : { kind: "system", architecture: "arm64", compatible };
+}
+
+async function measure(path: string): Promise<Pick<ReleaseFile, "size" | "sha256">> {
+  const hash = createHash("sha256");
+  for await (const chunk of readLargeFile(path)) hash.update(chunk);
+  return { size: (await stat(path)).size, sha256: hash.digest("hex") };
+}
+
+/** A signature must not vouch for a file that was damaged on its way to the machine with the key. */
+function requireUnchanged(listed: readonly ReleaseFile[], found: readonly ReleaseFile[]): void {
+  const changed = found.find(({ name, sha256 }) => listed.some((each) => each.name === name && each.sha256 !== sha256));
+  if (changed !== undefined)
+    throw new UsageError(
+      `${changed.name} is not what ${releaseListName} says: copy it again, or give --as VERSION to list the files as they are`,
+    );
+}

@@ -1,0 +1,221 @@
+/**
+ * The program's versions on a board, in the files that `packaging/starter` reads (docs/design/program-versions.md).
+ * Whatever changes the starter's choice is a single rename, made after all that it points to is on the disk.
+ */
+import { existsSync } from "node:fs";
+import { chmod, open, readdir, readFile, readlink, rename, rm, stat, statfs, symlink } from "node:fs/promises";
+import { uptime } from "node:os";
+import { dirname, join } from "node:path";
+import { makeDirectories } from "../../../agent/volumes/make-path.ts";
+import { assert } from "../../../lib/assert.ts";
+import { messageOf, OperationalError, TerminalError } from "../../../lib/errors.ts";
+import { runCommand } from "../../../platform/host/run-command.ts";
+import { syncDirectory, writeDurably } from "../../../platform/host/write-durably.ts";
+import type { Installed, Slots } from "../board/ports.ts";
+import type { ReleaseFile } from "../contract/release-list.ts";
+import { compareVersions, isVersion } from "../contract/versions.ts";
+import { requireListedFile } from "./listed-file.ts";
+
+export interface ProgramSlotsOptions {
+  readonly directory: string;
+  /** Has the executable that the package or `install.sh` placed, and its version. It is never written. */
+  readonly packageDirectory: string;
+  /** The version that the starter chose for this process. */
+  readonly running: string;
+  /** How long the starter lets a trial last. */
+  readonly trialMs: number;
+  readonly restart: () => Promise<void>;
+}
+
+export class ProgramSlots implements Slots {
+  readonly #options: ProgramSlotsOptions;
+
+  constructor(options: ProgramSlotsOptions) {
+    this.#options = options;
+  }
+
+  async read(): Promise<Installed> {
+    const { running, trialMs } = this.#options;
+    if (await this.#isOnTrial()) {
+      const beganSeconds = Number((await this.#text("trial/starts")).trim().split(" ").at(-1));
+      const elapsedMs = (uptime() - beganSeconds) * 1_000;
+      const trial = { note: await this.#text("trial/note"), time: { elapsedMs, limitMs: trialMs } };
+      return { running, previous: await this.#text("trial/fallback"), trial };
+    }
+    // `current` is another version if a newer package has taken its place.
+    const previous = (await this.#otherVersion("current")) ?? (await this.#otherVersion("previous"));
+    const staged = await this.#otherVersion("staged");
+    const returned = await this.#returned();
+    return { running, ...(previous && { previous }), ...(staged && { staged }), ...(returned && { returned }) };
+  }
+
+  async space({ size }: ReleaseFile): Promise<{ readonly needed: number; readonly free: number }> {
+    const { directory } = this.#options;
+    const { bavail, bsize } = await statfs(existsSync(directory) ? directory : dirname(directory));
+    let free = bavail * bsize;
+    for (const name of await this.#replaceable())
+      free += (await stat(this.#path(name, "bramble")).catch(() => undefined))?.size ?? 0;
+    return { needed: size, free };
+  }
+
+  /** Throws `TerminalError` if these bytes will never run here. */
+  async stage(version: string, file: ReleaseFile, path: string, signal: AbortSignal): Promise<void> {
+    assert(isVersion(version) && version !== this.#options.running, "another version is staged");
+    await this.#requireNoTrial();
+    const packaged = await this.#packaged();
+    if (file.packageMin !== undefined && compareVersions(packaged, file.packageMin) < 0)
+      throw new TerminalError(
+        `version ${version} needs the service of the package ${file.packageMin} or newer, and this board has ${packaged}: run the release's install.sh on it`,
+      );
+    await this.#linkRunning();
+    await rm(this.#path("staged"), { force: true });
+    for (const name of await this.#replaceable()) await this.#discard(name);
+    const aside = this.#path("incoming");
+    try {
+      await makeDirectory(aside);
+      await copyExecutable(path, join(aside, "bramble"), file, signal);
+      await requireVersion(join(aside, "bramble"), version);
+      await syncDirectory(aside);
+      await rename(aside, this.#path(version));
+    } finally {
+      await rm(aside, { recursive: true, force: true });
+    }
+    await syncDirectory(this.#options.directory);
+    await this.#link("staged", version);
+  }
+
+  async start(version: string, note: string): Promise<void> {
+    const { running, restart } = this.#options;
+    if (version === running) return;
+    await this.#requireNoTrial();
+    if (!(await this.#has(version))) throw new OperationalError(`version ${version} is not on this board`);
+    await this.#linkRunning();
+    // A package that is here already does not overrule this choice, even if it is newer.
+    if (existsSync(this.#path(version))) {
+      await writeDurably(this.#path(version, "package"), await this.#packaged());
+      await chmod(this.#path(version, "package"), 0o644);
+    }
+    for (const name of ["returned", "trial", "incoming"]) await this.#discard(name);
+    await makeDirectory(this.#path("incoming"));
+    for (const [name, text] of Object.entries({ version, fallback: running, note }))
+      await writeDurably(this.#path("incoming", name), text);
+    await rename(this.#path("incoming"), this.#path("trial"));
+    await rm(this.#path("staged"), { force: true });
+    await syncDirectory(this.#options.directory);
+    await restart();
+  }
+
+  async confirm(): Promise<void> {
+    if (!(await this.#isOnTrial())) return;
+    await this.#link("previous", await this.#text("trial/fallback"));
+    await this.#link("current", this.#options.running);
+    await this.#discard("trial");
+  }
+
+  async giveUp(cause: string): Promise<void> {
+    if (!(await this.#isOnTrial())) return;
+    // On a full disk the cause is lost, but the restart still ends the trial.
+    await writeDurably(this.#path("trial/cause"), cause).catch(() => {});
+    await this.#options.restart();
+  }
+
+  async #isOnTrial(): Promise<boolean> {
+    return (await this.#text("trial/version")) === this.#options.running;
+  }
+
+  async #requireNoTrial(): Promise<void> {
+    if (await this.#isOnTrial()) throw new OperationalError(`version ${this.#options.running} is still on trial`);
+  }
+
+  async #returned(): Promise<Installed["returned"]> {
+    const from = await this.#text("returned/version");
+    if (from === "") return undefined;
+    const cause =
+      (await this.#text("returned/cause")).trim() || "the cause could not be recorded: the disk may be full";
+    return { from, cause, note: await this.#text("returned/note") };
+  }
+
+  /** Makes `current` name the running version, so that nothing done to another version changes the starter's choice. */
+  async #linkRunning(): Promise<void> {
+    const { directory, running } = this.#options;
+    await makeDirectory(directory);
+    await syncDirectory(dirname(directory));
+    const overruled = await this.#otherVersion("current");
+    if (overruled !== undefined) await this.#link("previous", overruled);
+    await this.#link("current", running);
+  }
+
+  /** The directories that `stage` removes. */
+  async #replaceable(): Promise<readonly string[]> {
+    const { directory, running } = this.#options;
+    const names = existsSync(directory) ? await readdir(directory) : [];
+    return names.filter((name) => name === "incoming" || (isVersion(name) && name !== running));
+  }
+
+  /** The version that a link names, if it is on this board and is not the running one. */
+  async #otherVersion(link: string): Promise<string | undefined> {
+    const version = await readlink(this.#path(link)).catch(() => "");
+    return version !== this.#options.running && (await this.#has(version)) ? version : undefined;
+  }
+
+  async #has(version: string): Promise<boolean> {
+    return isVersion(version) && (existsSync(this.#path(version, "bramble")) || version === (await this.#packaged()));
+  }
+
+  async #packaged(): Promise<string> {
+    return (await readFile(join(this.#options.packageDirectory, "version"), "utf8")).trim();
+  }
+
+  async #link(name: string, version: string): Promise<void> {
+    const aside = this.#path(`${name}.new`);
+    await rm(aside, { force: true });
+    await symlink(version, aside);
+    await rename(aside, this.#path(name));
+    await syncDirectory(this.#options.directory);
+  }
+
+  /** Renames first, so that nobody finds half of a directory. */
+  async #discard(name: string): Promise<void> {
+    if (!existsSync(this.#path(name))) return;
+    const discarded = this.#path("discarded");
+    await rm(discarded, { recursive: true, force: true });
+    await rename(this.#path(name), discarded);
+    await syncDirectory(this.#options.directory);
+    await rm(discarded, { recursive: true });
+  }
+
+  /** Empty if there is no such file. */
+  async #text(name: string): Promise<string> {
+    return existsSync(this.#path(name)) ? readFile(this.#path(name), "utf8") : "";
+  }
+
+  #path(...names: string[]): string {
+    return join(this.#options.directory, ...names);
+  }
+}
+
+/** Open to every user in spite of the service's umask: all of them run the current version. */
+async function makeDirectory(path: string): Promise<void> {
+  await makeDirectories(path);
+  await chmod(path, 0o755);
+}
+
+async function copyExecutable(from: string, to: string, file: ReleaseFile, signal: AbortSignal): Promise<void> {
+  await using copy = await open(to, "wx", 0o600);
+  await requireListedFile(from, file, signal, (chunk) => copy.writeFile(chunk));
+  await copy.chmod(0o755);
+  await copy.sync();
+}
+
+/** Finds another architecture, a missing library and `noexec` while the old version still runs. */
+async function requireVersion(executable: string, version: string): Promise<void> {
+  const said = await runCommand([executable, "version"]).catch((cause: unknown) => {
+    throw new TerminalError(`version ${version} does not run on this board: ${messageOf(cause).slice(0, 300)}`, {
+      cause,
+    });
+  });
+  if (!said.split(/\s+/).includes(version))
+    throw new TerminalError(
+      `the program of release ${version} calls itself ${JSON.stringify(said.trim().slice(0, 60))}: build the release again`,
+    );
+}

@@ -1,0 +1,139 @@
+/** Keeps a system upgrade from hiding or deleting data in the slots' overlays (docs/design/system-slots.md). */
+import { lstat, mkdir, readdir, readFile, realpath, rename, rm } from "node:fs/promises";
+import { join, matchesGlob, resolve } from "node:path";
+import { hasErrorCode, messageOf } from "../../../lib/errors.ts";
+import { syncDirectory } from "../../../platform/host/write-durably.ts";
+import type { DataPath } from "../board/data-paths.ts";
+import { otherThan, type SlotName } from "./system-state.ts";
+
+/** A pod that mounts one of these, or something in the second list, looks at the system and keeps no data there. */
+const systemDirectories = ["/", "/etc", "/usr", "/var", "/var/lib"];
+const passingDirectories = ["/tmp", "/var/tmp", "/var/log", "/var/cache"];
+/** Only apt writes to these, and they make up nearly all of an overlay's size. */
+const packageDirectories = [
+  ...["bin", "sbin", "lib", "libexec", "include", "share/doc", "share/man", "share/locale"].map(
+    (name) => `/usr/${name}`,
+  ),
+  "/var/cache",
+  "/var/lib/apt",
+  "/var/lib/dpkg",
+];
+const copiedLists = ["/usr/lib/bramble-image/copied-paths", "/etc/bramble/copied-paths"];
+
+export class SlotOverlays {
+  readonly #booted: SlotName;
+  /** Empty, except in tests. */
+  readonly #root: string;
+
+  constructor(booted: SlotName, root = "") {
+    this.#booted = booted;
+    this.#root = root;
+  }
+
+  /** Names data that the next system would not see, and the remedy. An overlay that cannot be read may have some. */
+  async obstacle(paths: readonly DataPath[]): Promise<string | undefined> {
+    for (const data of paths) {
+      try {
+        const obstacle = await this.#obstacleOf(data);
+        if (obstacle !== undefined) return obstacle;
+      } catch (thrown) {
+        return `it cannot tell whether the next system would have ${resolve(data.path)} (${messageOf(thrown)}): check its card with bramble doctor`;
+      }
+    }
+    return undefined;
+  }
+
+  /**
+   * Empties the other slot's overlay, whose changes would hide files of the next system. Apart from installed packages, its
+   * files move to `/data/slots/left-behind/<number>`: they may belong to a workload that has no pod at present.
+   */
+  async clearOther(): Promise<void> {
+    const other = otherThan(this.#booted);
+    const slots = `${this.#root}/data/slots`;
+    const changes = `${this.#root}${overlayOf(other)}`;
+    if ((await unlessAbsent(lstat(changes))) !== undefined) {
+      for (const directory of packageDirectories) {
+        const path = `${changes}${directory}`;
+        // A link in the overlay may lead anywhere.
+        if ((await unlessAbsent(realpath(path))) === path) await rm(path, { recursive: true });
+      }
+      const kept = join(slots, "left-behind");
+      await mkdir(kept, { recursive: true, mode: 0o700 });
+      const last = Math.max(0, ...(await readdir(kept)).map(Number).filter(Number.isInteger));
+      await rename(changes, join(kept, String(last + 1)));
+      for (const directory of [kept, slots]) await syncDirectory(directory);
+    }
+    await rm(join(slots, other), { recursive: true, force: true });
+  }
+
+  async #obstacleOf({ path: given, user, isReadOnly }: DataPath): Promise<string | undefined> {
+    const named = resolve(given);
+    const real = (await unlessAbsent(realpath(`${this.#root}${named}`)))?.slice(this.#root.length) || named;
+    const copied = await this.#copiedPatterns();
+    const shared = (await this.#text("/data/shared/paths")).split("\n").filter(Boolean);
+    for (const path of new Set([real, named])) {
+      if (systemDirectories.includes(path) || [...passingDirectories, ...shared].some((each) => isWithin(path, each)))
+        continue;
+      if (isReadOnly && (await this.#isOfSystem(path))) continue;
+      if (await this.#hasFile(this.#booted, path, copied))
+        return `${path}, which ${user} uses, would stay behind in the present system: move it to a shared directory such as /srv and change the path, or list settings in /etc/bramble/copied-paths`;
+      const other = otherThan(this.#booted);
+      if (await this.#hasFile(other, path, copied))
+        return `${path}, which ${user} uses, has stayed behind in the previous system: move ${overlayOf(other)}${path} to a shared directory such as /srv, and change the path`;
+    }
+    return undefined;
+  }
+
+  /** Whether the overlay has a file at or below `path` that the other slot does not get. Devices mark deleted files. */
+  async #hasFile(slot: SlotName, path: string, copied: readonly string[]): Promise<boolean> {
+    if (copied.some((pattern) => ancestryOf(path).some((each) => matchesGlob(each, pattern)))) return false;
+    const place = `${this.#root}${overlayOf(slot)}${path}`;
+    const found = await unlessAbsent(lstat(place));
+    if (found === undefined) return false;
+    // The next boot shares a new directory in one of these.
+    const [, top] = /^(\/var\/lib\/[^/]+|\/var\/[^/]+|\/[^/]+)/.exec(path) ?? [];
+    if (top !== undefined && (top !== path || found.isDirectory()) && !(await this.#isOfSystem(top))) return false;
+    if (!found.isDirectory()) return found.isFile() || found.isSymbolicLink();
+    for (const name of await readdir(place)) if (await this.#hasFile(slot, join(path, name), copied)) return true;
+    return false;
+  }
+
+  async #isOfSystem(path: string): Promise<boolean> {
+    return (await unlessAbsent(lstat(`${this.#root}/system${path}`))) !== undefined;
+  }
+
+  /** As the script `copy-settings` reads them. */
+  async #copiedPatterns(): Promise<readonly string[]> {
+    const texts = await Promise.all(copiedLists.map((list) => this.#text(list)));
+    const lines = texts.flatMap((text) => text.replace(/[\r\0]/g, "").split("\n"));
+    return lines.flatMap((line) => /^[^#a-zA-Z]*([a-zA-Z].*?)[ /]*$/.exec(line)?.[1] ?? []).map((each) => `/${each}`);
+  }
+
+  async #text(path: string): Promise<string> {
+    return (await unlessAbsent(readFile(`${this.#root}${path}`, "utf8"))) ?? "";
+  }
+}
+
+function overlayOf(slot: SlotName): string {
+  return `/data/slots/${slot}/changes`;
+}
+
+function isWithin(path: string, directory: string): boolean {
+  return `${path}/`.startsWith(`${directory}/`);
+}
+
+/** `/a/b` gives `/a` and `/a/b`. */
+function ancestryOf(path: string): readonly string[] {
+  const names = path.split("/");
+  return names.slice(1).map((_, index) => names.slice(0, index + 2).join("/"));
+}
+
+/** Rejects for any other failure than a missing file. */
+async function unlessAbsent<T>(reading: Promise<T>): Promise<T | undefined> {
+  try {
+    return await reading;
+  } catch (thrown) {
+    if (hasErrorCode(thrown, "ENOENT") || hasErrorCode(thrown, "ENOTDIR")) return undefined;
+    throw thrown;
+  }
+}

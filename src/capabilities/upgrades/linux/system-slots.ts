@@ -1,0 +1,169 @@
+/** The two slots of a board image's card (docs/design/system-slots.md). */
+
+import { existsSync, readFileSync, readlinkSync } from "node:fs";
+import { readFile, rm, statfs } from "node:fs/promises";
+import { uptime } from "node:os";
+import { OperationalError } from "../../../lib/errors.ts";
+import { runLongCommand } from "../../../platform/host/run-command.ts";
+import { writeDurably } from "../../../platform/host/write-durably.ts";
+import type { DataPath } from "../board/data-paths.ts";
+import type { FoundSlots, Installed, Slots } from "../board/ports.ts";
+import type { ReleaseFile } from "../contract/release-list.ts";
+import { SlotOverlays } from "./slot-overlays.ts";
+import { checkBundle, installBundle, stopRauc } from "./system-bundle.ts";
+import { descriptionPath, type SystemDescription, systemDescription } from "./system-files.ts";
+import {
+  bootCounter,
+  installedOf,
+  otherThan,
+  type SlotName,
+  type SlotRecord,
+  slotName,
+  slotRecord,
+} from "./system-state.ts";
+
+const scripts = "/usr/lib/bramble-image";
+const slotsScript = `${scripts}/slots`;
+const directory = "/data/slots";
+const recordPath = `${directory}/record.json`;
+const causePath = `${directory}/cause`;
+/** Made by the initramfs. */
+const bootedLink = "/dev/bramble/booted";
+const deadlinePath = "/dev/bramble/deadline";
+/** For the settings that are copied, and what a first boot writes. */
+const overlayBytes = 32 * 1024 * 1024;
+
+export function findSystemSlots(): FoundSlots {
+  if (!existsSync("/etc/bramble-image"))
+    return { unavailable: "the board does not run a Bramble image: upgrade its system with the system's own tools" };
+  if (!existsSync(bootedLink)) {
+    return {
+      unavailable:
+        "the card has one slot for a system: flash a newer image (those for the Pi 3, 4 and Zero 2 W have two), or upgrade only the program",
+    };
+  }
+  const system = systemDescription.parse(JSON.parse(readFileSync(descriptionPath, "utf8")));
+  return { slots: new SystemSlots(system, slotName.parse(readlinkSync(bootedLink))), compatible: system.compatible };
+}
+
+class SystemSlots implements Slots {
+  readonly #system: SystemDescription;
+  readonly #booted: SlotName;
+  readonly #other: SlotName;
+  readonly #overlays: SlotOverlays;
+  /** `read` is called twice a second during an upgrade, and the script that prints the counter starts a dozen processes. */
+  #shown: string | undefined;
+
+  constructor(system: SystemDescription, booted: SlotName) {
+    this.#system = system;
+    this.#booted = booted;
+    this.#other = otherThan(booted);
+    this.#overlays = new SlotOverlays(booted);
+  }
+
+  async read(): Promise<Installed> {
+    const limitMs = Number(await textOf(deadlinePath)) * 1_000;
+    this.#shown ??= await runLongCommand([slotsScript, "show"]);
+    return installedOf({
+      running: this.#system.version,
+      booted: this.#booted,
+      bootId: await bootId(),
+      ...(limitMs > 0 && { time: { elapsedMs: uptime() * 1_000, limitMs } }),
+      counter: bootCounter.parse(this.#shown.trim().split(" ")),
+      record: await readRecord(),
+      cause: await textOf(causePath),
+    });
+  }
+
+  /** The system itself goes to its partition. */
+  async space(): Promise<{ readonly needed: number; readonly free: number }> {
+    const { bavail, bsize } = await statfs(directory);
+    return { needed: overlayBytes, free: bavail * bsize };
+  }
+
+  obstacle(paths: readonly DataPath[]): Promise<string | undefined> {
+    return this.#overlays.obstacle(paths);
+  }
+
+  /** Throws `TerminalError` if these bytes will never run here. */
+  async stage(version: string, file: ReleaseFile, path: string, signal: AbortSignal): Promise<void> {
+    const { returned } = await this.#readOutsideTrial();
+    const certificate = await checkBundle(path, file, { compatible: this.#system.compatible, version }, signal);
+    // An earlier process may have left it installing.
+    await stopRauc();
+    await writeRecord({ returned });
+    await this.#changeCounter(slotsScript, "set-state", this.#other, "bad");
+    await this.#overlays.clearOther();
+    await installBundle(path, certificate, signal);
+    await writeRecord({ returned, staged: { slot: this.#other, version } });
+  }
+
+  async start(version: string, note: string): Promise<void> {
+    if (version === this.#system.version) return;
+    const { running, staged, previous } = await this.#readOutsideTrial();
+    if (version !== staged && version !== previous)
+      throw new OperationalError(`the system ${version} is not on this card`);
+    await runLongCommand([`${scripts}/copy-settings`, this.#booted, this.#other]);
+    // In this order, a power cut cannot make an earlier failure look like this trial's.
+    await this.#changeCounter(slotsScript, "set-primary", this.#booted);
+    await rm(causePath, { force: true });
+    await writeRecord({ started: { slot: this.#other, version, note, previous: running, bootId: await bootId() } });
+    await this.#changeCounter(slotsScript, "set-primary", this.#other);
+    await reboot();
+  }
+
+  /** Through RAUC, so that a system in which it is broken does not stay: no later upgrade could replace it. */
+  async confirm(): Promise<void> {
+    if ((await this.read()).trial === undefined) return;
+    await this.#changeCounter("rauc", "status", "mark-good");
+    await stopRauc();
+  }
+
+  async giveUp(cause: string): Promise<void> {
+    if ((await this.read()).trial === undefined) return;
+    await this.#changeCounter(slotsScript, "give-up", cause);
+    await reboot();
+  }
+
+  async #readOutsideTrial(): Promise<Installed> {
+    const installed = await this.read();
+    if (installed.trial !== undefined) throw new OperationalError(`the system ${installed.running} is still on trial`);
+    return installed;
+  }
+
+  /** Without the usual limit of 30 seconds: a flush can take longer on a busy card. */
+  async #changeCounter(...command: [string, ...string[]]): Promise<void> {
+    try {
+      await runLongCommand(command);
+    } finally {
+      this.#shown = undefined;
+    }
+  }
+}
+
+async function reboot(): Promise<void> {
+  await runLongCommand(["systemctl", "reboot"]);
+}
+
+/** A damaged record counts as none: the other slot is then filled again before it is used. */
+async function readRecord(): Promise<SlotRecord> {
+  const text = await textOf(recordPath);
+  try {
+    return slotRecord.parse(JSON.parse(text));
+  } catch {
+    return {};
+  }
+}
+
+function writeRecord(record: SlotRecord): Promise<void> {
+  return writeDurably(recordPath, JSON.stringify(record));
+}
+
+function bootId(): Promise<string> {
+  return textOf("/proc/sys/kernel/random/boot_id");
+}
+
+/** Empty if there is no such file. */
+async function textOf(path: string): Promise<string> {
+  return existsSync(path) ? (await readFile(path, "utf8")).trim() : "";
+}

@@ -1,0 +1,64 @@
+/** What the two slots of a card hold, from the boot counter and Bramble's own record. Pure. */
+import { z } from "zod";
+import type { Installed } from "../board/ports.ts";
+
+export const slotName = z.enum(["A", "B"]);
+export type SlotName = z.infer<typeof slotName>;
+
+const slotVersion = z.object({ slot: slotName, version: z.string() });
+
+/** The systems in both slots read and write it, so fields may be added but never changed. */
+export const slotRecord = z.object({
+  staged: slotVersion.optional(),
+  /** The last `start`: written before the counter, in the boot `bootId` of the system `previous`. */
+  started: slotVersion.extend({ note: z.string(), previous: z.string(), bootId: z.string() }).optional(),
+  /** Keeps the last failure while its slot is filled again. */
+  returned: z.object({ from: z.string(), cause: z.string(), note: z.string() }).optional(),
+});
+export type SlotRecord = z.infer<typeof slotRecord>;
+
+/** The confirmed slot, and the trial of the other one. */
+export const bootCounter = z.tuple([slotName, z.enum(["none", "open", "failed"])]);
+
+export interface SlotFacts {
+  readonly running: string;
+  readonly booted: SlotName;
+  readonly bootId: string;
+  /** If U-Boot started this boot as a try. */
+  readonly time?: { readonly elapsedMs: number; readonly limitMs: number };
+  readonly counter: z.infer<typeof bootCounter>;
+  readonly record: SlotRecord;
+  /** Why the last trial was given up; empty if the system could not tell. */
+  readonly cause: string;
+}
+
+export function otherThan(slot: SlotName): SlotName {
+  return slot === "A" ? "B" : "A";
+}
+
+export function installedOf(facts: SlotFacts): Installed {
+  const { running, booted, bootId, time, counter, record } = facts;
+  const { staged, started, returned } = record;
+  const [confirmed, trial] = counter;
+  if (time !== undefined && confirmed !== booted) {
+    return { running, ...(started && { previous: started.previous }), trial: { note: started?.note ?? "", time } };
+  }
+  if (started === undefined) {
+    return {
+      running,
+      ...(staged?.slot === otherThan(booted) && { staged: staged.version }),
+      ...(returned && { returned }),
+    };
+  }
+  if (started.slot === booted) return { running, previous: started.previous };
+  // `start` was cut off before it wrote the counter, or its reboot has yet to come.
+  if (confirmed === booted && (trial === "none" || started.bootId === bootId))
+    return { running, staged: started.version };
+  return { running, returned: { from: started.version, cause: causeOf(facts), note: started.note } };
+}
+
+function causeOf({ booted, counter: [confirmed, trial], cause }: SlotFacts): string {
+  if (confirmed !== booted) return "the boot loader could no longer read its kernel: the card may be failing";
+  if (trial === "failed") return cause || "it was given up, and the cause could not be recorded: the disk may be full";
+  return "it did not come up in two tries: its kernel panicked or hung, the power failed, or the card could not be written";
+}

@@ -1,0 +1,20 @@
+/** The files behind `bramble upgrade trust`. */
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { signContent } from "../board/minisign.ts";
+import { readKeptKeys, writeKeptKeys } from "./kept-keys.ts";
+import { readSecretKey } from "./key-files.ts";
+
+export async function signKeyList(list: string, keyPath: string) {
+  const key = await readSecretKey(keyPath);
+  return { signature: signContent(Buffer.from(list), key, "keys of a Bramble fleet"), signer: key.publicKey.text };
+}
+
+/** The serial stays, so that the fleet's earlier lists stay without effect. */
+export async function keepKeys(dataDir: string, keys: readonly string[]): Promise<void> {
+  const { serial = 0 } = (await readKeptKeys(dataDir).catch(() => undefined)) ?? {};
+  await writeKeptKeys(dataDir, { serial, keys: [...keys] }).catch((cause: unknown) => {
+    throw new UsageError(`the board's keys cannot be written (${messageOf(cause)}): run this as root on a board`, {
+      cause,
+    });
+  });
+}

@@ -1,0 +1,85 @@
+/** Connects the room `upgrade` to this board's slice, slots, blobs and health table. */
+
+import { existsSync } from "node:fs";
+// biome-ignore lint/style/noRestrictedImports: removes only an unpacked release
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { isPodReady } from "../../../api/kinds/pod-state.ts";
+import { type BoardPartContext, type RunningPart, startLoop } from "../../../daemon/board/board-part.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import { readDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
+import { runCommand } from "../../../platform/host/run-command.ts";
+import { dataPathsOf } from "../board/data-paths.ts";
+import { FollowedOrders } from "../board/followed-orders.ts";
+import type { BoardCondition } from "../board/trial.ts";
+import { type UpgradeReport, upgradeAnnotation } from "../contract/board-report.ts";
+import { findProgramSlots } from "./find-program-slots.ts";
+import { readKeptKeys, writeKeptKeys } from "./kept-keys.ts";
+import { findSystemSlots } from "./system-slots.ts";
+import { unpackBlob } from "./unpack-blob.ts";
+
+const failure: Fault = {
+  reason: "UpgradeUnavailable",
+  message: "the board cannot take part in upgrades and reboots",
+  remedy: "see bramble doctor on the board; for damaged keys, run there: bramble upgrade trust --local KEY.pub",
+  condition: "Degraded",
+};
+
+export async function startUpgradeWork(context: BoardPartContext): Promise<RunningPart> {
+  const { board, desired, reporter, found, facts } = context;
+  const dataDir = board.directory.path;
+  const unpacked = join(dataDir, "unpacked-release");
+  await rm(unpacked, { force: true }).catch(() => {});
+  const orders = new FollowedOrders({
+    architecture: facts.arch,
+    bootId: facts.bootId,
+    log: context.log.with({ room: "upgrade" }),
+    slots: { program: findProgramSlots(), system: findSystemSlots() },
+    slice: () => desired.slice.value.objects,
+    dataPaths() {
+      const { pods, mirrorPods, persistentVolumes } = desired.slice.value.view;
+      const own = { path: dataDir, user: "Bramble", isReadOnly: false };
+      return [own, ...dataPathsOf([...pods.values(), ...mirrorPods], persistentVolumes)];
+    },
+    condition: () => conditionOf(context),
+    report: (report: UpgradeReport) => reporter.node.annotate({ [upgradeAnnotation]: JSON.stringify(report) }),
+    readKeys: () => readKeptKeys(dataDir),
+    writeKeys: (list) => writeKeptKeys(dataDir, list),
+    async freeBytes(needed) {
+      await context.directories.makeSpace(dataDir, needed);
+      return (await readDiskSpace(dataDir)).freeBytes;
+    },
+    findBlob: async (digest) => found.images.value?.findBlob(digest),
+    unpack: (path, size, signal) => unpackBlob(path, unpacked, size, signal),
+    isRebootRequired: () => existsSync("/run/reboot-required"),
+    reboot,
+  });
+  const reconcile = (_damage: unknown, signal: AbortSignal) => orders.reconcile(signal);
+  // Writing a system to a slow card takes long.
+  const loop = startLoop({ name: "upgrade", failure, reconcile, reconcileMsMax: 3_600_000 }, context);
+  desired.slice.subscribe(() => {
+    if (orders.hasNews()) loop.wake();
+  });
+  return loop;
+}
+
+function conditionOf({ desired, membership, health, reporter }: BoardPartContext): BoardCondition {
+  const { rows } = health;
+  return {
+    reachesFleet: desired.isInStep.value && !membership.lacksLeader,
+    hasEngine: reporter.node.reported !== undefined && !rows.some(({ condition }) => condition === "Ready"),
+    faults: rows,
+    pods: Array.from(desired.slice.value.view.pods, ([uid, pod]) => ({
+      ...{ uid, name: `${pod.metadata.namespace}/${pod.metadata.name}` },
+      isReady: isPodReady(pod) || pod.status.phase === "Succeeded",
+    })),
+    uptimeMs: process.uptime() * 1_000,
+  };
+}
+
+/** The service lacks CAP_SYS_BOOT. A process that systemd has not started may be in a container, or on somebody's desk. */
+async function reboot(): Promise<void> {
+  if (!process.env["NOTIFY_SOCKET"])
+    throw new Error("bramble does not run as a service of systemd there: reboot it by hand");
+  await runCommand(["systemctl", "reboot"]);
+}

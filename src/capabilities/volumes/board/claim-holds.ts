@@ -1,0 +1,174 @@
+/**
+ * Holds the writers of claims still: runs their hooks, and pauses the containers that mount them. The files are then what a
+ * power cut would leave.
+ */
+
+import type { AgentContext } from "../../../agent/agent-context.ts";
+import { label, observePod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
+import type { RuntimeContainer } from "../../../agent/ports.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { containersOf } from "../../../api/kinds/pod-state.ts";
+import type { Volume } from "../../../api/kinds/volume.ts";
+import { claimOfVolume } from "../../../api/pod-claims.ts";
+import { afterCopyAnnotation, beforeCopyAnnotation } from "../../../api/volume-names.ts";
+import { delay } from "../../../lib/clock.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { Semaphore } from "../../../lib/semaphore.ts";
+import { untilAborted } from "../../../lib/until-aborted.ts";
+import { isWithin, writtenPathOf } from "../../backups/contract/host-paths.ts";
+import type { ClaimName } from "../contract/claim-groups.ts";
+import { copyHooksOf } from "../contract/copy-hooks.ts";
+
+/** A copy is not worth a longer outage. */
+const pauseMsMax = 60_000;
+const resumeAgainMs = 1_000;
+
+/** A claim, or a path of the board. */
+export type HeldData = ClaimName | { readonly hostPath: string };
+
+type HoldContext = Pick<AgentContext, "runtime" | "clock" | "events" | "paused">;
+
+export class ClaimHolds {
+  readonly #context: HoldContext;
+  readonly #pods: () => readonly Pod[];
+  /** One hold at a time: a container may mount several claims. */
+  readonly #turns = new Semaphore(1);
+  readonly #ending = new AbortController();
+
+  /** `pods`: all that may have containers, also those that have left the slice. */
+  constructor(context: HoldContext, pods: () => readonly Pod[]) {
+    this.#context = context;
+    this.#pods = pods;
+  }
+
+  /** See `Agent.holdStill`. */
+  hold<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
+    return this.#turns.run(async () => {
+      this.#ending.signal.throwIfAborted();
+      await using undo = new AsyncDisposableStack();
+      for (const pod of this.#podsOf(claims)) {
+        // Also after a hook that fails: it may have done half of its work.
+        undo.defer(() => this.#runAfterHook(pod));
+        await this.#runHook(pod, "before");
+      }
+      return await this.#whilePaused(claims, lastPass);
+    });
+  }
+
+  /** Undoes what an earlier process may have left: pauses, and the work of hooks. */
+  recover(containers: readonly RuntimeContainer[]): Promise<void> {
+    return this.#turns.run(async () => {
+      await Promise.all(containers.filter(({ isPaused }) => isPaused).map(({ id }) => this.#resume(id)));
+      for (const pod of this.#pods()) await this.#runAfterHook(pod);
+    });
+  }
+
+  /** Breaks off the hold in progress, and resolves when it is undone. */
+  async end(): Promise<void> {
+    this.#ending.abort(new Error("the agent is stopping"));
+    await this.#turns.run(async () => {});
+  }
+
+  async #whilePaused<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
+    const { runtime, clock, paused } = this.#context;
+    const before = await this.#writersOf(claims);
+    const running = before.filter(({ state }) => state === "running");
+    const ends = running.map(({ id }) => ({ id, end: paused.begin(id) }));
+    const late = new AbortController();
+    const tooLong = `the last pass took longer than the ${pauseMsMax / 1_000} s for which a pod may be paused`;
+    const cancel = running.length === 0 ? () => {} : clock.after(pauseMsMax, () => late.abort(new Error(tooLong)));
+    try {
+      // A pause that is still on its way would come after its resumption.
+      const pauses = await Promise.allSettled(running.map(({ id }) => runtime.pause(id)));
+      for (const pause of pauses) if (pause.status === "rejected") throw pause.reason;
+      const result = await untilAborted(lastPass(), AbortSignal.any([late.signal, this.#ending.signal]));
+      const after = await this.#writersOf(claims);
+      const isNew = ({ id }: PodContainer) => !before.some((known) => known.id === id && known.state !== "created");
+      if (after.some((one) => (one.state === "running" ? !one.isPaused : one.state === "exited" && isNew(one))))
+        throw new Error("a container that uses the claim has started during the last pass");
+      return result;
+    } finally {
+      cancel();
+      await Promise.all(ends.map(({ id, end }) => this.#resume(id).finally(end)));
+    }
+  }
+
+  /** Tries until the engine answers. If this process ends first, the next one recovers. */
+  async #resume(id: string): Promise<void> {
+    const { runtime, clock } = this.#context;
+    for (;;) {
+      try {
+        return await runtime.resume(id);
+      } catch {
+        if (this.#ending.signal.aborted) return;
+        await delay(clock, resumeAgainMs, this.#ending.signal).catch(() => {});
+      }
+    }
+  }
+
+  #podsOf(claims: readonly HeldData[]): readonly Pod[] {
+    return this.#pods().filter((pod) => pod.spec.volumes?.some((volume) => isAmong(claims, pod, volume)));
+  }
+
+  async #containersOf({ metadata: { uid = "" } }: Pod): Promise<readonly PodContainer[]> {
+    return observePod(uid, await this.#context.runtime.list(`${label.uid}=${uid}`)).containers;
+  }
+
+  async #writersOf(claims: readonly HeldData[]): Promise<readonly PodContainer[]> {
+    const ofPod = async (pod: Pod) => {
+      const names = writingContainers(pod, claims);
+      return names.length === 0 ? [] : (await this.#containersOf(pod)).filter(({ name }) => names.includes(name));
+    };
+    return (await Promise.all(this.#podsOf(claims).map(ofPod))).flat();
+  }
+
+  /** A container that does not run has nothing to prepare. */
+  async #runHook(pod: Pod, when: "before" | "after"): Promise<void> {
+    const key = when === "before" ? beforeCopyAnnotation : afterCopyAnnotation;
+    if (pod.metadata.annotations?.[key] === undefined) return;
+    try {
+      const { [when]: command, container, timeoutMs } = copyHooksOf(pod);
+      if (!containersOf(pod).some(({ name }) => name === container))
+        throw new Error(`the pod has no container "${container}"`);
+      const target = (await this.#containersOf(pod)).find(
+        ({ name, state }) => name === container && state === "running",
+      );
+      if (command === undefined || target === undefined) return;
+      const signal = when === "before" ? this.#ending.signal : undefined;
+      const { exitCode, output } = await this.#context.runtime.exec(target.id, command, timeoutMs, signal);
+      if (exitCode !== 0) throw new Error(oneLine(output, 200) || `command ended with ${exitCode}`);
+    } catch (cause) {
+      throw new Error(`the hook ${key} of pod ${pod.metadata.name} failed: ${messageOf(cause)}`, { cause });
+    }
+  }
+
+  /** Its failure does not spoil the copy. */
+  async #runAfterHook(pod: Pod): Promise<void> {
+    await this.#runHook(pod, "after").catch((thrown: unknown) =>
+      this.#context.events.record(pod, "Warning", "FailedAfterCopyHook", messageOf(thrown)),
+    );
+  }
+}
+
+function isAmong(held: readonly HeldData[], pod: Pod, volume: Volume): boolean {
+  const claim = claimOfVolume(pod, volume);
+  const path = writtenPathOf(pod, volume);
+  return held.some((each) =>
+    "hostPath" in each
+      ? path !== undefined && (isWithin(path, each.hostPath) || isWithin(each.hostPath, path))
+      : each.namespace === pod.metadata.namespace && each.name === claim?.name,
+  );
+}
+
+/** The names of the containers that may write to one of the claims. */
+function writingContainers(pod: Pod, claims: readonly HeldData[]): readonly string[] {
+  const volumes = (pod.spec.volumes ?? []).filter(
+    (volume) => claimOfVolume(pod, volume)?.readOnly !== true && isAmong(claims, pod, volume),
+  );
+  return containersOf(pod)
+    .filter(({ volumeMounts = [] }) =>
+      volumeMounts.some((mount) => mount.readOnly !== true && volumes.some(({ name }) => name === mount.name)),
+    )
+    .map(({ name }) => name);
+}

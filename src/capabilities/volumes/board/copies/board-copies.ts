@@ -1,0 +1,120 @@
+/** All of a board's work with the copies of volumes (`docs/design/claim-copies.md`). */
+
+import { messageOf } from "../../../../lib/errors.ts";
+import type { CopyAge } from "../../../../protocol/telemetry/carriers.ts";
+import { unreadablePlanText } from "../../contract/copy-plan.ts";
+import { type CopyReport, copyReportFormat } from "../../contract/copy-report.ts";
+import type { CopyLink } from "../transfer/ports.ts";
+import { CopySenders } from "./copy-senders.ts";
+import { offerSchema, readLine, writeLine } from "./greeting.ts";
+import { Moments } from "./moments.ts";
+import { hasDuty, refusalOf } from "./plan.ts";
+import type { CopyContext, PlannedVolume, VolumeRecord } from "./ports.ts";
+import { VolumeDuty } from "./volume-duty.ts";
+
+const offerMsMax = 15_000;
+
+export interface BoardCopiesOptions extends CopyContext {
+  /** Those on the board's Node, from an earlier process. */
+  readonly reports: ReadonlyMap<string, CopyReport>;
+  /** `reports`, `ages` or `orphans` may have changed. */
+  readonly onChange: () => void;
+}
+
+export class BoardCopies {
+  readonly #options: BoardCopiesOptions;
+  readonly #duties = new Map<string, VolumeDuty>();
+  readonly #senders: CopySenders;
+  readonly #moments: Moments;
+  #damaged: readonly string[] = [];
+  #unreadable: readonly string[] = [];
+
+  private constructor(options: BoardCopiesOptions, moments: Moments) {
+    this.#moments = moments;
+    this.#senders = new CopySenders(options, (volume) => this.#duties.get(volume)?.wake());
+    this.#options = options;
+  }
+
+  /** Does nothing until the first `update`. */
+  static async open(options: BoardCopiesOptions): Promise<BoardCopies> {
+    const copies = new BoardCopies(options, new Moments(options.files, await options.files.readMoments()));
+    await copies.readRecords();
+    return copies;
+  }
+
+  /** Call it again while there are `damagedRecords`, which a person may have removed. */
+  async readRecords(): Promise<void> {
+    const records = [...(await this.#options.files.readRecords())].filter(([name]) => !this.#duties.has(name));
+    for (const [name, record] of records)
+      if (record !== undefined) this.#add(name, record, this.#options.reports.get(name));
+    this.#damaged = records.flatMap(([name, record]) => (record === undefined ? name : []));
+  }
+
+  /** The volumes for which the board does nothing, because it cannot read what it has done so far. */
+  get damagedRecords(): readonly string[] {
+    return this.#damaged;
+  }
+
+  /** See `VolumeDuty.update`. `unreadable`: the volumes of the slice whose plans cannot be read. */
+  update(volumes: readonly PlannedVolume[], isInStep: boolean, unreadable: readonly string[] = []): void {
+    const byName = new Map(volumes.map((volume) => [volume.name, volume]));
+    this.#unreadable = unreadable;
+    this.#senders.follow(volumes);
+    for (const { name, directory, plan } of volumes.filter((volume) => !this.#damaged.includes(volume.name)))
+      if (!this.#duties.has(name) && hasDuty(plan, this.#options.node)) this.#add(name, { directory }, undefined);
+    for (const [name, duty] of this.#duties) {
+      if (duty.report === undefined && !byName.has(name)) this.#duties.delete(name);
+      else duty.update(byName.get(name), isInStep && !unreadable.includes(name));
+    }
+  }
+
+  /** Serves a board that has connected, and has proven its name. */
+  async accept(from: string, link: CopyLink): Promise<void> {
+    const { node, clock, log } = this.#options;
+    try {
+      const { message: offer, rest } = await readLine(link, offerSchema, { clock, timeoutMs: offerMsMax });
+      const duty = this.#duties.get(offer.volume);
+      if (duty !== undefined) await duty.receive(from, offer, rest);
+      else await writeLine(link, { refusal: refusalOf(undefined, node, { name: from, epoch: offer.epoch }, 0) });
+    } catch (thrown) {
+      log.debug("a pass of a copy has failed", { from, reason: messageOf(thrown) });
+    } finally {
+      link.close();
+    }
+  }
+
+  get reports(): ReadonlyMap<string, CopyReport> {
+    const reports = new Map<string, CopyReport>();
+    const add = (name: string, report: CopyReport) =>
+      reports.set(name, { ...reports.get(name), ...report, format: copyReportFormat });
+    for (const [name, { report }] of this.#duties) {
+      const sameMoment = this.#moments.sharedWith(name);
+      if (report !== undefined) add(name, { ...report, ...(sameMoment.length > 0 && { sameMoment }) });
+    }
+    for (const name of this.#unreadable) add(name, { problem: unreadablePlanText(name) });
+    for (const name of this.#damaged)
+      add(name, { problem: `its record copies/${name}.json is damaged: delete that file in its data directory` });
+    return reports;
+  }
+
+  get ages(): readonly CopyAge[] {
+    return Array.from(this.#duties).flatMap(([volume, { kept }]) => (kept.age ? [{ volume, ...kept.age }] : []));
+  }
+
+  /** The places of complete copies whose volumes the fleet no longer has. They may be all that is left of the data. */
+  get orphans(): readonly string[] {
+    return Array.from(this.#duties.values()).flatMap(({ isOrphan, kept }) => (isOrphan ? [kept.place] : []));
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.#senders.stop(), ...Array.from(this.#duties.values(), (duty) => duty.stop())]);
+  }
+
+  #add(name: string, record: VolumeRecord, report: CopyReport | undefined): void {
+    const { onChange } = this.#options;
+    this.#duties.set(
+      name,
+      new VolumeDuty(this.#options, { name, record, report, onChange, senders: this.#senders, moments: this.#moments }),
+    );
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * When a keeper checks its copy of one volume, and what it has found (`docs/design/verified-copies.md`). Nothing here is
+ * stored: the checks of a sound copy write nothing.
+ */
+
+import { delay } from "../../../../lib/clock.ts";
+import { messageOf } from "../../../../lib/errors.ts";
+import { oneLine } from "../../../../lib/one-line.ts";
+import type { KeptCopy } from "../../contract/copy-report.ts";
+import { forMove, verificationRequests } from "../../contract/copy-verification.ts";
+import type { CheckScope, PassChecks, PassFindings } from "../transfer/ports.ts";
+import { readEveryMs, shareBetween, statusEveryMs } from "./check-times.ts";
+import type { Offer } from "./greeting.ts";
+import type { CopyContext, PlannedVolume } from "./ports.ts";
+
+/** Of the content before a promotion, for which an application waits. */
+const promotionReadMsMax = 3_000;
+/** The board's applications start first. */
+const firstReadMs = 600_000;
+
+export class CopyChecks {
+  readonly #context: CopyContext;
+  readonly #place: string;
+  readonly #onChange: () => void;
+  #volume: PlannedVolume | undefined;
+  #running: { readonly ending: AbortController; readonly ended: Promise<unknown> } | undefined;
+  #damage: string | undefined;
+  #sourceDamage: { readonly text: string; readonly epoch: number } | undefined;
+  #lacksSums = false;
+  /** The requests in the board's own slice, and those that it has served. */
+  #requests: readonly string[] = [];
+  #verified = new Set<string>();
+  #repaired: string | undefined;
+  #checkedRound: number | undefined;
+
+  /** `earlier`: what an earlier process has reported. It stands until a check says otherwise. */
+  constructor(context: CopyContext, place: string, earlier: KeptCopy | undefined, onChange: () => void) {
+    this.#context = context;
+    this.#place = place;
+    this.#onChange = onChange;
+    this.#damage = earlier?.damage;
+    if (earlier?.sourceDamage !== undefined) this.#sourceDamage = { text: earlier.sourceDamage, epoch: earlier.epoch };
+  }
+
+  get report(): Pick<KeptCopy, "damage" | "sourceDamage" | "verified" | "repaired"> {
+    return {
+      ...(this.#damage !== undefined && { damage: this.#damage }),
+      ...(this.#sourceDamage !== undefined && { sourceDamage: this.#sourceDamage.text }),
+      ...(this.#verified.size > 0 && { verified: [...this.#verified].sort(), repaired: this.#repaired }),
+    };
+  }
+
+  /** Whether the copy may become the volume by a move. A leader of release 0.6.0 relies on the keeper for this. */
+  get isReadyForMove(): boolean {
+    return this.#verified.has(forMove) && this.#damage === undefined;
+  }
+
+  /** Likewise by a promotion. */
+  get isReadyForPromotion(): boolean {
+    return this.#damage === undefined || this.#volume?.promotesDamaged === this.#context.node;
+  }
+
+  /** The checks run while the board keeps a complete copy. Before a promotion, this resolves once it is checked. */
+  async follow(volume: PlannedVolume | undefined, isComplete: boolean): Promise<void> {
+    const { node } = this.#context;
+    const requests = volume === undefined ? [] : verificationRequests(volume.plan, volume.verify, node);
+    for (const ended of this.#requests) if (!requests.includes(ended)) this.#verified.delete(ended);
+    this.#requests = requests;
+    this.#volume = volume;
+    if (!isComplete || volume?.plan.keepers.includes(node) !== true) return this.stop();
+    if (this.#running === undefined) {
+      const ending = new AbortController();
+      const loops = [this.#checkStatus(ending.signal), this.#readContent(ending.signal)];
+      this.#running = { ending, ended: Promise.allSettled(loops) };
+    }
+    const { stage, round } = volume.plan;
+    if (stage !== "choosing" || this.#checkedRound === round) return;
+    await this.#check({ readMsMax: promotionReadMsMax }, this.#running.ending.signal);
+    this.#checkedRound = round;
+  }
+
+  async stop(): Promise<void> {
+    const running = this.#running;
+    this.#running = undefined;
+    running?.ending.abort(new Error("the board no longer keeps the copy, or is stopping"));
+    await running?.ended;
+  }
+
+  /** Runs a pass with the checks that are due. */
+  async during<T extends { readonly findings?: PassFindings }>(
+    offer: Offer,
+    pass: (checks: PassChecks) => Promise<T>,
+  ): Promise<T> {
+    const isLast = offer.lastPass !== undefined;
+    // The source may have heard of a request before this board.
+    const requests = new Set([...this.#requests, ...(offer.verify ?? []), ...(isLast ? [forMove] : [])]);
+    this.#verified = this.#verified.intersection(requests);
+    const isFull = this.#verified.size < requests.size;
+    const canCompare = offer.verify !== undefined;
+    const needsStatus = this.#damage !== undefined || (this.#lacksSums && canCompare && !isLast);
+    const result = await pass({ before: isFull ? "content" : needsStatus ? "status" : undefined, canCompare, isLast });
+    if (this.#sourceDamage?.epoch !== offer.epoch || (isFull && canCompare)) this.#sourceDamage = undefined;
+    if (result.findings === undefined) return result;
+    const { damage, repaired, sourceDamage } = result.findings;
+    this.#lacksSums = false;
+    this.#noteDamage(damage);
+    if (sourceDamage !== undefined) this.#sourceDamage = { text: sourceDamage, epoch: offer.epoch };
+    if (isFull) this.#verified = requests;
+    if (isFull) this.#repaired = repaired;
+    if (repaired !== undefined) {
+      const message = `the copy on ${this.#context.node} was damaged, and is repaired (${repaired}). If this happens again, replace that board's disk`;
+      this.#context.warn(offer.volume, "CopyRepaired", message);
+    }
+    return result;
+  }
+
+  async #checkStatus(signal: AbortSignal): Promise<never> {
+    const { clock } = this.#context;
+    for (;;) {
+      const startMs = clock.monotonicMs();
+      await this.#check({}, signal);
+      await delay(clock, statusEveryMs(this.#volume?.plan.intervalMs ?? 0, clock.monotonicMs() - startMs), signal);
+    }
+  }
+
+  async #readContent(signal: AbortSignal): Promise<never> {
+    const { clock } = this.#context;
+    await delay(clock, firstReadMs, signal);
+    // Includes what was due while the board restarted.
+    for (let untilMs = clock.nowMs() - 2 * readEveryMs; ; await delay(clock, readEveryMs, signal)) {
+      const next = shareBetween(untilMs, clock.nowMs());
+      await this.#check({ share: next.share }, signal);
+      untilMs = next.untilMs;
+    }
+  }
+
+  /** A copy that cannot be checked is not known to be sound. */
+  async #check(scope: CheckScope, signal: AbortSignal): Promise<void> {
+    const health = await this.#context.copier.check(this.#place, scope, signal).catch((thrown: unknown) => ({
+      damage: `it cannot be checked: ${oneLine(messageOf(thrown), 300)}`,
+      lacksSums: false,
+    }));
+    signal.throwIfAborted();
+    this.#lacksSums = health.lacksSums;
+    this.#noteDamage(health.damage);
+  }
+
+  #noteDamage(damage: string | undefined): void {
+    if (damage === this.#damage) return;
+    this.#damage = damage;
+    if (damage !== undefined) this.#context.log.warn("the copy of a volume is damaged", { place: this.#place, damage });
+    this.#onChange();
+  }
+}

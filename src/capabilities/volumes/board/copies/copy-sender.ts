@@ -1,0 +1,187 @@
+/** Renews one keeper's copies of one volume, or of a group's volumes, at their interval. It needs no voter. */
+
+import { doublingMs } from "../../../../lib/backoff.ts";
+import { delay } from "../../../../lib/clock.ts";
+import { messageOf } from "../../../../lib/errors.ts";
+import { oneLine } from "../../../../lib/one-line.ts";
+import type { Semaphore } from "../../../../lib/semaphore.ts";
+import { untilAborted } from "../../../../lib/until-aborted.ts";
+import type { SendFailure } from "../../contract/copy-report.ts";
+import { copyEmptyAnnotation } from "../../contract/copy-settings.ts";
+import { verificationRequests } from "../../contract/copy-verification.ts";
+import { CopyError, type CopyFailure } from "../transfer/copy-error.ts";
+import type { HoldStill, SendOptions } from "../transfer/ports.ts";
+import { answerSchema, type Offer, readLine, writeLine } from "./greeting.ts";
+import { JointPass } from "./joint-pass.ts";
+import type { CopyContext, PlannedVolume } from "./ports.ts";
+import type { Shipment } from "./shipments.ts";
+
+/** The keeper may first have to finish the journal of an earlier pass. */
+const answerMsMax = 120_000;
+/** A failure is reported once it has lasted: a keeper may only be restarting. Somebody waits for a move. */
+const quietMs = { copy: 30_000, move: 6_000 };
+/** A keeper that restarts forgets that it has got the last pass. */
+const lastPassEveryMs = 5_000;
+const keepersFaults: readonly CopyFailure[] = ["TargetFull", "TargetFailed", "LinkLost", "BadPeer"];
+
+export interface SenderOptions {
+  readonly shipment: Shipment;
+  /** The end of earlier senders of these volumes. */
+  readonly after: Promise<unknown>;
+  /** Limits the passes that read the board's disks at the same time. */
+  readonly passes: Semaphore;
+  readonly onChange: (volume: string) => void;
+}
+
+export class CopySender {
+  /** By volume, the first cause of a failure that lasts. Later texts may differ in figures, and each would be a write. */
+  readonly failures = new Map<string, SendFailure>();
+  readonly #context: CopyContext;
+  readonly #options: SenderOptions;
+  readonly #stopping = new AbortController();
+  readonly #running: Promise<void>;
+
+  constructor(context: CopyContext, options: SenderOptions) {
+    this.#context = context;
+    this.#options = options;
+    this.#running = this.#run().catch((err: unknown) => {
+      if (!this.#stopping.signal.aborted) context.log.error("copies of a volume have stopped", { err });
+    });
+  }
+
+  sends(volume: string): boolean {
+    return this.#options.shipment.volumes.some(({ name }) => name === volume);
+  }
+
+  /** Resolves when the pods run on, and the link is closed. */
+  stop(): Promise<void> {
+    this.#stopping.abort(new Error("the volume's plan has changed, or the board is stopping"));
+    return this.#running;
+  }
+
+  async #run(): Promise<void> {
+    const { clock } = this.#context;
+    const { shipment, passes, after } = this.#options;
+    const { signal } = this.#stopping;
+    const plans = shipment.volumes.map(({ plan }) => plan);
+    const isMove = plans.some(({ moveTo }) => moveTo === shipment.keeper);
+    const everyMs = Math.min(
+      ...plans.map(({ stage, intervalMs }) => (stage === "lastPass" ? lastPassEveryMs : intervalMs)),
+    );
+    await after;
+    let failing: { readonly sinceMs: number; readonly count: number } | undefined;
+    let reason: string | undefined;
+    for (;;) {
+      const startMs = clock.monotonicMs();
+      try {
+        await (isMove ? this.#pass() : this.#passInTurn(passes));
+        [failing, reason] = [undefined, undefined];
+        this.#note(undefined);
+      } catch (thrown) {
+        signal.throwIfAborted();
+        if (!(thrown instanceof PassError)) throw thrown;
+        failing = { sinceMs: failing?.sinceMs ?? startMs, count: (failing?.count ?? 0) + 1 };
+        const next = thrown.cause instanceof CopyError ? thrown.cause.reason : "";
+        if (clock.monotonicMs() - failing.sinceMs >= (isMove ? quietMs.move : quietMs.copy) && next !== reason) {
+          reason = next;
+          this.#note(thrown);
+        }
+      }
+      // A pass that takes longer than the interval must not keep the disk busy all the time.
+      const restMs = Math.max(everyMs - (clock.monotonicMs() - startMs), everyMs / 4);
+      const retryMs = failing && doublingMs({ delayMsMin: 1_000, delayMsMax: everyMs }, failing.count - 1);
+      await delay(clock, retryMs ?? restMs, signal);
+    }
+  }
+
+  /** A sender that is stopped does not wait for its turn, but for a pass that has begun. */
+  async #passInTurn(passes: Semaphore): Promise<void> {
+    let pass: Promise<void> | undefined;
+    const turn = passes.run(() => {
+      pass = this.#pass();
+      return pass;
+    });
+    try {
+      await untilAborted(turn, this.#stopping.signal);
+    } finally {
+      await pass;
+    }
+  }
+
+  /** The first volume that fails ends the passes of all. Rejects with a `PassError`. */
+  async #pass(): Promise<void> {
+    const { clock, holdStill } = this.#context;
+    const { volumes } = this.#options.shipment;
+    const failing = new AbortController();
+    const signal = AbortSignal.any([this.#stopping.signal, failing.signal]);
+    const claims = volumes.map(({ claim }) => claim);
+    const hold: HoldStill = (pass) => holdStill(claims, pass);
+    const joint = volumes.length > 1 ? new JointPass(volumes.length, hold, signal) : undefined;
+    const group = joint && { id: `${volumes[0]?.name} ${clock.nowMs()} ${clock.monotonicMs()}`, size: volumes.length };
+    const options = { signal, holdStill: joint?.holdStill ?? hold, all: joint?.all };
+    const send = (volume: PlannedVolume) =>
+      this.#send(volume, group, options).catch((cause: unknown) => failing.abort(new PassError(volume, cause)));
+    await Promise.all(volumes.map(send));
+    failing.signal.throwIfAborted();
+  }
+
+  async #send(volume: PlannedVolume, group: Offer["group"], options: Omit<SendOptions, "mayBeEmpty">): Promise<void> {
+    const { clock, copier, dial, isUsed } = this.#context;
+    const { name, directory, plan } = volume;
+    const { keeper } = this.#options.shipment;
+    const { signal } = options;
+    signal.throwIfAborted();
+    const lastPass = plan.stage === "lastPass" ? plan.round : undefined;
+    if (lastPass !== undefined && isUsed(name)) throw new Error("a pod still uses the volume");
+    const verify = verificationRequests(plan, volume.verify, keeper);
+    const link = await dial(keeper, signal).catch(unreachable);
+    try {
+      const greet = async () => {
+        await writeLine(link, { volume: name, epoch: plan.epoch, lastPass, verify, group, nowMs: clock.nowMs() });
+        return readLine(link, answerSchema, { clock, timeoutMs: answerMsMax });
+      };
+      const { message, rest } = await untilAborted(greet(), signal).catch(unreachable);
+      if (message.refusal !== undefined) throw new CopyError("TargetFailed", message.refusal);
+      await copier.send(directory, rest, { ...options, mayBeEmpty: plan.mayBeEmpty });
+    } finally {
+      link.close();
+    }
+  }
+
+  #note(error: PassError | undefined): void {
+    if (error === undefined && this.failures.size === 0) return;
+    const { shipment, onChange } = this.#options;
+    this.failures.clear();
+    if (error !== undefined) {
+      const failure = failureOf(shipment.keeper, error.cause);
+      const message = `it is copied together with ${error.volume.claim.name}, which fails: ${failure.message}`;
+      for (const volume of shipment.volumes)
+        this.failures.set(volume.name, volume === error.volume ? failure : { ...failure, message });
+      this.#context.log.warn("cannot copy a volume", { volume: error.volume.name, ...failure });
+    }
+    for (const { name } of shipment.volumes) onChange(name);
+  }
+}
+
+class PassError extends Error {
+  readonly volume: PlannedVolume;
+
+  constructor(volume: PlannedVolume, cause: unknown) {
+    super(`the pass of ${volume.name} has failed`, { cause });
+    this.volume = volume;
+  }
+}
+
+function unreachable(cause: unknown): never {
+  const message = `the board does not answer through the tunnel (${messageOf(cause)}): see bramble doctor, and check that it runs the same release`;
+  throw new CopyError("LinkLost", message, { cause });
+}
+
+function failureOf(keeper: string, thrown: unknown): SendFailure {
+  const reason = thrown instanceof CopyError ? thrown.reason : undefined;
+  const message =
+    reason === "SourceEmpty"
+      ? `the volume is empty, and does not replace a copy that has files. If it may, annotate the claim with ${copyEmptyAnnotation}=true`
+      : oneLine(messageOf(thrown), 400);
+  return { keeper, message, isKeepersFault: reason !== undefined && keepersFaults.includes(reason) };
+}

@@ -1,0 +1,69 @@
+/** Starts and stops the board's senders, so that there is one for each shipment. */
+
+import { Semaphore } from "../../../../lib/semaphore.ts";
+import type { SendFailure } from "../../contract/copy-report.ts";
+import { CopySender } from "./copy-sender.ts";
+import type { CopyContext, PlannedVolume } from "./ports.ts";
+import { shipmentKey, shipmentsOf } from "./shipments.ts";
+
+/** A first copy of hours leaves room for the others. */
+const passesAtOnce = 2;
+
+export class CopySenders {
+  readonly #context: CopyContext;
+  readonly #onChange: (volume: string) => void;
+  readonly #passes = new Semaphore(passesAtOnce);
+  readonly #senders = new Map<string, CopySender>();
+  readonly #ending = new Set<CopySender>();
+  /** The volumes whose directories the board has seen. */
+  readonly #present = new Set<string>();
+  #volumes: readonly PlannedVolume[] = [];
+
+  /** `onChange`: the volume's `failuresOf` may have changed. */
+  constructor(context: CopyContext, onChange: (volume: string) => void) {
+    this.#context = context;
+    this.#onChange = onChange;
+  }
+
+  /** `volumes`: all of the slice that have a plan. */
+  follow(volumes: readonly PlannedVolume[]): void {
+    this.#volumes = volumes;
+    const shipments = shipmentsOf(volumes, this.#context.node, this.#present);
+    const wanted = new Map(shipments.map((shipment) => [shipmentKey(shipment), shipment]));
+    for (const [key, sender] of this.#senders) {
+      if (wanted.has(key)) continue;
+      this.#senders.delete(key);
+      this.#ending.add(sender);
+      void sender.stop().then(() => this.#ending.delete(sender));
+      for (const volume of sender.failures.keys()) this.#onChange(volume);
+    }
+    for (const [key, shipment] of wanted) {
+      if (this.#senders.has(key)) continue;
+      const after = Promise.all(shipment.volumes.map(({ name }) => this.#ended(name)));
+      const options = { shipment, after, passes: this.#passes, onChange: this.#onChange };
+      this.#senders.set(key, new CopySender(this.#context, options));
+    }
+  }
+
+  /** Resolves when no pass reads the volume that should not. */
+  async notePresence(volume: string, isThere: boolean): Promise<void> {
+    if (isThere) this.#present.add(volume);
+    else this.#present.delete(volume);
+    this.follow(this.#volumes);
+    await this.#ended(volume);
+  }
+
+  failuresOf(volume: string): SendFailure[] {
+    const failures = Array.from(this.#senders.values()).flatMap((sender) => sender.failures.get(volume) ?? []);
+    return failures.sort((one, other) => (one.keeper < other.keeper ? -1 : 1));
+  }
+
+  async stop(): Promise<void> {
+    this.follow([]);
+    await Promise.all(Array.from(this.#ending, (sender) => sender.stop()));
+  }
+
+  #ended(volume: string): Promise<unknown> {
+    return Promise.all([...this.#ending].filter((sender) => sender.sends(volume)).map((sender) => sender.stop()));
+  }
+}

@@ -1,0 +1,60 @@
+/** One line of JSON in each direction before a copy: the source names the volume, and the keeper accepts or refuses. */
+import { z } from "zod";
+import { type Clock, deadline } from "../../../../lib/clock.ts";
+import { jsonOf } from "../../../../lib/json-of.ts";
+import type { CopyLink } from "../transfer/ports.ts";
+
+export const offerSchema = z.object({
+  volume: z.string(),
+  epoch: z.int(),
+  /** The plan's round, for the last pass of a move. */
+  lastPass: z.int().optional(),
+  /** The requests for a verification that the source knows. Absent from release 0.6.0, which cannot compare. */
+  verify: z.array(z.string()).readonly().optional(),
+  /** The same for all `size` volumes of one pass. The keeper takes all of them or none; one of release 0.6.0 ignores it. */
+  group: z.object({ id: z.string(), size: z.int() }).optional(),
+  /** By the source's clock, which also dates the copy. */
+  nowMs: z.number(),
+});
+export type Offer = z.infer<typeof offerSchema>;
+
+export const answerSchema = z.object({ refusal: z.string().optional() });
+
+const lineBytesMax = 4_096;
+const lineFeed = 10;
+
+export function writeLine(link: CopyLink, message: Offer | z.infer<typeof answerSchema>): Promise<void> {
+  return link.write(Buffer.from(`${JSON.stringify(message)}\n`));
+}
+
+/** `rest` is the link without that line. Closes the link if none arrives in time. */
+export async function readLine<T>(
+  link: CopyLink,
+  schema: z.ZodType<T>,
+  { clock, timeoutMs }: { readonly clock: Clock; readonly timeoutMs: number },
+): Promise<{ readonly message: T; readonly rest: CopyLink }> {
+  const chunks = link[Symbol.asyncIterator]();
+  const cancel = deadline(clock, timeoutMs, () => link.close());
+  let bytes = Buffer.alloc(0);
+  try {
+    while (!bytes.includes(lineFeed) && bytes.length < lineBytesMax) {
+      const chunk = await chunks.next();
+      if (chunk.done) throw new Error("the other board has not answered");
+      bytes = Buffer.concat([bytes, chunk.value]);
+    }
+  } finally {
+    cancel();
+  }
+  const end = bytes.indexOf(lineFeed);
+  const parsed = schema.safeParse(jsonOf(bytes.toString("utf8", 0, end)));
+  if (!parsed.success) throw new Error("the other board's greeting cannot be read: both need the same release");
+  const rest: CopyLink = {
+    write: (more) => link.write(more),
+    close: () => link.close(),
+    async *[Symbol.asyncIterator]() {
+      if (end + 1 < bytes.length) yield bytes.subarray(end + 1);
+      yield* { [Symbol.asyncIterator]: () => chunks };
+    },
+  };
+  return { message: parsed.data, rest };
+}

@@ -1,0 +1,52 @@
+/** Keeps the passes of a group's volumes in step on the source: they share each pause, and each decision about one. */
+import { untilAborted } from "../../../../lib/until-aborted.ts";
+import type { HoldStill } from "../transfer/ports.ts";
+
+export class JointPass {
+  readonly #size: number;
+  readonly #hold: HoldStill;
+  readonly #signal: AbortSignal;
+  #votes: boolean[] = [];
+  #outcome = Promise.withResolvers<boolean>();
+  #lastPasses: (() => Promise<unknown>)[] = [];
+  #pause = Promise.withResolvers<unknown>();
+
+  /** `hold` holds all claims of the group. `signal` must abort when one of the `size` passes fails. */
+  constructor(size: number, hold: HoldStill, signal: AbortSignal) {
+    this.#size = size;
+    this.#hold = hold;
+    this.#signal = signal;
+  }
+
+  /** See `SendOptions.all`. */
+  readonly all = (vote: boolean): Promise<boolean> => {
+    const outcome = this.#outcome;
+    if (this.#votes.push(vote) === this.#size) {
+      outcome.resolve(this.#votes.every((one) => one));
+      this.#votes = [];
+      this.#outcome = Promise.withResolvers();
+    }
+    return untilAborted(outcome.promise, this.#signal);
+  };
+
+  /** The pause begins when all passes have asked for it. */
+  readonly holdStill: HoldStill = async (lastPass) => {
+    const pause = this.#pause;
+    const lastPasses = this.#lastPasses;
+    let own: ReturnType<typeof lastPass> | undefined;
+    const begin = () => {
+      this.#signal.throwIfAborted();
+      own ??= lastPass();
+      return own;
+    };
+    if (lastPasses.push(begin) < this.#size) await untilAborted(pause.promise, this.#signal);
+    else {
+      this.#lastPasses = [];
+      this.#pause = Promise.withResolvers();
+      pause.resolve(this.#hold(() => Promise.all(lastPasses.map(async (pass) => pass()))));
+      // This one outlasts the signal, so that the pods run again before the sender ends.
+      await pause.promise;
+    }
+    return begin();
+  };
+}

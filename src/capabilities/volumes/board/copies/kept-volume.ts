@@ -1,0 +1,105 @@
+/** This board's copy of one volume, and how old it is. Ages stay in memory, so a pass without changes writes nothing. */
+import { basename, dirname, join } from "node:path";
+import type { CopyAge } from "../../../../protocol/telemetry/carriers.ts";
+import type { KeptCopy } from "../../contract/copy-report.ts";
+import type { Agree, CopyLink, CopyState } from "../transfer/ports.ts";
+import { CopyChecks } from "./copy-checks.ts";
+import type { Offer } from "./greeting.ts";
+import type { Moments } from "./moments.ts";
+import type { CopyContext } from "./ports.ts";
+
+export interface KeptOptions {
+  readonly name: string;
+  readonly directory: string;
+  /** What an earlier process has reported. */
+  readonly earlier: KeptCopy | undefined;
+  readonly moments: Moments;
+  readonly onChange: () => void;
+}
+
+/** Its methods that return promises must not overlap. */
+export class KeptVolume {
+  /** Beside the volume's directory, so that a promotion is a rename. */
+  readonly place: string;
+  readonly checks: CopyChecks;
+  readonly #context: CopyContext;
+  readonly #name: string;
+  readonly #moments: Moments;
+  #state: CopyState | undefined;
+  /** The last pass of this process, also one that found no change: by the source's clock, and by the monotonic one. */
+  #confirmed: { readonly time: number; readonly atMs: number; readonly lastPass: number | undefined } | undefined;
+  /** Without a pass, a copy gets its whole time from here on before it counts as stale. */
+  readonly #startedMs: number;
+
+  constructor(context: CopyContext, { name, directory, earlier, moments, onChange }: KeptOptions) {
+    this.#name = name;
+    this.#moments = moments;
+    this.#context = context;
+    this.place = join(dirname(directory), `.copy-${basename(directory)}`);
+    this.checks = new CopyChecks(context, this.place, earlier, onChange);
+    this.#startedMs = earlier?.isStale ? Number.NEGATIVE_INFINITY : context.clock.monotonicMs();
+  }
+
+  get isComplete(): boolean {
+    return this.#state !== undefined;
+  }
+
+  /** Reads what the disk has. */
+  async open(): Promise<void> {
+    try {
+      this.#state = await this.#context.copier.open(this.place, this.#moments.timeOf(this.#name));
+    } catch (thrown) {
+      this.forget();
+      throw thrown;
+    }
+    this.#moments.note(this.#name, this.#state?.time);
+    if (this.#state === undefined) this.forget();
+  }
+
+  forget(): void {
+    this.#state = undefined;
+    this.#confirmed = undefined;
+    this.#moments.note(this.#name, undefined);
+  }
+
+  /** `offeredMs`: when the offer has arrived, by the monotonic clock. */
+  async receive(offer: Offer, offeredMs: number, link: CopyLink, signal: AbortSignal): Promise<void> {
+    const { copier, clock } = this.#context;
+    const { group } = offer;
+    const agree: Agree | undefined = group && ((time, lost) => this.#moments.agree(group, this.#name, time, lost));
+    const result = await this.checks.during(offer, (checks) => copier.receive(this.place, link, signal, checks, agree));
+    if (result.hasChanged) this.#moments.note(this.#name, result.time);
+    this.#state = result;
+    // The pass began after the offer. Only the time between two readings of the source's clock is used.
+    const afterOfferMs = Math.max(0, result.time - offer.nowMs);
+    // A check before the pass may have taken hours.
+    const isLater = result.hasChanged || result.findings !== undefined;
+    const atMs = Math.min(offeredMs + (isLater ? afterOfferMs : 0), clock.monotonicMs());
+    this.#confirmed = { time: isLater ? result.time : offer.nowMs, atMs, lastPass: offer.lastPass };
+  }
+
+  /** The time until the copy is stale; not positive if it is. */
+  freshMs(staleAfterMs: number): number {
+    return (this.#confirmed?.atMs ?? this.#startedMs) + staleAfterMs - this.#context.clock.monotonicMs();
+  }
+
+  /** Undefined without a complete copy. */
+  get age(): Omit<CopyAge, "volume"> | undefined {
+    if (this.#state === undefined) return undefined;
+    if (this.#confirmed === undefined) return { time: this.#state.time };
+    const { time, atMs } = this.#confirmed;
+    return { time, ageMs: Math.round(this.#context.clock.monotonicMs() - atMs) };
+  }
+
+  /** What does not change with each pass. */
+  report(epoch: number, staleAfterMs: number): KeptCopy | undefined {
+    if (this.#state === undefined) return undefined;
+    return {
+      epoch,
+      round: this.checks.isReadyForMove ? this.#confirmed?.lastPass : undefined,
+      ...this.checks.report,
+      ...(this.#state.files === 0 && { isEmpty: true }),
+      ...(this.freshMs(staleAfterMs) <= 0 && { isStale: true, time: this.age?.time }),
+    };
+  }
+}

@@ -1,0 +1,47 @@
+/** What a volume's plan means for one board. Pure. */
+import { boardsOfPlan, type CopyPlan, type FormerBoard } from "../../contract/copy-plan.ts";
+import type { CopyReport } from "../../contract/copy-report.ts";
+
+/** Whether the board has anything to do, or to report. */
+export function hasDuty(plan: CopyPlan, board: string): boolean {
+  if (plan.source === board && (plan.keepers.length > 0 || plan.takeover !== undefined)) return true;
+  return boardsOfPlan(plan).includes(board);
+}
+
+export type Presence = Pick<CopyReport, "isMissing" | "hasData">;
+
+/** What the source reports of the volume's directory. */
+export function presenceOf({ wasCopied, asked }: CopyPlan, isThere: boolean): Presence {
+  if (isThere) return asked?.copies === 0 ? { hasData: true } : {};
+  return wasCopied ? { isMissing: true } : {};
+}
+
+/** The keepers that the board sends to now. */
+export function receiversOf({ source, takeover, stage, keepers, moveTo }: CopyPlan, board: string): readonly string[] {
+  if (source !== board || takeover !== undefined) return [];
+  return keepers.filter((keeper) => stage === undefined || (stage === "lastPass" && keeper === moveTo));
+}
+
+/** Why the board takes nothing from `sender`. `keptEpoch` is that of its copy. */
+export function refusalOf(
+  plan: CopyPlan | undefined,
+  board: string,
+  sender: { readonly name: string; readonly epoch: number },
+  keptEpoch: number,
+): string | undefined {
+  if (plan === undefined || !plan.keepers.includes(board)) return `${board} has not heard that it keeps a copy`;
+  if (plan.source !== sender.name || plan.epoch !== sender.epoch)
+    return `as far as ${board} has heard, the volume is not on ${sender.name}`;
+  if (keptEpoch > sender.epoch)
+    return `${board} has a copy from a later board of the volume, as after a restore of the fleet: promote it, or remove the claim's copies`;
+  return plan.stage === "choosing" ? "a copy is being promoted" : undefined;
+}
+
+/**
+ * The board's entries as a former board that are due. Its data stays in place until the new source has the volume, which
+ * may come back otherwise; the new source itself makes room first.
+ */
+export function dueEntries({ former, source, takeover }: CopyPlan, board: string, cleared: number): FormerBoard[] {
+  if (takeover !== undefined && source !== board) return [];
+  return former.filter((entry) => entry.board === board && entry.epoch > cleared);
+}

@@ -1,0 +1,54 @@
+/** Which volumes a board sends together, and to whom. Pure. */
+import { verificationRequests } from "../../contract/copy-verification.ts";
+import { receiversOf } from "./plan.ts";
+import type { PlannedVolume } from "./ports.ts";
+
+/** Volumes that go to one keeper in one pass, with one pause. */
+export interface Shipment {
+  readonly keeper: string;
+  readonly volumes: readonly PlannedVolume[];
+}
+
+/**
+ * `present`: the volumes whose directories exist. A group waits while one of its volumes cannot be sent, because a pass of
+ * the others would end the moment that the keeper's copies share.
+ */
+export function shipmentsOf(
+  volumes: readonly PlannedVolume[],
+  board: string,
+  present: ReadonlySet<string>,
+): Shipment[] {
+  const own = volumes.filter(({ plan, isDeleted }) => plan.source === board && !isDeleted);
+  const isDue = ({ name, plan }: PlannedVolume, keeper: string) =>
+    present.has(name) && receiversOf(plan, board).includes(keeper);
+  return own
+    .flatMap((volume) => volume.plan.keepers.map((keeper) => ({ volume, keeper })))
+    .flatMap(({ volume, keeper }) => {
+      const group = groupOf(volume, own, keeper);
+      return group[0] === volume && group.every((member) => isDue(member, keeper)) ? [{ keeper, volumes: group }] : [];
+    });
+}
+
+/** By name. The plans are written one after the other, so it is enough that one of two names the other. */
+function groupOf(volume: PlannedVolume, volumes: readonly PlannedVolume[], keeper: string): PlannedVolume[] {
+  const hasJoined = ({ plan }: PlannedVolume) => plan.group?.keepers.includes(keeper) === true;
+  if (!hasJoined(volume)) return [volume];
+  const names = (one: PlannedVolume, { claim }: PlannedVolume) =>
+    one.claim.namespace === claim.namespace && one.plan.group?.claims.includes(claim.name) === true;
+  const group = new Set([volume]);
+  // The loop also visits the volumes that it adds.
+  for (const member of group) {
+    for (const other of volumes.filter(hasJoined)) if (names(member, other) || names(other, member)) group.add(other);
+  }
+  return [...group].sort((one, other) => (one.name < other.name ? -1 : 1));
+}
+
+/** A sender lasts as long as all that it goes by. */
+export function shipmentKey({ keeper, volumes }: Shipment): string {
+  const keys = volumes.map(({ name, claim, plan, verify }) => {
+    const { epoch, round, intervalMs, mayBeEmpty, moveTo } = plan;
+    const requests = verificationRequests(plan, verify, keeper);
+    return [name, claim, epoch, round, intervalMs, mayBeEmpty, moveTo === keeper, requests];
+  });
+  return JSON.stringify([keeper, keys]);
+}

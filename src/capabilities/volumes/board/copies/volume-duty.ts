@@ -1,0 +1,296 @@
+/** Does this board's part in one volume's plan: sends, keeps, takes over, or puts aside. */
+
+import { messageOf } from "../../../../lib/errors.ts";
+import { oneLine } from "../../../../lib/one-line.ts";
+import { type Outcome, PartLoop } from "../../../../lib/parts/part-loop.ts";
+import { sameJson } from "../../../../lib/same-json.ts";
+import { Semaphore } from "../../../../lib/semaphore.ts";
+import { asideName, type CopyPlan, staleAfterMs } from "../../contract/copy-plan.ts";
+import type { CopyReport, KeptCopy } from "../../contract/copy-report.ts";
+import type { CopyLink } from "../transfer/ports.ts";
+import type { CopySenders } from "./copy-senders.ts";
+import { type Offer, writeLine } from "./greeting.ts";
+import { KeptVolume } from "./kept-volume.ts";
+import type { Moments } from "./moments.ts";
+import { dueEntries, hasDuty, type Presence, presenceOf, refusalOf } from "./plan.ts";
+import type { CopyContext, PlannedVolume, VolumeRecord } from "./ports.ts";
+
+/** A volume's directory appears with its first pod. */
+const directoryEveryMs = 2_000;
+const orphanEveryMs = 60_000;
+/** A disk may be mounted long after the board has started. */
+const diskEveryMs = 10_000;
+
+export interface DutyOptions {
+  readonly name: string;
+  readonly record: VolumeRecord;
+  /** What an earlier process has reported. It stands until the disk has been read. */
+  readonly report: CopyReport | undefined;
+  readonly senders: CopySenders;
+  readonly moments: Moments;
+  readonly onChange: () => void;
+}
+
+export class VolumeDuty {
+  readonly kept: KeptVolume;
+  /** Undefined once the board has nothing of the volume's copies any more. */
+  report: CopyReport | undefined;
+  /** There is a complete copy of a volume that the fleet no longer names. */
+  isOrphan = false;
+  readonly #context: CopyContext;
+  readonly #options: DutyOptions;
+  readonly #loop: PartLoop;
+  /** For all that touches the copy or the record. */
+  readonly #turns = new Semaphore(1);
+  #record: VolumeRecord;
+  #volume: PlannedVolume | undefined;
+  #isInStep = false;
+  #hasBegun = false;
+  #isOpen = false;
+  #incoming: { readonly from: string; readonly epoch: number; readonly ending: AbortController } | undefined;
+  #frozen: KeptCopy | undefined;
+  #took: number | undefined;
+  #presence: Presence = {};
+  /** Why the files of the copy cannot be found. */
+  #absence: string | undefined;
+  /** Undefined until the disk has been read. */
+  #aside: readonly number[] | undefined;
+
+  constructor(context: CopyContext, options: DutyOptions) {
+    this.#context = context;
+    this.#options = options;
+    this.#record = options.record;
+    this.report = options.report ?? {};
+    this.kept = new KeptVolume(context, {
+      name: options.name,
+      directory: options.record.directory,
+      earlier: options.report?.copy,
+      moments: options.moments,
+      onChange: () => this.wake(),
+    });
+    // A volume's problem shows on its claim, and does not degrade the board.
+    const health = { set() {}, repaired() {} };
+    const failure = { reason: "CopyFailed", message: "", remedy: "", condition: "Degraded" } as const;
+    const part = { name: `copy of ${options.name}`, failure, reconcileMsMax: Number.POSITIVE_INFINITY };
+    this.#loop = new PartLoop({ ...part, reconcile: () => this.#reconcile() }, { ...context, health });
+  }
+
+  /** `isInStep`: a voter has confirmed the slice. Nothing is removed or put aside without that. */
+  update(volume: PlannedVolume | undefined, isInStep: boolean): void {
+    if (this.#hasBegun && isInStep === this.#isInStep && sameJson(volume, this.#volume)) return;
+    this.#hasBegun = true;
+    this.#volume = volume;
+    this.#isInStep = isInStep;
+    const refusal = this.#incoming && this.#refusal(this.#incoming.from, this.#incoming.epoch);
+    if (refusal !== undefined) this.#incoming?.ending.abort(new Error(refusal));
+    this.#loop.wake();
+  }
+
+  wake(): void {
+    this.#loop.wake();
+  }
+
+  /** Answers the offer, and takes the pass. The source learns of every failure, and reports it. */
+  async receive(from: string, offer: Offer, link: CopyLink): Promise<void> {
+    const offeredMs = this.#context.clock.monotonicMs();
+    const refusal = this.#refusal(from, offer.epoch);
+    if (refusal !== undefined) return writeLine(link, { refusal });
+    // The source makes one pass at a time, so an earlier link is dead.
+    this.#incoming?.ending.abort(new Error("the source has begun another pass"));
+    const incoming = { from, epoch: offer.epoch, ending: new AbortController() };
+    this.#incoming = incoming;
+    try {
+      await this.#turns.run(() => this.#take(offer, offeredMs, link, incoming.ending.signal));
+    } finally {
+      if (this.#incoming === incoming) this.#incoming = undefined;
+      this.#loop.wake();
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#volume = undefined;
+    this.#isInStep = false;
+    this.#incoming?.ending.abort(new Error("the board is stopping"));
+    await this.#loop.stop();
+    await this.kept.checks.stop();
+    await this.#turns.run(async () => {});
+  }
+
+  #refusal(name: string, epoch: number): string | undefined {
+    return refusalOf(this.#volume?.plan, this.#context.node, { name, epoch }, this.#record.copy?.epoch ?? 0);
+  }
+
+  async #take(offer: Offer, offeredMs: number, link: CopyLink, signal: AbortSignal): Promise<void> {
+    try {
+      signal.throwIfAborted();
+      await this.#context.files.requireDisk(this.#record.directory);
+      await this.#remember({ copy: this.#record.copy ?? { epoch: 0 } });
+      if (!this.#isOpen) await this.kept.open();
+    } catch (thrown) {
+      return writeLine(link, { refusal: oneLine(messageOf(thrown), 400) });
+    }
+    await writeLine(link, {});
+    this.#isOpen = false;
+    await this.kept.receive(offer, offeredMs, link, signal);
+    this.#isOpen = true;
+    this.#absence = undefined;
+    await this.#remember({ copy: { epoch: offer.epoch } });
+  }
+
+  async #reconcile(): Promise<Outcome> {
+    const volume = this.#volume;
+    try {
+      const sendMs = await this.#send(volume);
+      // A pass may take hours, and wakes the loop at its end. Meanwhile the copy may become stale.
+      const isReceiving = this.#incoming?.ending.signal.aborted === false;
+      if (!isReceiving) await this.#turns.run(() => this.#settle(volume, this.#isInStep));
+      if (this.#isOpen || this.kept.isComplete) this.#publish(volume, this.#absence);
+      if (this.#absence !== undefined) return { againMs: diskEveryMs };
+      const staleMs = volume && this.kept.isComplete ? this.kept.freshMs(staleAfterMs(volume.plan)) : 0;
+      return { againMs: sendMs ?? (this.isOrphan ? orphanEveryMs : staleMs > 0 ? staleMs : undefined) };
+    } catch (thrown) {
+      this.#publish(volume, oneLine(messageOf(thrown), 400));
+      throw thrown;
+    }
+  }
+
+  /** Looks for the volume's directory on behalf of the senders. Returns when to look again. */
+  async #send(volume: PlannedVolume | undefined): Promise<number | undefined> {
+    const { node, files } = this.#context;
+    const isSource = volume?.plan.source === node && volume.plan.takeover === undefined && !volume.isDeleted;
+    const isThere = isSource && (await files.isThere(volume.directory));
+    // A restore replaces the directory in two steps.
+    if (!isSource || volume.plan.stage !== "held") this.#presence = isSource ? presenceOf(volume.plan, isThere) : {};
+    await this.#options.senders.notePresence(this.#options.name, isThere);
+    if (!isSource || !hasDuty(volume.plan, node)) return undefined;
+    if (!isThere && volume.plan.moveTo !== undefined) throw new Error("it has no data of the volume");
+    return isThere ? volume.plan.intervalMs : directoryEveryMs;
+  }
+
+  async #settle(volume: PlannedVolume | undefined, isInStep: boolean): Promise<void> {
+    const { node } = this.#context;
+    const isKeeper = volume?.plan.keepers.includes(node) === true;
+    const mustRead =
+      !this.#isOpen || this.isOrphan || this.#absence !== undefined || (isKeeper && !this.kept.isComplete);
+    if (this.#record.copy !== undefined && mustRead) await this.#requireDisk();
+    if (volume !== undefined) this.#aside = await this.#asideEpochs(volume.directory, volume.plan);
+    if (isInStep && volume?.plan.dropped.includes(node)) await this.#removeCopy();
+    if (mustRead) await this.#open(isKeeper);
+    await this.kept.checks.follow(volume, this.kept.isComplete);
+    if (volume !== undefined && isInStep) {
+      await this.#clear(volume);
+      if (volume.plan.source === node && volume.plan.takeover !== undefined) await this.#takeOver(volume);
+    }
+    this.#freeze(volume?.plan);
+    this.isOrphan = isInStep && volume === undefined && this.kept.isComplete;
+    if (!isInStep || (volume !== undefined && hasDuty(volume.plan, node))) return;
+    if (!this.kept.isComplete) await this.#removeCopy();
+    if (this.#record.copy === undefined) await this.#forget();
+  }
+
+  async #requireDisk(): Promise<void> {
+    await this.#context.files.requireDisk(this.#record.directory).catch((thrown: unknown) => {
+      this.#absence = messageOf(thrown);
+      throw thrown;
+    });
+  }
+
+  /** Reads the copy. A keeper also finds one whose record is lost. */
+  async #open(isKeeper: boolean): Promise<void> {
+    const { place } = this.kept;
+    const isGone = isKeeper && !(await this.#context.files.isThere(place));
+    if (isKeeper && !isGone) await this.#remember({ copy: this.#record.copy ?? { epoch: 0 } });
+    // A mount point without its disk is an empty directory.
+    const wasComplete = (this.#record.copy?.epoch ?? 0) > 0;
+    this.#absence = isGone && wasComplete ? `${place} is missing: if its disk is not mounted, mount it` : undefined;
+    if (this.#record.copy !== undefined) await this.kept.open();
+    this.#isOpen = true;
+  }
+
+  /** Makes way, as a board whose directory is not the volume. */
+  async #clear({ name, directory, plan, isDeleted }: PlannedVolume): Promise<void> {
+    const { node, files, log } = this.#context;
+    for (const entry of dueEntries(plan, node, this.#record.cleared ?? 0)) {
+      const isVolume = plan.source === node && plan.takeover === undefined;
+      if (!isVolume) await files.requireDisk(directory);
+      if (!isVolume && (isDeleted || entry.fate === "remove"))
+        await files.giveUp(directory, isDeleted ? "deleted" : "moved");
+      else if (!isVolume && (await files.isThere(directory))) {
+        await files.rename(directory, asideName(directory, entry));
+        log.warn("the data of a volume was put aside", { volume: name, path: asideName(directory, entry) });
+      }
+      // Before `cleared`, after which the leader forgets the entry.
+      this.#aside = await this.#asideEpochs(directory, plan);
+      await this.#remember({ cleared: entry.epoch });
+    }
+  }
+
+  async #asideEpochs(directory: string, { former }: CopyPlan): Promise<readonly number[]> {
+    const own = former.filter(({ board }) => board === this.#context.node);
+    const found = await Promise.all(own.map((entry) => this.#context.files.isThere(asideName(directory, entry))));
+    return own.filter((_, index) => found[index]).map(({ epoch }) => epoch);
+  }
+
+  async #takeOver({ directory, plan: { epoch } }: PlannedVolume): Promise<void> {
+    if (this.#took === epoch) return;
+    if (this.#record.taking !== epoch && !this.kept.isComplete)
+      throw new Error("it has no complete copy of the volume");
+    await this.#remember({ taking: epoch });
+    await this.#context.copier.promote(this.kept.place, directory);
+    this.kept.forget();
+    await this.#options.moments.forget(this.#options.name);
+    await this.#remember({ copy: undefined });
+    this.#took = epoch;
+  }
+
+  /** No pass is in progress, and none is accepted: the copy's time stands. */
+  #freeze(plan: CopyPlan | undefined): void {
+    const copy =
+      plan?.stage === "choosing" && this.kept.checks.isReadyForPromotion ? this.#copyReport(plan) : undefined;
+    if (copy === undefined || this.#frozen?.round !== plan?.round)
+      this.#frozen = copy && { ...copy, ...this.kept.age, round: plan?.round };
+  }
+
+  async #removeCopy(): Promise<void> {
+    if (this.#record.copy === undefined) return;
+    await this.#requireDisk();
+    await this.kept.checks.stop();
+    this.kept.forget();
+    await this.#context.files.giveUp(this.kept.place, this.#volume?.isDeleted ? "deleted" : "dropped");
+    await this.#options.moments.forget(this.#options.name);
+    await this.#remember({ copy: undefined });
+  }
+
+  async #remember(change: Partial<VolumeRecord>): Promise<void> {
+    const record = { ...this.#record, ...change };
+    if (sameJson(record, this.#record)) return;
+    await this.#context.files.writeRecord(this.#options.name, record);
+    this.#record = record;
+  }
+
+  async #forget(): Promise<void> {
+    await this.#context.files.writeRecord(this.#options.name, undefined);
+    this.#record = { directory: this.#record.directory };
+  }
+
+  #copyReport(plan: CopyPlan | undefined): KeptCopy | undefined {
+    return this.kept.report(this.#record.copy?.epoch ?? 0, plan ? staleAfterMs(plan) : Number.POSITIVE_INFINITY);
+  }
+
+  #publish(volume: PlannedVolume | undefined, problem: string | undefined): void {
+    const { copy, cleared } = this.#record;
+    const failures = this.#options.senders.failuresOf(this.#options.name);
+    const isOver = this.#isInStep && copy === undefined && !(volume && hasDuty(volume.plan, this.#context.node));
+    const report = {
+      ...(this.#aside !== undefined && { cleared }),
+      ...{ problem, took: this.#took, copy: this.#frozen ?? this.#copyReport(volume?.plan) },
+      ...(copy !== undefined && { isKept: true }),
+      ...(this.#aside?.length && { aside: [...this.#aside] }),
+      ...this.#presence,
+      ...(copy !== undefined && this.#absence !== undefined && { isOutOfReach: true }),
+      ...(failures.length > 0 && { failures }),
+    };
+    this.report = isOver && problem === undefined ? undefined : report;
+    this.#options.onChange();
+  }
+}

@@ -1,0 +1,59 @@
+/**
+ * Copies the files of a ConfigMap or Secret into a claim, where programs may change them. A file is copied again only
+ * when its source has changed, and the file that it replaces stays beside it as `.NAME.before`.
+ */
+import { createHash } from "node:crypto";
+// biome-ignore lint/style/noRestrictedImports: removes only its own records, and a file that was still arriving
+import { type FileHandle, open, readdir, readFile, readlink, rename, rm, stat, symlink } from "node:fs/promises";
+import { basename, dirname, join, relative } from "node:path";
+import { placeOf } from "../../../agent/volumes/held-path.ts";
+import { openSubPath } from "../../../agent/volumes/open-sub-path.ts";
+import { failedMount } from "../../../agent/volumes/volume-files.ts";
+import { hasErrorCode, messageOf } from "../../../lib/errors.ts";
+import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
+
+/** Has a link for each file, whose target is the digest of its last copy. Unlike a file, a link is read without opening it. */
+const recordsName = ".bramble-copied";
+/** Several pods may share the claim. */
+const copyings = new KeyedMutex();
+
+/** Containers may change the claim meanwhile, so nothing in it is reached through a link. Throws `StepError`. */
+export function copyFiles(source: string, claim: string): Promise<void> {
+  return copyings.run(claim, async () => {
+    const root = join(source, "..data/");
+    try {
+      await using records = await openSubPath(claim, recordsName);
+      for (const entry of await readdir(root, { recursive: true, withFileTypes: true }))
+        if (entry.isFile()) await copyFile(root, relative(root, join(entry.parentPath, entry.name)), claim, records);
+    } catch (thrown) {
+      throw failedMount(`cannot copy files into the claim: ${messageOf(thrown)}`, thrown);
+    }
+  });
+}
+
+async function copyFile(root: string, path: string, claim: string, records: FileHandle): Promise<void> {
+  const bytes = await readFile(join(root, path));
+  const record = `${placeOf(records)}/${digestOf(path)}`;
+  if ((await readlink(record).catch(() => "")) === digestOf(bytes)) return;
+  await using folder = await openSubPath(claim, dirname(path));
+  const named = (name: string) => `${placeOf(folder)}/${name}`;
+  const [target, incoming] = [named(basename(path)), named(".bramble-incoming")];
+  await rm(incoming, { force: true });
+  {
+    await using file = await open(incoming, "wx");
+    await file.writeFile(bytes);
+    // The program's user is unknown, as for the claim's own directory.
+    await file.chmod(((await stat(join(root, path))).mode & 0o111) | 0o666);
+    await file.sync();
+  }
+  await rename(target, named(`.${basename(path)}.before`)).catch((thrown: unknown) => {
+    if (!hasErrorCode(thrown, "ENOENT")) throw thrown;
+  });
+  await rename(incoming, target);
+  await rm(record, { force: true });
+  await symlink(digestOf(bytes), record);
+}
+
+function digestOf(content: string | Uint8Array): string {
+  return createHash("sha256").update(content).digest("hex").slice(0, 32);
+}

@@ -1,0 +1,59 @@
+/** Finds the directories of volumes and of copies that the board's slice does not name. */
+import { unlink } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { copyPrefix, namesIn, provisionedName, replacedPrefix } from "../../../agent/volumes/own-directory.ts";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { beginWithAnnotation, boardLabel } from "../../../api/volume-names.ts";
+import { contentVersion } from "../../../lib/content-version.ts";
+import { asideName, copyPlanOf, hasUnreadablePlan } from "../contract/copy-plan.ts";
+import type { LooseDirectory } from "../contract/volume-report.ts";
+import { inodeOf } from "./volume-directories.ts";
+import { knownMarker, markerPrefix } from "./volume-marker.ts";
+
+export interface Stray extends Pick<LooseDirectory, "id" | "name" | "isCopy" | "origin"> {
+  readonly disk: string;
+  readonly path: string;
+}
+
+/** For a slice that a voter has confirmed. Removes the markers that have neither a directory nor a volume. */
+export async function findStrays(disk: string, node: string, volumes: readonly PersistentVolume[]): Promise<Stray[]> {
+  const names = await namesIn(disk);
+  const named = new Set(volumes.flatMap((volume) => namesOfVolume(volume, node)));
+  const strays: Stray[] = [];
+  for (const entry of names.filter((each) => !named.has(each))) {
+    const path = join(disk, entry);
+    if (entry.startsWith(markerPrefix)) {
+      const name = entry.slice(markerPrefix.length);
+      const isInUse = named.has(name) || names.includes(name) || names.includes(replacedPrefix + name);
+      if (!isInUse && provisionedName.test(name)) await unlink(path).catch(() => {});
+      continue;
+    }
+    const isCopy = entry.startsWith(copyPrefix);
+    const name = isCopy ? entry.slice(copyPrefix.length) : entry;
+    if (!provisionedName.test(name)) continue;
+    const id = await strayIdOf(node, path);
+    const origin = (await knownMarker(join(disk, name)))?.origin;
+    strays.push({ id, name, disk, path, origin, ...(isCopy && { isCopy }) });
+  }
+  return strays;
+}
+
+/** With the inode, a command for one directory never meets a later one of the same name. */
+export async function strayIdOf(node: string, path: string): Promise<string> {
+  return contentVersion([node, path, await inodeOf(path)]).slice(0, 8);
+}
+
+/** The entries of a directory of volumes that belong to this volume on this board. Pure. */
+function namesOfVolume(volume: PersistentVolume, node: string): readonly string[] {
+  const { metadata, spec } = volume;
+  const name = basename((spec.local ?? spec.hostPath)?.path ?? metadata.name);
+  const plan = copyPlanOf(volume);
+  const former = plan?.former.filter(({ board }) => board === node) ?? [];
+  const isHere = (metadata.labels?.[boardLabel] ?? node) === node || plan?.source === node;
+  return [
+    // A stray copy that the volume is ordered to adopt stays a stray one until then.
+    ...(isHere && metadata.annotations?.[beginWithAnnotation] !== undefined ? [] : [copyPrefix + name]),
+    ...(isHere || hasUnreadablePlan(volume) || former.length > 0 ? [name] : []),
+    ...former.map((entry) => asideName(name, entry)),
+  ];
+}

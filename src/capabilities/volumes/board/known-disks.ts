@@ -1,0 +1,58 @@
+/** The directories of volumes on this board: its own, and those that StorageClasses have named on other disks. */
+import { readFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { z } from "zod";
+import type { DiskCalls } from "../../../agent/volumes/disk-calls.ts";
+import { makeDirectories } from "../../../agent/volumes/make-path.ts";
+import { isThere } from "../../../agent/volumes/own-directory.ts";
+import { jsonOf } from "../../../lib/json-of.ts";
+import { Semaphore } from "../../../lib/semaphore.ts";
+
+/** They stay on record after their last volume has gone, because they may have trash and stray directories. */
+export class KnownDisks {
+  readonly #own: string;
+  readonly #record: string;
+  readonly #calls: DiskCalls;
+  readonly #turns = new Semaphore(1);
+  #others: readonly string[] | undefined;
+
+  constructor(volumesDirectory: string, calls: DiskCalls) {
+    this.#own = volumesDirectory;
+    this.#record = join(volumesDirectory, ".disks.json");
+    this.#calls = calls;
+  }
+
+  async all(): Promise<readonly string[]> {
+    return [this.#own, ...(await this.#turns.run(() => this.#read()))];
+  }
+
+  async remember(disk: string): Promise<void> {
+    if (disk === this.#own) return;
+    await this.#turns.run(async () => {
+      const others = await this.#read();
+      if (others.includes(disk)) return;
+      await this.require(this.#own);
+      await this.#calls.writeDurably(this.#record, JSON.stringify([...others, disk]));
+      this.#others = [...others, disk];
+    });
+  }
+
+  /** Rejects if the disk is missing: a volume would begin empty there, on the disk below the mount point. */
+  async require(disk: string): Promise<void> {
+    if (disk === this.#own) {
+      if (await makeDirectories(disk, 0o700)) await this.#calls.syncDirectory(dirname(disk));
+      return;
+    }
+    await this.#calls.requireAnswer(disk);
+    if (!(await isThere(disk)))
+      throw new Error(`${disk} does not exist on this board: mount the disk, or create the directory on it`);
+  }
+
+  /** Without a readable record, nothing on those disks is listed or removed until a volume names them again. */
+  async #read(): Promise<readonly string[]> {
+    if (this.#others !== undefined) return this.#others;
+    const text = await readFile(this.#record, "utf8").catch(() => "");
+    this.#others = z.array(z.string()).safeParse(jsonOf(text)).data ?? [];
+    return this.#others;
+  }
+}

@@ -1,0 +1,162 @@
+/**
+ * PersistentVolumes on the board: directories that Bramble creates, which outlive pods, paths that a person has
+ * prepared, and directories of NFS servers.
+ */
+
+import { realpath, stat } from "node:fs/promises";
+import { StepError } from "../../../agent/pod/step-error.ts";
+import type { Mounts } from "../../../agent/ports.ts";
+import type { SliceView } from "../../../agent/slice/slice-view.ts";
+import { prepareHostPath, requireAnswer } from "../../../agent/volumes/host-path.ts";
+import { ownDirectory } from "../../../agent/volumes/own-directory.ts";
+import { failedMount } from "../../../agent/volumes/volume-files.ts";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import type { Volume } from "../../../api/kinds/volume.ts";
+import { foreignClaim, type PodClaim } from "../../../api/pod-claims.ts";
+import { notServedText, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
+import { copyingAnnotation, copyOfAnnotation } from "../../../api/volume-names.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { whyWithheld } from "../contract/copy-plan.ts";
+import { type CopyOrigins, copyVolumeOnce } from "./copied-volume.ts";
+import type { VolumeDirectories } from "./volume-directories.ts";
+
+/** The claim's volume. Throws `StepError` (`FailedMount`) while there is none. */
+export function boundVolume(pod: Pod, podClaim: PodClaim, slice: SliceView): PersistentVolume {
+  const { name: claimName } = podClaim;
+  const namespace = pod.metadata.namespace ?? "";
+  const claim = slice.claim(namespace, claimName);
+  if (claim === undefined) throw failedMount(`persistentvolumeclaim "${claimName}" not found`);
+  const foreign = foreignClaim(pod, podClaim, claim);
+  if (foreign !== undefined) throw failedMount(foreign);
+  const copying = claim.metadata.annotations?.[copyingAnnotation];
+  if (copying !== undefined) throw failedMount(`persistentvolumeclaim "${claimName}" is being copied (${copying})`);
+  const { volumeName } = claim.spec;
+  // A claim gets its volume once its first pod has a node, and both then reach the board at about the same time.
+  if (volumeName === undefined)
+    throw new StepError("FailedMount", `persistentvolumeclaim "${claimName}" is not bound yet`, { isPassing: true });
+  const volume = slice.persistentVolume(volumeName);
+  if (volume === undefined) throw failedMount(`persistentvolume "${volumeName}" of claim "${claimName}" not found`);
+  if (volumeOfClaim(claim, () => volume) === undefined) throw failedMount(notServedText(claim, volume));
+  const withheld = whyWithheld(volume, pod.spec.nodeName);
+  if (withheld !== undefined)
+    throw new StepError("FailedMount", `the volume of persistentvolumeclaim "${claimName}" ${withheld}`, {
+      isPassing: true,
+    });
+  return volume;
+}
+
+export interface PersistentVolumeContext {
+  readonly mounts: Mounts;
+  readonly directories: VolumeDirectories;
+  /** Without it, volumes that copy others are refused. */
+  readonly origins?: CopyOrigins;
+  /** Ends a copy that is in progress. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Returns the path of the volume on the board. Bramble's own directories are created on first use. `place` is a path for
+ * the pod alone, where volumes with mount options and those of other machines are mounted.
+ */
+export async function preparePersistentVolume(
+  volume: PersistentVolume,
+  place: string,
+  context: PersistentVolumeContext,
+): Promise<string> {
+  const { mounts } = context;
+  const { volumesDirectory } = context.directories;
+  const { local, hostPath, nfs, mountOptions = [] } = volume.spec;
+  if (isDevice(volume, volumesDirectory)) return findDevice(volume);
+  if (nfs !== undefined) return mountNfsVolume(nfs, mountOptions, place, mounts);
+  if (local !== undefined) {
+    const own = ownDirectory(volume, volumesDirectory);
+    const path = own ?? local.path;
+    if (own === undefined) {
+      await requireAnswer(path, mounts);
+      if (await isBlockDevice(path)) {
+        await mounts
+          .mountDevice(path, place, { type: local.fsType, options: mountOptions })
+          .catch((thrown: unknown) => {
+            throw failedMount(`cannot mount ${path}: ${messageOf(thrown)}`, thrown);
+          });
+        return place;
+      }
+      await prepareHostPath(path, "Directory", mounts, "local volume");
+    } else await prepareOwnDirectory(volume, own, context);
+    if (mountOptions.length === 0) return path;
+    await mounts.mountWithOptions(path, place, mountOptions).catch((thrown: unknown) => {
+      throw failedMount(`cannot mount with the options ${mountOptions.join(",")}: ${messageOf(thrown)}`, thrown);
+    });
+    return place;
+  }
+  const { name } = volume.metadata;
+  if (hostPath === undefined)
+    throw failedMount(`persistentvolume "${name}": only the types local, hostPath and nfs are supported`);
+  await prepareHostPath(hostPath.path, hostPath.type, mounts);
+  return hostPath.path;
+}
+
+/**
+ * Whether containers get the volume as a device. For claims with `volumeMode: Block`, earlier releases created directories,
+ * which pods mount.
+ */
+export function isDevice(volume: PersistentVolume, volumesDirectory: string): boolean {
+  return volume.spec.volumeMode === "Block" && ownDirectory(volume, volumesDirectory) === undefined;
+}
+
+/** The path of the device that a volume with `volumeMode: Block` names. Throws `StepError` (`FailedMount`). */
+export async function findDevice({ metadata, spec }: PersistentVolume): Promise<string> {
+  const failed = `persistentvolume "${metadata.name}" has volumeMode Block`;
+  if (spec.local === undefined) throw failedMount(`${failed}, which only the type local can have`);
+  const { path } = spec.local;
+  const found = await realpath(path).catch(() => undefined);
+  if (found === undefined) throw failedMount(`${failed}, but ${path} does not exist on this board`);
+  if (!(await isBlockDevice(found))) throw failedMount(`${failed}, but ${path} is no block device on this board`);
+  return found;
+}
+
+async function isBlockDevice(path: string): Promise<boolean> {
+  return stat(path).then(
+    (found) => found.isBlockDevice(),
+    () => false,
+  );
+}
+
+/** Mounts a directory of an NFS server at `place` and returns that. */
+export async function mountNfsVolume(
+  { server, path, readOnly }: NonNullable<Volume["nfs"]>,
+  options: readonly string[],
+  place: string,
+  mounts: Mounts,
+): Promise<string> {
+  try {
+    await mounts.mountNfs(place, { server, path, options: [...(readOnly === true ? ["ro"] : []), ...options] });
+  } catch (thrown) {
+    throw failedMount(messageOf(thrown), thrown);
+  }
+  return place;
+}
+
+/** Creates the directory for the volume's first pod, and never again. */
+async function prepareOwnDirectory(
+  volume: PersistentVolume,
+  directory: string,
+  { directories, origins, signal }: PersistentVolumeContext,
+): Promise<void> {
+  let state = await directories.stateOf(volume, directory).catch((thrown: unknown) => {
+    throw failedMount(messageOf(thrown), thrown);
+  });
+  const origin = volume.metadata.annotations?.[copyOfAnnotation];
+  if (state === "new" && origin !== undefined) {
+    if (origins === undefined) throw failedMount("this board cannot copy volumes");
+    await copyVolumeOnce(directory, origin, { ...origins, directories }, signal ?? new AbortController().signal);
+  }
+  if (state === "new") state = await directories.create(volume, directory);
+  if (state === "ordered")
+    throw new StepError("FailedMount", `${directory} is about to get its data`, { isPassing: true });
+  if (state === "missing")
+    throw failedMount(
+      `${directory} is missing (DataMissing), and the pod does not begin with an empty volume: see the claim's conditions`,
+    );
+}

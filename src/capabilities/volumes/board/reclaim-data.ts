@@ -1,0 +1,54 @@
+/** Removes the files of a released claim from a volume that a person made. */
+
+import { readdir, realpath, rmdir } from "node:fs/promises";
+import { dirname, join, relative } from "node:path";
+import { makeDirectories } from "../../../agent/volumes/make-path.ts";
+import { isThere } from "../../../agent/volumes/own-directory.ts";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { reclaimOf } from "../contract/reclaiming.ts";
+import { type PersistentVolumeContext, preparePersistentVolume } from "./persistent-volume.ts";
+
+/** Rejects with the reason for a person. */
+export async function reclaimData(volume: PersistentVolume, room: PersistentVolumeContext): Promise<void> {
+  const { mounts } = room;
+  const { volumesDirectory, calls } = room.directories;
+  const { hostPath } = volume.spec;
+  const isRemoved = reclaimOf(volume) === "remove";
+  if (isRemoved && hostPath !== undefined) {
+    await mounts.requireAnswer(hostPath.path);
+    // Before a power cut, or with the rest of /tmp when the board started.
+    if (!(await isThere(hostPath.path))) return;
+  }
+  // Directories of servers and disks are mounted here meanwhile.
+  const aside = join(volumesDirectory, `.reclaiming-${volume.metadata.name}`);
+  await makeDirectories(aside, 0o700);
+  try {
+    const path = await realpath(await preparePersistentVolume(volume, join(aside, "data"), room));
+    if (await hasOwnData(path, volumesDirectory)) {
+      throw new Error(`${path} contains the board's own data: remove what you no longer need by hand`);
+    }
+    const mounted = await mounts.mountBelow(path);
+    if (mounted !== undefined) throw new Error(`${mounted} is mounted in the volume: unmount it first`);
+    const doomed = isRemoved ? [path] : (await readdir(path)).map((name) => join(path, name));
+    // biome-ignore lint/nursery/noJsRestrictedProperties: a person has chosen the policy, and the path has no trash beside it
+    for (const each of doomed) await calls.removeTree(each);
+  } finally {
+    await mounts.unmountBelow(aside);
+    // Not recursively: what is still mounted must stay.
+    await rmdir(join(aside, "data")).catch(() => {});
+    await rmdir(aside).catch(() => {});
+  }
+}
+
+/** Whether Bramble has files of its own there. Below its directory of volumes, it has none. */
+async function hasOwnData(path: string, volumesDirectory: string): Promise<boolean> {
+  const volumes = await realpath(volumesDirectory);
+  const data = await realpath(dirname(volumesDirectory));
+  return contains(path, volumes) || contains(path, data) || (contains(data, path) && !contains(volumes, path));
+}
+
+/** Also if both are the same directory. */
+function contains(directory: string, path: string): boolean {
+  const [first] = relative(directory, path).split("/");
+  return first !== "..";
+}

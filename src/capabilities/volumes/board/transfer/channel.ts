@@ -1,0 +1,146 @@
+/** One board's end of a copy's link: the greeting, messages, signs of life, and failures that both boards learn of. */
+import { type Clock, deadline, endsWithin } from "../../../../lib/clock.ts";
+import { messageOf } from "../../../../lib/errors.ts";
+import { oneLine } from "../../../../lib/one-line.ts";
+import { untilAborted } from "../../../../lib/until-aborted.ts";
+import { badPeer, CopyError } from "./copy-error.ts";
+import { ByteReader, emptyFrame, MessageWriter, readMessages } from "./frames.ts";
+import { type Message, type Received, wireVersion } from "./messages.ts";
+import type { CopyLink } from "./ports.ts";
+
+/** Followed by the version in one byte. This much stays the same in every release. */
+const greeting = Buffer.from("bramble-copy");
+const beatMs = 10_000;
+const silenceMsMax = 45_000;
+/** Closing a socket with unread input resets it, and the other board may lose the last message. */
+const lingerMs = 2_000;
+
+export class Channel {
+  readonly writer = new MessageWriter((frame) => this.write(frame));
+  /** Aborts when the copy cannot go on, with the cause. */
+  readonly signal: AbortSignal;
+  sentBytes = 0;
+  readonly #link: CopyLink;
+  readonly #clock: Clock;
+  readonly #onBytes: (count: number) => void;
+  readonly #failure = new AbortController();
+  readonly #reading: Promise<void>;
+  /** Messages are handed over one at a time, so a slow disk slows the other board down. */
+  #taker = Promise.withResolvers<(received: Received) => void>();
+  #isClosing = false;
+  #cancelBeat = () => {};
+  #cancelSilence = () => {};
+
+  /** `onBytes` learns how many bytes have passed, in either direction. */
+  constructor(link: CopyLink, clock: Clock, signal: AbortSignal, onBytes: (count: number) => void) {
+    this.#onBytes = onBytes;
+    this.#link = link;
+    this.#clock = clock;
+    this.signal = AbortSignal.any([signal, this.#failure.signal]);
+    this.#beat(Buffer.concat([greeting, Uint8Array.of(wireVersion)]));
+    this.#reading = this.#read().catch((thrown: unknown) => this.#fail(thrown));
+  }
+
+  /** Writes bytes of frames. */
+  async write(bytes: Uint8Array): Promise<void> {
+    this.signal.throwIfAborted();
+    this.sentBytes += bytes.length;
+    this.#onBytes(bytes.length);
+    await untilAborted(
+      this.#link.write(bytes).catch(async (thrown: unknown) => {
+        // The other board's last message may say why.
+        await endsWithin(this.#clock, lingerMs, this.#reading);
+        throw linkLost(thrown);
+      }),
+      this.signal,
+    );
+  }
+
+  /** Sends the message now, with all that were put before it. */
+  async send(message: Message, payload?: Uint8Array): Promise<void> {
+    await this.writer.put(message, payload);
+    await this.writer.flush();
+  }
+
+  next(): Promise<Received> {
+    return untilAborted(new Promise((resolve) => this.#taker.resolve(resolve)), this.signal);
+  }
+
+  async expect<Type extends Message["type"]>(...types: readonly Type[]): Promise<Received<Type>> {
+    const received = await this.next();
+    if (!isOneOf(received, types)) throw badPeer(`the message ${received.type} in place of ${types.join(" or ")}`);
+    return received;
+  }
+
+  /** Closes the link. `last` is sent first if the link still works, and the other board gets a moment to read it. */
+  async close(last?: Message): Promise<void> {
+    this.#isClosing = true;
+    this.#cancelBeat();
+    this.#taker.resolve(() => {});
+    if (last !== undefined) {
+      const writer = new MessageWriter((frame) => this.#link.write(frame));
+      const sending = writer.put(last).then(() => writer.flush());
+      await endsWithin(this.#clock, lingerMs, Promise.race([this.#reading, sending.then(() => this.#reading)])).catch(
+        () => {},
+      );
+    }
+    this.#link.close();
+    this.#cancelSilence();
+  }
+
+  /** Tells the other board, and closes the link. */
+  closeWith({ reason, message }: CopyError): Promise<void> {
+    return this.close({ type: "failed", reason, message: message.slice(0, 2_000) });
+  }
+
+  #beat(bytes: Uint8Array): void {
+    // Reading finds out about a broken link.
+    this.#link.write(bytes).catch(() => {});
+    this.#cancelBeat = this.#clock.after(beatMs, () => this.#beat(emptyFrame));
+  }
+
+  async #read(): Promise<void> {
+    const chunks = this.#link[Symbol.asyncIterator]();
+    const reader = new ByteReader(() => this.#nextChunk(chunks));
+    const first = await reader.read(greeting.length + 1);
+    if (first !== undefined) requireGreeting(first);
+    for await (const received of readMessages(reader)) {
+      if (received.type === "failed") throw new CopyError(received.reason, oneLine(received.message));
+      this.#onBytes(received.payload.length);
+      const take = await this.#taker.promise;
+      if (!this.#isClosing) this.#taker = Promise.withResolvers();
+      take(received);
+    }
+    throw linkLost("it was closed");
+  }
+
+  #nextChunk(chunks: AsyncIterator<Uint8Array>): Promise<IteratorResult<Uint8Array>> {
+    if (!this.#isClosing) {
+      const onSilence = () => this.#fail(`nothing has arrived for ${silenceMsMax / 1_000} s`);
+      this.#cancelSilence = deadline(this.#clock, silenceMsMax, onSilence);
+    }
+    return chunks.next().finally(this.#cancelSilence);
+  }
+
+  #fail(thrown: unknown): void {
+    this.#failure.abort(thrown instanceof CopyError ? thrown : linkLost(thrown));
+  }
+}
+
+function isOneOf<Type extends Message["type"]>(received: Received, types: readonly Type[]): received is Received<Type> {
+  return types.some((type) => type === received.type);
+}
+
+function requireGreeting(bytes: Buffer): void {
+  if (!bytes.subarray(0, -1).equals(greeting)) throw badPeer("something that is not a copy of a volume");
+  const version = bytes.at(-1);
+  if (version !== wireVersion) throw badPeer(`version ${version} of the copy format, and this one has ${wireVersion}`);
+}
+
+function linkLost(cause: unknown): CopyError {
+  return new CopyError(
+    "LinkLost",
+    `the link to the other board was lost: ${messageOf(cause)}. Check that board and its network`,
+    { cause },
+  );
+}

@@ -1,0 +1,33 @@
+import { OperationalError } from "../../../../lib/errors.ts";
+
+export const copyFailures = [
+  /** The source has no files, and the copy has some. */
+  "SourceEmpty",
+  /** The source changed while it was held still. */
+  "SourceChanging",
+  "SourceFailed",
+  "HoldTooLong",
+  "TargetFull",
+  "TargetFailed",
+  "LinkLost",
+  /** The other board sent something that this release does not accept. */
+  "BadPeer",
+  "NoCopy",
+] as const;
+
+export type CopyFailure = (typeof copyFailures)[number];
+
+/** Both boards fail with the same reason and message, as long as the link carries them. */
+export class CopyError extends OperationalError {
+  readonly reason: CopyFailure;
+
+  constructor(reason: CopyFailure, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.reason = reason;
+  }
+}
+
+export function badPeer(what: string, cause?: unknown): CopyError {
+  const remedy = "Check that both boards run the same release";
+  return new CopyError("BadPeer", `the other board sent ${what}. ${remedy}`, { cause });
+}

@@ -1,0 +1,106 @@
+/** What two boards say to each other during a copy, and what a journal holds (`docs/design/volume-copies.md`). */
+import { z } from "zod";
+import { copyFailures } from "./copy-error.ts";
+import { isVolumePath } from "./volume-path.ts";
+
+/** Of the messages, their frames and the listing. Both boards must have the same. */
+export const wireVersion = 1;
+
+const count = z.int().nonnegative();
+const path = z.string().refine(isVolumePath, "leads outside the volume, or is no path");
+const entryPath = path.refine((text) => text !== "", "is the volume itself");
+const digest = z.string().regex(/^[0-9a-f]{32}$/);
+const id = count.max(2 ** 32 - 2);
+const nanoseconds = z.string().regex(/^-?\d{1,27}$/);
+
+const attributes = z.object({
+  uid: id,
+  gid: id,
+  permissions: count.max(0o7777),
+  modifiedNs: nanoseconds,
+  /** Extended attributes in hex: names and values in turn, each behind its length as four bytes. */
+  extended: z.string().regex(/^[0-9a-f]*$/),
+});
+export type Attributes = z.infer<typeof attributes>;
+
+/** The names of a file with hard links share one content, which is known by the source's `inode`. */
+const content = z.object({
+  path: entryPath,
+  inode: z
+    .string()
+    .regex(/^\d{1,20}$/)
+    .optional(),
+});
+export type Content = z.infer<typeof content>;
+
+const summary = z.object({
+  time: z.number(),
+  files: count,
+  bytes: count,
+  /** The digest of the source's unsorted listing, if that alone proves that the source equals the copy. */
+  survey: digest.optional(),
+});
+
+export const copyRecord = summary.extend({ pages: z.array(digest) });
+/** A complete copy, with the pages of its listing. */
+export type CopyRecord = z.infer<typeof copyRecord>;
+
+const changes = [
+  z.object({ type: z.literal("remove"), path: entryPath }),
+  z.object({ type: z.literal("directory"), path, attributes }),
+  /** Replacing an entry of the copy changes its directory's time, also where the source's has not changed. */
+  z.object({ type: z.literal("directoryTime"), path, modifiedNs: nanoseconds }),
+  /** Payload: the link's target. */
+  z.object({ type: z.literal("symlink"), path: entryPath, attributes }),
+  z.object({
+    type: z.literal("special"),
+    path: entryPath,
+    kind: z.enum(["fifo", "socket", "character", "block"]),
+    device: count.max(2 ** 32 - 1),
+    attributes,
+  }),
+  /** Followed by `blocks` and `hole`, and then by `fileEnd`. `isWhole`: they apply to an empty file. */
+  content.extend({ type: z.literal("file"), isWhole: z.boolean() }),
+  z.object({ type: z.literal("blocks"), at: count }),
+  z.object({ type: z.literal("hole"), at: count, length: count.min(1) }),
+  z.object({ type: z.literal("fileEnd"), size: count, attributes }),
+] as const;
+
+const fromSource = [
+  z.object({ type: z.literal("askPages") }),
+  z.object({ type: z.literal("askPage"), digest }),
+  content.extend({ type: z.literal("askHashes") }),
+  z.object({ type: z.literal("passEnd") }),
+  z.object({ type: z.literal("commit"), record: copyRecord }),
+  z.object({ type: z.literal("unchanged"), time: z.number() }),
+  /** `digest`: of the sums. `changed`: the positions of the entries that have none, because they are no longer as listed. */
+  z.object({ type: z.literal("sums"), digest, changed: z.array(count) }),
+  /** Payload: the sums of the last answer, with commas between them. */
+  z.object({ type: z.literal("eachSum") }),
+] as const;
+
+const fromTarget = [
+  /** Before `copy`, and only if the source has offered it. About these lines of a page, or all of them. */
+  z.object({ type: z.literal("askSums"), digest, lines: z.array(count).optional() }),
+  z.object({ type: z.literal("askEachSum") }),
+  z.object({ type: z.literal("copy"), copy: summary.extend({ id: digest }).optional() }),
+  z.object({ type: z.literal("pages"), pages: z.array(digest) }),
+  /** Payload: the hashes of one segment's blocks. */
+  z.object({ type: z.literal("hashes"), segment: count.max(2 ** 32 - 1) }),
+  z.object({ type: z.literal("done") }),
+] as const;
+
+export const message = z.discriminatedUnion("type", [
+  ...changes,
+  ...fromSource,
+  ...fromTarget,
+  /** Payload: a page of the listing. */
+  z.object({ type: z.literal("page") }),
+  z.object({ type: z.literal("failed"), reason: z.enum(copyFailures), message: z.string().max(2_000) }),
+  /** Only in journals: the finished entry `name` of the journal's directory belongs at `path`. */
+  z.object({ type: z.literal("staged"), path: entryPath, name: count }),
+]);
+
+export type Message = z.infer<typeof message>;
+export type MessageOf<Type extends Message["type"]> = Extract<Message, { type: Type }>;
+export type Received<Type extends Message["type"] = Message["type"]> = MessageOf<Type> & { readonly payload: Buffer };

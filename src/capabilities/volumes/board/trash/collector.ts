@@ -1,0 +1,49 @@
+/** Empties the trash: when a directory's time is over, when a person asks for it, and when a disk needs space. */
+import { type Clock, pulseMs, untilNext } from "../../../../lib/clock.ts";
+import type { Part } from "../../../../lib/parts/part-loop.ts";
+import type { VolumeDirectories } from "../volume-directories.ts";
+import { isExpired, lacksReserve } from "./plan.ts";
+
+const checkMs = 2 * pulseMs;
+
+export interface CollectorOptions {
+  readonly directories: Pick<VolumeDirectories, "trash" | "calls">;
+  readonly clock: Clock;
+  /** The IDs that a person has asked to remove. */
+  readonly discarded: () => readonly string[];
+}
+
+export function collectorPart({ directories: { trash, calls }, clock, discarded }: CollectorOptions): Part {
+  async function keepReserve(disk: string): Promise<void> {
+    const space = await calls
+      .requireAnswer(disk)
+      .then(() => calls.space(disk))
+      .catch(() => undefined);
+    // A disk that is away keeps its trash.
+    if (space !== undefined && lacksReserve(space)) await trash.removeWhile(space.device, lacksReserve);
+  }
+
+  return {
+    name: "trash",
+    failure: {
+      reason: "TrashNotEmptied",
+      message: "the board cannot remove a directory from its trash",
+      remedy: "see `bramble volume trash list`, and dmesg on the board",
+      condition: "Degraded",
+    },
+    // Removing a million files takes long on a card.
+    reconcileMsMax: Number.POSITIVE_INFINITY,
+    async reconcile() {
+      const failures: unknown[] = [];
+      const attempt = (work: Promise<void>) => work.catch((thrown: unknown) => failures.push(thrown));
+      await attempt(trash.removeRemains());
+      for (const entry of trash.entries) {
+        if (discarded().includes(entry.id)) await attempt(trash.remove(entry.id, "emptied"));
+        else if (isExpired(entry, clock.monotonicMs())) await attempt(trash.remove(entry.id, "expired"));
+      }
+      for (const disk of new Set(trash.entries.map((entry) => entry.disk))) await attempt(keepReserve(disk));
+      if (failures.length > 0) throw failures[0];
+      return { againMs: trash.entries.length === 0 ? undefined : untilNext(clock, checkMs) };
+    },
+  };
+}

@@ -1,0 +1,54 @@
+/** Decides what leaves the trash, and in which order. Pure. */
+import { z } from "zod";
+import type { DiskSpace } from "../../../../agent/ports.ts";
+import { isSpare, trashedSchema } from "../../contract/volume-report.ts";
+
+/** The file beside a directory in the trash. */
+export const trashNoteSchema = trashedSchema.omit({ id: true, disk: true }).extend({
+  /** Counts the directories that went to the trash, because the board's clock may jump. */
+  number: z.int(),
+  /** For how long the directory was in the trash while earlier processes ran. */
+  keptMs: z.number(),
+});
+export type TrashNote = z.infer<typeof trashNoteSchema>;
+
+export interface TrashEntry {
+  readonly id: string;
+  /** The directory of volumes in whose trash it is. */
+  readonly disk: string;
+  readonly path: string;
+  readonly note: TrashNote;
+  /** The note's file cannot be read, and is left as it is. */
+  readonly isNoteDamaged: boolean;
+  /** When this process first saw it, by the monotonic clock. */
+  readonly seenMs: number;
+}
+
+/** Only running time counts: a clock that jumps ahead cannot be told from a board that was off. */
+export function keptMsOf({ note, seenMs }: TrashEntry, monotonicMs: number): number {
+  return note.keptMs + monotonicMs - seenMs;
+}
+
+export function isExpired(entry: TrashEntry, monotonicMs: number): boolean {
+  return keptMsOf(entry, monotonicMs) >= entry.note.keepMs;
+}
+
+/** When a disk needs space: first what has expired, then what the fleet has elsewhere, then the oldest. */
+export function inRemovalOrder(entries: readonly TrashEntry[], monotonicMs: number): TrashEntry[] {
+  const rankOf = (entry: TrashEntry) => (isExpired(entry, monotonicMs) ? 0 : isSpare(entry.note) ? 1 : 2);
+  return entries.toSorted((one, other) => rankOf(one) - rankOf(other) || one.note.number - other.note.number);
+}
+
+/** The trash leaves this much of a disk free, for programs that write faster than the trash is checked. */
+const reserve = { share: 0.1, bytesMax: 10e9 };
+
+/** Whether the disk lacks its reserve of bytes or of inodes, once `bytes` more are on it. */
+export function lacksReserve({ sizeBytes, freeBytes, inodes }: DiskSpace, bytes = 0): boolean {
+  const lacksInodes = inodes !== undefined && inodes.free < reserve.share * inodes.total;
+  return lacksInodes || freeBytes - bytes < Math.min(reserve.share * sizeBytes, reserve.bytesMax);
+}
+
+/** The trash is not emptied for something that would not fit even then. A size that is unknown may be enough. */
+export function wouldFit(bytes: number, { freeBytes }: DiskSpace, entries: readonly TrashEntry[]): boolean {
+  return entries.reduce((sum, { note }) => sum + (note.bytes ?? Number.POSITIVE_INFINITY), freeBytes) >= bytes;
+}

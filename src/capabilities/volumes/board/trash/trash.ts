@@ -1,0 +1,223 @@
+/**
+ * The board's trash, and the only code that removes a directory with users' data (`docs/design/trash.md`). Each directory of
+ * volumes has its own `.trash`, so that one rename is enough.
+ */
+import { randomBytes } from "node:crypto";
+import { readFile, rename, unlink } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { DiskSpace } from "../../../../agent/ports.ts";
+import type { DiskCalls } from "../../../../agent/volumes/disk-calls.ts";
+import { makeDirectories } from "../../../../agent/volumes/make-path.ts";
+import { isThere, namesIn, trashName } from "../../../../agent/volumes/own-directory.ts";
+import type { Clock } from "../../../../lib/clock.ts";
+import { hasErrorCode } from "../../../../lib/errors.ts";
+import { jsonOf } from "../../../../lib/json-of.ts";
+import { Semaphore } from "../../../../lib/semaphore.ts";
+import { defaultTrashMs } from "../../contract/trash-time.ts";
+import { inRemovalOrder, keptMsOf, type TrashEntry, type TrashNote, trashNoteSchema, wouldFit } from "./plan.ts";
+
+/** `<id>-<name>`, or `<id>-copy-<name>`. The name tells a person with a shell what it is, also without its note. */
+const entryName = /^([0-9a-f]{8})-(copy-)?(.+)$/;
+const noteName = /^([0-9a-f]{8})\.json(\.new)?$/;
+const removingPrefix = "removing-";
+/** A shorter time in the trash is not worth a write. */
+const savedMsMin = 10_000;
+
+/** Why a directory leaves the trash for good. */
+export type RemovalCause = "expired" | "emptied" | "space";
+
+export interface TrashOptions {
+  readonly calls: DiskCalls;
+  readonly clock: Clock;
+  /** Whether a volume is about to get this directory. It is then not removed. */
+  readonly isWanted: (id: string) => boolean;
+  readonly onPut: (entry: TrashEntry) => void;
+  readonly onRemoved: (entry: TrashEntry, cause: RemovalCause) => void;
+}
+
+export class Trash {
+  readonly #options: TrashOptions;
+  readonly #entries = new Map<string, TrashEntry>();
+  /** Directories whose removal was interrupted, or has failed. */
+  readonly #remains = new Set<string>();
+  /** For changes of names in the trash, which take a moment. */
+  readonly #renames = new Semaphore(1);
+  /** For removals, which may take minutes. A caller that needs space waits for the one in progress. */
+  readonly #removals = new Semaphore(1);
+
+  constructor(options: TrashOptions) {
+    this.#options = options;
+  }
+
+  /** The newest first. */
+  get entries(): readonly TrashEntry[] {
+    return Array.from(this.#entries.values()).sort((one, other) => other.note.number - one.note.number);
+  }
+
+  /** A power cut leaves the directory whole, at its place or in the trash. */
+  put(directory: string, about: Omit<TrashNote, "number" | "keptMs" | "timeMs">): Promise<void> {
+    const { calls, clock, onPut } = this.#options;
+    const disk = dirname(directory);
+    return this.#renames.run(async () => {
+      await this.#read(disk);
+      if (await makeDirectories(join(disk, trashName), 0o700)) await calls.syncDirectory(disk);
+      const id = randomBytes(4).toString("hex");
+      const number = 1 + (this.entries[0]?.note.number ?? 0);
+      const entry = {
+        id,
+        disk,
+        path: join(disk, trashName, `${id}-${about.isCopy ? "copy-" : ""}${about.name}`),
+        note: { ...about, number, keptMs: 0, timeMs: clock.nowMs() },
+        isNoteDamaged: false,
+        seenMs: clock.monotonicMs(),
+      };
+      // Deleting a claim must free a full disk, where the note finds no space.
+      await this.#writeNote(entry, entry.note).catch((thrown: unknown) => {
+        if (!hasErrorCode(thrown, "ENOSPC") && !hasErrorCode(thrown, "EDQUOT")) throw thrown;
+      });
+      await rename(directory, entry.path);
+      this.#entries.set(id, entry);
+      await calls.syncDirectory(dirname(entry.path));
+      await calls.syncDirectory(disk);
+      onPut(entry);
+    });
+  }
+
+  /** Reads the trash of that directory of volumes again. Writes nothing, unless a power cut has left a note alone. */
+  read(disk: string): Promise<void> {
+    return this.#renames.run(() => this.#read(disk));
+  }
+
+  /** Counts the files of an entry, which may take minutes. */
+  async measure({ id, path }: TrashEntry): Promise<void> {
+    const bytes = await this.#options.calls.bytesIn(path);
+    await this.#renames.run(async () => {
+      const entry = this.#entries.get(id);
+      if (entry === undefined) return;
+      const note = { ...entry.note, bytes };
+      this.#entries.set(id, { ...entry, note });
+      // The next process counts again.
+      await this.#writeNote(entry, note).catch(() => {});
+    });
+  }
+
+  /** Records for how long each directory has been kept, when the process stops. */
+  saveTimes(): Promise<void> {
+    const monotonicMs = this.#options.clock.monotonicMs();
+    return this.#renames.run(async () => {
+      for (const entry of this.entries.filter(({ seenMs }) => monotonicMs - seenMs >= savedMsMin))
+        await this.#writeNote(entry, { ...entry.note, keptMs: keptMsOf(entry, monotonicMs) });
+    });
+  }
+
+  remove(id: string, cause: RemovalCause): Promise<void> {
+    return this.#removals.run(() => this.#remove(id, cause));
+  }
+
+  /** Finishes interrupted removals. */
+  removeRemains(): Promise<void> {
+    return this.#removals.run(async () => {
+      for (const path of this.#remains) await this.#removeTree(path);
+    });
+  }
+
+  /**
+   * Removes directories on the file system `device`, one after the other, for as long as `isShort` holds. `bytes`: what has
+   * to fit there. Rejects after it has tried all, if one could not be removed.
+   */
+  removeWhile(device: DiskSpace["device"], isShort: (space: DiskSpace) => boolean, bytes = 0): Promise<void> {
+    const { calls, clock } = this.#options;
+    return this.#removals.run(async () => {
+      const disks = await this.#disksOn(device);
+      const [disk] = disks;
+      if (disk === undefined) return;
+      const entries = this.entries.filter((entry) => disks.includes(entry.disk));
+      if (!wouldFit(bytes, await calls.space(disk), entries)) return;
+      const failures: unknown[] = [];
+      for (const { id } of inRemovalOrder(entries, clock.monotonicMs())) {
+        if (!isShort(await calls.space(disk))) break;
+        await this.#remove(id, "space").catch((thrown: unknown) => failures.push(thrown));
+      }
+      if (failures.length > 0) throw failures[0];
+    });
+  }
+
+  /** Several directories of volumes may share a file system. One that does not answer is on none that is in use. */
+  async #disksOn(device: DiskSpace["device"]): Promise<readonly string[]> {
+    const { calls } = this.#options;
+    const found: string[] = [];
+    for (const disk of new Set(this.entries.map((entry) => entry.disk))) {
+      const space = await calls
+        .requireAnswer(disk)
+        .then(() => calls.space(disk))
+        .catch(() => undefined);
+      if (space !== undefined && space.device === device) found.push(disk);
+    }
+    return found;
+  }
+
+  /** The rename comes first, so that a power cut leaves no half of a directory to be restored. */
+  async #remove(id: string, cause: RemovalCause): Promise<void> {
+    const { calls, isWanted, onRemoved } = this.#options;
+    const doomed = await this.#renames.run(async () => {
+      const entry = this.#entries.get(id);
+      if (entry === undefined || isWanted(id) || !(await isThere(entry.path))) return undefined;
+      const path = join(dirname(entry.path), removingPrefix + id);
+      await rename(entry.path, path);
+      this.#entries.delete(id);
+      this.#remains.add(path);
+      await calls.syncDirectory(dirname(path));
+      await this.#read(entry.disk);
+      return { entry, path };
+    });
+    if (doomed === undefined) return;
+    await this.#removeTree(doomed.path);
+    onRemoved(doomed.entry, cause);
+  }
+
+  async #removeTree(path: string): Promise<void> {
+    await this.#options.calls.removeTree(path);
+    this.#remains.delete(path);
+  }
+
+  async #read(disk: string): Promise<void> {
+    const trash = join(disk, trashName);
+    const names = await namesIn(trash);
+    const present = new Set<string>();
+    for (const name of names) {
+      if (name.startsWith(removingPrefix)) this.#remains.add(join(trash, name));
+      const [, id, copy, volume] = entryName.exec(name) ?? [];
+      if (id === undefined || volume === undefined) continue;
+      present.add(id);
+      if (this.#entries.has(id)) continue;
+      const note = await readNote(join(trash, `${id}.json`));
+      this.#entries.set(id, {
+        id,
+        disk,
+        path: join(trash, name),
+        note: note ?? standInNote(volume, copy !== undefined),
+        isNoteDamaged: note === undefined,
+        seenMs: this.#options.clock.monotonicMs(),
+      });
+    }
+    for (const { id } of this.entries.filter((entry) => entry.disk === disk))
+      if (!present.has(id)) this.#entries.delete(id);
+    for (const name of names) {
+      const [, id] = noteName.exec(name) ?? [];
+      if (id !== undefined && !present.has(id)) await unlink(join(trash, name));
+    }
+  }
+
+  async #writeNote({ id, path, isNoteDamaged }: TrashEntry, note: TrashNote): Promise<void> {
+    if (!isNoteDamaged) await this.#options.calls.writeDurably(join(dirname(path), `${id}.json`), JSON.stringify(note));
+  }
+}
+
+async function readNote(path: string): Promise<TrashNote | undefined> {
+  return trashNoteSchema.safeParse(jsonOf(await readFile(path, "utf8").catch(() => ""))).data;
+}
+
+/** A directory without a readable note is kept for the usual time, and counts as newer than those that have one. */
+function standInNote(name: string, isCopy: boolean): TrashNote {
+  return { name, isCopy, reason: "unknown", keepMs: defaultTrashMs, keptMs: 0, number: 2 ** 40 };
+}

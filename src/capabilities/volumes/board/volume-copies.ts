@@ -1,0 +1,163 @@
+/**
+ * Reads, replaces and gives up the content of this board's volumes as archives. Only directories that Bramble has created
+ * are touched.
+ */
+
+import { dirname, join } from "node:path";
+import type { Archiver } from "../../../agent/ports.ts";
+import { StreamRefusal } from "../../../agent/streams/stream-refusal.ts";
+import { makeDirectories, makeDirectory } from "../../../agent/volumes/make-path.ts";
+import {
+  besides,
+  incomingPrefix,
+  isThere,
+  namesIn,
+  ownPath,
+  replacedPrefix,
+} from "../../../agent/volumes/own-directory.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { type ArchiveSum, ArchiveSummer } from "./archive-sum.ts";
+import type { VolumeDirectories } from "./volume-directories.ts";
+
+export interface VolumeCopiesOptions {
+  readonly directories: VolumeDirectories;
+  readonly archiver: Archiver;
+  /** Whether a pod of this board uses the PersistentVolume, also one that is still ending. */
+  readonly isUsed: (volume: string) => boolean;
+  /** Whether the PersistentVolume belongs to this board. */
+  readonly isHere: (volume: string) => boolean;
+}
+
+/** A PersistentVolume, and its `spec.local.path`. */
+export interface CopiedVolume {
+  readonly volume: string;
+  readonly path: string;
+}
+
+export class VolumeCopies {
+  readonly #options: VolumeCopiesOptions;
+  /** Copies in progress by their directories. */
+  readonly #arriving = new Map<string, { readonly signal: AbortSignal; readonly ended: Promise<void> }>();
+
+  constructor(options: VolumeCopiesOptions) {
+    this.#options = options;
+  }
+
+  /** Removes what an interrupted copy has left. */
+  async clear(): Promise<void> {
+    const { directories } = this.#options;
+    const { volumesDirectory } = directories;
+    for (const name of await namesIn(volumesDirectory)) {
+      if (name.startsWith(incomingPrefix)) await directories.removeIncoming(join(volumesDirectory, name));
+      if (name.startsWith(replacedPrefix))
+        await directories.settle(join(volumesDirectory, name.slice(replacedPrefix.length)));
+    }
+  }
+
+  /**
+   * `onProblem` is called for each file that cannot be read; without it, the archive ends with an error then. Throws
+   * `StreamRefusal`, also if a pod uses the volume and `live` is false.
+   */
+  async read(
+    source: CopiedVolume & { readonly live: boolean },
+    signal: AbortSignal,
+    onProblem?: (message: string) => void,
+  ) {
+    const directory = await this.#directoryOf(source);
+    if (!source.live) this.#requireUnused(source);
+    await this.#options.directories.settle(directory);
+    if (!(await isThere(directory))) {
+      throw new StreamRefusal("NotFound", `this board has no data of persistentvolume "${source.volume}"`);
+    }
+    const { archiver } = this.#options;
+    return { sizeBytes: await archiver.sizeOf(directory), archive: archiver.pack(directory, signal, onProblem) };
+  }
+
+  /**
+   * Unpacks an archive beside the volume's present content. `keep` then replaces that, and `discard` removes the copy.
+   * Throws `StreamRefusal`, before anything is read, if the volume is in use or the disk too full.
+   */
+  async receive(target: CopiedVolume, sizeBytes: number, signal: AbortSignal): Promise<IncomingCopy> {
+    const directory = await this.#directoryOf(target);
+    this.#requireUnused(target);
+    const other = this.#arriving.get(directory);
+    if (other?.signal.aborted === true) await other.ended;
+    if (this.#arriving.has(directory)) {
+      throw new StreamRefusal("Unavailable", `another copy to persistentvolume "${target.volume}" is in progress`);
+    }
+    const parent = dirname(directory);
+    const { directories } = this.#options;
+    await makeDirectories(directories.volumesDirectory, 0o700);
+    const shortage = await directories.makeSpace(parent, sizeBytes).catch((cause: NodeJS.ErrnoException) => {
+      throw new StreamRefusal("BadRequest", `the directory ${parent} cannot be used on this board (${cause.code})`);
+    });
+    if (shortage !== undefined) throw new StreamRefusal("BadRequest", shortage);
+    const ended = Promise.withResolvers<void>();
+    this.#arriving.set(directory, { signal, ended: ended.promise });
+    const place = besides(directory, incomingPrefix);
+    const discard = async () => {
+      await directories.removeIncoming(place).finally(() => {
+        this.#arriving.delete(directory);
+        ended.resolve();
+      });
+    };
+    try {
+      await directories.removeIncoming(place);
+      // An archive that was made by hand may have no entry for its top directory, which then keeps this mode.
+      await makeDirectory(place, 0o755);
+    } catch (thrown) {
+      await discard();
+      throw thrown;
+    }
+    return {
+      unpack: async (archive) => {
+        const sum = new ArchiveSummer();
+        await this.#options.archiver.unpack(sum.of(archive), place, signal);
+        return sum.result();
+      },
+      keep: async () => {
+        this.#requireUnused(target);
+        await directories.replace(directory, place);
+      },
+      discard,
+    };
+  }
+
+  /** Puts the directory of a volume that has left the board into the trash. Throws `StreamRefusal` while it is still here. */
+  async remove(source: CopiedVolume): Promise<void> {
+    const directory = await this.#directoryOf(source);
+    this.#requireUnused(source);
+    if (this.#options.isHere(source.volume)) {
+      throw new StreamRefusal("Unavailable", `persistentvolume "${source.volume}" still belongs to this board`);
+    }
+    // The other board may have got other data, as from a file. So this directory does not count as spare.
+    await this.#options.directories.giveUp(directory, "reassigned");
+  }
+
+  async #directoryOf(copied: CopiedVolume): Promise<string> {
+    const { volume, path } = copied;
+    const { volumesDirectory, calls } = this.#options.directories;
+    const directory = ownPath(copied, volumesDirectory);
+    if (directory !== undefined) {
+      await calls.requireAnswer(dirname(directory)).catch((thrown: unknown) => {
+        throw new StreamRefusal("Unavailable", messageOf(thrown));
+      });
+      return directory;
+    }
+    const text = `persistentvolume "${volume}" was created by hand: copy its directory ${path} yourself`;
+    throw new StreamRefusal("BadRequest", text);
+  }
+
+  #requireUnused({ volume }: CopiedVolume): void {
+    if (!this.#options.isUsed(volume)) return;
+    throw new StreamRefusal("Unavailable", `a pod of this board still uses persistentvolume "${volume}"`);
+  }
+}
+
+export interface IncomingCopy {
+  /** Resolves when everything is on the disk. */
+  unpack(archive: AsyncIterable<Uint8Array>): Promise<ArchiveSum>;
+  keep(): Promise<void>;
+  /** Call it in any case, at the end. */
+  discard(): Promise<void>;
+}

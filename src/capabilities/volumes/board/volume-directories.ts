@@ -1,0 +1,246 @@
+/**
+ * The one way to create, replace and give up the directory of a volume. A directory is created once, each change of it is
+ * durable, and none is removed: it goes to the trash (`docs/design/trash.md`).
+ */
+import { rename, stat } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import type { DiskSpace } from "../../../agent/ports.ts";
+import type { DiskCalls } from "../../../agent/volumes/disk-calls.ts";
+import { makeDirectories, makeDirectory } from "../../../agent/volumes/make-path.ts";
+import {
+  besides,
+  copyPrefix,
+  incomingPrefix,
+  isThere,
+  ownDirectory,
+  replacedPrefix,
+  trashName,
+} from "../../../agent/volumes/own-directory.ts";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { beginWithAnnotation, emptyStartPrefix } from "../../../api/volume-names.ts";
+import { assert } from "../../../lib/assert.ts";
+import type { Clock } from "../../../lib/clock.ts";
+import { Feed } from "../../../lib/feed.ts";
+import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
+import { sameJson } from "../../../lib/same-json.ts";
+import { defaultTrashMs, trashMsOf } from "../contract/trash-time.ts";
+import { wasCreated } from "../contract/volume-creation.ts";
+import { originOf } from "../contract/volume-origin.ts";
+import type { TrashReason } from "../contract/volume-report.ts";
+import { KnownDisks } from "./known-disks.ts";
+import { lacksReserve, type TrashEntry } from "./trash/plan.ts";
+import { type RemovalCause, Trash } from "./trash/trash.ts";
+import { knownMarker, markerPrefix, readMarker, type VolumeMarker } from "./volume-marker.ts";
+
+export interface VolumeDirectoriesOptions {
+  /** `<data directory>/volumes` */
+  readonly volumesDirectory: string;
+  readonly calls: DiskCalls;
+  readonly clock: Clock;
+  /** Those of the board's slice. */
+  readonly volumes: () => readonly PersistentVolume[];
+  readonly onError: (error: unknown) => void;
+}
+
+export type DirectoryChange =
+  | { readonly type: "changed" }
+  | { readonly type: "trashed"; readonly entry: TrashEntry }
+  | { readonly type: "removed"; readonly entry: TrashEntry; readonly cause: RemovalCause };
+
+/** `ordered`: the volume is about to get other data. `new`: it has never had a directory. */
+export type DirectoryState = "present" | "new" | "missing" | "ordered";
+
+export class VolumeDirectories {
+  readonly volumesDirectory: string;
+  readonly calls: DiskCalls;
+  readonly trash: Trash;
+  readonly disks: KnownDisks;
+  readonly changes: Feed<DirectoryChange>;
+  readonly #volumes: VolumeDirectoriesOptions["volumes"];
+  /** By the volume's directory. A replacement has two steps, and nobody must see the gap between them. */
+  readonly #turns = new KeyedMutex();
+
+  constructor({ volumesDirectory, calls, clock, volumes, onError }: VolumeDirectoriesOptions) {
+    this.volumesDirectory = volumesDirectory;
+    this.calls = calls;
+    this.#volumes = volumes;
+    this.changes = new Feed(onError);
+    this.disks = new KnownDisks(volumesDirectory, calls);
+    this.trash = new Trash({
+      calls,
+      clock,
+      isWanted: (id) => volumes().some(({ metadata }) => metadata.annotations?.[beginWithAnnotation] === id),
+      onPut: (entry) => this.changes.send({ type: "trashed", entry }),
+      onRemoved: (entry, cause) => this.changes.send({ type: "removed", entry, cause }),
+    });
+  }
+
+  /** Also gives a present directory its marker, as one of an earlier release needs. Rejects if its disk is missing. */
+  stateOf(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
+    return this.#turns.run(directory, () => this.#stateOf(volume, directory));
+  }
+
+  /** Creates the directory of a `new` volume, and returns the state afterwards. */
+  create(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
+    return this.#turns.run(directory, async () => {
+      const state = await this.#stateOf(volume, directory);
+      if (state !== "new") return state;
+      await this.#makeEmpty(directory);
+      await this.#mark(volume, directory, undefined);
+      return "present";
+    });
+  }
+
+  /** Carries out the order `id`: the volume gets the directory at `source`. Without that, it keeps its own, or gets an empty one. */
+  begin(volume: PersistentVolume, directory: string, id: string, source: string | undefined): Promise<void> {
+    return this.#turns.run(directory, async () => {
+      if (source === undefined) await this.#makeEmpty(directory);
+      const marker = markerOf(volume, { id, inode: await inodeOf(source ?? directory) });
+      await this.#writeMarker(directory, marker);
+      if (source !== undefined) await this.#replace(directory, source);
+      this.changes.send({ type: "changed" });
+    });
+  }
+
+  /** Makes `source`, whose files are on the disk, the volume's directory. The former one goes to the trash. */
+  replace(directory: string, source: string): Promise<void> {
+    return this.#turns.run(directory, () => this.#replace(directory, source));
+  }
+
+  /** The same, but the former directory gets the name `aside`, unless that is undefined. */
+  replaceAside(directory: string, source: string, aside: string | undefined): Promise<void> {
+    return this.#turns.run(directory, async () => {
+      if (aside !== undefined) await this.#rename(directory, aside);
+      await this.#rename(source, directory);
+      this.changes.send({ type: "changed" });
+    });
+  }
+
+  /** Ends a replacement that a power cut has interrupted. Call it before a volume's directory is read. */
+  settle(directory: string): Promise<void> {
+    return this.#turns.run(directory, () => this.#settle(directory));
+  }
+
+  /** Moves a volume's directory, or a copy of it, to the trash. Does nothing if it is gone. */
+  giveUp(path: string, reason: TrashReason): Promise<void> {
+    const name = basename(path);
+    const directory = join(dirname(path), name.startsWith(copyPrefix) ? name.slice(copyPrefix.length) : name);
+    return this.#turns.run(directory, async () => {
+      await this.#settle(directory);
+      if (await isThere(path)) await this.#putInTrash(path, directory, reason);
+      // Release 0.6.0 has left this name where it could not finish a removal.
+      await this.calls.removeTree(`${path}.removed`);
+    });
+  }
+
+  /** Removes data that was still arriving for a volume, and whose source still has it. */
+  async removeIncoming(path: string): Promise<void> {
+    assert(basename(path).startsWith(incomingPrefix), "only incoming data is removed without the trash");
+    await this.calls.removeTree(path);
+  }
+
+  /** Removes what is left of the copy at `place`, after `begin` has made its files a volume. */
+  async removeListing(place: string): Promise<void> {
+    assert((await this.calls.filesOfCopy(place)) === undefined, "a complete copy goes to the trash");
+    await this.calls.removeTree(place);
+    this.changes.send({ type: "changed" });
+  }
+
+  /** Empties the trash as far as `bytes` need it on the disk of `path`. Returns why they do not fit, if they do not. */
+  async makeSpace(path: string, bytes: number): Promise<string | undefined> {
+    const before = await this.calls.space(path);
+    const isShort = (space: DiskSpace) => lacksReserve(space, bytes);
+    // Only then, because this waits for a removal in progress. The collector reports what cannot be removed.
+    if (isShort(before)) await this.trash.removeWhile(before.device, isShort, bytes).catch(() => {});
+    const { freeBytes } = await this.calls.space(path);
+    if (freeBytes >= bytes) return undefined;
+    return `the volume needs ${megabytes(bytes)} MB, and this board has ${megabytes(freeBytes)} MB free: free some space`;
+  }
+
+  async #stateOf(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
+    await this.disks.require(dirname(directory));
+    await this.#settle(directory);
+    const marker = await readMarker(directory);
+    const own = typeof marker !== "string" && marker.uid === volume.metadata.uid ? marker : undefined;
+    const isPresent = await isThere(directory);
+    const order = volume.metadata.annotations?.[beginWithAnnotation];
+    if (order !== undefined && !(await hasBegun(directory, order, own))) return "ordered";
+    if (!isPresent) return wasCreated(volume) || own !== undefined || marker === "unreadable" ? "missing" : "new";
+    // A full or read-only disk must not keep a pod from its data. The volume's object has the record, too.
+    await this.#mark(volume, directory, own).catch(() => {});
+    return "present";
+  }
+
+  async #mark(volume: PersistentVolume, directory: string, before: VolumeMarker | undefined): Promise<void> {
+    const wanted = markerOf(volume, before?.begun);
+    // A volume that is made ready for another claim names none for a while.
+    const marker = { ...wanted, origin: wanted.origin ?? before?.origin };
+    if (sameJson(marker, before)) return;
+    await this.#writeMarker(directory, marker);
+    this.changes.send({ type: "changed" });
+  }
+
+  async #writeMarker(directory: string, marker: VolumeMarker): Promise<void> {
+    await this.disks.remember(dirname(directory));
+    // Now, because the disk may be full when the trash is needed.
+    await makeDirectories(join(dirname(directory), trashName), 0o700);
+    await this.calls.writeDurably(besides(directory, markerPrefix), JSON.stringify(marker));
+  }
+
+  /** The directory is on the disk before its marker, or a power cut could make a new volume a missing one. */
+  async #makeEmpty(directory: string): Promise<void> {
+    if (await makeDirectory(directory, 0o777)) await this.calls.syncDirectory(dirname(directory));
+  }
+
+  async #replace(directory: string, source: string): Promise<void> {
+    await this.#settle(directory);
+    if (await isThere(directory)) await this.#rename(directory, besides(directory, replacedPrefix));
+    await this.#rename(source, directory);
+    await this.#settle(directory);
+    this.changes.send({ type: "changed" });
+  }
+
+  async #settle(directory: string): Promise<void> {
+    const former = besides(directory, replacedPrefix);
+    if (!(await isThere(former))) return;
+    if (await isThere(directory)) await this.#putInTrash(former, directory, "replaced");
+    else await this.#rename(former, directory);
+  }
+
+  /** `directory`: that of the volume to which `path` belongs. */
+  async #putInTrash(path: string, directory: string, reason: TrashReason): Promise<void> {
+    const volume = this.#volumes().find((each) => ownDirectory(each, this.volumesDirectory) === directory);
+    await this.disks.remember(dirname(path));
+    await this.trash.put(path, {
+      name: basename(directory),
+      ...(basename(path).startsWith(copyPrefix) && { isCopy: true }),
+      origin: (volume && originOf(volume)) ?? (await knownMarker(directory))?.origin,
+      reason,
+      keepMs: volume === undefined ? defaultTrashMs : trashMsOf(volume),
+    });
+  }
+
+  async #rename(from: string, to: string): Promise<void> {
+    await rename(from, to);
+    for (const parent of new Set([dirname(to), dirname(from)])) await this.calls.syncDirectory(parent);
+  }
+}
+
+/** An empty start is done once. Any other order is done when its rename is. */
+async function hasBegun(directory: string, order: string, marker: VolumeMarker | undefined): Promise<boolean> {
+  if (marker?.begun?.id !== order) return false;
+  if (order.startsWith(emptyStartPrefix)) return true;
+  return (await isThere(directory)) && marker.begun.inode === (await inodeOf(directory));
+}
+
+function markerOf(volume: PersistentVolume, begun: VolumeMarker["begun"]): VolumeMarker {
+  return { uid: volume.metadata.uid ?? "", origin: originOf(volume), begun };
+}
+
+export async function inodeOf(path: string): Promise<string> {
+  return `${(await stat(path, { bigint: true })).ino}`;
+}
+
+function megabytes(bytes: number): string {
+  return (bytes / 1e6).toFixed(0);
+}

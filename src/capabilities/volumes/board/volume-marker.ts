@@ -1,0 +1,37 @@
+/** The file beside a volume's directory. It shows that the directory has existed, and whose it is. */
+import { readFile } from "node:fs/promises";
+import { z } from "zod";
+import { besides } from "../../../agent/volumes/own-directory.ts";
+import { hasErrorCode } from "../../../lib/errors.ts";
+import { jsonOf } from "../../../lib/json-of.ts";
+import { volumeOriginSchema } from "../contract/volume-origin.ts";
+
+export const markerPrefix = ".marker-";
+
+const markerSchema = z.object({
+  /** Of the PersistentVolume. */
+  uid: z.string(),
+  origin: volumeOriginSchema.optional(),
+  /**
+   * The last order of `beginWithAnnotation`. It is written before the rename that carries it out, so the order is done only if
+   * the volume's directory has this inode.
+   */
+  begun: z.object({ id: z.string(), inode: z.string() }).optional(),
+});
+export type VolumeMarker = z.infer<typeof markerSchema>;
+
+export async function readMarker(directory: string): Promise<VolumeMarker | "absent" | "unreadable"> {
+  try {
+    return (
+      markerSchema.safeParse(jsonOf(await readFile(besides(directory, markerPrefix), "utf8"))).data ?? "unreadable"
+    );
+  } catch (thrown) {
+    return hasErrorCode(thrown, "ENOENT") ? "absent" : "unreadable";
+  }
+}
+
+/** The marker's content, if there is a readable one. */
+export async function knownMarker(directory: string): Promise<VolumeMarker | undefined> {
+  const marker = await readMarker(directory);
+  return typeof marker === "string" ? undefined : marker;
+}

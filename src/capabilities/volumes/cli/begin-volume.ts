@@ -1,0 +1,113 @@
+/** Tells a board with which data a volume goes on: a directory of its trash, a stray one, or none. Waits until it has. */
+import { type Node, nodeResource } from "../../../api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
+import {
+  beginWithAnnotation,
+  dataMissingCondition,
+  emptyStartPrefix,
+  startedEmptyAnnotation,
+} from "../../../api/volume-names.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { copyPlanOf } from "../contract/copy-plan.ts";
+import { copyReportsOf, hasUnreadableReport } from "../contract/copy-report.ts";
+import { volumeReportOf } from "../contract/volume-report.ts";
+import { apartWarning } from "./claim-siblings.ts";
+import { assign, claimCalled, requireReady, volumeOf } from "./copy-volume.ts";
+import { annotate, askEveryMs, insist, list, read, request, requireReadablePlan } from "./volume-requests.ts";
+import { podsOf } from "./without-pods.ts";
+
+const beginMsMax = 180_000;
+
+export interface StartEmptyFlags {
+  /** For a volume whose board was removed. */
+  readonly to?: string;
+  /** Also if a board has a copy. */
+  readonly force: boolean;
+}
+
+/** `bramble volume start-empty`. Only a volume without a directory starts empty, so this never hides data. */
+export async function startEmpty(session: ObjectSession, name: string, flags: StartEmptyFlags): Promise<void> {
+  const { io } = session;
+  const claim = await claimCalled(session, name);
+  const { volume, board } = await volumeOf(session, claim);
+  if (findCondition(claim.status.conditions, dataMissingCondition) === undefined)
+    throw new UsageError(
+      `the data of ${name} is not missing, as far as the fleet knows: to begin anew, delete the claim and create it again`,
+    );
+  requireReadablePlan(volume);
+  const nodes = await list(session, nodeResource);
+  if (!flags.force) requireNoCopy(name, volume, nodes);
+  if (flags.to === undefined && !nodes.some(({ metadata }) => metadata.name === board))
+    throw new UsageError(`${board}, which had the volume, was removed: name the board that gets it, with --to`);
+  const to = flags.to ?? board;
+  await requireReady(session, to);
+  await annotate(session, claim, { [startedEmptyAnnotation]: new Date(io.nowMs()).toISOString() });
+  const id = `${emptyStartPrefix}${io.random.below(2 ** 30).toString(16)}`;
+  await io.interruptible((signal) => beginWith(session, volume, { board: to, id }, signal));
+  const apart = await apartWarning(session, claim, to);
+  io.out(`The volume of ${name} on ${to} is empty${apart === undefined ? ", and its pods start" : ""}.\n`);
+  if (apart !== undefined) io.err(apart);
+  for (const { metadata } of (await podsOf(session, claim)).filter(({ status }) => status.phase === "Running"))
+    io.err(`Warning: pod ${metadata.name} still has the lost directory: delete the pod, so that it starts again\n`);
+}
+
+/** Throws `UsageError` if a keeper has a copy of the claim `name`, or may have one. */
+function requireNoCopy(name: string, volume: PersistentVolume, nodes: readonly Node[]): void {
+  const keepers = copyPlanOf(volume)?.keepers ?? [];
+  for (const node of nodes.filter(({ metadata }) => keepers.includes(metadata.name))) {
+    const { isKept, problem } = copyReportsOf(node).get(volume.metadata.name) ?? {};
+    const isUnknown = problem !== undefined || hasUnreadableReport(node, volume.metadata.name);
+    if (isKept !== true && !isUnknown) continue;
+    throw new UsageError(
+      `${node.metadata.name} ${isKept === true ? "has" : "may have"} a copy of ${name}: use it with \`bramble volume promote\`, or let it be overwritten with --force`,
+    );
+  }
+}
+
+export interface Beginning {
+  readonly board: string;
+  /** See `beginWithAnnotation`. */
+  readonly id: string;
+}
+
+/** Gives the volume to that board, with that data. The order ends with the command. */
+export async function beginWith(
+  session: ObjectSession,
+  volume: PersistentVolume,
+  { board, id }: Beginning,
+  signal: AbortSignal,
+): Promise<void> {
+  await insist(session, () => assign(session, volume, board, { [beginWithAnnotation]: id }));
+  try {
+    await untilBegun(session, volume.metadata.name, { board, id }, signal);
+  } finally {
+    await request(session, volume, { [beginWithAnnotation]: null });
+  }
+}
+
+/** Throws `UsageError` with the board's reason. */
+export async function untilBegun(
+  session: ObjectSession,
+  name: string,
+  { board, id }: Beginning,
+  signal: AbortSignal,
+): Promise<void> {
+  const deadlineMs = session.io.nowMs() + beginMsMax;
+  for (;;) {
+    const { metadata } = await insist(session, () => read(session, persistentVolumeResource, name));
+    // The leader removes it once the board is done. One of an earlier release does not.
+    if (metadata.annotations?.[beginWithAnnotation] === undefined) return;
+    const node = await insist(session, () => read(session, nodeResource, board));
+    const answer = volumeReportOf(node)?.begun.find((each) => each.volume === name && each.id === id);
+    if (answer?.problem !== undefined) throw new UsageError(`${board} cannot do that: ${answer.problem}`);
+    if (answer !== undefined) return;
+    if (session.io.nowMs() > deadlineMs)
+      throw new UsageError(
+        `${board} has not finished, but may have changed the volume already: check that it is online and has release 0.7.0 or later`,
+      );
+    signal.throwIfAborted();
+    await session.io.pause(askEveryMs);
+  }
+}

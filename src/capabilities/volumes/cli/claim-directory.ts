@@ -1,0 +1,183 @@
+/** `bramble volume trash restore` and `bramble volume adopt`: makes a claim of a directory, on the board that has it. */
+import { randomUUID } from "node:crypto";
+import { namespaceResource } from "../../../api/kinds/namespace.ts";
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaimResource,
+} from "../../../api/kinds/persistent-volume-claim.ts";
+import { affinityTo } from "../../../api/rules/volumes/volume-board.ts";
+import {
+  beginWithAnnotation,
+  boardLabel,
+  createdAnnotation,
+  localProvisioner,
+  localVolumeFinalizer,
+  provisionedByAnnotation,
+} from "../../../api/volume-names.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { defaultDataDir } from "../../../cli/shared-options.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { collectionPath } from "../../../client/resource-path.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { isBeforeTrash } from "../../upgrades/contract/release-features.ts";
+import type { VolumeOrigin } from "../contract/volume-origin.ts";
+import { beginWith, untilBegun } from "./begin-volume.ts";
+import { apartWarning } from "./claim-siblings.ts";
+import { type Copy, removeOldCopy, requireReady, volumeOf } from "./copy-volume.ts";
+import type { OnBoard } from "./loose-directories.ts";
+import { annotate, read, request, requireReadablePlan } from "./volume-requests.ts";
+import { type VolumeFlags, withoutPods } from "./without-pods.ts";
+
+export interface ClaimFlags extends VolumeFlags {
+  /** Without it, the claim gets its former namespace. */
+  readonly namespace?: string;
+  /** Without it, the claim gets its former name. */
+  readonly as?: string;
+  /** A claim of that name gets the data. Its own goes to the trash. */
+  readonly replace: boolean;
+}
+
+export async function claimDirectory(
+  session: ObjectSession,
+  directory: OnBoard,
+  flags: ClaimFlags,
+  copy: Copy,
+): Promise<void> {
+  const { id, board, origin } = directory;
+  const name = flags.as ?? origin?.claim;
+  if (name === undefined) throw new UsageError(`the claim of ${id} is unknown: give it a name with --as`);
+  const namespace = flags.namespace ?? origin?.namespace ?? session.namespace ?? "default";
+  await requireReady(session, board);
+  // Its Node keeps the last report of the later release.
+  if (isBeforeTrash(await read(session, nodeResource, board)))
+    throw new UsageError(
+      `${board} has gone back to a release that cannot give this directory a claim: run \`bramble upgrade\` first`,
+    );
+  const present = await new ApiClient(session.api).find(persistentVolumeClaimResource, { namespace, name });
+  if (present?.metadata.deletionTimestamp !== undefined)
+    throw new UsageError(`the claim ${name} is still being deleted: delete its pods, or choose another name with --as`);
+  // This command has created it, and was interrupted.
+  const isOwn = present?.metadata.annotations?.[beginWithAnnotation] === id;
+  if (present !== undefined && !isOwn && !flags.replace)
+    throw new UsageError(
+      `the namespace ${namespace} has a claim ${name}: choose another name with --as, or move its present data to the trash with --replace`,
+    );
+  const claim = present ?? (await createClaim(session, namespace, name, directory));
+  const apart = await apartWarning(session, claim, board);
+  if (present?.spec.volumeName !== undefined && !isOwn) await replaceData(session, claim, directory, flags, copy);
+  else await addVolume(session, claim, directory);
+  const data = directory.isCopy ? "the data of the copy, which may lack the last changes" : "its data";
+  session.io.out(`The claim ${name} in the namespace ${namespace} has ${data}, on ${board}.\n`);
+  if (apart !== undefined) session.io.err(apart);
+}
+
+async function replaceData(
+  session: ObjectSession,
+  claim: PersistentVolumeClaim,
+  { id, board, disk }: OnBoard,
+  flags: VolumeFlags,
+  copy: Copy,
+): Promise<void> {
+  const { volume, board: from } = await volumeOf(session, claim);
+  requireReadablePlan(volume);
+  const { name } = volume.metadata;
+  // Earlier releases wrote the whole path for a volume on the board's own disk.
+  const paths = [pathOf(name, disk), pathOf(name, disk ?? `${defaultDataDir}/volumes`)];
+  if (!paths.includes(volume.spec.local?.path ?? ""))
+    throw new UsageError(
+      `the volume of ${claim.metadata.name} belongs on another disk than that data: delete the claim first, or use --as`,
+    );
+  await withoutPods(session, claim, { why: `getting the directory ${id}`, board }, flags, (signal) =>
+    beginWith(session, volume, { board, id }, signal),
+  );
+  const isRemoved = (await new ApiClient(session.api).find(nodeResource, { name: from })) === undefined;
+  if (from !== board && !isRemoved) await removeOldCopy(session, name, from, copy);
+}
+
+/** It names its volume from the start, so that a pod which waits for the claim gets no new, empty one. */
+async function createClaim(
+  session: ObjectSession,
+  namespace: string,
+  name: string,
+  { id, origin }: OnBoard,
+): Promise<PersistentVolumeClaim> {
+  if ((await new ApiClient(session.api).find(namespaceResource, { name: namespace })) === undefined) {
+    const body = { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } };
+    await session.ask({ method: "POST", path: collectionPath(namespaceResource, undefined), body });
+    session.io.err(`namespace/${namespace} created\n`);
+  }
+  // Under another name, it is not the claim that Helm or a manifest has made.
+  const { labels, annotations, dataSource, dataSourceRef } =
+    origin?.namespace === namespace && origin.claim === name ? origin : unknownOrigin;
+  const body = {
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: { name, namespace, labels, annotations: { ...annotations, [beginWithAnnotation]: id } },
+    spec: {
+      accessModes: origin?.accessModes ?? ["ReadWriteOnce"],
+      storageClassName: origin?.storageClass,
+      resources: { requests: { storage: origin?.storage ?? "1Gi" } },
+      volumeName: newVolumeName(),
+      // A claim that names its volume is not cloned again.
+      dataSource,
+      dataSourceRef,
+    },
+  };
+  const path = collectionPath(persistentVolumeClaimResource, namespace);
+  return persistentVolumeClaimResource.schema.parse(await session.ask({ method: "POST", path, body }));
+}
+
+const unknownOrigin: Partial<VolumeOrigin> = {};
+
+/** For a claim without a volume. The volume counts as created, so it never begins empty if the board fails to fill it. */
+async function addVolume(
+  session: ObjectSession,
+  claim: PersistentVolumeClaim,
+  { id, board, disk, origin }: OnBoard,
+): Promise<void> {
+  const { name, namespace, uid } = claim.metadata;
+  const { volumeName = `pvc-${uid}`, accessModes, storageClassName, resources } = claim.spec;
+  const body = {
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata: {
+      name: volumeName,
+      labels: { [boardLabel]: board },
+      annotations: {
+        [provisionedByAnnotation]: localProvisioner,
+        [createdAnnotation]: "true",
+        [beginWithAnnotation]: id,
+      },
+      finalizers: [localVolumeFinalizer],
+    },
+    spec: {
+      accessModes,
+      storageClassName,
+      capacity: { storage: resources.requests?.["storage"] },
+      claimRef: { apiVersion: "v1", kind: "PersistentVolumeClaim", name, namespace, uid },
+      persistentVolumeReclaimPolicy: origin?.reclaimPolicy ?? "Delete",
+      mountOptions: origin?.mountOptions,
+      local: { path: pathOf(volumeName, disk) },
+      nodeAffinity: affinityTo(board),
+    },
+  };
+  const known = await new ApiClient(session.api).find(persistentVolumeResource, { name: volumeName });
+  if (known === undefined)
+    await session.ask({ method: "POST", path: collectionPath(persistentVolumeResource, undefined), body });
+  else if (known.metadata.annotations?.[beginWithAnnotation] !== id)
+    throw new UsageError(`${name} has got a volume meanwhile: run this again with --replace`);
+  await untilBegun(session, volumeName, { board, id }, session.io.signal);
+  // A leader of 0.6.0 leaves the order, which would hold the pods back after the volume's next move or restore.
+  await request(session, { metadata: { name: volumeName } }, { [beginWithAnnotation]: null });
+  await annotate(session, claim, { [beginWithAnnotation]: null });
+}
+
+function newVolumeName(): string {
+  return `pvc-${randomUUID()}`;
+}
+
+function pathOf(volume: string, disk: string | undefined): string {
+  return disk === undefined ? volume : `${disk}/${volume}`;
+}

@@ -1,0 +1,94 @@
+/** Answers for each claim and each writable hostPath: what is lost when its board dies? */
+import { ApiError } from "../../../api/api-error.ts";
+import { shortDuration } from "../../../api/printing.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { textTable } from "../../../cli/output.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import {
+  type ClaimOverview,
+  type Overview,
+  overviewPath,
+  overviewSchema,
+} from "../../../protocol/telemetry/overview.ts";
+
+export async function readOverview(session: ObjectSession): Promise<Overview> {
+  try {
+    return overviewSchema.parse(await session.ask({ method: "GET", path: overviewPath }));
+  } catch (thrown) {
+    // The voters hide this path from other users.
+    if (!(thrown instanceof ApiError && thrown.reason === "NotFound")) throw thrown;
+    throw new UsageError(
+      "this needs an administrator's rights: `kubectl describe pvc` shows the copies of your own claims",
+    );
+  }
+}
+
+export async function readClaims(session: ObjectSession): Promise<readonly ClaimOverview[]> {
+  return (await readOverview(session)).claims ?? [];
+}
+
+/** Undefined if no data is on a board. */
+export function lossesTable({ claims = [], paths = [] }: Pick<Overview, "claims" | "paths">): string | undefined {
+  const ofPaths = paths.map(({ namespaces, path, ...rest }) => ({
+    ...rest,
+    namespace: namespaces.join(),
+    name: oneLine(path),
+    copies: [],
+  }));
+  const rows = [...claims, ...ofPaths].map((claim) => [
+    claim.namespace,
+    claim.name,
+    boardText(claim),
+    copiesText(claim),
+    claim.backupAgeMs === undefined ? "none" : `${shortDuration(claim.backupAgeMs)} old`,
+    lossText(claim),
+  ]);
+  if (rows.length === 0) return undefined;
+  const name = paths.length === 0 ? "CLAIM" : "CLAIM OR PATH";
+  return textTable([["NAMESPACE", name, "BOARD", "COPIES", "BACKUP", "LOST WITH THE BOARD"], ...rows]);
+}
+
+/** The complete copies: sound ones before damaged ones, and then the newest one first. */
+export function completeCopies({ copies }: ClaimOverview): ClaimOverview["copies"] {
+  const ageOf = ({ ageMs = Number.MAX_SAFE_INTEGER }: ClaimOverview["copies"][number]) => ageMs;
+  return copies
+    .filter(({ state }) => state !== "Copying")
+    .sort(
+      (one, other) =>
+        Number(one.damage !== undefined) - Number(other.damage !== undefined) || ageOf(one) - ageOf(other),
+    );
+}
+
+/** What a copy of that age lacks. A board that is offline is taken to have stopped then. */
+export function lackedText({ offlineMs }: ClaimOverview, ageMs: number): string {
+  if (!offlineMs) return `the changes of the last ${shortDuration(ageMs)}`;
+  return `the changes of the ${shortDuration(Math.max(1_000, ageMs - offlineMs))} before it went offline`;
+}
+
+function boardText({ node = "-", offlineMs, isMissing }: ClaimOverview): string {
+  if (offlineMs !== undefined) return `${node} (offline)`;
+  return isMissing ? `${node} (data missing)` : node;
+}
+
+function copiesText({ copies }: ClaimOverview): string {
+  const texts = copies.map(({ node, state, ageMs, isOnline, damage }) => {
+    const age = ageMs === undefined ? [] : [`${shortDuration(ageMs)} old`];
+    const notes = [
+      ...age,
+      ...(state === "Complete" ? [] : [state.toLowerCase()]),
+      ...(damage === undefined ? [] : ["damaged"]),
+      ...(isOnline ? [] : ["offline"]),
+    ];
+    return notes.length === 0 ? node : `${node} (${notes.join(", ")})`;
+  });
+  return texts.join(", ") || "none";
+}
+
+function lossText(claim: ClaimOverview): string {
+  const [newest] = completeCopies(claim);
+  if (newest === undefined)
+    return claim.backupAgeMs === undefined ? "everything" : lackedText(claim, claim.backupAgeMs);
+  const changes = newest.ageMs === undefined ? "the changes since its last copy" : lackedText(claim, newest.ageMs);
+  return newest.damage === undefined ? changes : `${changes}, and the damaged files`;
+}

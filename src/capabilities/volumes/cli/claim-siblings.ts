@@ -1,0 +1,56 @@
+/** Finds the other claims of a claim's pods, which are promoted and moved with it. */
+import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaimResource,
+} from "../../../api/kinds/persistent-volume-claim.ts";
+import { podResource } from "../../../api/kinds/pod.ts";
+import { isPodFinished } from "../../../api/kinds/pod-state.ts";
+import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { siblingNames } from "../contract/claim-groups.ts";
+
+export interface BoundClaim {
+  readonly claim: PersistentVolumeClaim;
+  readonly volume: PersistentVolume;
+}
+
+export interface PlacedClaim extends BoundClaim {
+  readonly board: string;
+}
+
+/** Only those whose volumes Bramble has created. */
+export async function siblingsOf(session: ObjectSession, { metadata }: PersistentVolumeClaim): Promise<PlacedClaim[]> {
+  const { name, namespace = "default" } = metadata;
+  const client = new ApiClient(session.api);
+  const pods = (await client.list(podResource, { namespace })).items.filter((pod) => !isPodFinished(pod));
+  const claims = (await client.list(persistentVolumeClaimResource, { namespace })).items;
+  const volumes = (await client.list(persistentVolumeResource)).items;
+  const placed = (wanted: string) => {
+    const claim = claims.find((one) => one.metadata.name === wanted);
+    const volume = volumeOfClaim(claim, (named) => volumes.find((one) => one.metadata.name === named));
+    const board = volume?.metadata.labels?.[boardLabel];
+    return claim && volume && board !== undefined ? { claim, volume, board } : undefined;
+  };
+  return siblingNames({ namespace, name }, pods, (other) => placed(other)?.volume).flatMap((one) => placed(one) ?? []);
+}
+
+/** For a claim that gets its data on `board`. Undefined if its pods need no claim of another board. */
+export async function apartWarning(
+  session: ObjectSession,
+  claim: PersistentVolumeClaim,
+  board: string,
+): Promise<string | undefined> {
+  const siblings = await siblingsOf(session, claim);
+  const other = siblings.find((sibling) => sibling.board !== board)?.board;
+  if (other === undefined) return undefined;
+  const names = namesOf(siblings.filter((sibling) => sibling.board === other));
+  const move = `bramble volume move ${claim.metadata.name} -n ${claim.metadata.namespace} --to ${other}`;
+  return `Warning: its pods wait, because they also need ${names} on ${other}: restore that data on ${board} too, or run \`${move}\`\n`;
+}
+
+export function namesOf(claims: readonly BoundClaim[]): string {
+  return claims.map(({ claim }) => claim.metadata.name).join(", ");
+}

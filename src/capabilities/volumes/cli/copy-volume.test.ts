@@ -1,0 +1,318 @@
+import { beforeEach, expect, it } from "vitest";
+import type { ApiTransport } from "../../../api/exchange.ts";
+import { copyReportsAnnotation } from "../../../api/volume-names.ts";
+import { administrator, TestApi } from "../../../apiserver/testing/test-api.ts";
+import type { VolumeCopyRequest } from "../../../cli/cli-actions.ts";
+import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
+import { overviewPath } from "../../../protocol/telemetry/overview.ts";
+import { type CopyPlan, copyPlanAnnotation, firstPlan } from "../contract/copy-plan.ts";
+
+const claims = "/api/v1/namespaces/default/persistentvolumeclaims";
+const volumes = "/api/v1/persistentvolumes";
+const merge = "application/merge-patch+json";
+let fleet: TestApi;
+
+/** The claim `notes` has its volume on b1. */
+beforeEach(async () => {
+  fleet = await TestApi.open();
+  for (const name of ["b1", "b2"]) {
+    await fleet.send("POST", "/api/v1/nodes", { metadata: { name } });
+    const status = { conditions: [{ type: "Ready", status: "True" }] };
+    await fleet.send("PATCH", `/api/v1/nodes/${name}/status`, { status }, merge);
+  }
+  const storage = { accessModes: ["ReadWriteOnce"], storageClassName: "local" };
+  await fleet.send("POST", volumes, {
+    metadata: { name: "pv", labels: { "bramble.io/board": "b1" } },
+    spec: {
+      ...storage,
+      capacity: { storage: "1Gi" },
+      local: { path: "/var/lib/bramble/volumes/pv" },
+      claimRef: { namespace: "default", name: "notes" },
+      ...onBoard("b1"),
+    },
+  });
+  await fleet.send("POST", claims, {
+    metadata: { name: "notes" },
+    spec: { ...storage, volumeName: "pv", resources: { requests: { storage: "1Gi" } } },
+  });
+});
+
+function onBoard(board: string) {
+  const expression = { key: "kubernetes.io/hostname", operator: "In", values: [board] };
+  return { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [expression] }] } } };
+}
+
+const isHeld = async () => (await fleet.get(`${claims}/notes`)).body.metadata.annotations?.["bramble.io/copying"];
+const boardOfVolume = async () => (await fleet.get(`${volumes}/pv`)).body.metadata.labels["bramble.io/board"];
+
+/** Moves the volume to b2. The voter is away from the copy's end on, until the command has paused `pauses` times. */
+async function move(pauses: number, end: () => unknown = () => {}) {
+  const copies: VolumeCopyRequest[] = [];
+  let away = 0;
+  const api = fleet.api.asTransport(administrator);
+  const unsteady: ApiTransport = {
+    watch: (...request) => api.watch(...request),
+    async request(request, signal) {
+      if (away > 0) throw new Error("connection refused");
+      return api.request(request, signal);
+    },
+  };
+  const result = await brambleCommand("volume move notes --to b2", {
+    actions: {
+      connect: async () => connectionTo(unsteady),
+      async copyVolume(_, request) {
+        copies.push(request);
+        if (request.remove === undefined) {
+          away = pauses;
+          await end();
+        }
+        return [];
+      },
+    },
+    async meanwhile() {
+      away -= 1;
+    },
+  });
+  return { ...result, copies };
+}
+
+it("a volume moves, and its claim is free again, also if the voter restarts after the copy", async () => {
+  const { code, copies } = await move(20);
+  expect([code, await boardOfVolume(), await isHeld()]).toEqual([0, "b2", undefined]);
+  expect(copies).toEqual([
+    { volume: "pv", from: "b1", to: "b2" },
+    { volume: "pv", remove: "b1" },
+  ]);
+});
+
+it("a claim does not move the volume of another claim that it names", async () => {
+  const spec = { claimRef: { namespace: "shop" } };
+  await fleet.send("PATCH", `${volumes}/pv`, { spec }, "application/merge-patch+json");
+  const { err, copies } = await move(0);
+  expect([copies, await boardOfVolume()]).toEqual([[], "b1"]);
+  expect(err).toContain('persistentvolume "pv" belongs to another claim than "notes"');
+});
+
+it("a claim is free again after a copy that failed with the voter", async () => {
+  const { code, err } = await move(20, () => {
+    throw new Error("the connection was lost");
+  });
+  expect([code, err]).toEqual([1, expect.stringContaining("the connection was lost")]);
+  expect([await boardOfVolume(), await isHeld()]).toEqual(["b1", undefined]);
+});
+
+it("a claim that cannot be released is named, with the command for it", async () => {
+  const { code, err } = await move(1_000);
+  expect([code, await boardOfVolume(), await isHeld()]).toEqual([1, "b1", "moving to b2"]);
+  expect(err).toContain("release it with `bramble annotate pvc notes -n default bramble.io/copying-`");
+});
+
+const hold = (why: string | null) =>
+  fleet.send("PATCH", `${claims}/notes`, { metadata: { annotations: { "bramble.io/copying": why } } }, merge);
+
+it("a second attempt releases the claim if the first was killed after the move", async () => {
+  await fleet.send("PATCH", `${volumes}/pv`, { metadata: { labels: { "bramble.io/board": "b2" } } }, merge);
+  await hold("saving to a file");
+  expect((await move(0)).copies).toEqual([]);
+  expect(await isHeld()).toBe("saving to a file");
+  await hold("moving to b2");
+  expect((await move(0)).code).toBe(0);
+  expect(await isHeld()).toBeUndefined();
+});
+
+it("a volume stays where pods may have changed it during the copy", async () => {
+  const { code, err } = await move(0, () => hold(null));
+  expect([code, await boardOfVolume()]).toEqual([1, "b1"]);
+  expect(err).toContain("pods may have changed notes during the copy");
+});
+
+it("no pod stops if another one of the claim is on a board that is away", async () => {
+  const pods = "/api/v1/namespaces/default/pods";
+  await fleet.send("POST", "/api/v1/nodes", { metadata: { name: "b3" } });
+  for (const nodeName of ["b1", "b3"]) {
+    const owner = { apiVersion: "apps/v1", kind: "ReplicaSet", name: "notes", uid: "u", controller: true };
+    const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "notes" } }];
+    await fleet.send("POST", pods, {
+      metadata: { name: `on-${nodeName}`, ownerReferences: [owner] },
+      spec: { nodeName, volumes, containers: [{ name: "a", image: "a" }] },
+    });
+  }
+  expect((await move(0)).err).toContain("is on board b3, which is not connected");
+  expect((await fleet.get(`${pods}/on-b1`)).body.metadata.deletionTimestamp).toBeUndefined();
+});
+
+async function withClaims(line: string) {
+  const api = fleet.api.asTransport(administrator);
+  return brambleCommand(line, {
+    actions: { connect: async () => connectionTo(api), copyVolume: async () => [], checkVolumeFile: async () => {} },
+  });
+}
+
+async function bindClaim(): Promise<void> {
+  await fleet.send("PATCH", `${volumes}/pv/status`, { status: { phase: "Bound" } }, merge);
+}
+
+it("a drain takes claims along, unless it is told not to", async () => {
+  await bindClaim();
+  await withClaims("drain b1 --leave-claims");
+  expect(await boardOfVolume()).toBe("b1");
+  expect((await withClaims("drain b1")).out).toContain("notes has moved from b1 to b2.\nnode/b1 drained");
+  expect(await boardOfVolume()).toBe("b2");
+});
+
+it("a drain says that a pod's hostPath stays behind", async () => {
+  const volumeMounts = [{ name: "data", mountPath: "/data" }];
+  await fleet.send("POST", "/api/v1/namespaces/default/pods", {
+    metadata: { name: "wiki" },
+    spec: {
+      nodeName: "b1",
+      volumes: [{ name: "data", hostPath: { path: "/srv/wiki" } }],
+      containers: [{ name: "a", image: "a", volumeMounts }],
+    },
+  });
+  const { err } = await withClaims("drain b1 --force --leave-claims --timeout 1s");
+  expect(err).toContain("wiki writes to the hostPath /srv/wiki, which stays on b1");
+});
+
+it("a claim that no board can take is a warning for a drain, and keeps its board from being removed", async () => {
+  await bindClaim();
+  await withClaims("cordon b2");
+  expect(await withClaims("drain b1")).toMatchObject({ code: 0, err: expect.stringContaining("notes stays on b1") });
+  const { code, err } = await withClaims("boards remove b1");
+  expect([code, err]).toEqual([1, expect.stringMatching(/b1 is not removed.*default\/notes.*--leave-claims/)]);
+});
+
+it.each(["move notes --to b2", "promote notes --yes", "restore notes notes.tar --to b2", "verify notes"])(
+  "volume %s changes nothing while the plan cannot be read",
+  async (line) => {
+    const annotations = { "bramble.io/copy-plan": '{"stage": "later"}' };
+    await fleet.send("PATCH", `${volumes}/pv`, { metadata: { annotations } }, merge);
+    const { code, err } = await withClaims(`volume ${line}`);
+    expect([code, await boardOfVolume()]).toEqual([1, "b1"]);
+    expect(err).toContain("is damaged or from a later release");
+  },
+);
+
+it("a restore on another board says that the lost one puts its data aside", async () => {
+  await fleet.send("PATCH", "/api/v1/nodes/b1/status", { status: { conditions: [] } }, merge);
+  const { out, err } = await withClaims("volume restore notes notes.tar --to b2");
+  expect([out, err]).toEqual([expect.stringContaining("If b1 returns, it puts its data aside"), ""]);
+});
+
+/** The claim `logs` is on b1 too, and one pod uses both. */
+async function addSibling(): Promise<void> {
+  const storage = { accessModes: ["ReadWriteOnce"], storageClassName: "local" };
+  const claimRef = { namespace: "default", name: "logs" };
+  await fleet.send("POST", volumes, {
+    metadata: { name: "pv-logs", labels: { "bramble.io/board": "b1" } },
+    spec: { ...storage, capacity: { storage: "1Gi" }, local: { path: "/logs" }, claimRef, ...onBoard("b1") },
+  });
+  const spec = { ...storage, volumeName: "pv-logs", resources: { requests: { storage: "1Gi" } } };
+  await fleet.send("POST", claims, { metadata: { name: "logs" }, spec });
+  const owner = { apiVersion: "apps/v1", kind: "ReplicaSet", name: "notes", uid: "u", controller: true };
+  const used = ["notes", "logs"].map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
+  await fleet.send("POST", "/api/v1/namespaces/default/pods", {
+    metadata: { name: "app", ownerReferences: [owner] },
+    spec: { volumes: used, containers: [{ name: "a", image: "a" }] },
+  });
+}
+
+const boardsOfBoth = async () => [
+  await boardOfVolume(),
+  (await fleet.get(`${volumes}/pv-logs`)).body.metadata.labels["bramble.io/board"],
+];
+
+it("the claims of one pod move together, with one stop", async () => {
+  await addSibling();
+  const { code, err } = await move(0);
+  expect([code, await boardsOfBoth(), err.match(/stopped/g)?.length]).toEqual([0, ["b2", "b2"], 1]);
+});
+
+it("neither claim of a pod moves if the second one fails", async () => {
+  await addSibling();
+  let count = 0;
+  const { code, copies } = await move(0, () => {
+    if (++count === 2) throw new Error("the disk is full");
+  });
+  expect([code, await boardsOfBoth(), await isHeld()]).toEqual([1, ["b1", "b1"], undefined]);
+  expect(copies.at(-1)).toEqual({ volume: "pv", remove: "b2" });
+});
+
+/** Both claims have come to b1 in the epoch 2, and are sent to b2 together. */
+async function addGroup(changeOfLogs: Partial<CopyPlan> = {}): Promise<void> {
+  await addSibling();
+  for (const [volume, sibling, change] of [
+    ["pv", "logs", {}],
+    ["pv-logs", "notes", changeOfLogs],
+  ] as const) {
+    const group = { claims: [sibling], keepers: ["b2"] };
+    const plan = JSON.stringify({ ...firstPlan("b1"), epoch: 2, keepers: ["b2"], group, ...change });
+    await fleet.send(
+      "PATCH",
+      `${volumes}/${volume}`,
+      { metadata: { annotations: { [copyPlanAnnotation]: plan } } },
+      merge,
+    );
+  }
+}
+
+it.each<[string, Partial<CopyPlan>, string, object, string]>([
+  ["another claim of the pod is held", { stage: "held" }, "b1", {}, "together with logs, which another command holds"],
+  ["its directory is missing", {}, "b1", { "pv-logs": { isMissing: true } }, "with logs, whose directory is missing"],
+  ["its board cannot send it", {}, "b1", { "pv-logs": { problem: "no disk" } }, "with logs, which fails: no disk"],
+  ["the keeper's report cannot be read", {}, "b2", { pv: { copy: "later" } }, "Node b2 is damaged"],
+])("a verification ends with the cause if %s", async (_, change, board, reports, words) => {
+  await addGroup(change);
+  const annotations = { [copyReportsAnnotation]: JSON.stringify(Object.entries(reports)) };
+  await fleet.send("PATCH", `/api/v1/nodes/${board}`, { metadata: { annotations } }, merge);
+  const { code, out } = await brambleCommand("volume verify notes", {
+    actions: { connect: async () => connectionTo(fleet.api.asTransport(administrator)) },
+    meanwhile: () => Promise.reject(new Error("it waits for a pass that does not come")),
+  });
+  expect([code, out]).toEqual([1, expect.stringContaining(words)]);
+});
+
+it("a promotion to another board does not count as done because an earlier one is", async () => {
+  await addGroup();
+  const api = fleet.api.asTransport(administrator);
+  const withOverview: ApiTransport = {
+    watch: (...request) => api.watch(...request),
+    request: async (request, signal) =>
+      request.path === overviewPath
+        ? { status: 200, body: { applications: [], attention: [] } }
+        : api.request(request, signal),
+  };
+  const promote = (flags: string) =>
+    brambleCommand(`volume promote notes --yes ${flags}`, {
+      actions: { connect: async () => connectionTo(withOverview) },
+    });
+  expect(await promote("")).toMatchObject({ code: 0, out: expect.stringContaining("nothing to promote") });
+  expect(await promote("--to b2")).toMatchObject({ code: 1, err: expect.stringContaining("b2 has no complete copy") });
+});
+
+it("no archive carries a damaged volume to another board, from which it would overwrite the intact copy", async () => {
+  await addGroup();
+  const reports = [["pv-logs", { copy: { epoch: 2, sourceDamage: '"photo" differs' } }]];
+  const annotations = { [copyReportsAnnotation]: JSON.stringify(reports) };
+  await fleet.send("PATCH", "/api/v1/nodes/b2", { metadata: { annotations } }, merge);
+  const { code, err } = await withClaims("volume move notes --to b2 --archive");
+  expect([code, await boardOfVolume()]).toEqual([1, "b1"]);
+  expect(err).toContain("bramble volume move logs -n default --to b2");
+});
+
+it.each([
+  ["b1", false],
+  ["b2", true],
+])("an interrupted move whose volume is with %s says that it came too late: %s", async (source, isLate) => {
+  const interruption = new AbortController();
+  const { code, err } = await brambleCommand("volume move notes --to b2", {
+    actions: { connect: async () => connectionTo(fleet.api.asTransport(administrator)) },
+    interruption: interruption.signal,
+    async meanwhile() {
+      const annotations = { [copyPlanAnnotation]: JSON.stringify(firstPlan(source)) };
+      await fleet.send("PATCH", `${volumes}/pv`, { metadata: { annotations } }, merge);
+      interruption.abort(new Error("interrupted"));
+    },
+  });
+  expect([code, err.includes("too late to stop: notes has been handed to b2")]).toEqual([1, isLate]);
+});

@@ -1,0 +1,221 @@
+/** `bramble volume`: copies the data of claims between boards and files. Pods do not use the volume meanwhile. */
+
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaimResource,
+} from "../../../api/kinds/persistent-volume-claim.ts";
+import { affinityTo } from "../../../api/rules/volumes/volume-board.ts";
+import { notServedText, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
+import { boardLabel, copyingAnnotation, movingTo, selectedNodeAnnotation } from "../../../api/volume-names.ts";
+import type { CliActions, VolumeCopyRequest } from "../../../cli/cli-actions.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { copyPlanAnnotation, firstPlan } from "../contract/copy-plan.ts";
+import type { BoundClaim } from "./claim-siblings.ts";
+import {
+  annotate,
+  askEveryMs,
+  insist,
+  isReady,
+  list,
+  patch,
+  patiently,
+  read,
+  requireReadablePlan,
+} from "./volume-requests.ts";
+import { type VolumeFlags, withoutPods, withoutPodsOfAll } from "./without-pods.ts";
+
+/** Copies data, and prints how far it is. */
+export type Copy = (request: VolumeCopyRequest, signal: AbortSignal) => ReturnType<CliActions["copyVolume"]>;
+
+const bindingMsMax = 60_000;
+
+/**
+ * For boards that cannot copy to each other: the whole volumes go through a voter, while their pods are stopped. None
+ * changes its board before all have arrived.
+ */
+export async function moveAsArchives(
+  session: ObjectSession,
+  bound: readonly BoundClaim[],
+  move: VolumeFlags & { readonly from: string; readonly to: string },
+  copy: Copy,
+): Promise<void> {
+  const { from, to } = move;
+  const claims = bound.map(({ claim }) => claim);
+  const volumes = bound.map(({ volume }) => volume);
+  await withoutPodsOfAll(session, claims, { why: movingTo(to), board: to }, move, async (signal) => {
+    const arrived: string[] = [];
+    try {
+      for (const { metadata } of volumes) {
+        await copy({ volume: metadata.name, from, to }, signal);
+        arrived.push(metadata.name);
+      }
+      for (const claim of claims) await requireHeld(session, claim);
+    } catch (thrown) {
+      for (const name of arrived) await removeOldCopy(session, name, to, copy);
+      throw thrown;
+    }
+    await assignAll(session, volumes, move);
+  });
+  for (const { metadata } of volumes) await removeOldCopy(session, metadata.name, from, copy);
+}
+
+/** After a failure, the volumes that have changed their board go back. */
+async function assignAll(
+  session: ObjectSession,
+  volumes: readonly PersistentVolume[],
+  { from, to }: { readonly from: string; readonly to: string },
+): Promise<void> {
+  for (const [index, volume] of volumes.entries()) {
+    await insist(session, () => assign(session, volume, to)).catch(async (thrown: unknown) => {
+      for (const moved of volumes.slice(0, index)) await insist(session, () => assign(session, moved, from));
+      throw thrown;
+    });
+  }
+}
+
+export async function saveVolume(
+  session: ObjectSession,
+  claimName: string,
+  file: string,
+  flags: VolumeFlags & { readonly live: boolean; readonly partial: boolean },
+  copy: Copy,
+): Promise<void> {
+  const claim = await claimCalled(session, claimName);
+  const { volume, board: from } = await volumeOf(session, claim);
+  await requireReady(session, from);
+  const request = { volume: volume.metadata.name, from, file, partial: flags.partial || flags.live, live: flags.live };
+  const problems = flags.live
+    ? await session.io.interruptible((signal) => copy(request, signal))
+    : await withoutPods(session, claim, { why: `saving to a file` }, flags, (signal) => copy(request, signal));
+  for (const problem of problems) session.io.err(`Warning: not saved completely: ${problem}\n`);
+  session.io.out(`${file} holds the volume of ${claimName}. Keep ${file}.sha256 with it.\n`);
+}
+
+export async function restoreVolume(
+  session: ObjectSession,
+  claimName: string,
+  file: string,
+  flags: VolumeFlags & { readonly to?: string },
+  copy: Copy,
+): Promise<void> {
+  let claim = await claimCalled(session, claimName);
+  if (claim.spec.volumeName === undefined) {
+    if (flags.to === undefined) {
+      throw new UsageError(`${claimName} has no volume yet: name the board that gets it, with --to`);
+    }
+    await requireReady(session, flags.to);
+    claim = await bindTo(session, claim, flags.to);
+  }
+  const { volume, board: from } = await volumeOf(session, claim);
+  requireReadablePlan(volume);
+  const to = flags.to ?? from;
+  await requireReady(session, to);
+  const { name } = volume.metadata;
+  await withoutPods(session, claim, { why: `restoring from a file`, board: to }, flags, async (signal) => {
+    await copy({ volume: name, to, file }, signal);
+    if (to !== from) await insist(session, () => assign(session, volume, to));
+  });
+  session.io.out(`The volume of ${claimName} on ${to} has the content of ${file}.\n`);
+  if (to === from) return;
+  const nodes = await list(session, nodeResource, { fieldSelector: `metadata.name=${from}` });
+  if (nodes.some(isReady)) await removeOldCopy(session, name, from, copy);
+  else
+    session.io.out(`If ${from} returns, it puts its data aside in a claim of its own. That may have newer changes.\n`);
+}
+
+export function claimCalled(session: ObjectSession, name: string): Promise<PersistentVolumeClaim> {
+  return read(session, persistentVolumeClaimResource, name, session.namespace ?? "default");
+}
+
+/** Throws `UsageError` unless a volume serves the claim. */
+export async function readVolumeOf(session: ObjectSession, claim: PersistentVolumeClaim): Promise<PersistentVolume> {
+  const { metadata, spec } = claim;
+  if (spec.volumeName === undefined) {
+    throw new UsageError(`${metadata.name} has no volume yet: it gets one with its first pod`);
+  }
+  const volume = await read(session, persistentVolumeResource, spec.volumeName);
+  if (volumeOfClaim(claim, () => volume) === undefined) throw new UsageError(notServedText(claim, volume));
+  return volume;
+}
+
+export async function volumeOf(
+  session: ObjectSession,
+  claim: PersistentVolumeClaim,
+): Promise<{ volume: PersistentVolume; board: string }> {
+  const volume = await readVolumeOf(session, claim);
+  const board = volume.metadata.labels?.[boardLabel];
+  if (board !== undefined) return { volume, board };
+  throw new UsageError(
+    `persistentvolume ${volume.metadata.name} was created by hand: copy its data yourself, and bind the claim to a new one`,
+  );
+}
+
+export async function requireReady(session: ObjectSession, board: string): Promise<void> {
+  const node = await read(session, nodeResource, board);
+  if (!isReady(node)) throw new UsageError(`board ${board} is not connected: start it, then run this again`);
+}
+
+/** Throws `UsageError` if another command has released the claim during the copy. */
+async function requireHeld(session: ObjectSession, claim: PersistentVolumeClaim): Promise<void> {
+  const { name, namespace } = claim.metadata;
+  const { metadata } = await insist(session, () => read(session, persistentVolumeClaimResource, name, namespace));
+  if (metadata.annotations?.[copyingAnnotation] !== undefined) return;
+  throw new UsageError(`pods may have changed ${name} during the copy, as another command released it: try again`);
+}
+
+/**
+ * One write decides where the volume is. If its present board is away, the volume gets a plan, by which that board puts its
+ * directory aside when it returns.
+ */
+export async function assign(
+  session: ObjectSession,
+  { metadata }: PersistentVolume,
+  board: string,
+  annotations: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  const from = metadata.labels?.[boardLabel] ?? board;
+  const node = from === board ? undefined : await new ApiClient(session.api).find(nodeResource, { name: from });
+  const needsPlan = node !== undefined && !isReady(node) && metadata.annotations?.[copyPlanAnnotation] === undefined;
+  await patch(session, persistentVolumeResource, metadata, {
+    metadata: {
+      uid: metadata.uid,
+      labels: { [boardLabel]: board },
+      annotations: { ...annotations, ...(needsPlan && { [copyPlanAnnotation]: JSON.stringify(firstPlan(from)) }) },
+    },
+    spec: { nodeAffinity: affinityTo(board) },
+  });
+}
+
+/** Gives the claim a volume on that board, without a pod. */
+async function bindTo(
+  session: ObjectSession,
+  claim: PersistentVolumeClaim,
+  board: string,
+): Promise<PersistentVolumeClaim> {
+  await annotate(session, claim, { [selectedNodeAnnotation]: board });
+  const deadlineMs = session.io.nowMs() + bindingMsMax;
+  for (;;) {
+    const now = await claimCalled(session, claim.metadata.name);
+    if (now.status.phase === "Bound") return now;
+    if (session.io.nowMs() > deadlineMs) {
+      throw new UsageError(
+        `${claim.metadata.name} gets no volume: see \`bramble describe pvc ${claim.metadata.name}\``,
+      );
+    }
+    await session.io.pause(askEveryMs);
+  }
+}
+
+/** The move is complete without this, so a failure is only a warning. */
+export async function removeOldCopy(session: ObjectSession, volume: string, board: string, copy: Copy): Promise<void> {
+  const { signal } = session.io;
+  await patiently(session, signal, () => copy({ volume, remove: board }, signal)).catch((thrown: unknown) => {
+    session.io.err(
+      `Warning: ${board} still has its directory of ${volume} (${messageOf(thrown)}): see \`bramble volume strays\`\n`,
+    );
+  });
+}

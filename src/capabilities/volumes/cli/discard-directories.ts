@@ -1,0 +1,87 @@
+/** `bramble volume trash empty` and `bramble volume discard`: asks the boards by an annotation of their Nodes, and waits. */
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { discardAnnotation } from "../../../api/volume-names.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { volumeReportOf } from "../contract/volume-report.ts";
+import { findStray, type OnBoard, readStrays, readTrash, trashTable } from "./loose-directories.ts";
+import { askEveryMs, insist, patch, read } from "./volume-requests.ts";
+
+export interface EmptyFlags {
+  readonly board?: string;
+  readonly namespace?: string;
+  readonly yes: boolean;
+}
+
+const discardMsMax = 600_000;
+
+/** Removes the directories with these IDs, or without any all that are listed. */
+export async function emptyTrash(session: ObjectSession, ids: readonly string[], flags: EmptyFlags): Promise<void> {
+  const { io } = session;
+  if (flags.board !== undefined) await read(session, nodeResource, flags.board);
+  const listed = (await readTrash(session)).filter(
+    ({ board, origin }) =>
+      (flags.board ?? board) === board && (flags.namespace === undefined || flags.namespace === origin?.namespace),
+  );
+  const unknown = ids.find((id) => !listed.some((entry) => entry.id === id));
+  if (unknown !== undefined)
+    throw new UsageError(`the trash has no directory with the ID ${unknown}: see \`bramble volume trash list\``);
+  const chosen = listed.filter(({ id }) => ids.length === 0 || ids.includes(id));
+  if (chosen.length === 0) return io.out("The trash is empty.\n");
+  io.out(trashTable(chosen, io.nowMs()));
+  if (!flags.yes && (await io.ask?.("Remove this data for good?")) !== true)
+    throw new UsageError("nothing was removed: confirm with --yes");
+  await discard(session, chosen);
+  io.out(`Removed ${chosen.length} ${chosen.length === 1 ? "directory" : "directories"} from the trash.\n`);
+}
+
+export async function discardStray(session: ObjectSession, id: string): Promise<void> {
+  const stray = findStray(await readStrays(session), id);
+  await discard(session, [stray]);
+  session.io.out(`The directory is in the trash of ${stray.board} now.\n`);
+}
+
+/** Throws `UsageError` for boards that are offline, after the others are done. */
+async function discard(session: ObjectSession, directories: readonly OnBoard[]): Promise<void> {
+  const online = directories.filter(({ isOnline }) => isOnline);
+  await session.io.interruptible(async (signal) => {
+    for (const [board, own] of Map.groupBy(online, (directory) => directory.board)) {
+      const ids = own.map(({ id }) => id);
+      try {
+        await untilDiscarded(session, board, ids, signal);
+      } finally {
+        await order(session, board, null);
+      }
+    }
+  });
+  const offline = new Set(directories.filter(({ isOnline }) => !isOnline).map(({ board }) => board));
+  if (offline.size > 0)
+    throw new UsageError(`nothing was changed on ${[...offline].join(", ")}: run this again when it is online`);
+}
+
+async function untilDiscarded(
+  session: ObjectSession,
+  board: string,
+  ids: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const deadlineMs = session.io.nowMs() + discardMsMax;
+  for (;;) {
+    const node = await insist(session, () => read(session, nodeResource, board));
+    const { trash = [], strays = [] } = volumeReportOf(node) ?? {};
+    if (![...trash, ...strays].some(({ id }) => ids.includes(id))) return;
+    if (session.io.nowMs() > deadlineMs)
+      throw new UsageError(`${board} still has the data: see \`bramble describe node ${board}\``);
+    // Another command may have ended this order with its own, or have been killed and left its own.
+    const ordered = node.metadata.annotations?.[discardAnnotation]?.split(",") ?? [];
+    const unordered = ids.filter((id) => !ordered.includes(id));
+    if (unordered.length > 0) await order(session, board, [...ordered, ...unordered].join(","));
+    signal.throwIfAborted();
+    await session.io.pause(askEveryMs);
+  }
+}
+
+function order(session: ObjectSession, board: string, ids: string | null): Promise<void> {
+  const body = { metadata: { annotations: { [discardAnnotation]: ids } } };
+  return insist(session, () => patch(session, nodeResource, { name: board }, body));
+}

@@ -1,0 +1,159 @@
+/** The directories in the boards' trash, and the stray ones, as the commands list and find them. */
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
+import { shortDuration } from "../../../api/printing.ts";
+import { boardLabel, localVolumeFinalizer } from "../../../api/volume-names.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { textTable } from "../../../cli/output.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { byteText } from "../../../lib/byte-text.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { straysOf } from "../contract/stray-directories.ts";
+import {
+  isSpare,
+  type LooseDirectory,
+  type Trashed,
+  trashReasonText,
+  type VolumeReport,
+  volumeReportOf,
+} from "../contract/volume-report.ts";
+import { askEveryMs, isReady, list } from "./volume-requests.ts";
+
+export type OnBoard<T extends LooseDirectory = LooseDirectory> = T & {
+  readonly board: string;
+  readonly isOnline: boolean;
+};
+
+const trashingMsMax = 20_000;
+
+export async function readTrash(session: ObjectSession): Promise<OnBoard<Trashed>[]> {
+  const trash = await readFromBoards(session, (report) => report.trash);
+  return trash.sort((one, other) => (other.timeMs ?? 0) - (one.timeMs ?? 0));
+}
+
+export async function readStrays(session: ObjectSession): Promise<OnBoard[]> {
+  const volumes = await list(session, persistentVolumeResource);
+  return readFromBoards(session, (report) => straysOf(report, volumes));
+}
+
+async function readFromBoards<T extends LooseDirectory>(
+  session: ObjectSession,
+  listOf: (report: VolumeReport) => readonly T[],
+): Promise<OnBoard<T>[]> {
+  return (await list(session, nodeResource)).flatMap((node) => {
+    const board = node.metadata.name;
+    const report = volumeReportOf(node);
+    if (report === undefined) {
+      session.io.err(`Warning: the report of ${board} cannot be read: use the bramble of that board's release\n`);
+      return [];
+    }
+    if (report.unlisted > 0)
+      session.io.err(`Warning: ${board} has ${report.unlisted} more directories, which appear as others are removed\n`);
+    return listOf(report).map((directory) => ({ ...directory, board, isOnline: isReady(node) }));
+  });
+}
+
+/** A claim that was deleted a moment ago is in the trash once its volume has gone. A board that is offline keeps that. */
+export async function untilTrashed(session: ObjectSession, claim: string, namespace: string): Promise<void> {
+  const deadlineMs = session.io.nowMs() + trashingMsMax;
+  const claims = await list(session, persistentVolumeClaimResource, { fieldSelector: `metadata.name=${claim}` });
+  const isLeaving = ({ metadata, spec }: PersistentVolume) =>
+    spec.claimRef?.name === claim &&
+    spec.claimRef.namespace === namespace &&
+    spec.persistentVolumeReclaimPolicy === "Delete" &&
+    metadata.finalizers?.includes(localVolumeFinalizer) === true &&
+    !claims.some(({ metadata: { uid } }) => uid === spec.claimRef?.uid);
+  for (;;) {
+    const board = (await list(session, persistentVolumeResource)).find(isLeaving)?.metadata.labels?.[boardLabel];
+    // The board reports its trash right after the volume's end.
+    if (board === undefined) return session.io.pause(2 * askEveryMs);
+    if (session.io.nowMs() > deadlineMs)
+      throw new UsageError(
+        `${board} has not put ${claim} into its trash yet: start that board, or restore a copy by its ID from \`bramble volume trash list\``,
+      );
+    await session.io.pause(askEveryMs);
+  }
+}
+
+/** For a claim that the trash lacks. Throws `UsageError` if the fleet still has its volume. */
+async function requireNoVolume(session: ObjectSession, claim: string, namespace: string): Promise<void> {
+  const present = await new ApiClient(session.api).find(persistentVolumeClaimResource, { namespace, name: claim });
+  if (present?.metadata.deletionTimestamp !== undefined)
+    throw new UsageError(
+      `the claim ${claim} is still being deleted, and keeps its data while pods use it: delete or scale down their workloads, then run this again`,
+    );
+  const retained = (await list(session, persistentVolumeResource)).find(
+    ({ spec, status }) =>
+      status.phase === "Released" && spec.claimRef?.name === claim && spec.claimRef.namespace === namespace,
+  )?.metadata.name;
+  if (retained === undefined) return;
+  const free = `kubectl patch pv ${retained} -p '{"spec": {"claimRef": {"uid": null}}}'`;
+  throw new UsageError(
+    `the data of ${claim} is not in the trash, but in the retained volume ${retained}: run \`${free}\`, and create the claim anew`,
+  );
+}
+
+/**
+ * `name` is an ID, or a claim in `namespace`. A volume goes before its copies, and before what a move has left behind; where
+ * that leaves a choice, a person makes it. Throws `UsageError`.
+ */
+export async function findInTrash(session: ObjectSession, name: string, namespace: string): Promise<OnBoard<Trashed>> {
+  const trash = await readTrash(session);
+  const byId = trash.find(({ id }) => id === name);
+  if (byId !== undefined) return byId;
+  const named = trash.filter(({ origin }) => origin?.claim === name && origin.namespace === namespace);
+  if (named.length === 0) await requireNoVolume(session, name, namespace);
+  const rankOf = (entry: Trashed) => (isSpare(entry) || entry.reason === "reassigned" ? 2 : entry.isCopy ? 1 : 0);
+  const bestRank = Math.min(...named.map(rankOf));
+  const [best, ...equals] = named.filter((entry) => rankOf(entry) === bestRank);
+  if (best === undefined)
+    throw new UsageError(
+      `no board has ${name} of the namespace ${namespace} in its trash: see \`bramble volume trash list\`, and \`bramble volume strays\` for retained data`,
+    );
+  if (equals.length > 0) {
+    const ids = [best, ...equals].map(({ id }) => id).join(", ");
+    throw new UsageError(
+      `the trash has ${name} more than once (${ids}): give an ID from \`bramble volume trash list\``,
+    );
+  }
+  const copy = named.find((entry) => entry.isCopy && entry.isOnline && entry.name === best.name);
+  if (best.isOnline || copy === undefined) return best;
+  throw new UsageError(
+    `${best.board}, which has the data of ${name}, is offline: start it, or take the copy on ${copy.board}, which may lack the last changes, with \`bramble volume trash restore ${copy.id}\``,
+  );
+}
+
+export function findStray(strays: readonly OnBoard[], id: string): OnBoard {
+  const found = strays.find((stray) => stray.id === id) ?? strays.find((stray) => stray.name === id && !stray.isCopy);
+  if (found !== undefined) return found;
+  throw new UsageError(`no board has a stray directory ${id}: see \`bramble volume strays\``);
+}
+
+const heads = ["ID", "NAMESPACE", "CLAIM", "BOARD", "SIZE"];
+
+export function trashTable(trash: readonly OnBoard<Trashed>[], nowMs: number): string {
+  const rows = trash.map((entry) => {
+    const { timeMs, keepMs } = entry;
+    const age = timeMs === undefined || timeMs > nowMs + 60_000 ? "-" : shortDuration(Math.max(0, nowMs - timeMs));
+    return [...cellsOf(entry), age, shortDuration(keepMs), trashReasonText(entry)];
+  });
+  return textTable([[...heads, "AGE", "KEPT FOR", "WHY"], ...rows]);
+}
+
+export function straysTable(strays: readonly OnBoard[]): string {
+  const pathOf = ({ disk, name }: LooseDirectory) => oneLine(disk === undefined ? name : `${disk}/${name}`, 400);
+  return textTable([[...heads, "VOLUME"], ...strays.map((stray) => [...cellsOf(stray), pathOf(stray)])]);
+}
+
+function cellsOf({ id, name, origin, isCopy, board, isOnline, bytes }: OnBoard): string[] {
+  const cells = [
+    id,
+    origin?.namespace ?? "-",
+    `${origin?.claim ?? name}${isCopy ? " (copy)" : ""}`,
+    isOnline ? board : `${board} (offline)`,
+    bytes === undefined ? "-" : byteText(bytes),
+  ];
+  return cells.map((cell) => oneLine(cell, 300));
+}

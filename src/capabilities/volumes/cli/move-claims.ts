@@ -1,0 +1,258 @@
+/**
+ * Moves claims to another board. That board gets a copy while the pods run, and they stop only for the last pass. The
+ * leader and the boards do the work (`docs/design/claim-copies.md`); this asks for it, stops the pods, and waits.
+ */
+
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import { copyingAnnotation, moveToAnnotation, moveWithAnnotation, movingTo } from "../../../api/volume-names.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { untilAborted } from "../../../lib/until-aborted.ts";
+import { isBeforeVerifiedCopies } from "../../upgrades/contract/release-features.ts";
+import { copyPlanOf } from "../contract/copy-plan.ts";
+import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../contract/copy-report.ts";
+import { forMove, isVerified } from "../contract/copy-verification.ts";
+import { type BoundClaim, namesOf, siblingsOf } from "./claim-siblings.ts";
+import { type Copy, claimCalled, moveAsArchives, requireReady, volumeOf } from "./copy-volume.ts";
+import { askEveryMs, insist, isReady, list, read, reportOn, request, requireReadablePlan } from "./volume-requests.ts";
+import { podsOf, release, requireMovable, type VolumeFlags, withoutPodsOfAll } from "./without-pods.ts";
+
+export interface Move extends VolumeFlags {
+  readonly from: string;
+  readonly to: string;
+  /** The whole volume goes through a voter, while the pods are stopped. */
+  readonly archive?: boolean;
+  /** Called once `to` has copies. Pods that it leaves are deleted. */
+  readonly stopPods?: () => Promise<unknown>;
+  /** By the command's clock. */
+  readonly deadlineMs?: number;
+}
+
+/** Boards and leaders of earlier releases never answer. */
+const answerMsMax = 20_000;
+/** For the leader to see that the pods are gone. */
+const lastPassDueMs = 60_000;
+/** For damage that the target has found after its verification. */
+const repairMsMax = 60_000;
+
+export async function moveVolume(
+  session: ObjectSession,
+  name: string,
+  flags: Omit<Move, "from">,
+  copy: Copy,
+): Promise<void> {
+  const claim = await claimCalled(session, name);
+  const { to } = flags;
+  await requireReady(session, to);
+  const own = { claim, ...(await volumeOf(session, claim)) };
+  const group = [own, ...(await siblingsOf(session, claim))];
+  for (const { claim: arrived } of group.filter(({ board }) => board === to)) {
+    // An earlier command was killed after the volume had moved.
+    if (arrived.metadata.annotations?.[copyingAnnotation] === movingTo(to)) await release(session, arrived);
+  }
+  if (own.board === to) session.io.out(`The volume of ${name} is on ${to} already.\n`);
+  else await requireReady(session, own.board);
+  const online = (await list(session, nodeResource)).filter(isReady).map(({ metadata }) => metadata.name);
+  const moving = group.filter(({ board }) => board !== to && (board === own.board || online.includes(board)));
+  const others = moving.filter((one) => one !== own);
+  if (others.length > 0) session.io.err(`also moving ${namesOf(others)}, which the same pods use\n`);
+  for (const [from, claims] of Map.groupBy(moving, ({ board }) => board))
+    await moveClaims(session, claims, { ...flags, from }, copy);
+}
+
+/** For claims of the same pods. If anything goes wrong, all stay where they are, and the pods start again. */
+export function moveClaims(
+  session: ObjectSession,
+  claims: readonly BoundClaim[],
+  move: Move,
+  copy: Copy,
+): Promise<void> {
+  const reason = { why: movingTo(move.to), board: move.to };
+  return session.io.interruptible(async (signal) => {
+    const held = claims.map(({ claim }) => claim);
+    for (const { volume } of claims) requireReadablePlan(volume);
+    for (const pod of await podsOf(session, ...held)) requireMovable(pod, reason, move);
+    let isAsked = move.archive !== true;
+    const withdraw = async () => {
+      for (const { volume } of isAsked ? claims : [])
+        await request(session, volume, { [moveToAnnotation]: null, [moveWithAnnotation]: null });
+      isAsked = false;
+    };
+    // The requests end before the claims are released, so that no late step of the leader meets a running pod.
+    const lastPass = async () => {
+      try {
+        await awaitLastPass(session, claims, move, signal);
+      } finally {
+        await withdraw();
+      }
+    };
+    try {
+      // An earlier command was killed. Nothing of a group is copied while one of its claims is held.
+      for (const claim of move.archive ? [] : held)
+        if (claim.metadata.annotations?.[copyingAnnotation]?.startsWith(movingTo(""))) await release(session, claim);
+      const isAhead = move.archive !== true && (await copyAhead(session, claims, move, signal));
+      if (!isAhead) await withdraw();
+      for (const each of isAhead ? [] : claims) await requireNoBetterCopy(session, each);
+      if (move.stopPods !== undefined) await untilAborted(move.stopPods(), signal);
+      if (isAhead) await withoutPodsOfAll(session, held, reason, move, lastPass);
+      else await moveAsArchives(session, claims, move, copy);
+    } finally {
+      await withdraw();
+      if (signal.aborted) await tellOfHandover(session, claims, move);
+    }
+    for (const { metadata } of held)
+      session.io.out(`The volume of ${metadata.name} has moved from ${move.from} to ${move.to}.\n`);
+  });
+}
+
+/** The leader completes a move whose last pass has ended, whatever becomes of the command. */
+async function tellOfHandover(session: ObjectSession, claims: readonly BoundClaim[], { to }: Move): Promise<void> {
+  for (const { claim, volume } of claims) {
+    const present = await insist(session, () => read(session, persistentVolumeResource, volume.metadata.name));
+    if (copyPlanOf(present)?.source === to)
+      session.io.err(`too late to stop: ${claim.metadata.name} has been handed to ${to}, with all its data\n`);
+  }
+}
+
+/** An archive has the volume's damaged files, and the next pass would replace a keeper's intact ones with them. */
+async function requireNoBetterCopy(session: ObjectSession, { claim, volume }: BoundClaim): Promise<void> {
+  const { name, namespace } = claim.metadata;
+  const plan = copyPlanOf(volume);
+  for (const keeper of plan?.keepers ?? []) {
+    const copy = (await reportOn(session, keeper, volume))?.copy;
+    if (copy?.sourceDamage === undefined || copy.epoch !== plan?.epoch) continue;
+    throw new UsageError(
+      `the volume of ${name} is damaged (${copy.sourceDamage}), and its copy on ${keeper} is not. Move it there first, without --archive: bramble volume move ${name} -n ${namespace} --to ${keeper}`,
+    );
+  }
+}
+
+/** Resolves when `to` has current and verified copies; with false if the fleet cannot make them this way. */
+async function copyAhead(
+  session: ObjectSession,
+  claims: readonly BoundClaim[],
+  move: Move,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { io } = session;
+  if (isBeforeVerifiedCopies(await read(session, nodeResource, move.to))) {
+    io.err(`${move.to} has an earlier release, which cannot verify a copy: the pods stop for the whole copy\n`);
+    return false;
+  }
+  for (const each of claims) await endEarlierMove(session, each, move, signal);
+  const moveWith = claims.length > 1 ? claims.map(({ claim }) => claim.metadata.name).join() : null;
+  for (const { claim, volume } of claims) {
+    await request(session, volume, { [moveToAnnotation]: move.to, [moveWithAnnotation]: moveWith });
+    io.err(`copying ${claim.metadata.name} to ${move.to} and verifying it, while its pods run\n`);
+  }
+  const dueMs = io.nowMs() + answerMsMax;
+  const isAnswered = ({ plan, source, target }: MoveState) =>
+    plan?.moveTo === move.to && source !== undefined && target !== undefined;
+  const isCopied = ({ plan, target }: MoveState) =>
+    target?.copy?.epoch === plan?.epoch && !target?.copy?.isStale && isVerified(target?.copy, forMove);
+  let hasBegun = false;
+  return watchMove(session, claims, move, signal, (states) => {
+    const held = states.find(({ plan }) => plan?.stage === "held");
+    if (held !== undefined && io.nowMs() > dueMs)
+      throw new UsageError(`another command holds ${held.claim}: wait, or remove its annotation ${copyingAnnotation}`);
+    hasBegun ||= states.every(isAnswered);
+    if (states.every(isAnswered) && states.every(isCopied)) return true;
+    if (hasBegun || io.nowMs() <= dueMs) return undefined;
+    io.err("the boards do not answer, as with an earlier release: the pods stop for the whole copy\n");
+    return false;
+  });
+}
+
+/** The verification for a command that was killed may be weeks old. */
+async function endEarlierMove(
+  session: ObjectSession,
+  { volume }: BoundClaim,
+  { to }: Move,
+  signal: AbortSignal,
+): Promise<void> {
+  const isLeft = async () => (await reportOn(session, to, volume))?.copy?.verified?.includes(forMove) === true;
+  if (!(await isLeft())) return;
+  await request(session, volume, { [moveToAnnotation]: null });
+  const dueMs = session.io.nowMs() + answerMsMax;
+  while (session.io.nowMs() < dueMs && (await isLeft())) {
+    signal.throwIfAborted();
+    await session.io.pause(askEveryMs);
+  }
+}
+
+async function awaitLastPass(
+  session: ObjectSession,
+  claims: readonly BoundClaim[],
+  move: Move,
+  signal: AbortSignal,
+): Promise<void> {
+  const dueMs = session.io.nowMs() + lastPassDueMs;
+  await watchMove(session, claims, move, signal, (states) => {
+    const used = states.find(({ plan }) => plan?.source !== move.to && plan?.stage !== "lastPass");
+    if (used !== undefined && session.io.nowMs() > dueMs)
+      throw new UsageError(`${used.claim} is still in use, or another command has released it: try again`);
+    return states.every(({ plan }) => plan?.source === move.to && plan.takeover === undefined) || undefined;
+  });
+}
+
+type MoveState = Awaited<ReturnType<typeof readMove>>;
+
+/** Asks until `judge` has an answer, or one of the claims an obstacle. */
+async function watchMove<T>(
+  session: ObjectSession,
+  claims: readonly BoundClaim[],
+  move: Move,
+  signal: AbortSignal,
+  judge: (states: readonly MoveState[]) => T | undefined,
+): Promise<T> {
+  const { io } = session;
+  const damagedSinceMs = new Map<string, number>();
+  const lastingDamage = ({ claim, target }: MoveState) => {
+    const { damage, verified } = target?.copy ?? {};
+    if (damage === undefined || !verified?.includes(forMove) || !damagedSinceMs.has(claim))
+      damagedSinceMs.set(claim, io.nowMs());
+    const isLasting = io.nowMs() - (damagedSinceMs.get(claim) ?? 0) > repairMsMax;
+    return isLasting ? `its copy on ${move.to} stays damaged (${damage}): check that board's disk` : undefined;
+  };
+  for (;;) {
+    const states = await insist(session, () => Promise.all(claims.map((each) => readMove(session, each, move))));
+    const answer = judge(states);
+    if (answer !== undefined) return answer;
+    const isLate = io.nowMs() > (move.deadlineMs ?? Number.POSITIVE_INFINITY);
+    for (const state of states) {
+      const obstacle = isLate ? "the time is up" : (state.obstacle ?? lastingDamage(state));
+      if (obstacle === undefined) continue;
+      // Once a volume has changed hands, the leader completes or undoes that for all.
+      const isTakenAlong = states.some(({ plan }) => plan?.takeover?.along?.includes(state.claim));
+      if (state.plan?.source !== move.to && !isTakenAlong)
+        throw new UsageError(`${state.claim} stays on ${move.from}: ${obstacle}`);
+      if (isLate || !state.isTargetReady)
+        throw new UsageError(`${move.to} has not finished taking ${state.claim} over: ${obstacle}`);
+    }
+    signal.throwIfAborted();
+    await io.pause(askEveryMs);
+  }
+}
+
+async function readMove(session: ObjectSession, bound: BoundClaim, { from, to }: Move) {
+  const { name } = bound.volume.metadata;
+  const volume = await read(session, persistentVolumeResource, name);
+  const nodes = [await read(session, nodeResource, from), await read(session, nodeResource, to)];
+  const [source, target] = nodes.map((node) => copyReportsOf(node).get(name));
+  const away = nodes.find((node) => !isReady(node))?.metadata.name;
+  const failure = source?.failures?.find(({ keeper }) => keeper === to)?.message ?? source?.problem ?? target?.problem;
+  const isAsked = volume.metadata.annotations?.[moveToAnnotation] === to;
+  const ended = isAsked ? undefined : "the move was called off: see the claim's events";
+  const unreadable = nodes.find((node) => hasUnreadableReport(node, name));
+  const unknown = unreadable && unreadableReportText(unreadable.metadata.name);
+  const obstacle = away === undefined ? (unknown ?? failure ?? ended) : `board ${away} is not connected`;
+  return {
+    claim: bound.claim.metadata.name,
+    plan: copyPlanOf(volume),
+    source,
+    target,
+    obstacle,
+    isTargetReady: away !== to,
+  };
+}

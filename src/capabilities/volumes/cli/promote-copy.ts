@@ -1,0 +1,237 @@
+/** `bramble volume promote`: copies become the volumes of a pod. The leader does that; the command says the cost, and waits. */
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
+import { controllerOf } from "../../../api/meta/owner.ts";
+import { formatTime } from "../../../api/meta/time.ts";
+import { shortDuration } from "../../../api/printing.ts";
+import { copyingAnnotation, promoteDamagedAnnotation, promoteToAnnotation } from "../../../api/volume-names.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import type { ClaimOverview } from "../../../protocol/telemetry/overview.ts";
+import { copyPlanOf } from "../contract/copy-plan.ts";
+import { copyReportsOf, hasUnreadableReport, showOneMoment, unreadableReportText } from "../contract/copy-report.ts";
+import { asideClaimsOf, remedyWithoutCopy } from "../contract/lost-data.ts";
+import { canRun, ranked } from "../contract/suited-boards.ts";
+import { completeCopies, lackedText, readClaims } from "./claim-losses.ts";
+import { type BoundClaim, namesOf, type PlacedClaim, siblingsOf } from "./claim-siblings.ts";
+import { claimCalled, volumeOf } from "./copy-volume.ts";
+import { askEveryMs, insist, isReady, list, read, reportOn, request, requireReadablePlan } from "./volume-requests.ts";
+import { podsOf } from "./without-pods.ts";
+
+export interface PromoteFlags {
+  readonly to?: string;
+  readonly yes: boolean;
+  /** Also while the volume's board works, and also a damaged copy. */
+  readonly force: boolean;
+}
+
+const promotionMsMax = 180_000;
+
+type Copy = ClaimOverview["copies"][number];
+
+/** A claim of the group, on the board that is left. */
+interface Member extends PlacedClaim {
+  readonly name: string;
+  readonly known: ClaimOverview | undefined;
+  /** The complete ones, the newest first. */
+  readonly copies: readonly Copy[];
+  readonly isLost: boolean;
+}
+
+export async function promoteCopy(session: ObjectSession, name: string, flags: PromoteFlags): Promise<void> {
+  const { io } = session;
+  const claim = await claimCalled(session, name);
+  const { volume, board } = await volumeOf(session, claim);
+  requireFree({ claim, volume });
+  const overview = await readClaims(session);
+  const own = await memberOf(session, { claim, volume, board }, overview);
+  const placed = (await siblingsOf(session, claim)).filter((sibling) => sibling.board === board);
+  const siblings = await Promise.all(placed.map((sibling) => memberOf(session, sibling, overview)));
+  const isLost = [own, ...siblings].some((member) => member.isLost);
+  const hasArrived = !isLost && siblings.length > 0 && (copyPlanOf(volume)?.epoch ?? 1) > 1;
+  const asksForNoOther = flags.to === undefined ? !flags.force || own.copies.length === 0 : flags.to === board;
+  if (hasArrived && asksForNoOther)
+    return io.out(
+      `The volume of ${name} is on ${board} already, together with ${namesOf(siblings)}. There is nothing to promote.\n`,
+    );
+  const copy = chooseCopy(own, siblings, flags.to);
+  if (copy === undefined) throw new UsageError(await whyNoCopy(session, claim, volume, board, flags.to));
+  const to = copy.node;
+  if (!isLost && !flags.force) {
+    throw new UsageError(
+      `${board} is online and has the data of ${name}: \`bramble volume move ${name} --to ${to}\` loses nothing. To go back to the copy nevertheless, use --force`,
+    );
+  }
+  const along = siblings.filter((sibling) => copyOn(sibling, to) !== undefined);
+  const left = siblings.filter((sibling) => !along.includes(sibling));
+  const members = [own, ...along];
+  for (const member of members) requirePromotable(session, member, to, flags);
+  await tellOfSiblings(session, own, along, left, to);
+  io.out(consequences(own.known, copy, board, io.nowMs()));
+  await warnOfPods(session, members, to);
+  if (!flags.yes && (await io.ask?.(along.length === 0 ? "Promote the copy?" : "Promote the copies?")) !== true)
+    throw new UsageError("nothing was changed: confirm with --yes");
+  await io.interruptible((signal) => promoteAll(session, members, to, signal));
+  const volumes = along.length === 0 ? `The volume of ${name} is` : `The volumes of ${namesOf(members)} are`;
+  const pods = `${along.length === 0 ? "its" : "their"} pods ${left.length === 0 ? "start there" : `wait for ${namesOf(left)}`}`;
+  io.out(`${volumes} on ${to} now, and ${pods}.\n`);
+}
+
+async function memberOf(
+  session: ObjectSession,
+  placed: PlacedClaim,
+  overview: readonly ClaimOverview[],
+): Promise<Member> {
+  const { name, namespace } = placed.claim.metadata;
+  const known = overview.find((one) => one.namespace === namespace && one.name === name);
+  const isMissing = (await reportOn(session, placed.board, placed.volume))?.isMissing === true;
+  const copies = known === undefined ? [] : completeCopies(known);
+  return { ...placed, name, known, copies, isLost: known?.offlineMs !== undefined || isMissing };
+}
+
+function copyOn({ copies }: Member, board: string): Copy | undefined {
+  return copies.find(({ node }) => node === board);
+}
+
+function requireFree({ claim: { metadata }, volume }: BoundClaim): void {
+  requireReadablePlan(volume);
+  const copying = metadata.annotations?.[copyingAnnotation];
+  if (copying !== undefined)
+    throw new UsageError(`${metadata.name} is held (${copying}): wait, or remove its annotation ${copyingAnnotation}`);
+}
+
+function requirePromotable({ io }: ObjectSession, member: Member, to: string, { force }: PromoteFlags): void {
+  requireFree(member);
+  const damage = copyOn(member, to)?.damage;
+  if (damage === undefined) return;
+  if (!force) throw damagedCopy(member.name, to, damage);
+  io.err(`Warning: the copy of ${member.name} on ${to} is damaged: ${damage}\n`);
+}
+
+/** The newest one on a board that has the most copies of the group. */
+function chooseCopy(own: Member, siblings: readonly Member[], to: string | undefined): Copy | undefined {
+  const copies = own.copies.filter(({ node }) => (to ?? node) === node);
+  const [best] = ranked(copies, ({ node, isOnline, damage }) => [
+    !isOnline,
+    siblings.filter((sibling) => copyOn(sibling, node) === undefined).length,
+    damage !== undefined || siblings.some((sibling) => copyOn(sibling, node)?.damage !== undefined),
+  ]);
+  if (best === undefined || best.isOnline) return best;
+  throw new UsageError(`the copy of ${own.name} is on ${best.node}, which is offline: start it, then run this again`);
+}
+
+async function tellOfSiblings(
+  session: ObjectSession,
+  own: Member,
+  along: readonly Member[],
+  left: readonly Member[],
+  to: string,
+): Promise<void> {
+  const { io } = session;
+  const reports = copyReportsOf(await read(session, nodeResource, to));
+  const volumes = [own, ...along].map(({ volume }) => volume.metadata.name);
+  if (along.length > 0) {
+    const moment = showOneMoment(new Map(volumes.map((volume) => [volume, reports.get(volume)])))
+      ? "The copies show one moment."
+      : "The copies may be from different moments, so check that their data fits together.";
+    io.out(`${own.name} is promoted together with ${namesOf(along)}, which the same pods use. ${moment}\n`);
+  }
+  for (const { name, claim, isLost } of left) {
+    const command = isLost
+      ? `bramble backup restore claim ${name} --to ${to} --force`
+      : `bramble volume move ${name} --to ${to}`;
+    io.err(
+      `Warning: the same pods use ${name}, which has no copy on ${to}. They start when it is there, too: \`${command} -n ${claim.metadata.namespace}\`\n`,
+    );
+  }
+}
+
+/** A leader of release 0.6.0 needs a request for each volume. */
+async function promoteAll(session: ObjectSession, members: readonly Member[], to: string, signal: AbortSignal) {
+  try {
+    // Before the first request, which counts for all.
+    for (const member of members) {
+      const isDamaged = copyOn(member, to)?.damage !== undefined;
+      await request(session, member.volume, { [promoteDamagedAnnotation]: isDamaged ? to : null });
+    }
+    for (const { volume } of members) await request(session, volume, { [promoteToAnnotation]: to });
+    for (const member of members) await awaitPromotion(session, member, members, to, signal);
+  } finally {
+    // A request that stays would take effect at an unknown time.
+    for (const { volume } of members)
+      await request(session, volume, { [promoteToAnnotation]: null, [promoteDamagedAnnotation]: null });
+  }
+}
+
+async function whyNoCopy(
+  session: ObjectSession,
+  { metadata: { name, namespace = "" } }: PersistentVolumeClaim,
+  volume: PersistentVolume,
+  board: string,
+  to: string | undefined,
+): Promise<string> {
+  const nodes = await list(session, nodeResource);
+  const keepers = copyPlanOf(volume)?.keepers.filter((keeper) => (to ?? keeper) === keeper) ?? [];
+  for (const node of nodes.filter(({ metadata }) => keepers.includes(metadata.name))) {
+    const keeper = node.metadata.name;
+    if (hasUnreadableReport(node, volume.metadata.name)) return unreadableReportText(keeper);
+    const { problem } = copyReportsOf(node).get(volume.metadata.name) ?? {};
+    if (problem !== undefined) return `${keeper} may have a copy of ${name}, but cannot read it: ${problem}`;
+  }
+  const isOnline = (wanted: string) => nodes.some((node) => node.metadata.name === wanted && isReady(node));
+  if (to !== undefined) return `${to} has no complete copy of ${name}: see \`bramble volume status\``;
+  const asides = asideClaimsOf(volume, await list(session, persistentVolumeResource));
+  const aside = asides.find((one) => isOnline(one.board));
+  return `${name} has no complete copy. ${remedyWithoutCopy({ name, namespace }, aside, isOnline(board))}`;
+}
+
+function damagedCopy(name: string, board: string, damage: string): UsageError {
+  const remedy = "Use another copy or a backup, or take it as it is: run this again with --force";
+  return new UsageError(`the copy of ${name} on ${board} is damaged (${damage}). ${remedy}`);
+}
+
+function consequences(claim: ClaimOverview | undefined, { node, ageMs }: Copy, board: string, nowMs: number): string {
+  const state =
+    ageMs === undefined || claim === undefined
+      ? `${node} has not told the age of its copy yet. All changes since that copy are lost.`
+      : `The copy on ${node} has everything up to ${formatTime(nowMs - ageMs)}, ${shortDuration(ageMs)} ago.\nLost with ${board}: ${lackedText(claim, ageMs)}.`;
+  return `${state}\nIf ${board} still has its data, it puts that aside in a claim of its own. Nothing is merged or deleted.\n`;
+}
+
+async function warnOfPods(session: ObjectSession, members: readonly Member[], board: string): Promise<void> {
+  const node = await read(session, nodeResource, board);
+  for (const pod of await podsOf(session, ...members.map(({ claim }) => claim))) {
+    const warn = (text: string) => session.io.err(`Warning: pod ${pod.metadata.name} ${text}\n`);
+    if (controllerOf(pod) === undefined) warn("is deleted, and has no controller that would start it again");
+    else if (!canRun([pod], node))
+      warn(`cannot run on ${board}: change the selectors or tolerations of its controller`);
+  }
+}
+
+async function awaitPromotion(
+  session: ObjectSession,
+  { name, claim, volume: { metadata } }: Member,
+  members: readonly Member[],
+  to: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const deadlineMs = session.io.nowMs() + promotionMsMax;
+  for (;;) {
+    const volume = await insist(session, () => read(session, persistentVolumeResource, metadata.name));
+    const plan = copyPlanOf(volume);
+    if (plan?.source === to && plan.takeover === undefined) return;
+    const isRefused = plan?.source !== to && volume.metadata.annotations?.[promoteToAnnotation] === undefined;
+    // The keeper checks its copy once more before it is promoted.
+    for (const member of isRefused ? members : []) {
+      const damage = (await reportOn(session, to, member.volume))?.copy?.damage;
+      if (damage !== undefined) throw damagedCopy(member.name, to, damage);
+    }
+    if (isRefused || session.io.nowMs() > deadlineMs)
+      throw new UsageError(
+        `the copy on ${to} has not become the volume: see \`bramble describe pvc ${name} -n ${claim.metadata.namespace}\``,
+      );
+    signal.throwIfAborted();
+    await session.io.pause(askEveryMs);
+  }
+}

@@ -1,0 +1,138 @@
+/** Moves all claims off a board that is drained or removed. Claims of the same pods go to the same board. */
+
+import { ApiError } from "../../../api/api-error.ts";
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { storageClassResource } from "../../../api/kinds/storage/storage-class.ts";
+import { controllerOf } from "../../../api/meta/owner.ts";
+import { storageClassNamed } from "../../../api/rules/volumes/storage-class-name.ts";
+import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+import type { CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
+import { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { Interruption, messageOf, UsageError } from "../../../lib/errors.ts";
+import { copyPlanOf } from "../contract/copy-plan.ts";
+import { canRun, isMetered, ranked, suitedBoards } from "../contract/suited-boards.ts";
+import { type BoundClaim, siblingsOf } from "./claim-siblings.ts";
+import type { Copy } from "./copy-volume.ts";
+import { moveClaims } from "./move-claims.ts";
+import { isReady, list, read } from "./volume-requests.ts";
+import { podsOf } from "./without-pods.ts";
+
+interface Group {
+  readonly claims: readonly BoundClaim[];
+  readonly pods: readonly Pod[];
+}
+
+export interface StayingClaims extends Group {
+  readonly why: string;
+  /** `offline`: the board is. `tied`: no board can take them. `failed`: their move has. */
+  readonly cause: "offline" | "tied" | "failed";
+}
+
+export interface Departure {
+  /** Also stop pods that no controller starts again. */
+  readonly force: boolean;
+  readonly stopPods?: (pods: readonly Pod[]) => Promise<unknown>;
+  readonly deadlineMs?: number;
+}
+
+/** One group after the other, so that each application stops only for its own last pass. */
+export async function takeClaimsAlong(
+  session: ObjectSession,
+  from: string,
+  { stopPods, ...departure }: Departure,
+  copy: Copy,
+): Promise<readonly StayingClaims[]> {
+  const staying: StayingClaims[] = [];
+  for (const group of await groupsOn(session, from)) {
+    const place = await chooseBoard(session, from, group);
+    if (typeof place !== "string") {
+      staying.push({ ...group, ...place });
+      continue;
+    }
+    try {
+      const move = { ...departure, from, to: place, stopPods: async () => stopPods?.(group.pods) };
+      await moveClaims(session, group.claims, move, copy);
+    } catch (thrown) {
+      if (thrown instanceof Interruption) throw thrown;
+      staying.push({ ...group, cause: "failed", why: messageOf(thrown) });
+    }
+  }
+  return staying;
+}
+
+/** Before `bramble boards remove`. Throws `UsageError` if a board that is connected would take data along. */
+export async function rescueClaims(fleet: FleetConnection, board: string, io: CliContext, copy: Copy): Promise<void> {
+  const session = await ObjectSession.open(fleet, { ...io, out: io.err }, {});
+  const staying = await takeClaimsAlong(session, board, { force: false }, copy);
+  const obstacles = staying.filter(({ cause }) => cause !== "offline").map((one) => `${claimNames(one)}: ${one.why}`);
+  if (obstacles.length > 0) {
+    const remedy = "Move them with `bramble volume move`, or give them up with --leave-claims";
+    throw new UsageError(`${board} is not removed, because claims are left on it (${obstacles.join("; ")}). ${remedy}`);
+  }
+  for (const { claim, volume } of staying.flatMap(({ claims }) => claims)) {
+    const { namespace, name } = claim.metadata;
+    const remedy = copyPlanOf(volume)?.wasCopied
+      ? `to go on with its copy: bramble volume promote ${name} -n ${namespace}`
+      : "it has no copy: restore it from a backup";
+    io.err(`Warning: the claim ${namespace}/${name} is on ${board}, which is not connected; ${remedy}\n`);
+  }
+}
+
+export function claimNames({ claims }: Group): string {
+  return claims.map(({ claim: { metadata } }) => `${metadata.namespace}/${metadata.name}`).join(", ");
+}
+
+async function groupsOn(session: ObjectSession, board: string): Promise<readonly Group[]> {
+  const query = { labelSelector: `${boardLabel}=${board}` };
+  const volumes = await list(session, persistentVolumeResource, query).catch((thrown: unknown) => {
+    if (!(thrown instanceof ApiError && thrown.reason === "Forbidden")) throw thrown;
+    session.io.err(`Warning: claims stay on ${board}: ${thrown.message}\n`);
+    return [];
+  });
+  const groups: Group[] = [];
+  const isTaken = ({ metadata }: PersistentVolume) =>
+    groups.some(({ claims }) => claims.some(({ volume }) => volume.metadata.name === metadata.name));
+  for (const volume of volumes.filter(({ status }) => status.phase === "Bound")) {
+    if (isTaken(volume)) continue;
+    const { name = "", namespace } = volume.spec.claimRef ?? {};
+    const claim = await read(session, persistentVolumeClaimResource, name, namespace);
+    if (volumeOfClaim(claim, (named) => (named === volume.metadata.name ? volume : undefined)) === undefined) continue;
+    // The claim of an ephemeral volume ends with its pod.
+    if (claim.metadata.deletionTimestamp !== undefined || controllerOf(claim)?.kind === "Pod") continue;
+    const siblings = (await siblingsOf(session, claim)).filter((one) => one.board === board && !isTaken(one.volume));
+    const claims = [{ claim, volume }, ...siblings.filter((one) => one.claim.metadata.deletionTimestamp === undefined)];
+    groups.push({ claims, pods: await podsOf(session, ...claims.map((one) => one.claim)) });
+  }
+  return groups;
+}
+
+/** A board that has copies already needs only their last changes. */
+async function chooseBoard(
+  session: ObjectSession,
+  from: string,
+  { claims, pods }: Group,
+): Promise<string | Pick<StayingClaims, "cause" | "why">> {
+  const nodes = await list(session, nodeResource);
+  const source = nodes.find(({ metadata }) => metadata.name === from);
+  if (source === undefined || !isReady(source)) return { cause: "offline", why: `${from} is not connected` };
+  const [volumes, classes] = [await list(session, persistentVolumeResource), await list(session, storageClassResource)];
+  const [first = [], ...others] = claims.map(({ volume }) => {
+    const storageClass = storageClassNamed(volume.spec.storageClassName ?? "", classes);
+    return suitedBoards({ volume, storageClass, pods, nodes, volumes });
+  });
+  const suited = first.filter((node) => !isMetered(node) && others.every((boards) => boards.includes(node)));
+  const [best] = ranked(
+    suited.filter((node) => canRun(pods, node)),
+    ({ metadata }) => [-claims.filter(({ volume }) => copyPlanOf(volume)?.keepers.includes(metadata.name)).length],
+  );
+  if (best !== undefined) return best.metadata.name;
+  const why =
+    suited.length > 0
+      ? "its pods can run on no other board"
+      : "no other board is Ready, uncordoned and not metered, and has a disk of that size";
+  return { cause: "tied", why };
+}

@@ -1,0 +1,185 @@
+/** The commands for the trash against a real API without a leader's controllers. The test answers for the board. */
+import { beforeEach, expect, it } from "vitest";
+import { administrator, TestApi } from "../../../apiserver/testing/test-api.ts";
+import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
+import { firstPlan } from "../contract/copy-plan.ts";
+import { claimMetadataText } from "../contract/volume-origin.ts";
+
+const claims = "/api/v1/namespaces/default/persistentvolumeclaims";
+const volumes = "/api/v1/persistentvolumes";
+const beginWith = "bramble.io/begin-with";
+const origin = { namespace: "default", claim: "notes" };
+const trashed = { id: "0000000a", name: "pvc-1", origin, reason: "deleted", keepMs: 1 };
+let fleet: TestApi;
+
+const patch = (path: string, body: object) => fleet.send("PATCH", path, body, "application/merge-patch+json");
+const annotate = (path: string, annotations: object) => patch(path, { metadata: { annotations } });
+const report = (content: object) => annotate("/api/v1/nodes/b1", { "bramble.io/volumes": JSON.stringify(content) });
+
+beforeEach(async () => {
+  fleet = await TestApi.open();
+  for (const name of ["b1", "b2"]) {
+    await fleet.send("POST", "/api/v1/nodes", { metadata: { name } });
+    await patch(`/api/v1/nodes/${name}/status`, { status: { conditions: [{ type: "Ready", status: "True" }] } });
+  }
+  await report({ trash: [trashed] });
+});
+
+/** The board b1 carries out its orders. */
+async function answer(): Promise<void> {
+  const { annotations } = (await fleet.get("/api/v1/nodes/b1")).body.metadata;
+  if (annotations["bramble.io/discard"]?.includes(trashed.id)) await report({});
+  for (const { metadata } of (await fleet.get(volumes)).body.items) {
+    const id = metadata.annotations?.[beginWith];
+    if (id !== undefined) await report({ begun: [{ volume: metadata.name, id }] });
+  }
+}
+
+function run(line: string) {
+  const api = fleet.api.asTransport(administrator);
+  return brambleCommand(`volume ${line}`, { actions: { connect: async () => connectionTo(api) }, meanwhile: answer });
+}
+
+/** A claim whose data is missing. */
+async function addClaim(
+  path: string,
+  annotations: object = {},
+  { name = "notes", volume = "pv", board = "b1" } = {},
+): Promise<void> {
+  const storage = { accessModes: ["ReadWriteOnce"], storageClassName: "local" };
+  const onBoard = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: [board] }] };
+  await fleet.send("POST", volumes, {
+    metadata: { name: volume, labels: { "bramble.io/board": board }, annotations },
+    spec: {
+      ...storage,
+      capacity: { storage: "1Gi" },
+      local: { path },
+      claimRef: { namespace: "default", name },
+      nodeAffinity: { required: { nodeSelectorTerms: [onBoard] } },
+    },
+  });
+  await fleet.send("POST", claims, {
+    metadata: { name },
+    spec: { ...storage, volumeName: volume, resources: { requests: { storage: "1Gi" } } },
+  });
+  const conditions = [{ type: "bramble.io/DataMissing", status: "True" }];
+  await patch(`${claims}/${name}/status`, { status: { conditions } });
+}
+
+/** A pod uses `notes` together with `logs`, which is on that board. */
+async function addSibling(board: string): Promise<void> {
+  await addClaim("pv-logs", {}, { name: "logs", volume: "pv-logs", board });
+  const used = ["notes", "logs"].map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
+  await fleet.send("POST", "/api/v1/namespaces/default/pods", {
+    metadata: { name: "app" },
+    spec: { volumes: used, containers: [{ name: "a", image: "a" }] },
+  });
+}
+
+it("a restore ends its order, which a leader of 0.6.0 would leave on the volume", async () => {
+  expect(await run("trash restore notes")).toMatchObject({ code: 0 });
+  const [volume] = (await fleet.get(volumes)).body.items;
+  expect(Object.keys(volume.metadata.annotations)).not.toContain(beginWith);
+});
+
+it("a restore makes no claim on a board that has gone back to 0.6.0, which would start it empty", async () => {
+  await patch("/api/v1/nodes/b1/status", { status: { nodeInfo: { kubeletVersion: "v1.34.0+bramble.0.6.0" } } });
+  const { err } = await run("trash restore notes");
+  expect((await fleet.get(claims)).body.items).toEqual([]);
+  expect(err).toContain("bramble upgrade");
+});
+
+it("a restore replaces the data of a volume whose path an earlier release has written", async () => {
+  await addClaim("/var/lib/bramble/volumes/pv");
+  expect(await run("trash restore notes --replace")).toMatchObject({ code: 0, err: "" });
+});
+
+it.each(["trash restore notes --replace", "start-empty notes"])(
+  "volume %s changes nothing while the plan of copies cannot be read",
+  async (line) => {
+    await addClaim("pv", { "bramble.io/copy-plan": '{"stage": "later"}' });
+    expect(await run(line)).toMatchObject({ code: 1, err: expect.stringContaining("damaged or from a later release") });
+  },
+);
+
+it("no claim starts empty while a keeper's report cannot be read", async () => {
+  await addClaim("pv", { "bramble.io/copy-plan": JSON.stringify({ ...firstPlan("b1"), keepers: ["b2"] }) });
+  await annotate("/api/v1/nodes/b2", { "bramble.io/volume-copies": "{" });
+  const { code, err } = await run("start-empty notes");
+  expect([code, err]).toEqual([1, expect.stringContaining("b2 may have a copy")]);
+  expect(await run("start-empty notes --force")).toMatchObject({ code: 0 });
+});
+
+it("start-empty asks for a board if the volume's own was removed", async () => {
+  await addClaim("pv");
+  await fleet.send("DELETE", "/api/v1/nodes/b1");
+  expect((await run("start-empty notes")).err).toContain("--to");
+});
+
+it("the trash is emptied although a killed command has left its order", async () => {
+  await annotate("/api/v1/nodes/b1", { "bramble.io/discard": "0000000b" });
+  expect(await run("trash empty --yes")).toMatchObject({ code: 0, err: "" });
+});
+
+it("a restored clone takes its manifest again, whose data source cannot be changed", async () => {
+  const dataSource = { kind: "PersistentVolumeClaim", name: "original" };
+  const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } }, dataSource };
+  const clone = (await fleet.send("POST", claims, { metadata: { name: "notes", namespace: "default" }, spec })).body;
+  await patch(`${claims}/notes`, { metadata: { finalizers: null } });
+  await fleet.send("DELETE", `${claims}/notes`);
+  await report({ trash: [{ ...trashed, origin: { ...origin, ...JSON.parse(claimMetadataText(clone) ?? "{}") } }] });
+  expect(await run("trash restore notes")).toMatchObject({ code: 0 });
+  expect((await patch(`${claims}/notes`, { spec })).body).toMatchObject({ kind: "PersistentVolumeClaim" });
+});
+
+it("a restore says that a deleted claim reaches the trash only after its pods", async () => {
+  await report({});
+  await addClaim("pv");
+  await patch(`${claims}/notes`, { metadata: { finalizers: ["kubernetes.io/pvc-protection"] } });
+  await fleet.send("DELETE", `${claims}/notes`);
+  expect((await run("trash restore notes")).err).toContain("still being deleted");
+});
+
+it("a restore names the retained volume that has the data, which is neither in the trash nor stray", async () => {
+  await report({});
+  await addClaim("pv");
+  await patch(`${claims}/notes`, { metadata: { finalizers: null } });
+  await fleet.send("DELETE", `${claims}/notes`);
+  await patch(`${volumes}/pv/status`, { status: { phase: "Released" } });
+  expect((await run("trash restore notes")).err).toContain(
+    `kubectl patch pv pv -p '{"spec": {"claimRef": {"uid": null}}}'`,
+  );
+});
+
+it("volume status names the missing rights, where the voters answer that there is no such path", async () => {
+  expect(await run("status")).toMatchObject({ code: 1, err: expect.stringContaining("administrator's rights") });
+});
+
+it("a restore offers the copy in another trash while the volume's board is offline", async () => {
+  const copy = { ...trashed, id: "0000000c", isCopy: true };
+  await annotate("/api/v1/nodes/b2", { "bramble.io/volumes": JSON.stringify({ trash: [copy] }) });
+  await patch("/api/v1/nodes/b1/status", { status: { conditions: [{ type: "Ready", status: "Unknown" }] } });
+  expect((await run("trash restore notes")).err).toContain("`bramble volume trash restore 0000000c`");
+});
+
+it.each([
+  ["b1", ""],
+  ["b2", expect.stringContaining("`bramble volume move notes -n default --to b2`")],
+])("a restore on b1 tells whether its pods can start, whose other claim is on %s", async (board, err) => {
+  await addSibling(board);
+  expect(await run("trash restore notes")).toMatchObject({ code: 0, err });
+});
+
+it("start-empty warns if the pods' other claim is on another board", async () => {
+  await addClaim("pv");
+  await addSibling("b2");
+  const { out, err } = await run("start-empty notes");
+  expect(out).not.toContain("its pods start");
+  expect(err).toContain("`bramble volume move notes -n default --to b2`");
+});
+
+it("a restore does not turn to the claim's former board if that was removed", async () => {
+  await addClaim("pv", {}, { board: "b2" });
+  await fleet.send("DELETE", "/api/v1/nodes/b2");
+  expect(await run("trash restore notes --replace")).toMatchObject({ code: 0, err: "" });
+});

@@ -1,0 +1,77 @@
+/** Registers the commands of `bramble volume` for data that has lost its claim, and for claims that have lost their data. */
+import type { Command } from "commander";
+import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/object-options.ts";
+import { administratorOptions } from "../../../cli/shared-options.ts";
+import { type StartEmptyFlags, startEmpty } from "./begin-volume.ts";
+import { type ClaimFlags, claimDirectory } from "./claim-directory.ts";
+import type { Copy } from "./copy-volume.ts";
+import { discardStray, type EmptyFlags, emptyTrash } from "./discard-directories.ts";
+import {
+  findInTrash,
+  findStray,
+  readStrays,
+  readTrash,
+  straysTable,
+  trashTable,
+  untilTrashed,
+} from "./loose-directories.ts";
+import { forceText } from "./without-pods.ts";
+
+export function addTrashCommands(volume: Command, open: Open, copyOf: (flags: Flags) => Copy): void {
+  const trash = volume.command("trash").description("the data of deleted claims, which boards keep for a while");
+  onlyNamespace(trash.command("list").description("show the trash of all boards")).action(async (flags: Flags) => {
+    const session = await open(flags);
+    const entries = (await readTrash(session)).filter(
+      ({ origin }) => flags.namespace === undefined || origin?.namespace === flags.namespace,
+    );
+    session.io.out(entries.length === 0 ? "The trash is empty.\n" : trashTable(entries, session.io.nowMs()));
+  });
+  claimingCommand(trash.command("restore").description("bring a deleted claim back, with its data"))
+    .argument("<claim>", "its name, or an ID from the list")
+    .action(async (name: string, flags: Flags & ClaimFlags) => {
+      const session = await open(flags);
+      const namespace = session.namespace ?? "default";
+      await untilTrashed(session, name, namespace);
+      const entry = await findInTrash(session, name, namespace);
+      await claimDirectory(session, entry, flags, copyOf(flags));
+    });
+  onlyNamespace(trash.command("empty").description("remove data from the trash for good"))
+    .argument("[ids...]", "IDs from the list; by default all")
+    .option("--board <board>", "only that of this board")
+    .option("--yes", "do not ask", false)
+    .action(async (ids: string[], flags: Flags & EmptyFlags) => emptyTrash(await open(flags), ids, flags));
+
+  administratorOptions(volume.command("strays").description("show the directories that no volume names")).action(
+    async (flags: Flags) => {
+      const session = await open(flags);
+      const strays = await readStrays(session);
+      session.io.out(strays.length === 0 ? "No board has a stray directory.\n" : straysTable(strays));
+    },
+  );
+  claimingCommand(volume.command("adopt").description("give a stray directory a claim"))
+    .argument("<id>", "from `bramble volume strays`")
+    .action(async (id: string, flags: Flags & ClaimFlags) => {
+      const session = await open(flags);
+      await claimDirectory(session, findStray(await readStrays(session), id), flags, copyOf(flags));
+    });
+  administratorOptions(volume.command("discard").description("move a stray directory to the trash"))
+    .argument("<id>", "from `bramble volume strays`")
+    .action(async (id: string, flags: Flags) => discardStray(await open(flags), id));
+  namespacedCommand(volume.command("start-empty").description("let a claim whose data is missing begin again, empty"))
+    .argument("<claim>")
+    .option("--to <board>", "the board that gets the volume, if its own was removed")
+    .option("--force", "also if a board has a copy, which is then overwritten", false)
+    .action(async (claim: string, flags: Flags & StartEmptyFlags) => startEmpty(await open(flags), claim, flags));
+}
+
+function onlyNamespace(command: Command): Command {
+  return administratorOptions(command).option("-n, --namespace <namespace>", "only that of this namespace");
+}
+
+function claimingCommand(command: Command): Command {
+  return administratorOptions(command)
+    .option("-n, --namespace <namespace>", "namespace of the claim; with an ID, by default its former one")
+    .option("--as <name>", "the claim's name; by default its former one")
+    .option("--replace", "if the claim exists: stop its pods, and move its present data to the trash", false)
+    .option("--force", forceText, false);
+}

@@ -1,0 +1,129 @@
+/** `bramble volume verify`: has each keeper compare its copy with the volume and repair it, and prints what they found. */
+import { type Node, nodeResource } from "../../../api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import { verifyAnnotation } from "../../../api/volume-names.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { isBeforeVerifiedCopies } from "../../upgrades/contract/release-features.ts";
+import { copyPlanOf } from "../contract/copy-plan.ts";
+import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../contract/copy-report.ts";
+import { type BoundClaim, siblingsOf } from "./claim-siblings.ts";
+import { claimCalled, requireReady, volumeOf } from "./copy-volume.ts";
+import { askEveryMs, insist, isReady, list, read, request, requireReadablePlan } from "./volume-requests.ts";
+
+interface Result {
+  readonly isSound: boolean;
+  readonly text: string;
+}
+
+interface Question {
+  /** The claim's name and namespace, as commands take them. */
+  readonly claim: string;
+  readonly volume: PersistentVolume;
+  readonly siblings: readonly BoundClaim[];
+  readonly id: string;
+}
+
+export async function verifyCopies(session: ObjectSession, name: string): Promise<void> {
+  const { io } = session;
+  const claim = await claimCalled(session, name);
+  const { volume, board } = await volumeOf(session, claim);
+  requireReadablePlan(volume);
+  const keepers = copyPlanOf(volume)?.keepers ?? [];
+  if (keepers.length === 0) throw new UsageError(`${name} has no copy: see \`bramble volume status\``);
+  await requireReady(session, board);
+  const siblings = await siblingsOf(session, claim);
+  const question = { claim: `${name} -n ${claim.metadata.namespace}`, volume, siblings, id: String(io.nowMs()) };
+  io.err(`comparing ${name} on ${board} with ${keepers.join(" and ")}, while its pods run\n`);
+  let areSound = true;
+  await io.interruptible(async (signal) => {
+    await request(session, volume, { [verifyAnnotation]: question.id });
+    try {
+      for (const keeper of keepers) {
+        const { isSound, text } = await awaitResult(session, question, keeper, signal);
+        io.out(`${text}\n`);
+        areSound &&= isSound;
+      }
+    } finally {
+      await withdraw(session, question);
+    }
+  });
+  if (!areSound) throw new UsageError(`the check of ${name} has not passed: see above`);
+}
+
+/** Another command may have asked since. */
+async function withdraw(session: ObjectSession, { volume, id }: Question): Promise<void> {
+  const { metadata } = await insist(session, () => read(session, persistentVolumeResource, volume.metadata.name));
+  if (metadata.annotations?.[verifyAnnotation] === id) await request(session, volume, { [verifyAnnotation]: null });
+}
+
+async function awaitResult(
+  session: ObjectSession,
+  question: Question,
+  keeper: string,
+  signal: AbortSignal,
+): Promise<Result> {
+  for (;;) {
+    const result = await insist(session, () => readResult(session, question, keeper));
+    if (result !== undefined) return result;
+    signal.throwIfAborted();
+    await session.io.pause(2 * askEveryMs);
+  }
+}
+
+async function readResult(session: ObjectSession, question: Question, keeper: string): Promise<Result | undefined> {
+  const { name } = question.volume.metadata;
+  const volume = await read(session, persistentVolumeResource, name);
+  const plan = copyPlanOf(volume);
+  const nodeNamed = async (board = "") =>
+    (await list(session, nodeResource, { fieldSelector: `metadata.name=${board}` }))[0];
+  const source = await nodeNamed(plan?.source);
+  const target = await nodeNamed(keeper);
+  const unchecked = (why: string) => ({ isSound: false, text: `The copy on ${keeper} was not checked: ${why}.` });
+  if (plan?.keepers.includes(keeper) !== true) return { isSound: true, text: `${keeper} no longer keeps a copy.` };
+  if (target === undefined || !isReady(target)) return unchecked(`${keeper} is not connected`);
+  const { copy, problem } = copyReportsOf(target).get(name) ?? {};
+  if (copy?.verified?.includes(question.id)) {
+    if (copy.damage !== undefined)
+      return { isSound: false, text: `The copy on ${keeper} is damaged (${copy.damage}): check that board's disk.` };
+    if (copy.sourceDamage !== undefined) {
+      const remedy = `To go on with the copy on ${keeper}: bramble volume move ${question.claim} --to ${keeper}`;
+      return { isSound: false, text: `The volume on ${plan.source} is damaged (${copy.sourceDamage}). ${remedy}` };
+    }
+    const state = copy.repaired === undefined ? "is sound" : `was damaged, and is repaired: ${copy.repaired}`;
+    return { isSound: true, text: `The copy on ${keeper} ${state}.` };
+  }
+  if (isBeforeVerifiedCopies(target)) return unchecked(`upgrade ${keeper} to release 0.7.0 or later`);
+  if (source === undefined || !isReady(source)) return unchecked(`${plan.source} is not connected`);
+  if (volume.metadata.annotations?.[verifyAnnotation] !== question.id) return unchecked("another check has begun");
+  if (plan.stage !== undefined) return unchecked("another command holds the claim; try again when it has ended");
+  const unreadable = [source, target].find((node) => hasUnreadableReport(node, name));
+  if (unreadable !== undefined) return unchecked(unreadableReportText(unreadable.metadata.name));
+  const sent = copyReportsOf(source).get(name);
+  if (sent?.isMissing) return unchecked(`${plan.source} no longer has the volume's directory`);
+  const failure = sent?.failures?.find((one) => one.keeper === keeper)?.message ?? sent?.problem ?? problem;
+  if (failure !== undefined) return unchecked(failure);
+  for (const sibling of plan.group?.keepers.includes(keeper) ? question.siblings : []) {
+    const why = await whyGroupWaits(session, sibling, source, keeper);
+    if (why !== undefined) return unchecked(`it is copied together with ${sibling.claim.metadata.name}, ${why}`);
+  }
+  return undefined;
+}
+
+/** The source starts no pass of a group while it cannot send one of its volumes. */
+async function whyGroupWaits(
+  session: ObjectSession,
+  sibling: BoundClaim,
+  source: Node,
+  keeper: string,
+): Promise<string | undefined> {
+  const { name } = sibling.volume.metadata;
+  const volume = await new ApiClient(session.api).find(persistentVolumeResource, { name });
+  const plan = volume && copyPlanOf(volume);
+  if (plan?.source !== source.metadata.name || !plan.group?.keepers.includes(keeper)) return undefined;
+  if (plan.stage !== undefined) return "which another command holds; try again when it has ended";
+  const { isMissing, problem } = copyReportsOf(source).get(name) ?? {};
+  if (isMissing) return "whose directory is missing: see the conditions of that claim";
+  return problem === undefined ? undefined : `which fails: ${problem}`;
+}

@@ -1,0 +1,101 @@
+/** Registers `bramble volume`. */
+
+import type { Command } from "commander";
+import type { AdministratorFiles, CliActions, CliContext, VolumeCopyRequest } from "../../../cli/cli-actions.ts";
+import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/object-options.ts";
+import { administratorOptions } from "../../../cli/shared-options.ts";
+import { lossesTable, readOverview } from "./claim-losses.ts";
+import { type Copy, restoreVolume, saveVolume } from "./copy-volume.ts";
+import { type Move, moveVolume } from "./move-claims.ts";
+import { type PromoteFlags, promoteCopy } from "./promote-copy.ts";
+import { addTrashCommands } from "./trash-commands.ts";
+import { verifyCopies } from "./verify-copies.ts";
+import { forceText } from "./without-pods.ts";
+
+const progressEveryMs = 5_000;
+
+export function addVolumeCommands(program: Command, actions: CliActions, io: CliContext, open: Open): void {
+  const volume = program
+    .command("volume")
+    .description("move, save and restore the data of PersistentVolumeClaims, and use their copies");
+  administratorOptions(
+    volume
+      .command("status")
+      .description("show the copies and backups of claims and hostPaths, and what is lost with their boards"),
+  ).action(async (flags: Flags) => {
+    io.out(lossesTable(await readOverview(await open(flags))) ?? "No claim has a volume on a board.\n");
+  });
+  namespacedCommand(volume.command("verify").description("compare a claim's copies with its volume, and repair them"))
+    .argument("<claim>")
+    .action(async (claim: string, flags: Flags) => verifyCopies(await open(flags), claim));
+  namespacedCommand(
+    volume.command("promote").description("make a claim's copy its volume, after the loss of its board"),
+  )
+    .argument("<claim>")
+    .option("--to <board>", "the board whose copy is used; by default the one with the newest")
+    .option("--yes", "do not ask", false)
+    .option(
+      "--force",
+      "also a damaged copy, and also while the claim's board is online: go back to the state of the copy",
+      false,
+    )
+    .action(async (claim: string, flags: Flags & PromoteFlags) => promoteCopy(await open(flags), claim, flags));
+  namespacedCommand(volume.command("move").description("move a claim's data to another board, and its pods with it"))
+    .argument("<claim>")
+    .requiredOption("--to <board>", "the board that gets the data")
+    .option(
+      "--archive",
+      "send it through a voter, with the pods stopped meanwhile; needs no tunnel between the boards",
+      false,
+    )
+    .option("--force", forceText, false)
+    .action(async (claim: string, flags: Flags & Pick<Move, "to" | "archive" | "force">) =>
+      moveVolume(await open(flags), claim, flags, copyWith(actions, flags, io)),
+    );
+  namespacedCommand(volume.command("save").description("write a claim's data to a tar file; its pods stop meanwhile"))
+    .argument("<claim>")
+    .argument("<file>", "a new file")
+    .option("--live", "leave the pods running; files that change meanwhile may be inconsistent", false)
+    .option("--partial", "skip what cannot be read, as on a failing card", false)
+    .option("--force", forceText, false)
+    .action(
+      async (
+        claim: string,
+        file: string,
+        flags: Flags & { readonly live: boolean; readonly partial: boolean; readonly force: boolean },
+      ) => {
+        await actions.checkVolumeFile(file, "save");
+        await saveVolume(await open(flags), claim, file, flags, copyWith(actions, flags, io));
+      },
+    );
+  namespacedCommand(volume.command("restore").description("replace a claim's data by that of a tar file"))
+    .argument("<claim>")
+    .argument("<file>", "a file written by `bramble volume save`, or any tar file")
+    .option("--to <board>", "the board that gets the data; by default the one that has the volume")
+    .option("--force", forceText, false)
+    .action(async (claim: string, file: string, flags: Flags & { readonly to?: string; readonly force: boolean }) => {
+      await actions.checkVolumeFile(file, "restore");
+      await restoreVolume(await open(flags), claim, file, flags, copyWith(actions, flags, io));
+    });
+  addTrashCommands(volume, open, (flags) => copyWith(actions, flags, io));
+}
+
+export function copyWith(actions: CliActions, flags: AdministratorFiles, io: CliContext): Copy {
+  return async (request: VolumeCopyRequest, signal: AbortSignal) => {
+    let saidMs = io.nowMs();
+    return actions.copyVolume(
+      flags,
+      request,
+      (bytes, of) => {
+        if (io.nowMs() - saidMs < progressEveryMs) return;
+        saidMs = io.nowMs();
+        io.err(`copied ${megabytes(bytes)} of about ${megabytes(Math.max(bytes, of))} MB\n`);
+      },
+      signal,
+    );
+  };
+}
+
+function megabytes(bytes: number): string {
+  return (bytes / 1e6).toFixed(0);
+}

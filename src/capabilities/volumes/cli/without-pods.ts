@@ -1,0 +1,135 @@
+/** Stops the pods that use a claim while its data is copied. */
+import { nodeResource } from "../../../api/kinds/node.ts";
+import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "../../../api/kinds/pod.ts";
+import { isPodFinished } from "../../../api/kinds/pod-state.ts";
+import { controllerOf } from "../../../api/meta/owner.ts";
+import { claimsOfPod } from "../../../api/pod-claims.ts";
+import { copyingAnnotation } from "../../../api/volume-names.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { plainList } from "../../../cli/objects/plain-object.ts";
+import { isNotFound } from "../../../client/refusal.ts";
+import { objectPath } from "../../../client/resource-path.ts";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { annotate, askEveryMs, insist, isReady, patiently, read } from "./volume-requests.ts";
+
+export interface VolumeFlags {
+  /** Also stop pods that nobody starts again, and pods of boards that are away. */
+  readonly force: boolean;
+}
+
+export const forceText = "also stop pods that no controller starts again, and pods of boards that will not come back";
+
+interface Reason {
+  /** Shown with pods that wait. */
+  readonly why: string;
+  /** Where the pods will run. */
+  readonly board?: string;
+  /** The claim is not released afterwards: its volume has no data until somebody else does that. */
+  readonly outlasts?: boolean;
+}
+
+/**
+ * Stops the pods that use the claim while `action` runs, also if it fails or is interrupted. Controllers start them
+ * again afterwards.
+ */
+export function withoutPods<T>(
+  session: ObjectSession,
+  claim: PersistentVolumeClaim,
+  reason: Reason,
+  flags: VolumeFlags,
+  action: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  return withoutPodsOfAll(session, [claim], reason, flags, action);
+}
+
+/** The same for several claims of one namespace, with one stop of each pod. */
+export async function withoutPodsOfAll<T>(
+  session: ObjectSession,
+  claims: readonly PersistentVolumeClaim[],
+  reason: Reason,
+  flags: VolumeFlags,
+  action: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  return session.io.interruptible(async (signal) => {
+    const pods = await podsOf(session, ...claims);
+    for (const pod of pods) requireMovable(pod, reason, flags);
+    const away = await Promise.all(pods.map((pod) => isOnAbsentBoard(session, pod, flags)));
+    const held: PersistentVolumeClaim[] = [];
+    try {
+      for (const claim of claims) {
+        await annotate(session, claim, { [copyingAnnotation]: reason.why });
+        held.push(claim);
+      }
+      await Promise.all(pods.map((pod, index) => stopPod(session, pod, away[index] === true, signal)));
+      return await patiently(session, signal, () => action(signal));
+    } finally {
+      if (reason.outlasts !== true) for (const claim of held) await release(session, claim);
+    }
+  });
+}
+
+/** Lets pods use the claim again. */
+export async function release(session: ObjectSession, claim: PersistentVolumeClaim): Promise<void> {
+  const { name, namespace } = claim.metadata;
+  await insist(session, () => annotate(session, claim, { [copyingAnnotation]: null })).catch((thrown: unknown) => {
+    if (isNotFound(thrown)) return;
+    const command = `bramble annotate pvc ${name} -n ${namespace} ${copyingAnnotation}-`;
+    session.io.err(`Warning: pods still wait for ${name} (${messageOf(thrown)}): release it with \`${command}\`\n`);
+  });
+}
+
+/** The pods that use any of the claims, which are of one namespace. */
+export async function podsOf(
+  session: ObjectSession,
+  ...claims: readonly PersistentVolumeClaim[]
+): Promise<readonly Pod[]> {
+  const path = `/api/v1/namespaces/${claims[0]?.metadata.namespace}/pods`;
+  const { items } = plainList(await session.ask({ method: "GET", path }));
+  return items
+    .map((item) => podResource.schema.parse(item))
+    .filter((pod) => !isPodFinished(pod))
+    .filter((pod) => claimsOfPod(pod).some(({ name }) => claims.some(({ metadata }) => metadata.name === name)));
+}
+
+/** Throws `UsageError` for a pod that would not start again. */
+export function requireMovable(pod: Pod, { board }: Reason, { force }: VolumeFlags): void {
+  const { name } = pod.metadata;
+  if (controllerOf(pod) === undefined && !force) {
+    throw new UsageError(`pod ${name} has no controller that would start it again: delete it first, or use --force`);
+  }
+  const chosen = pod.spec.nodeSelector?.["kubernetes.io/hostname"];
+  if (board !== undefined && chosen !== undefined && chosen !== board) {
+    throw new UsageError(`pod ${name} runs only on ${chosen}: change the nodeSelector of its controller first`);
+  }
+}
+
+/** Throws `UsageError` for such a pod, unless it is to be stopped by force. */
+async function isOnAbsentBoard(
+  session: ObjectSession,
+  { metadata: { name }, spec }: Pod,
+  { force }: VolumeFlags,
+): Promise<boolean> {
+  const board = spec.nodeName === undefined ? undefined : await read(session, nodeResource, spec.nodeName);
+  const isAway = board !== undefined && !isReady(board);
+  if (isAway && !force) {
+    const where = `pod ${name} is on board ${spec.nodeName}, which is not connected`;
+    throw new UsageError(`${where}: start the board, or use --force if it will not come back`);
+  }
+  return isAway;
+}
+
+async function stopPod(session: ObjectSession, { metadata }: Pod, isAway: boolean, signal: AbortSignal): Promise<void> {
+  const { name, namespace, uid } = metadata;
+  const path = objectPath(podResource, { name, ...(namespace && { namespace }) });
+  const body = { preconditions: { uid }, ...(isAway && { gracePeriodSeconds: 0 }) };
+  const reply = await session.reply({ method: "DELETE", path, body });
+  if (reply.status >= 400 && reply.status !== 404) throw new UsageError(`pod ${name} cannot be stopped`);
+  for (;;) {
+    const now = await session.reply({ method: "GET", path });
+    if (now.status === 404 || podResource.schema.safeParse(now.body).data?.metadata.uid !== uid) break;
+    signal.throwIfAborted();
+    await session.io.pause(askEveryMs);
+  }
+  session.io.err(`pod/${name} stopped\n`);
+}

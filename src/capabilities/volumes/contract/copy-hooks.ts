@@ -1,0 +1,51 @@
+/** Commands that a pod's annotations ask for around each copy or backup of its claims. */
+
+import { afterCopyAnnotation, beforeCopyAnnotation } from "../../../api/volume-names.ts";
+import { durationMsOf } from "../../../lib/duration-text.ts";
+
+/** By default the pod's first container. */
+const hookContainerAnnotation = "bramble.io/copy-hook-container";
+const hookTimeoutAnnotation = "bramble.io/copy-hook-timeout";
+
+const defaultTimeoutMs = 30_000;
+const timeoutMsMax = 600_000;
+
+export interface CopyHooks {
+  readonly container: string;
+  readonly before: readonly string[] | undefined;
+  readonly after: readonly string[] | undefined;
+  readonly timeoutMs: number;
+}
+
+interface HookedPod {
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
+  readonly spec: { readonly containers: readonly { readonly name: string }[] };
+}
+
+/** Throws for an annotation that cannot be read. */
+export function copyHooksOf({ metadata: { annotations = {} }, spec }: HookedPod): CopyHooks {
+  const textOf = (key: string) => annotations[key]?.trim() || undefined;
+  const timeout = textOf(hookTimeoutAnnotation);
+  const timeoutMs = timeout === undefined ? defaultTimeoutMs : (durationMsOf(timeout) ?? 0);
+  if (timeoutMs === 0 || timeoutMs > timeoutMsMax)
+    throw new Error(`the annotation ${hookTimeoutAnnotation} must be a time from 1s to 10m, such as 30s`);
+  return {
+    container: textOf(hookContainerAnnotation) ?? spec.containers[0]?.name ?? "",
+    before: commandOf(beforeCopyAnnotation, textOf(beforeCopyAnnotation)),
+    after: commandOf(afterCopyAnnotation, textOf(afterCopyAnnotation)),
+    timeoutMs,
+  };
+}
+
+/** A JSON list is a program with its arguments; any other text is for the container's shell. */
+function commandOf(key: string, text: string | undefined): readonly string[] | undefined {
+  if (text === undefined) return undefined;
+  if (!/^\[\s*"[^"]*"\s*[,\]]/.test(text)) return ["/bin/sh", "-c", text];
+  try {
+    const words: unknown[] = JSON.parse(text);
+    if (words.every((word) => typeof word === "string")) return words;
+  } catch {
+    // Reported below, like a list of other things.
+  }
+  throw new Error(`the annotation ${key} must be a shell command, or a JSON list such as ["redis-cli", "save"]`);
+}

@@ -1,0 +1,109 @@
+/**
+ * What the leader has decided about a volume's copies. It stands on the PersistentVolume, so that one write changes both
+ * the volume's board and the roles of all others (`docs/design/claim-copies.md`).
+ */
+import { z } from "zod";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+import { jsonOf } from "../../../lib/json-of.ts";
+import { memoize } from "../../../lib/memoize.ts";
+
+export const copyPlanAnnotation = "bramble.io/copy-plan";
+
+const names = z.array(z.string()).readonly();
+
+const formerSchema = z.object({
+  board: z.string(),
+  /** The first epoch in which its directory is not the volume. */
+  epoch: z.int(),
+  /** `remove` only after a move, which has taken all of it along. */
+  fate: z.enum(["aside", "remove"]),
+});
+export type FormerBoard = z.infer<typeof formerSchema>;
+
+const copyPlanSchema = z.object({
+  /** The board with the volume. */
+  source: z.string(),
+  /** Increases whenever `source` changes. */
+  epoch: z.int(),
+  intervalMs: z.int().positive(),
+  mayBeEmpty: z.boolean(),
+  /** The claim's further settings. They stand in for those of a StorageClass that is missing. Absent before 0.7.0. */
+  asked: z.object({ copies: z.int(), boards: names, promoteAfterMs: z.int().optional() }).optional(),
+  /** The boards that keep a copy. */
+  keepers: names,
+  /** The boards that remove theirs. */
+  dropped: names,
+  former: z.array(formerSchema).readonly(),
+  /** There has been a copy, so the volume must not begin empty. */
+  wasCopied: z.boolean(),
+  /**
+   * Until `source` has made the volume of its copy. `from` still has the data from before. The claims `along` change to
+   * the same board, or none does.
+   */
+  takeover: z.object({ from: z.string().optional(), along: names.optional() }).optional(),
+  /** The other claims of the same pods, and the keepers to which this volume is sent together with theirs. */
+  group: z.object({ claims: names, keepers: names }).optional(),
+  /**
+   * `held`: a command replaces or reads the data, and nothing is copied. `lastPass`: the pods have stopped for a move.
+   * `choosing`: the keepers take nothing more, and tell how old their copies are.
+   */
+  stage: z.enum(["held", "lastPass", "choosing"]).optional(),
+  /** Increases with each stage. A board's answer names it. */
+  round: z.int(),
+  moveTo: z.string().optional(),
+  /** Keepers that have failed, and are chosen last. */
+  passedOver: names,
+  /** Keepers whose copies were stale while the source still ran. Only a person promotes them. */
+  behind: names,
+  /** Keepers that verify their copies, so that another one can be given up. */
+  verifying: names.optional(),
+});
+export type CopyPlan = Readonly<z.infer<typeof copyPlanSchema>>;
+
+/** Undefined also for a plan that cannot be read: see `hasUnreadablePlan`. */
+export const copyPlanOf = memoize(({ metadata }: PersistentVolume): CopyPlan | undefined => {
+  const text = metadata.annotations?.[copyPlanAnnotation];
+  return text === undefined ? undefined : copyPlanSchema.safeParse(jsonOf(text)).data;
+});
+
+/** The plan is damaged, or from a later release. Nothing may be decided about such a volume. */
+export function hasUnreadablePlan(volume: PersistentVolume): boolean {
+  return volume.metadata.annotations?.[copyPlanAnnotation] !== undefined && copyPlanOf(volume) === undefined;
+}
+
+export function unreadablePlanText(volume: string): string {
+  return `the annotation ${copyPlanAnnotation} of persistentvolume ${volume} is damaged or from a later release, so the volume and its copies stay as they are. Upgrade all boards and this command to the same release, or undo the change of the annotation`;
+}
+
+/** The plan of a volume without copies. The leader adds the claim's settings. */
+export function firstPlan(source: string): CopyPlan {
+  const nobody = { keepers: [], dropped: [], former: [], passedOver: [], behind: [] };
+  return { source, epoch: 1, round: 0, intervalMs: 300_000, mayBeEmpty: false, wasCopied: false, ...nobody };
+}
+
+/** The boards besides the source that have something to do. */
+export function boardsOfPlan(plan: CopyPlan | undefined): readonly string[] {
+  return plan === undefined ? [] : [...plan.keepers, ...plan.dropped, ...plan.former.map(({ board }) => board)];
+}
+
+/** One pass may fail, and the next one may take a while. */
+export function staleAfterMs({ intervalMs }: Pick<CopyPlan, "intervalMs">): number {
+  return 2 * intervalMs + 60_000;
+}
+
+/** The name of the volume, or of the claim, that gets the data which a former board has put aside. */
+export function asideName(name: string, { board, epoch }: Pick<FormerBoard, "board" | "epoch">): string {
+  return `${name}-aside-${board}-${epoch}`;
+}
+
+/** Why no container of this board may begin to use the volume now. */
+export function whyWithheld(volume: PersistentVolume, board: string | undefined): string | undefined {
+  const plan = copyPlanOf(volume);
+  if (hasUnreadablePlan(volume)) return `cannot be used: ${unreadablePlanText(volume.metadata.name)}`;
+  if (plan === undefined) return undefined;
+  const owner = volume.metadata.labels?.[boardLabel];
+  if (owner !== board) return `is on the board ${owner} now`;
+  if (plan.stage === "lastPass") return `is moving to ${plan.moveTo}`;
+  return plan.takeover === undefined ? undefined : "is being made of its copy";
+}

@@ -1,0 +1,38 @@
+import { expect, it } from "vitest";
+import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
+import { parseOrRefuse } from "../../../api/parse-object.ts";
+import { copySettingsOf } from "./copy-settings.ts";
+
+const claimWith = (annotations: Record<string, string>) =>
+  parseOrRefuse(persistentVolumeClaimResource, {
+    metadata: { name: "data", namespace: "default", annotations },
+    spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+  });
+
+it("a claim's annotations take precedence over its class's, in any case and with spaces", () => {
+  const ofClass = { "bramble.io/copies": "2", "bramble.io/copy-interval": "1h", "bramble.io/promote-after": "5m" };
+  const own = {
+    "bramble.io/copies": "",
+    "bramble.io/copy-interval": " 1H30m\r\n",
+    "bramble.io/promote-after": "Never",
+  };
+  expect(copySettingsOf(claimWith(own), { metadata: { annotations: ofClass } })).toMatchObject({
+    copies: 2,
+    intervalMs: 5_400_000,
+    promoteAfterMs: undefined,
+  });
+});
+
+it.each([
+  ["copies", "yes", 'from "0" to "5"'],
+  ["copies", "6", 'from "0" to "5"'],
+  ["copy-interval", "300", "such as 5m"],
+  ["copy-interval", "1s", "from 10s to 7d"],
+  ["promote-after", "true", 'or "never"'],
+  ["copy-boards", "b1 b2", "commas"],
+  ["copy-empty", "1", '"true" or "false"'],
+])("bramble.io/%s: %j is refused", (key, text, rule) => {
+  expect(persistentVolumeClaimResource.validateSubmitted?.(claimWith({ [`bramble.io/${key}`]: text }))).toMatchObject([
+    { field: `metadata.annotations[bramble.io/${key}]`, message: expect.stringContaining(rule) },
+  ]);
+});

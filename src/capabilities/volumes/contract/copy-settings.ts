@@ -1,0 +1,100 @@
+/** The annotations by which a claim, or its StorageClass for all its claims, asks for copies on other boards. */
+
+import { type Cause, invalid } from "../../../api/validation/cause.ts";
+import { durationMsOf } from "../../../lib/duration-text.ts";
+
+export const copiedClassName = "local-copied";
+export const copiesAnnotation = "bramble.io/copies";
+export const copyBoardsAnnotation = "bramble.io/copy-boards";
+export const copyEmptyAnnotation = "bramble.io/copy-empty";
+const intervalAnnotation = "bramble.io/copy-interval";
+const promoteAfterAnnotation = "bramble.io/promote-after";
+
+/** The condition of a claim that asks for copies: True while they are current. */
+export const copiedCondition = "bramble.io/Copied";
+
+export interface CopySettings {
+  readonly copies: number;
+  readonly intervalMs: number;
+  /** Undefined if only a person promotes a copy. */
+  readonly promoteAfterMs: number | undefined;
+  /** The only boards that may keep a copy; empty for any. */
+  readonly boards: readonly string[];
+  /** An empty volume may replace a copy that has files. */
+  readonly mayBeEmpty: boolean;
+}
+
+interface Annotated {
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
+}
+
+interface Setting<T> {
+  readonly key: string;
+  readonly rule: string;
+  /** Undefined for a text against the rule. */
+  read(text: string): T | undefined;
+}
+
+function timeOf(text: string): number | undefined {
+  const ms = durationMsOf(text) ?? 0;
+  return ms >= 10_000 && ms <= 7 * 86_400_000 ? ms : undefined;
+}
+
+const copies: Setting<number> = {
+  key: copiesAnnotation,
+  rule: 'must be the number of copies on other boards, from "0" to "5"',
+  read: (text) => (/^[0-5]$/.test(text) ? Number(text) : undefined),
+};
+const interval: Setting<number> = {
+  key: intervalAnnotation,
+  rule: "must be a time from 10s to 7d, such as 5m",
+  read: timeOf,
+};
+const promoteAfter: Setting<number> = {
+  key: promoteAfterAnnotation,
+  rule: 'must be a time from 10s to 7d, such as 2m, or "never"',
+  read: (text) => (text === "never" ? 0 : timeOf(text)),
+};
+const boards: Setting<readonly string[]> = {
+  key: copyBoardsAnnotation,
+  rule: "must be names of boards with commas between them, such as shed,kitchen",
+  read: (text) => (/^[a-z0-9-]+( *, *[a-z0-9-]+)*$/.test(text) ? text.split(/ *, */) : undefined),
+};
+const mayBeEmpty: Setting<boolean> = {
+  key: copyEmptyAnnotation,
+  rule: 'must be "true" or "false"',
+  read: (text) => (text === "true" || text === "false" ? text === "true" : undefined),
+};
+
+/** An empty value counts as absent. */
+function textOf(object: Annotated | undefined, key: string): string | undefined {
+  return object?.metadata.annotations?.[key]?.trim().toLowerCase() || undefined;
+}
+
+export const noCopies: CopySettings = {
+  copies: 0,
+  intervalMs: 300_000,
+  promoteAfterMs: undefined,
+  boards: [],
+  mayBeEmpty: false,
+};
+
+/** The claim's annotations take precedence. `unset` applies where neither has one. */
+export function copySettingsOf(claim: Annotated, storageClass: Annotated | undefined, unset = noCopies): CopySettings {
+  const of = <T>({ key, read }: Setting<T>) => read(textOf(claim, key) ?? textOf(storageClass, key) ?? "");
+  return {
+    copies: of(copies) ?? unset.copies,
+    intervalMs: of(interval) ?? unset.intervalMs,
+    promoteAfterMs: (of(promoteAfter) ?? unset.promoteAfterMs) || undefined,
+    boards: of(boards) ?? unset.boards,
+    mayBeEmpty: of(mayBeEmpty) ?? unset.mayBeEmpty,
+  };
+}
+
+export function validateCopySettings(object: Annotated): Cause[] {
+  return [copies, interval, promoteAfter, boards, mayBeEmpty].flatMap(({ key, rule, read }) => {
+    const text = textOf(object, key);
+    if (text === undefined || read(text) !== undefined) return [];
+    return [invalid(`metadata.annotations[${key}]`, text.slice(0, 100), rule)];
+  });
+}

@@ -1,0 +1,34 @@
+/** What is left to do for a claim whose volume is out of reach, and has no copy. */
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+import type { ClaimName } from "./claim-groups.ts";
+
+/** Data that an earlier board of a volume has put aside. */
+export interface AsideClaim {
+  readonly name: string;
+  readonly board: string;
+}
+
+/** The newest first. `volumes`: all of the fleet. */
+export function asideClaimsOf(of: PersistentVolume, volumes: readonly PersistentVolume[]): readonly AsideClaim[] {
+  const epochOf = ({ metadata }: PersistentVolume) => Number(metadata.name.split("-").at(-1));
+  return volumes
+    .filter(({ metadata }) => metadata.name.startsWith(`${of.metadata.name}-aside-`))
+    .filter(({ metadata, status }) => status.phase !== "Released" && metadata.deletionTimestamp === undefined)
+    .sort((one, other) => epochOf(other) - epochOf(one))
+    .map(({ metadata, spec }) => ({ name: spec.claimRef?.name ?? "", board: metadata.labels?.[boardLabel] ?? "" }));
+}
+
+/** `aside` is on a board that is online. `isBoardThere`: the volume's own board is online, too. */
+export function remedyWithoutCopy(claim: ClaimName, aside: AsideClaim | undefined, isBoardThere: boolean): string {
+  const { name, namespace } = claim;
+  const restore = `bramble backup restore claim ${name} -n ${namespace}${isBoardThere ? "" : " --to BOARD --force"}`;
+  const first = isBoardThere ? "Restore" : "Start its board, or restore";
+  if (aside === undefined) {
+    const empty = isBoardThere ? `, or let it begin empty: bramble volume start-empty ${name} -n ${namespace}` : "";
+    return `${first} the claim with \`${restore}\`${empty}`;
+  }
+  const save = `bramble volume save ${aside.name} ${name}.tar -n ${namespace}`;
+  const load = `bramble volume restore ${name} ${name}.tar -n ${namespace} --to ${aside.board} --force`;
+  return `The claim ${aside.name} has the data as it was when the volume left ${aside.board}. To go on with that: \`${save}\`, then \`${load}\`. If a backup is newer: ${restore}`;
+}

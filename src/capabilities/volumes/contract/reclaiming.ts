@@ -1,0 +1,25 @@
+/** How the boards treat the data of a volume that its claim has released, where the volume itself remains. */
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { usedOnAnnotation } from "../../../api/volume-names.ts";
+
+/** Kubernetes deletes paths of a machine only here. */
+const temporaryPath = /^\/tmp\/./;
+
+/** `empty` removes the files in the volume, `remove` its directory, too. Undefined if the data stays. */
+export function reclaimOf({ spec }: PersistentVolume): "empty" | "remove" | undefined {
+  const { persistentVolumeReclaimPolicy: policy, volumeMode, hostPath, local, nfs } = spec;
+  if (policy === "Recycle") return volumeMode === "Block" || !(hostPath ?? local ?? nfs) ? undefined : "empty";
+  return policy === "Delete" && temporaryPath.test(hostPath?.path ?? "") ? "remove" : undefined;
+}
+
+/** The boards whose pods have used the volume, and which have not reclaimed it since. Undefined if that is unknown. */
+export function boardsWithData({ metadata }: PersistentVolume): readonly string[] | undefined {
+  const text = metadata.annotations?.[usedOnAnnotation];
+  return text?.split(",").filter((board) => board !== "");
+}
+
+/** The boards that have to reclaim the volume now. */
+export function boardsToReclaim(volume: PersistentVolume): readonly string[] {
+  const isDue = volume.status.phase === "Released" && volume.metadata.deletionTimestamp === undefined;
+  return isDue && reclaimOf(volume) !== undefined ? (boardsWithData(volume) ?? []) : [];
+}

@@ -1,0 +1,14 @@
+/** Which directories no volume names. */
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+import type { LooseDirectory, VolumeReport } from "./volume-report.ts";
+
+/** A board knows a volume that a person has made only while one of its pods uses it, so it may report too many. */
+export function straysOf(report: VolumeReport | undefined, volumes: readonly PersistentVolume[]): LooseDirectory[] {
+  const isNamed = ({ name }: LooseDirectory) =>
+    volumes.some(
+      ({ metadata, spec }) =>
+        metadata.labels?.[boardLabel] === undefined && (spec.local ?? spec.hostPath)?.path.split("/").includes(name),
+    );
+  return (report?.strays ?? []).filter((stray) => stray.isCopy === true || !isNamed(stray));
+}

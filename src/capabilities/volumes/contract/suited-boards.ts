@@ -1,0 +1,84 @@
+/** The boards to which a volume's data can go, as a copy or for good. */
+import { isNodeReady, type Node } from "../../../api/kinds/node.ts";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import type { StorageClass } from "../../../api/kinds/storage/storage-class.ts";
+import { isConditionTrue } from "../../../api/meta/condition.ts";
+import { matchesNodeSelectorAndAffinity } from "../../../api/rules/scheduling/node-affinity.ts";
+import { toleratesTaints } from "../../../api/rules/scheduling/taints.ts";
+import { diskBytes, storageBytes } from "../../../api/rules/volumes/matching-volume.ts";
+import { allowsNode } from "../../../api/rules/volumes/volume-board.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+import { meteredAnnotation, siteLabel } from "../../images/contract/image-settings.ts";
+import { copyPlanOf } from "./copy-plan.ts";
+
+export interface Destination {
+  readonly volume: PersistentVolume;
+  readonly storageClass: StorageClass | undefined;
+  /** Those that use the volume. */
+  readonly pods: readonly Pod[];
+  readonly nodes: readonly Node[];
+  /** All of the fleet. */
+  readonly volumes: readonly PersistentVolume[];
+}
+
+/** The Nodes that can take the data now, the best one first. */
+export function suitedBoards({ volume, storageClass, pods, nodes, volumes }: Destination): readonly Node[] {
+  const source = nodes.find(({ metadata }) => metadata.name === volume.metadata.labels?.[boardLabel]);
+  const promised = promisedBytes(volumes.filter(({ metadata }) => metadata.name !== volume.metadata.name));
+  // The size of other disks is unknown.
+  const neededBytes = isOnDataDisk(volume) ? storageBytes(volume.spec.capacity) : 0;
+  const leftBytes = (node: Node) => diskBytes(node) - (promised.get(node.metadata.name) ?? 0);
+  const isSuited = (node: Node) =>
+    node !== source &&
+    isNodeReady(node) &&
+    node.spec.unschedulable !== true &&
+    !isConditionTrue(node.status.conditions, "DiskPressure") &&
+    diskBytes(node) >= neededBytes &&
+    (storageClass === undefined || allowsNode(storageClass, node));
+  return ranked(nodes.filter(isSuited), (node) => [
+    isMetered(node),
+    !canRun(pods, node),
+    leftBytes(node) < neededBytes,
+    node.metadata.labels?.[siteLabel] !== source?.metadata.labels?.[siteLabel],
+    node.status.nodeInfo.kubeletVersion !== source?.status.nodeInfo.kubeletVersion,
+    isConditionTrue(node.status.conditions, "Degraded"),
+    -leftBytes(node),
+  ]);
+}
+
+export function isMetered({ metadata }: Node): boolean {
+  return metadata.annotations?.[meteredAnnotation] === "true";
+}
+
+/** Whether the pods' selectors and tolerations allow the board. Taints of passing states, such as a cordon, do not count. */
+export function canRun(pods: readonly Pod[], node: Node): boolean {
+  const taints = node.spec.taints?.filter(({ key }) => !key.startsWith("node.kubernetes.io/"));
+  return pods.every(
+    ({ spec }) =>
+      matchesNodeSelectorAndAffinity(spec, node) &&
+      toleratesTaints(spec.tolerations ?? [], taints, ["NoSchedule", "NoExecute"]),
+  );
+}
+
+/** Sorts by the first flaw in which two items differ, the smaller one first. Equal items keep their order. */
+export function ranked<T>(items: readonly T[], flawsOf: (item: T) => readonly (boolean | number)[]): readonly T[] {
+  return items
+    .map((item) => ({ item, flaws: flawsOf(item).map(Number) }))
+    .sort((one, other) => one.flaws.reduce((order, flaw, at) => order || flaw - (other.flaws[at] ?? 0), 0))
+    .map(({ item }) => item);
+}
+
+function isOnDataDisk({ spec }: PersistentVolume): boolean {
+  return spec.local?.path.includes("/") !== true;
+}
+
+/** The capacities of each board's volumes and copies together. */
+function promisedBytes(volumes: readonly PersistentVolume[]): ReadonlyMap<string, number> {
+  const sums = new Map<string, number>();
+  for (const volume of volumes.filter(isOnDataDisk)) {
+    for (const board of [volume.metadata.labels?.[boardLabel] ?? "", ...(copyPlanOf(volume)?.keepers ?? [])])
+      sums.set(board, (sums.get(board) ?? 0) + storageBytes(volume.spec.capacity));
+  }
+  return sums;
+}

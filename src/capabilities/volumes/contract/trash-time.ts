@@ -1,0 +1,36 @@
+/** How long a board keeps the directory of a volume in its trash. */
+
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { type Cause, invalid } from "../../../api/validation/cause.ts";
+import { durationMsOf } from "../../../lib/duration-text.ts";
+
+/** On StorageClasses. The leader repeats it on their volumes, because boards get no classes. */
+export const trashTimeAnnotation = "bramble.io/trash-time";
+
+export const defaultTrashMs = 7 * 86_400_000;
+
+/** Undefined if the object has no such annotation, or an empty one. */
+export function trashTimeOf({ metadata }: ApiObject): string | undefined {
+  return metadata.annotations?.[trashTimeAnnotation]?.trim().toLowerCase() || undefined;
+}
+
+export function trashMsOf(volume: ApiObject): number {
+  return msOf(trashTimeOf(volume) ?? "") ?? defaultTrashMs;
+}
+
+export function validateTrashTime(storageClass: ApiObject): Cause[] {
+  const text = trashTimeOf(storageClass);
+  if (text === undefined || msOf(text) !== undefined) return [];
+  const rule = 'must be a time such as 12h or 30d, or "0s" to keep nothing';
+  return [invalid(`metadata.annotations[${trashTimeAnnotation}]`, text.slice(0, 100), rule)];
+}
+
+/** The annotations for copies work on a claim too, so people expect that of this one. */
+export function trashTimeWarnings(claim: ApiObject): string[] {
+  if (trashTimeOf(claim) === undefined) return [];
+  return [`${trashTimeAnnotation} has no effect on a claim: an administrator sets it on the claim's StorageClass`];
+}
+
+function msOf(text: string): number | undefined {
+  return text === "0" ? 0 : durationMsOf(text);
+}

@@ -1,0 +1,77 @@
+/** What is needed to make the claim of a directory again, after the fleet has forgotten both the claim and its volume. */
+import { z } from "zod";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
+import { typedLocalObjectReferenceSchema, typedObjectReferenceSchema } from "../../../api/kinds/references.ts";
+import { copyingAnnotation } from "../../../api/volume-names.ts";
+import { jsonOf } from "../../../lib/json-of.ts";
+
+/**
+ * On a PersistentVolume, from when its claim is deleted: the claim's labels and annotations, by which Helm knows its own, and the
+ * source of a clone, which its manifest cannot add later.
+ */
+export const claimMetadataAnnotation = "bramble.io/claim-metadata";
+
+const texts = z.record(z.string(), z.string());
+const claimMetadataSchema = z.object({
+  labels: texts.optional(),
+  annotations: texts.optional(),
+  dataSource: typedLocalObjectReferenceSchema.optional(),
+  dataSourceRef: typedObjectReferenceSchema.optional(),
+});
+
+export const volumeOriginSchema = claimMetadataSchema.extend({
+  namespace: z.string(),
+  claim: z.string(),
+  storage: z.string().optional(),
+  storageClass: z.string().optional(),
+  accessModes: z.array(z.string()).optional(),
+  reclaimPolicy: z.string().optional(),
+  mountOptions: z.array(z.string()).optional(),
+});
+export type VolumeOrigin = z.infer<typeof volumeOriginSchema>;
+
+/** Undefined for a volume that names no claim. */
+export function originOf({ metadata, spec }: PersistentVolume): VolumeOrigin | undefined {
+  const { namespace, name } = spec.claimRef ?? {};
+  if (namespace === undefined || name === undefined) return undefined;
+  return {
+    namespace,
+    claim: name,
+    storage: spec.capacity?.["storage"],
+    storageClass: spec.storageClassName,
+    accessModes: spec.accessModes && [...spec.accessModes],
+    reclaimPolicy: spec.persistentVolumeReclaimPolicy,
+    mountOptions: spec.mountOptions && [...spec.mountOptions],
+    ...claimMetadataSchema.safeParse(jsonOf(metadata.annotations?.[claimMetadataAnnotation] ?? "")).data,
+  };
+}
+
+/** Each directory in a board's trash has this text on the board's Node. */
+const metadataLengthMax = 2_000;
+const sourceLengthMax = 800;
+/** These describe one binding, or one manifest, and would be wrong on another claim. */
+const boundAnnotation = /^(pv|volume|volume\.beta|kubectl)\.kubernetes\.io\//;
+
+/** The value of `claimMetadataAnnotation`; undefined if there is nothing to keep. Past the limit, long values are left out. */
+export function claimMetadataText({ metadata, spec }: PersistentVolumeClaim): string | undefined {
+  const labels = Object.entries(metadata.labels ?? {}).map((entry) => ({ entry, isLabel: true }));
+  const annotations = Object.entries(metadata.annotations ?? {})
+    .filter(([key]) => !boundAnnotation.test(key) && key !== copyingAnnotation)
+    .map((entry) => ({ entry, isLabel: false }));
+  const lengthOf = ({ entry }: (typeof labels)[number]) => JSON.stringify(entry).length;
+  let length = 0;
+  const kept = [...labels, ...annotations]
+    .sort((one, other) => lengthOf(one) - lengthOf(other))
+    .filter((each) => {
+      length += lengthOf(each);
+      return length <= metadataLengthMax;
+    });
+  const recordOf = (isLabel: boolean) =>
+    Object.fromEntries(kept.filter((each) => each.isLabel === isLabel).map(({ entry }) => entry));
+  const { dataSource, dataSourceRef } = spec;
+  const source = { dataSource, dataSourceRef };
+  const keepsSource = (dataSource ?? dataSourceRef) !== undefined && JSON.stringify(source).length <= sourceLengthMax;
+  if (kept.length === 0 && !keepsSource) return undefined;
+  return JSON.stringify({ labels: recordOf(true), annotations: recordOf(false), ...(keepsSource && source) });
+}

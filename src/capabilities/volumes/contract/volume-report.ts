@@ -1,0 +1,111 @@
+/** What a board tells of the directories of its volumes. It stands on the Node, so it has only what changes seldom. */
+import { z } from "zod";
+import { volumeReportAnnotation } from "../../../api/volume-names.ts";
+import { jsonOf } from "../../../lib/json-of.ts";
+import { memoize } from "../../../lib/memoize.ts";
+import { volumeOriginSchema } from "./volume-origin.ts";
+
+/** A directory with users' data that is no volume. */
+const looseDirectorySchema = z.object({
+  /** What commands call it. */
+  id: z.string(),
+  /** The name that it has as a volume's directory. */
+  name: z.string(),
+  /** The directory of volumes on another disk than the board's own, as a StorageClass names it. */
+  disk: z.string().optional(),
+  /** It is a copy of the volume, and may be older than the volume was. */
+  isCopy: z.boolean().optional(),
+  origin: volumeOriginSchema.optional(),
+  /** Absent until the board has counted them. */
+  bytes: z.number().optional(),
+});
+export type LooseDirectory = z.infer<typeof looseDirectorySchema>;
+
+/** Why a directory went to the trash, in words for people. */
+const trashReasons = {
+  deleted: "its volume was deleted",
+  replaced: "other data replaced it",
+  discarded: "it was discarded",
+  reassigned: "another board got its volume",
+  moved: "its volume moved away",
+  dropped: "the copy was given up",
+} as const;
+export type TrashReason = keyof typeof trashReasons;
+
+export const trashedSchema = looseDirectorySchema.extend({
+  /** A `TrashReason`, or one of a later release. */
+  reason: z.string(),
+  /** By the board's clock, which may be wrong. It is only shown. */
+  timeMs: z.number().optional(),
+  keepMs: z.number(),
+});
+export type Trashed = z.infer<typeof trashedSchema>;
+
+const volumeReportSchema = z.object({
+  /** The newest first. */
+  trash: z.array(trashedSchema).default([]),
+  /** Directories that no volume of the board names. */
+  strays: z.array(looseDirectorySchema).default([]),
+  /** How many more of both the board has than fit into the report. */
+  unlisted: z.int().default(0),
+  /** Volumes whose directories exist, and that lack `createdAnnotation`. */
+  created: z.array(z.string()).default([]),
+  /** Volumes whose directories have existed and are gone. With `cause`, the board cannot tell whether they are gone. */
+  missing: z.array(z.object({ volume: z.string(), cause: z.string().optional() })).default([]),
+  /** Answers to `beginWithAnnotation`. Without `problem`, the volume has that data. */
+  begun: z.array(z.object({ volume: z.string(), id: z.string(), problem: z.string().optional() })).default([]),
+});
+export type VolumeReport = Readonly<z.infer<typeof volumeReportSchema>>;
+
+interface ReportingNode {
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
+}
+
+/** Undefined if the report cannot be read. A board of an earlier release has an empty one. */
+export const volumeReportOf = memoize(
+  ({ metadata }: ReportingNode): VolumeReport | undefined =>
+    volumeReportSchema.safeParse(jsonOf(metadata.annotations?.[volumeReportAnnotation] || "{}")).data,
+);
+
+/** Of the lists of directories. Each change of the Node writes the whole report to the voters' disks. */
+const listLengthMax = 48_000;
+
+/** Empty if there is nothing to report. */
+export function volumeReportText(report: Omit<VolumeReport, "unlisted">): string {
+  let length = 0;
+  const fits = (directory: LooseDirectory) => {
+    length += JSON.stringify(directory).length;
+    return length <= listLengthMax;
+  };
+  const unique = [...report.trash.filter((each) => !isSpare(each)), ...report.strays];
+  const listed = new Set([...inTurns(unique), ...inTurns(report.trash.filter(isSpare))].filter(fits));
+  const lists = Object.entries({
+    ...report,
+    trash: report.trash.filter((each) => listed.has(each)),
+    strays: report.strays.filter((each) => listed.has(each)),
+  }).filter(([, list]) => list.length > 0);
+  const unlisted = report.trash.length + report.strays.length - listed.size;
+  return lists.length === 0 ? "" : JSON.stringify({ ...Object.fromEntries(lists), ...(unlisted > 0 && { unlisted }) });
+}
+
+/** One of each namespace after the other, so that no namespace pushes the others out of the report. */
+function inTurns(directories: readonly LooseDirectory[]): LooseDirectory[] {
+  return Array.from(Map.groupBy(directories, ({ origin }) => origin?.namespace).values())
+    .flatMap((own) => own.map((directory, turn) => ({ directory, turn })))
+    .sort((one, other) => one.turn - other.turn)
+    .map(({ directory }) => directory);
+}
+
+/** Whether the fleet had the same data elsewhere when the directory went to the trash. */
+export function isSpare({ reason }: Pick<Trashed, "reason">): boolean {
+  return reason === "moved" || reason === "dropped";
+}
+
+export function trashReasonText({ reason }: Pick<Trashed, "reason">): string {
+  return Object.entries(trashReasons).find(([known]) => known === reason)?.[1] ?? "unknown";
+}
+
+/** `shop/data`, or the directory's name if its claim is unknown. */
+export function directoryTitle({ name, origin }: LooseDirectory): string {
+  return origin === undefined ? name : `${origin.namespace}/${origin.claim}`;
+}

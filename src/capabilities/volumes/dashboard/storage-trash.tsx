@@ -1,0 +1,50 @@
+/** The data of deleted claims that the boards still have, each with the command that brings it back. */
+import { shortDuration } from "../../../api/printing.ts";
+import { Command } from "../../../dashboard/parts/command.tsx";
+import { Ago } from "../../../dashboard/parts/figures.tsx";
+import { Nothing } from "../../../dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
+import { hrefOf } from "../../../dashboard/routes.ts";
+import { formatBytes } from "../../../dashboard/state/format-values.ts";
+import { directoryTitle, trashReasonText } from "../contract/volume-report.ts";
+import { listTrash, type TrashedOnBoard } from "./trash.ts";
+
+const askEveryMs = 10_000;
+
+export function StorageTrash() {
+  const answer = useAnswer(listTrash, "trash", askEveryMs);
+  const list = (entries: readonly TrashedOnBoard[]) =>
+    entries.length === 0 ? (
+      <Nothing>The trash is empty. The data of a deleted claim stays here for a while.</Nothing>
+    ) : (
+      <ul class="trash" aria-labelledby="trash">
+        {entries.map((entry) => (
+          <Entry key={entry.id} entry={entry} />
+        ))}
+      </ul>
+    );
+  return (
+    <section class="card" aria-labelledby="trash">
+      <h2 id="trash">Trash</h2>
+      <Answered answer={answer}>{list}</Answered>
+    </section>
+  );
+}
+
+function Entry({ entry }: { readonly entry: TrashedOnBoard }) {
+  const { id, node, isCopy, bytes, timeMs, keepMs } = entry;
+  return (
+    <li>
+      <span>
+        <strong>{directoryTitle(entry)}</strong>
+        {isCopy && " (copy)"} on <a href={hrefOf({ view: "board", node })}>{node}</a>
+        {bytes !== undefined && `, ${formatBytes(bytes)}`}
+        <span class="reason">
+          Why: {trashReasonText(entry)} {timeMs !== undefined && <Ago atMs={timeMs} />}. Kept for{" "}
+          {shortDuration(keepMs)}, or until the disk needs the space.
+        </span>
+      </span>
+      <Command text={`bramble volume trash restore ${id}`} />
+    </li>
+  );
+}

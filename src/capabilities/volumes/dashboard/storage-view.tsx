@@ -1,0 +1,160 @@
+/** Persistent volume claims with their nodes, the trash, and the disk usage of all nodes. */
+import { Age, Ago, Badge, Meter } from "../../../dashboard/parts/figures.tsx";
+import { LongName } from "../../../dashboard/parts/long-name.tsx";
+import { type Column, inOrder, OrderedHeads } from "../../../dashboard/parts/ordered-table.tsx";
+import { Nothing, Page } from "../../../dashboard/parts/page.tsx";
+import { hrefOf } from "../../../dashboard/routes.ts";
+import { isCurrent } from "../../../dashboard/state/board-status.ts";
+import { sorted } from "../../../dashboard/state/by-name.ts";
+import type { BoardState, ClaimState } from "../../../dashboard/state/fleet-state.ts";
+import { counted, formatBytes } from "../../../dashboard/state/format-values.ts";
+import { shareOf } from "../../../dashboard/state/metric-history.ts";
+import type { Tone } from "../../../dashboard/state/tone.ts";
+import { attention, boards, claims, hidden, moment } from "../../../dashboard/store.ts";
+import { HostPaths } from "../../backups/dashboard/host-paths.tsx";
+import { StorageTrash } from "./storage-trash.tsx";
+
+const phaseTones: Readonly<Record<ClaimState["phase"], Tone>> = { Bound: "good", Pending: "busy", Lost: "bad" };
+
+export function StorageView() {
+  const all = sorted(claims.value.values(), ({ key }) => key);
+  const measured = Array.from(boards.value.values())
+    .filter(({ metrics }) => metrics !== undefined)
+    .sort((one, other) => fullness(other) - fullness(one));
+  return (
+    <Page title="Storage">
+      <section class="card" aria-labelledby="claims">
+        <h2 id="claims">{counted(all.length, "claim")}</h2>
+        {all.length === 0 ? <Nothing>There are no persistent volume claims.</Nothing> : <Claims claims={all} />}
+      </section>
+      {!hidden.value.has("nodes") && <StorageTrash />}
+      <HostPaths />
+      {!hidden.value.has("nodes") && (
+        <section class="card" aria-labelledby="disks">
+          <h2 id="disks">Disk usage</h2>
+          {measured.length === 0 ? <Nothing>No measurements yet.</Nothing> : <Disks boards={measured} />}
+        </section>
+      )}
+    </Page>
+  );
+}
+
+const columns: readonly Column<ClaimState>[] = [
+  { key: "name", words: "Claim", sortBy: ({ name }) => name },
+  { key: "namespace", words: "Namespace", sortBy: ({ namespace }) => namespace },
+  { key: "state", words: "Status", sortBy: ({ phase }) => phase },
+  { key: "used", words: "Used", sortBy: ({ usedBytes }) => usedBytes, isLargestFirst: true },
+  { key: "size", words: "Capacity", sortBy: sizeOf, isLargestFirst: true },
+  { key: "board", words: "Node", sortBy: ({ node }) => node },
+  { key: "copies", words: "Copies", sortBy: ({ copies = [] }) => copies.length },
+  { key: "backup", words: "Backup", sortBy: ({ backupTime }) => backupTime },
+  { key: "class", words: "Class", sortBy: ({ storageClass }) => storageClass },
+  { key: "age", words: "Age", sortBy: ({ created }) => -Date.parse(created) },
+];
+
+/** The volume's capacity, or the requested one while there is no volume. */
+function sizeOf({ capacityBytes, requestedBytes }: ClaimState): number | undefined {
+  return capacityBytes ?? requestedBytes;
+}
+
+function Claims({ claims }: { readonly claims: readonly ClaimState[] }) {
+  return (
+    <table class="rows claims" aria-labelledby="claims">
+      <OrderedHeads table="claims" columns={columns} />
+      <tbody>
+        {inOrder("claims", columns, claims).map((claim) => (
+          <tr key={claim.key}>
+            <td class="cell-name">
+              <LongName name={claim.name} />
+              {claim.reason !== undefined && <span class="reason">{claim.reason}</span>}
+            </td>
+            <td class="cell-namespace" data-label="Namespace">
+              {claim.namespace}
+            </td>
+            <td class="cell-state">
+              <Badge tone={phaseTones[claim.phase]}>{claim.phase}</Badge>
+            </td>
+            <td class="cell-number cell-used" data-label="Used">
+              <Used claim={claim} />
+            </td>
+            <td class="cell-number cell-size" data-label="Capacity">
+              {spokenSize(sizeOf(claim))}
+            </td>
+            <td class="cell-board" data-label="Node">
+              {claim.node === undefined ? (
+                <span class="nothing">–</span>
+              ) : (
+                <a href={hrefOf({ view: "board", node: claim.node })}>{claim.node}</a>
+              )}
+            </td>
+            <td class="cell-copies" data-label="Copies">
+              <Copies claim={claim} />
+            </td>
+            <td class="cell-backup" data-label="Backup">
+              {claim.backupTime === undefined ? (
+                <span class="nothing">none</span>
+              ) : (
+                <Ago atMs={Date.parse(claim.backupTime)} />
+              )}
+            </td>
+            <td class="cell-class" data-label="Storage class">
+              {claim.storageClass ?? <span class="nothing">–</span>}
+            </td>
+            <td class="cell-number cell-age" data-label="Age">
+              <Age atMs={Date.parse(claim.created)} />
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+function Used({ claim: { namespace, name, usedBytes } }: { readonly claim: ClaimState }) {
+  const isFull = attention.value.has(`claim.${namespace}.${name}`);
+  return isFull && usedBytes !== undefined ? (
+    <Badge tone="warning">{`${formatBytes(usedBytes)}, full`}</Badge>
+  ) : (
+    spokenSize(usedBytes)
+  );
+}
+
+function Copies({ claim: { copies = [] } }: { readonly claim: ClaimState }) {
+  if (copies.length === 0) return <span class="nothing">none</span>;
+  return (
+    <>
+      {copies.map(({ node, state, time, damage }) => (
+        <span key={node} class="copy">
+          <a href={hrefOf({ view: "board", node })}>{node}</a> {time !== undefined && <Ago atMs={Date.parse(time)} />}{" "}
+          {state !== "Complete" && <Badge tone={state === "Stale" ? "warning" : "busy"}>{state}</Badge>}
+          {damage !== undefined && <Badge tone="warning">Damaged</Badge>}
+        </span>
+      ))}
+    </>
+  );
+}
+
+function spokenSize(bytes: number | undefined) {
+  return bytes === undefined ? <span class="nothing">–</span> : formatBytes(bytes);
+}
+
+function Disks({ boards }: { readonly boards: readonly BoardState[] }) {
+  const at = moment();
+  return (
+    <ul class="disks">
+      {boards.map((board) => (
+        <li key={board.node} class={isCurrent(board, at) ? "disk" : "disk is-stale"}>
+          <a href={hrefOf({ view: "board", node: board.node })}>{board.node}</a>
+          <Meter what={`Disk of ${board.node}`} share={board.metrics && shareOf(board.metrics.disk)} />
+          <span class="quiet">
+            {board.metrics && `${formatBytes(board.metrics.disk.totalBytes - board.metrics.disk.usedBytes)} free`}
+          </span>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function fullness({ metrics }: BoardState): number {
+  return metrics === undefined ? 0 : shareOf(metrics.disk);
+}

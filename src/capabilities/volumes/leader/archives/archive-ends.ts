@@ -1,0 +1,83 @@
+/** The ends of a volume's copy: where the archive comes from, and where it goes. */
+import { type BoardStream, BoardStreamError, type BoardStreams } from "../../../../protocol/board-stream.ts";
+import { encodeNote, type NoteOf, notesIn } from "../../contract/volume-copy.ts";
+
+export interface ArchiveSource {
+  /** An estimate. */
+  readonly sizeBytes: number;
+  readonly chunks: AsyncIterable<Uint8Array>;
+  /** After the last chunk. Throws if the archive is incomplete. */
+  whole(): Promise<NoteOf<"whole">>;
+  close(): void;
+}
+
+export interface ArchiveSink {
+  write(bytes: Uint8Array): Promise<void>;
+  /** Resolves when the copy was checked and is in place. Throws if it differs from the source. */
+  finish(whole: NoteOf<"whole">): Promise<void>;
+  close(): void;
+}
+
+/** A PersistentVolume, and its `spec.local.path`. */
+export interface NamedVolume {
+  readonly volume: string;
+  readonly path: string;
+}
+
+/** Reads a volume of a board. Throws `BoardStreamError`. */
+export async function openBoardSource(
+  boards: BoardStreams,
+  node: string,
+  volume: NamedVolume & { readonly partial: boolean; readonly live: boolean },
+  signal: AbortSignal,
+): Promise<ArchiveSource> {
+  const stream = await boards.open(node, { type: "volumeRead", ...volume }, signal);
+  const notes = notesIn(stream.read(2));
+  const { value: first } = await notes.next();
+  return {
+    sizeBytes: first?.type === "size" ? first.bytes : 0,
+    chunks: stream.read(1),
+    async whole() {
+      const { value: note } = await notes.next();
+      if (note?.type === "whole") return note;
+      throw await interruption(stream, node);
+    },
+    close: () => stream.close(),
+  };
+}
+
+/** Writes to a volume of a board. Throws `BoardStreamError`. */
+export async function openBoardSink(
+  boards: BoardStreams,
+  node: string,
+  volume: NamedVolume & { readonly sizeBytes: number },
+  signal: AbortSignal,
+): Promise<ArchiveSink> {
+  const stream = await boards.open(node, { type: "volumeWrite", ...volume }, signal);
+  return {
+    write: (bytes) => stream.write(0, bytes),
+    async finish(whole) {
+      stream.finish(0);
+      const notes = notesIn(stream.read(1));
+      const { value: note } = await notes.next();
+      if (note?.type !== "received") throw await interruption(stream, node);
+      if (note.sha256 !== whole.sha256 || note.bytes !== whole.bytes) {
+        throw new BoardStreamError("Internal", `the copy on board ${node} differs from its source: try again`);
+      }
+      await stream.write(2, encodeNote({ type: "keep" }));
+      stream.finish(2);
+      // `ended` waits until everything is read.
+      await notes.next();
+      const end = await stream.ended;
+      if (end.type === "failed") throw new BoardStreamError(end.reason, end.message);
+    },
+    close: () => stream.close(),
+  };
+}
+
+/** Why the notes of a stream have ended early. */
+async function interruption(stream: BoardStream, node: string): Promise<BoardStreamError> {
+  const end = await stream.ended;
+  if (end.type === "failed") return new BoardStreamError(end.reason, end.message);
+  return new BoardStreamError("Unavailable", `board ${node} ended the copy early: try again`);
+}

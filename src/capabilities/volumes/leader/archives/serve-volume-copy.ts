@@ -1,0 +1,91 @@
+/** Copies a PersistentVolume between boards, or between a board and the client (`protocol/volume-copy.ts`). */
+import { ApiError } from "../../../../api/api-error.ts";
+import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import { asRefusal } from "../../../../apiserver/streams/board-refusal.ts";
+import type { StreamSources, Upgrade } from "../../../../apiserver/streams/upgrade.ts";
+import { acceptWebSocket } from "../../../../apiserver/streams/websocket/accept-websocket.ts";
+import type { Clock } from "../../../../lib/clock.ts";
+import { messageOf } from "../../../../lib/errors.ts";
+import { volumesPath } from "../../contract/volume-copy.ts";
+import { type ArchiveSink, type ArchiveSource, openBoardSink, openBoardSource } from "./archive-ends.ts";
+import { CopyClient } from "./copy-client.ts";
+
+const progressMs = 1_000;
+
+/** The volume that a path names; undefined for other paths. */
+export function copiedVolume(path: string): string | undefined {
+  const name = path.startsWith(volumesPath) ? path.slice(volumesPath.length) : "";
+  return name === "" || name.includes("/") ? undefined : name;
+}
+
+/** Opens the boards' ends before the connection is accepted. Throws `ApiError`. */
+export async function openVolumeCopy(
+  { objects, boards, clock }: StreamSources,
+  name: string,
+  { request, socket, head, query, protocol, signal }: Upgrade,
+): Promise<() => Promise<void>> {
+  if (protocol !== "websocket") throw ApiError.badRequest("volumes are copied over a WebSocket");
+  const { spec } = await objects.get(persistentVolumeResource, { namespace: "", name }, signal);
+  if (spec.local === undefined) {
+    throw ApiError.badRequest(`persistentvolume "${name}" is not a directory of one board: copy its data yourself`);
+  }
+  const volume = { volume: name, path: spec.local.path };
+  const [from, to, remove] = ["from", "to", "remove"].map((key) => query.get(key) ?? undefined);
+  if ((from ?? to ?? remove) === undefined) throw ApiError.badRequest("name a board in from, to or remove");
+  let source: ArchiveSource | undefined;
+  let sink: ArchiveSink | undefined;
+  try {
+    if (remove !== undefined) (await boards.open(remove, { type: "volumeRemove", ...volume }, signal)).close();
+    const [partial, live] = ["partial", "live"].map((key) => query.get(key) === "true");
+    const how = { partial: partial === true, live: live === true };
+    if (from !== undefined) source = await openBoardSource(boards, from, { ...volume, ...how }, signal);
+    const sizeBytes = source?.sizeBytes ?? (Number(query.get("bytes")) || 0);
+    if (to !== undefined) sink = await openBoardSink(boards, to, { ...volume, sizeBytes }, signal);
+  } catch (thrown) {
+    source?.close();
+    throw asRefusal(thrown);
+  }
+  return async () => {
+    const webSocket = await acceptWebSocket(request, socket, head, "");
+    if (webSocket !== undefined) await serve(new CopyClient(webSocket, clock), source, sink, clock);
+    source?.close();
+    sink?.close();
+  };
+}
+
+async function serve(
+  client: CopyClient,
+  from: ArchiveSource | undefined,
+  to: ArchiveSink | undefined,
+  clock: Clock,
+): Promise<void> {
+  try {
+    if (from !== undefined) await client.say({ type: "size", bytes: from.sizeBytes });
+    if ((from ?? to) !== undefined) {
+      let saidMs = clock.monotonicMs();
+      await transfer(from ?? client.source(0), to ?? client.sink(), async (bytes) => {
+        if (to === undefined || clock.monotonicMs() - saidMs < progressMs) return;
+        saidMs = clock.monotonicMs();
+        await client.say({ type: "progress", bytes });
+      });
+    }
+    await client.say({ type: "done" });
+  } catch (thrown) {
+    await client.say({ type: "failed", message: messageOf(thrown) }).catch(() => {});
+  }
+  client.end();
+}
+
+async function transfer(
+  source: ArchiveSource,
+  sink: ArchiveSink,
+  onProgress: (bytes: number) => Promise<void>,
+): Promise<void> {
+  let bytes = 0;
+  for await (const chunk of source.chunks) {
+    await sink.write(chunk);
+    bytes += chunk.byteLength;
+    await onProgress(bytes);
+  }
+  await sink.finish(await source.whole());
+}

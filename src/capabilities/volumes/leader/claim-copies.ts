@@ -1,0 +1,45 @@
+/** The copies of a claim: which boards keep them, from the volume's plan, and how old they are, from these boards. */
+import type { Node } from "../../../api/kinds/node.ts";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { CopyAge } from "../../../protocol/telemetry/carriers.ts";
+import type { ClaimCopy } from "../../../protocol/telemetry/workload-telemetry.ts";
+import { copyPlanOf } from "../contract/copy-plan.ts";
+import { copyReportsOf } from "../contract/copy-report.ts";
+
+export interface CopiesView {
+  readonly node: (name: string) => Node | undefined;
+  /** As they are now. */
+  readonly ages: (node: string) => readonly CopyAge[];
+  readonly nowMs: number;
+}
+
+export interface AgedCopy extends Omit<ClaimCopy, "time"> {
+  readonly ageMs?: number;
+}
+
+export function copiesOf(volume: PersistentVolume | undefined, view: CopiesView): readonly AgedCopy[] {
+  if (volume === undefined) return [];
+  const { name } = volume.metadata;
+  return (copyPlanOf(volume)?.keepers ?? []).map((keeper) => {
+    const node = view.node(keeper);
+    const copy = node && copyReportsOf(node).get(name)?.copy;
+    if (copy === undefined) return { node: keeper, state: "Copying" };
+    const heard = view.ages(keeper).find((age) => age.volume === name);
+    const time = heard?.time ?? copy.time;
+    const ageMs = heard?.ageMs ?? ageByClock(time, view.nowMs);
+    return {
+      node: keeper,
+      state: copy.isStale ? "Stale" : "Complete",
+      ...(ageMs !== undefined && { ageMs }),
+      ...(copy.damage !== undefined && { damage: copy.damage }),
+    };
+  });
+}
+
+/** Clocks of boards differ by this much at most, unless one is wrong. */
+const clockSkewMsMax = 5_000;
+
+/** A time in the future is from a wrong clock. The copy's age is then unknown, and not zero. */
+function ageByClock(time: number | undefined, nowMs: number): number | undefined {
+  return time === undefined || time > nowMs + clockSkewMsMax ? undefined : Math.max(0, nowMs - time);
+}

@@ -1,0 +1,74 @@
+/** Creates the volume for a claim: a directory on one board. */
+
+import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
+import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
+import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
+import {
+  boardLabel,
+  copyOfAnnotation,
+  localProvisioner,
+  localVolumeFinalizer,
+  provisionedByAnnotation,
+} from "../../../../api/volume-names.ts";
+import { ownValue } from "../../../../lib/own-value.ts";
+
+/** Of a StorageClass: an existing directory on another disk of the boards, such as `/mnt/ssd/volumes`. */
+const diskParameter = "path";
+
+/** Why no volume can be created for the class. */
+export function classMistake({ metadata, parameters }: StorageClass): string | undefined {
+  const disk = ownValue(parameters, diskParameter);
+  const isPlain = disk === undefined || (disk.startsWith("/") && !disk.split("/").includes(".."));
+  return isPlain
+    ? undefined
+    : `storage class "${metadata.name}": the parameter ${diskParameter} must be an absolute path without ".."`;
+}
+
+/**
+ * The name contains the claim's uid, so that a claim never gets two volumes. `spec.local.path` names the directory
+ * among the board's volumes, or on the disk that the class names.
+ */
+export function localVolumeFor(
+  claim: PersistentVolumeClaim,
+  storageClass: StorageClass,
+  board: string,
+  /** The name of the volume whose data it begins with. */
+  copyOf: string | undefined,
+): PersistentVolume {
+  const { name, namespace, uid } = claim.metadata;
+  const volumeName = `pvc-${uid ?? ""}`;
+  const disk = ownValue(storageClass.parameters, diskParameter);
+  const storage = ownValue(claim.spec.resources.requests, "storage");
+  return {
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata: {
+      name: volumeName,
+      labels: { [boardLabel]: board },
+      annotations: {
+        [provisionedByAnnotation]: localProvisioner,
+        ...(copyOf !== undefined && { [copyOfAnnotation]: copyOf }),
+      },
+      finalizers: [localVolumeFinalizer],
+    },
+    spec: {
+      ...(storage !== undefined && { capacity: { storage } }),
+      accessModes: claim.spec.accessModes ?? ["ReadWriteOnce"],
+      claimRef: {
+        apiVersion: "v1",
+        kind: "PersistentVolumeClaim",
+        name,
+        ...(namespace && { namespace }),
+        ...(uid && { uid }),
+      },
+      persistentVolumeReclaimPolicy: storageClass.reclaimPolicy,
+      ...(storageClass.mountOptions !== undefined && { mountOptions: storageClass.mountOptions }),
+      storageClassName: storageClass.metadata.name,
+      volumeMode: claim.spec.volumeMode,
+      local: { path: disk === undefined ? volumeName : `${disk.replace(/\/+$/, "")}/${volumeName}` },
+      nodeAffinity: affinityTo(board),
+    },
+    status: {},
+  };
+}

@@ -1,0 +1,285 @@
+/**
+ * Decides the next step for a claim or a volume. Each step is one write, so that another leader can continue after any
+ * of them.
+ */
+
+import type { Node } from "../../../../api/kinds/node.ts";
+import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
+import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
+import { dataSourceOf } from "../../../../api/rules/volumes/data-source.ts";
+import {
+  diskBytes,
+  isReservedFor,
+  matchingVolume,
+  mismatch,
+  storageBytes,
+} from "../../../../api/rules/volumes/matching-volume.ts";
+import { missingStorageClassMessage, storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
+import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
+import {
+  boardLabel,
+  localProvisioner,
+  localVolumeFinalizer,
+  selectedNodeAnnotation,
+  usedOnAnnotation,
+} from "../../../../api/volume-names.ts";
+import { sameJson } from "../../../../lib/same-json.ts";
+import { boardsWithData, reclaimOf } from "../../contract/reclaiming.ts";
+import { claimMetadataAnnotation, claimMetadataText } from "../../contract/volume-origin.ts";
+import { classMistake, localVolumeFor } from "./local-volume.ts";
+import { claimProtectionFinalizer, defaultClassAnnotation, volumeProtectionFinalizer } from "./names.ts";
+
+export type ClaimStep =
+  | { readonly step: "none" }
+  /** The claim waits for a person or a pod. `reason` and `message` explain it. */
+  | { readonly step: "explain"; readonly reason: string; readonly message: string; readonly type: "Normal" | "Warning" }
+  | { readonly step: "protect" }
+  | { readonly step: "unprotect" }
+  /** Writes the labels and annotations of a deleted claim into its volume. */
+  | { readonly step: "noteClaim"; readonly volume: PersistentVolume; readonly text: string | undefined }
+  | { readonly step: "createVolume"; readonly volume: PersistentVolume }
+  /** Writes the claim's name into the volume. */
+  | { readonly step: "reserveVolume"; readonly volume: PersistentVolume }
+  /** Gives the volume the size that the claim asks for. */
+  | { readonly step: "growVolume"; readonly volume: PersistentVolume }
+  /** Writes the volume's name into the claim. */
+  | { readonly step: "bindClaim"; readonly volume: PersistentVolume }
+  | { readonly step: "setStatus"; readonly status: PersistentVolumeClaim["status"] };
+
+export interface ClaimSnapshot {
+  readonly claim: PersistentVolumeClaim;
+  /** All pods of the namespace that use the claim. */
+  readonly pods: readonly Pod[];
+  readonly volumes: ReadonlyMap<string, PersistentVolume>;
+  readonly classes: readonly StorageClass[];
+  /** The claim whose data this one begins with, if there is one. */
+  readonly source?: PersistentVolumeClaim | undefined;
+  readonly nodes: ReadonlyMap<string, Node>;
+}
+
+export function planClaim(snapshot: ClaimSnapshot): ClaimStep {
+  const { claim, pods } = snapshot;
+  const isProtected = claim.metadata.finalizers?.includes(claimProtectionFinalizer) === true;
+  if (claim.metadata.deletionTimestamp !== undefined) {
+    const inUse = pods.some((pod) => !isPodFinished(pod));
+    return isProtected && !inUse ? planRelease(snapshot) : { step: "none" };
+  }
+  if (!isProtected) return { step: "protect" };
+  return claim.status.phase === "Bound" || claim.spec.volumeName !== undefined
+    ? planNamedVolume(snapshot, claim.spec.volumeName ?? "")
+    : planUnbound(snapshot);
+}
+
+/** The volume's data outlasts the claim, in the trash or retained, and may get the same claim again. */
+function planRelease({ claim, volumes }: ClaimSnapshot): ClaimStep {
+  const volume = volumeOfClaim(claim, (name) => volumes.get(name));
+  const text = claimMetadataText(claim);
+  const { labels, annotations } = volume?.metadata ?? {};
+  if (volume === undefined || labels?.[boardLabel] === undefined || text === annotations?.[claimMetadataAnnotation])
+    return { step: "unprotect" };
+  return { step: "noteClaim", volume, text };
+}
+
+function planNamedVolume({ claim, volumes, nodes }: ClaimSnapshot, volumeName: string): ClaimStep {
+  const volume = volumes.get(volumeName);
+  if (volume === undefined) {
+    if (claim.status.phase !== "Bound") return setPhase(claim, "Pending");
+    return setPhase(claim, "Lost");
+  }
+  if (volume.spec.claimRef === undefined) {
+    const wrong = mismatch(volume, claim);
+    if (wrong !== undefined)
+      return warning("VolumeMismatch", `Cannot bind to requested volume "${volumeName}": ${wrong}`);
+  }
+  if (volume.spec.claimRef?.uid !== claim.metadata.uid) {
+    if (isReservedFor(volume, claim) || volume.spec.claimRef === undefined) return { step: "reserveVolume", volume };
+    return claim.status.phase === "Bound" ? setPhase(claim, "Lost") : setPhase(claim, "Pending");
+  }
+  const { accessModes, capacity } = volume.spec;
+  if (claim.status.phase === "Bound") {
+    const requested = claim.spec.resources.requests;
+    const isOurs = volume.metadata.finalizers?.includes(localVolumeFinalizer) === true;
+    // A claim can only ask for more if its class allows that.
+    if (isOurs && storageBytes(requested) > storageBytes(capacity))
+      return isTooLarge(storageBytes(requested), volume, nodes) ?? { step: "growVolume", volume };
+    if (!isOurs || sameJson(claim.status.capacity, capacity)) return { step: "none" };
+    return { step: "setStatus", status: { ...claim.status, ...(capacity && { capacity }) } };
+  }
+  const status = { phase: "Bound" as const, ...(accessModes && { accessModes }), ...(capacity && { capacity }) };
+  return { step: "setStatus", status };
+}
+
+/** The size of other disks than that with the board's data is unknown. */
+function isTooLarge(bytes: number, volume: PersistentVolume, nodes: ClaimSnapshot["nodes"]): ClaimStep | undefined {
+  const node = nodes.get(volume.metadata.labels?.[boardLabel] ?? "");
+  if (node === undefined || volume.spec.local?.path.startsWith("/") === true || bytes <= diskBytes(node))
+    return undefined;
+  const message = `the disk of node ${node.metadata.name} is smaller than the claim: ask for less, or move the claim to another node`;
+  return warning("VolumeResizeFailed", message);
+}
+
+function planUnbound(snapshot: ClaimSnapshot): ClaimStep {
+  const { claim, pods, volumes, nodes, classes } = snapshot;
+  const mine = Array.from(volumes.values()).find((volume) => volume.spec.claimRef?.uid === claim.metadata.uid);
+  if (mine !== undefined) return { step: "bindClaim", volume: mine };
+
+  const className = claim.spec.storageClassName ?? defaultClassName(classes);
+  const storageClass = storageClassNamed(className ?? "", classes);
+  const consumer = pods.find((pod) => pod.spec.nodeName !== undefined && !isPodFinished(pod));
+  const node = nodes.get(consumer?.spec.nodeName ?? claim.metadata.annotations?.[selectedNodeAnnotation] ?? "");
+  const waits = storageClass?.volumeBindingMode === "WaitForFirstConsumer";
+  if (!waits || node !== undefined) {
+    const volume = matchingVolume(claim, className ?? "", volumes.values(), node);
+    if (volume !== undefined) return { step: "reserveVolume", volume };
+  }
+  if (claim.status.phase !== "Pending") return setPhase(claim, "Pending");
+  if (storageClass === undefined) return explainMissingClass(className);
+  if (storageClass.provisioner !== localProvisioner) {
+    return warning(
+      "ProvisioningFailed",
+      `no existing volume fits, and this fleet has no provisioner "${storageClass.provisioner}": create a volume or choose another storage class`,
+    );
+  }
+  if (!waits) {
+    return warning(
+      "ProvisioningFailed",
+      `storage class "${storageClass.metadata.name}" binds immediately, but a local volume needs its pod's board: set volumeBindingMode: WaitForFirstConsumer`,
+    );
+  }
+  if (node === undefined) {
+    const message = "waiting for first consumer to be created before binding";
+    return { step: "explain", type: "Normal", reason: "WaitForFirstConsumer", message };
+  }
+  if (claim.spec.volumeMode === "Block") {
+    return warning(
+      "ProvisioningFailed",
+      `storage class "${storageClass.metadata.name}" creates directories, and the claim has volumeMode Block: create a PersistentVolume of the type local that names a block device`,
+    );
+  }
+  const mistake = classMistake(storageClass);
+  if (mistake !== undefined) return warning("ProvisioningFailed", mistake);
+  const origin = findOrigin(snapshot, node.metadata.name);
+  if ("step" in origin) return origin;
+  return { step: "createVolume", volume: localVolumeFor(claim, storageClass, node.metadata.name, origin.copyOf) };
+}
+
+/** The volume whose data the claim begins with, or why there is none yet. */
+function findOrigin(
+  { claim, source, volumes }: ClaimSnapshot,
+  board: string,
+): ClaimStep | { readonly copyOf: string | undefined } {
+  const wanted = dataSourceOf(claim.spec, claim.metadata.namespace);
+  if (wanted === undefined) return { copyOf: undefined };
+  const failed = (message: string) => warning("ProvisioningFailed", message);
+  if ("refusal" in wanted) return failed(wanted.refusal);
+  const name = `persistentvolumeclaim "${wanted.claim}"`;
+  if (source === undefined) return failed(`${name}, whose data the claim begins with, not found`);
+  const volume = volumeOfClaim(source, (named) => volumes.get(named));
+  if (volume === undefined) return failed(`${name}, whose data the claim begins with, is not bound yet`);
+  const { labels, finalizers } = volume.metadata;
+  if (finalizers?.includes(localVolumeFinalizer) !== true)
+    return failed(`${name} has a volume that a person created: copy its data yourself`);
+  if (labels?.[boardLabel] !== board)
+    return failed(`the data of ${name} is on the board ${labels?.[boardLabel]}, and the pod is on ${board}`);
+  const size = storageBytes(volume.spec.capacity);
+  return storageBytes(claim.spec.resources.requests) < size
+    ? failed(`the claim must ask for at least as much storage as ${name} has`)
+    : { copyOf: volume.metadata.name };
+}
+
+/** The newest default StorageClass, as in Kubernetes. */
+function defaultClassName(classes: readonly StorageClass[]): string | undefined {
+  const defaults = classes.filter(({ metadata }) => metadata.annotations?.[defaultClassAnnotation] === "true");
+  defaults.sort((a, b) => ((a.metadata.creationTimestamp ?? "") < (b.metadata.creationTimestamp ?? "") ? 1 : -1));
+  return defaults[0]?.metadata.name;
+}
+
+function explainMissingClass(className: string | undefined): ClaimStep {
+  if (className !== undefined && className !== "") {
+    return warning("ProvisioningFailed", missingStorageClassMessage(className));
+  }
+  const message = "no persistent volumes available for this claim and no storage class is set";
+  return { step: "explain", type: "Normal", reason: "FailedBinding", message };
+}
+
+function warning(reason: string, message: string): ClaimStep {
+  return { step: "explain", type: "Warning", reason, message };
+}
+
+function setPhase(claim: PersistentVolumeClaim, phase: "Pending" | "Lost"): ClaimStep {
+  return claim.status.phase === phase ? { step: "none" } : { step: "setStatus", status: { ...claim.status, phase } };
+}
+
+export type VolumeStep =
+  | { readonly step: "none" }
+  | { readonly step: "setPhase"; readonly phase: "Available" | "Bound" | "Released" }
+  | { readonly step: "delete" }
+  /** Records which boards have data of the claim. */
+  | { readonly step: "noteBoards"; readonly boards: readonly string[] }
+  /** The boards have removed the data of the claim, so the volume can serve another. */
+  | { readonly step: "makeAvailable" }
+  | { readonly step: "explain"; readonly reason: string; readonly message: string }
+  | { readonly step: "addFinalizer"; readonly finalizer: string }
+  /** Nothing depends on the volume, or its board was deleted and cannot remove the directory. */
+  | { readonly step: "removeFinalizer"; readonly finalizer: string };
+
+export interface VolumeFilesContext {
+  readonly nodes: ReadonlyMap<string, Node>;
+  /** The pods that use the claim of the volume. */
+  readonly pods: readonly Pod[];
+}
+
+const nowhere: VolumeFilesContext = { nodes: new Map(), pods: [] };
+
+/** `claim` is the claim that the volume names, if it still exists and has the same uid. */
+export function planVolume(
+  volume: PersistentVolume,
+  claim: PersistentVolumeClaim | undefined,
+  boardExists: boolean,
+  context = nowhere,
+): VolumeStep {
+  const { claimRef } = volume.spec;
+  const phase =
+    claimRef === undefined || claimRef.uid === undefined ? "Available" : claim === undefined ? "Released" : "Bound";
+  if (volume.status.phase !== phase) return { step: "setPhase", phase };
+  const isLocal = volume.metadata.finalizers?.includes(localVolumeFinalizer) === true;
+  const isProtected = volume.metadata.finalizers?.includes(volumeProtectionFinalizer) === true;
+  if (volume.metadata.deletionTimestamp !== undefined) {
+    if (isProtected && phase !== "Bound") return { step: "removeFinalizer", finalizer: volumeProtectionFinalizer };
+    return isLocal && phase !== "Bound" && !boardExists
+      ? { step: "removeFinalizer", finalizer: localVolumeFinalizer }
+      : { step: "none" };
+  }
+  if (phase === "Bound" && !isLocal && !isProtected)
+    return { step: "addFinalizer", finalizer: volumeProtectionFinalizer };
+  if (reclaimOf(volume) !== undefined) return planReclaim(volume, phase, context);
+  const reclaims = phase === "Released" && volume.spec.persistentVolumeReclaimPolicy === "Delete";
+  return reclaims && isLocal ? { step: "delete" } : { step: "none" };
+}
+
+/**
+ * The boards on which pods have used the volume reclaim it, one by one. Which ones these are is recorded while the claim
+ * exists, because its pods are gone afterwards.
+ */
+function planReclaim(volume: PersistentVolume, phase: string, { nodes, pods }: VolumeFilesContext): VolumeStep {
+  const known = boardsWithData(volume);
+  if (phase === "Bound") {
+    const boards = [...new Set([...(known ?? []), ...pods.flatMap(({ spec }) => spec.nodeName ?? [])])].sort();
+    return known === undefined || boards.length > known.length ? { step: "noteBoards", boards } : { step: "none" };
+  }
+  if (phase !== "Released") return { step: "none" };
+  // Released by a version that kept the data, which somebody may rely on.
+  if (known === undefined) {
+    return {
+      step: "explain",
+      reason: "VolumeFailedRecycle",
+      message: `the data of the last claim is kept, because no board is recorded as having it: to remove it, set the annotation ${usedOnAnnotation} to the name of the board`,
+    };
+  }
+  // A deleted board has taken its data along.
+  if (known.some((board) => nodes.has(board))) return { step: "none" };
+  return reclaimOf(volume) === "remove" ? { step: "delete" } : { step: "makeAvailable" };
+}

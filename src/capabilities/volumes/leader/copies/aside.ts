@@ -1,0 +1,78 @@
+/** Data that a board has put aside gets a volume and a claim of its own, so that every tool for claims can look at it. */
+import { ApiError } from "../../../../api/api-error.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaimResource,
+} from "../../../../api/kinds/persistent-volume-claim.ts";
+import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
+import {
+  asideOfAnnotation,
+  boardLabel,
+  localProvisioner,
+  localVolumeFinalizer,
+  provisionedByAnnotation,
+} from "../../../../api/volume-names.ts";
+import type { ApiClient } from "../../../../client/api-client.ts";
+import { isAlreadyExists } from "../../../../client/refusal.ts";
+import { asideName, type FormerBoard } from "../../contract/copy-plan.ts";
+
+/** Leaves room for the board's name. */
+const claimNameLengthMax = 160;
+
+/** May be repeated. Resolves with the place of the data, for messages. */
+export async function keepAside(
+  client: ApiClient,
+  of: PersistentVolume,
+  former: FormerBoard,
+  signal: AbortSignal,
+): Promise<string> {
+  const { volume, claim } = asideObjects(of, former);
+  await client.create(persistentVolumeResource, volume, signal).catch((error: unknown) => {
+    if (!isAlreadyExists(error)) throw error;
+  });
+  let place = `the claim ${claim.metadata.name}`;
+  await client.create(persistentVolumeClaimResource, claim, signal).catch((error: unknown) => {
+    if (isAlreadyExists(error)) return;
+    // A quota may refuse it, or its namespace may be gone.
+    if (!(error instanceof ApiError) || ![403, 404, 422].includes(error.code)) throw error;
+    place = `the volume ${volume.metadata.name}, whose claim was refused: ${error.message}`;
+  });
+  return place;
+}
+
+function asideObjects(
+  { metadata, spec }: PersistentVolume,
+  former: FormerBoard,
+): { readonly volume: PersistentVolume; readonly claim: PersistentVolumeClaim } {
+  const { capacity = {}, accessModes = [], volumeMode, persistentVolumeReclaimPolicy } = spec;
+  const { name: claimName = metadata.name, namespace = "default" } = spec.claimRef ?? {};
+  const name = asideName(metadata.name, former);
+  const claimRef = { name: asideName(claimName.slice(0, claimNameLengthMax).replace(/[.-]+$/, ""), former), namespace };
+  return {
+    volume: {
+      apiVersion: "v1",
+      kind: "PersistentVolume",
+      metadata: {
+        name,
+        labels: { [boardLabel]: former.board },
+        annotations: { [provisionedByAnnotation]: localProvisioner },
+        finalizers: [localVolumeFinalizer],
+      },
+      spec: {
+        ...{ capacity, accessModes, volumeMode, persistentVolumeReclaimPolicy },
+        claimRef: { apiVersion: "v1", kind: "PersistentVolumeClaim", ...claimRef },
+        local: { path: asideName(spec.local?.path ?? metadata.name, former) },
+        nodeAffinity: affinityTo(former.board),
+      },
+      status: {},
+    },
+    claim: {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { ...claimRef, annotations: { [asideOfAnnotation]: claimName } },
+      spec: { accessModes, volumeMode, storageClassName: "", volumeName: name, resources: { requests: capacity } },
+      status: {},
+    },
+  };
+}

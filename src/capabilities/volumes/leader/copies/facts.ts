@@ -1,0 +1,84 @@
+/** One volume and its boards, as the planners of copies see them. */
+import { boardsOfPlan, type CopyPlan } from "../../contract/copy-plan.ts";
+import type { CopyReport } from "../../contract/copy-report.ts";
+import type { CopySettings } from "../../contract/copy-settings.ts";
+import type { AsideClaim } from "../../contract/lost-data.ts";
+
+export interface CopyBoard {
+  /** By the leader's monotonic clock; undefined while the board is Ready. */
+  readonly awayMs: number | undefined;
+  readonly isCordoned: boolean;
+  /** The claim's pods would start there. */
+  readonly runsPods: boolean;
+  /** Of a board that is away: its last one. Undefined until it has a part in the plan, and from an earlier release. */
+  readonly report: CopyReport | undefined;
+  /** There may be a report, which cannot be read. */
+  readonly isUnreadable?: boolean;
+}
+
+export interface CopyFacts {
+  readonly volume: string;
+  /** Its name; empty for a volume without one. */
+  readonly claim: string;
+  /** The board that the volume's label names. */
+  readonly board: string;
+  readonly plan: CopyPlan | undefined;
+  readonly settings: CopySettings;
+  /** The volume is being deleted, and serves no claim. */
+  readonly isDeleted: boolean;
+  /** The policy `Retain`: its directories and copies outlast it. */
+  readonly isRetained?: boolean;
+  readonly asides?: readonly AsideClaim[];
+  /** The claim's annotation `bramble.io/copying`. */
+  readonly copying: string | undefined;
+  /** What a person has asked for. */
+  readonly moveTo: string | undefined;
+  /** The claims that move only together. */
+  readonly moveWith?: readonly string[] | undefined;
+  readonly promoteTo: string | undefined;
+  /** The board whose copy the person takes although it is damaged. */
+  readonly promotesDamaged?: string | undefined;
+  /** All that have a Node. */
+  readonly boards: ReadonlyMap<string, CopyBoard>;
+  /** Those that can take a new copy, the best one first. */
+  readonly suited: readonly string[];
+  /** The boards with pods that may use the claim. */
+  readonly usedOn: readonly string[];
+  /** The other volumes of the same pods, which can run only where all are. Their own `siblings` are empty. */
+  readonly siblings: readonly CopyFacts[];
+  /** Since this leader first saw the plan's round, or the directory's loss. */
+  readonly roundMs: number;
+}
+
+export function reportOf({ boards }: Pick<CopyFacts, "boards">, board: string): CopyReport {
+  return boards.get(board)?.report ?? {};
+}
+
+/** Undefined while the board is Ready; infinite for one that was removed. */
+export function awayMsOf({ boards }: Pick<CopyFacts, "boards">, board: string): number | undefined {
+  return boards.has(board) ? boards.get(board)?.awayMs : Number.POSITIVE_INFINITY;
+}
+
+export function isReady(facts: Pick<CopyFacts, "boards">, board: string): boolean {
+  return awayMsOf(facts, board) === undefined;
+}
+
+/** The source is there, and has the volume. */
+export function isServing(facts: CopyFacts, { source, takeover }: CopyPlan): boolean {
+  const isKnown = isReady(facts, source) && facts.boards.get(source)?.isUnreadable !== true;
+  return isKnown && takeover === undefined && reportOf(facts, source).isMissing !== true;
+}
+
+/** A board with a part in the plan whose report cannot be read. */
+export function unreadableBoard({ board, plan, boards }: CopyFacts): string | undefined {
+  return [board, ...boardsOfPlan(plan)].find((name) => boards.get(name)?.isUnreadable);
+}
+
+/** The keepers that have a complete copy. */
+export function holdersOf(facts: Pick<CopyFacts, "boards">, { keepers }: CopyPlan): readonly string[] {
+  return keepers.filter((keeper) => reportOf(facts, keeper).copy !== undefined);
+}
+
+export function failureOf(facts: CopyFacts, { source }: CopyPlan, keeper: string) {
+  return reportOf(facts, source).failures?.find((failure) => failure.keeper === keeper);
+}

@@ -1,0 +1,127 @@
+/** Reads the facts about a volume's copies from the fleet's objects. Pure. */
+
+import type { Node } from "../../../../api/kinds/node.ts";
+import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
+import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
+import { controllerOf } from "../../../../api/meta/owner.ts";
+import { claimsOfPod } from "../../../../api/pod-claims.ts";
+import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
+import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
+import {
+  boardLabel,
+  copyingAnnotation,
+  moveToAnnotation,
+  moveWithAnnotation,
+  promoteDamagedAnnotation,
+  promoteToAnnotation,
+} from "../../../../api/volume-names.ts";
+import { siblingNames } from "../../contract/claim-groups.ts";
+import { copyPlanOf } from "../../contract/copy-plan.ts";
+import { copyReportsOf, hasUnreadableReport } from "../../contract/copy-report.ts";
+import { type CopySettings, copySettingsOf, noCopies } from "../../contract/copy-settings.ts";
+import { asideClaimsOf } from "../../contract/lost-data.ts";
+import { canRun, isMetered, suitedBoards } from "../../contract/suited-boards.ts";
+import type { CopyBoard, CopyFacts } from "./facts.ts";
+
+export interface FleetObjects {
+  /** By name, so that every leader chooses the same. */
+  readonly nodes: readonly Node[];
+  readonly volumes: readonly PersistentVolume[];
+  readonly classes: readonly StorageClass[];
+  readonly awayMs: ReadonlyMap<string, number>;
+  claim(namespace: string, name: string): PersistentVolumeClaim | undefined;
+  /** See `CopyFacts.roundMs`. */
+  roundMs(volume: PersistentVolume): number;
+}
+
+export interface ClaimedVolume {
+  readonly volume: PersistentVolume;
+  readonly claim: PersistentVolumeClaim | undefined;
+  /** Those of the claim's namespace for which `mayWrite` holds. */
+  readonly pods: readonly Pod[];
+}
+
+/** A pod that was deleted by force may stay for a finalizer, but the fleet has given it up. */
+export function mayWrite(pod: Pod): boolean {
+  return !isPodFinished(pod) && pod.metadata.deletionGracePeriodSeconds !== 0;
+}
+
+export function gatherFacts(claimed: ClaimedVolume, fleet: FleetObjects): CopyFacts {
+  const own = factsOf(claimed, fleet);
+  const namespace = claimed.claim?.metadata.namespace;
+  if (namespace === undefined) return own;
+  const { pods } = claimed;
+  const volumeOf = (name: string) =>
+    volumeOfClaim(fleet.claim(namespace, name), (named) =>
+      fleet.volumes.find(({ metadata }) => metadata.name === named),
+    );
+  // The pods of a group stop one after the other while it changes its board.
+  const changing = [...(own.moveWith ?? []), ...(own.plan?.takeover?.along ?? [])];
+  const names = new Set([...siblingNames({ namespace, name: own.claim }, pods, volumeOf), ...changing]);
+  names.delete(own.claim);
+  const siblings = [...names].sort().flatMap((name) => {
+    const volume = volumeOf(name);
+    if (volume?.metadata.labels?.[boardLabel] === undefined) return [];
+    return factsOf({ volume, claim: fleet.claim(namespace, name), pods }, fleet);
+  });
+  return { ...own, siblings };
+}
+
+function factsOf({ volume, claim, pods: neighbours }: ClaimedVolume, fleet: FleetObjects): CopyFacts {
+  const pods = neighbours.filter((pod) => claimsOfPod(pod).some((used) => used.name === claim?.metadata.name));
+  const { name, labels, annotations, deletionTimestamp } = volume.metadata;
+  const storageClass = storageClassNamed(volume.spec.storageClassName ?? "", fleet.classes);
+  const settings = settingsOf(volume, claim, fleet.classes);
+  const areReplaced = pods.every((pod) => controllerOf(pod) !== undefined);
+  const boardOf = (node: Node): CopyBoard => ({
+    awayMs: fleet.awayMs.get(node.metadata.name),
+    isCordoned: node.spec.unschedulable === true,
+    runsPods: areReplaced && canRun(pods, node),
+    report: copyReportsOf(node).get(name),
+    isUnreadable: hasUnreadableReport(node, name),
+  });
+  return {
+    volume: name,
+    claim: claim?.metadata.name ?? "",
+    board: labels?.[boardLabel] ?? "",
+    plan: copyPlanOf(volume),
+    settings,
+    roundMs: fleet.roundMs(volume),
+    isDeleted: deletionTimestamp !== undefined && volume.status.phase !== "Bound",
+    isRetained: volume.spec.persistentVolumeReclaimPolicy === "Retain",
+    asides: asideClaimsOf(volume, fleet.volumes),
+    copying: claim?.metadata.annotations?.[copyingAnnotation],
+    moveTo: annotations?.[moveToAnnotation],
+    moveWith: annotations?.[moveWithAnnotation]?.split(","),
+    promoteTo: annotations?.[promoteToAnnotation],
+    promotesDamaged: annotations?.[promoteDamagedAnnotation],
+    boards: new Map(fleet.nodes.map((node) => [node.metadata.name, boardOf(node)])),
+    suited: suitedBoards({ ...fleet, volume, storageClass, pods })
+      .filter((node) => !isMetered(node) || settings.boards.includes(node.metadata.name))
+      .map(({ metadata }) => metadata.name),
+    usedOn: pods.flatMap(({ spec }) => spec.nodeName ?? []),
+    siblings: [],
+  };
+}
+
+/**
+ * A class that is missing may only be being replaced, so the plan's settings stand in for it. A volume without a claim
+ * keeps the copies that it has, until it is deleted.
+ */
+export function settingsOf(
+  volume: PersistentVolume,
+  claim: PersistentVolumeClaim | undefined,
+  classes: readonly StorageClass[],
+): CopySettings {
+  const { storageClassName = "", persistentVolumeReclaimPolicy } = volume.spec;
+  const plan = copyPlanOf(volume);
+  const { keepers, intervalMs, mayBeEmpty } = plan ?? { ...noCopies, keepers: [] };
+  const present = { ...noCopies, intervalMs, mayBeEmpty, copies: keepers.length, boards: keepers };
+  if (claim === undefined) return persistentVolumeReclaimPolicy === "Recycle" ? noCopies : present;
+  const storageClass = storageClassNamed(storageClassName, classes);
+  const isClassMissing = storageClass === undefined && storageClassName !== "";
+  return copySettingsOf(claim, storageClass, isClassMissing ? { ...present, boards: [], ...plan?.asked } : noCopies);
+}

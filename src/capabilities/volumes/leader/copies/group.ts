@@ -1,0 +1,54 @@
+/** A volume among the other volumes of its pods. Pure. */
+import type { CopyPlan } from "../../contract/copy-plan.ts";
+import { showOneMoment } from "../../contract/copy-report.ts";
+import { type CopyFacts, holdersOf, reportOf } from "./facts.ts";
+
+/** A volume of a group that has a plan. */
+export type Member = CopyFacts & { readonly plan: CopyPlan };
+
+export function hasPlan(facts: CopyFacts): facts is Member {
+  return facts.plan !== undefined;
+}
+
+/** The siblings that are copied together with this volume. */
+export function copiedSiblings({ siblings, board }: CopyFacts): readonly CopyFacts[] {
+  return siblings.filter((sibling) => sibling.board === board && sibling.settings.copies > 0);
+}
+
+/** The siblings that a promotion on `keeper` takes along. */
+export function siblingsKeptOn({ siblings, board }: CopyFacts, keeper: string): readonly Member[] {
+  return siblings
+    .filter(hasPlan)
+    .filter((sibling) => sibling.plan.source === board && holdersOf(sibling, sibling.plan).includes(keeper));
+}
+
+/** The shortest of the group. */
+export function groupIntervalMs(facts: CopyFacts): number {
+  return Math.min(...[facts, ...copiedSiblings(facts)].map(({ settings }) => settings.intervalMs));
+}
+
+/** A first copy may take hours, so a volume joins the passes of its group only when it has one. */
+export function planGroup(facts: CopyFacts, plan: CopyPlan): CopyPlan["group"] {
+  if (facts.siblings.length === 0) return undefined;
+  const joined = [...holdersOf(facts, plan), ...(plan.group?.keepers ?? [])];
+  return {
+    claims: facts.siblings.map(({ claim }) => claim).sort(),
+    keepers: plan.keepers.filter((keeper) => joined.includes(keeper)),
+  };
+}
+
+export function isOneMoment(members: readonly CopyFacts[], keeper: string): boolean {
+  return showOneMoment(new Map(members.map((member) => [member.volume, reportOf(member, keeper)])));
+}
+
+/** The source or the keeper has release 0.6.0, which copies each volume by itself. */
+export function boardBeforeGroups({ boards, board }: CopyFacts, keeper: string): string | undefined {
+  return [board, keeper].find((name) => {
+    const report = boards.get(name)?.report;
+    return report !== undefined && report.format === undefined;
+  });
+}
+
+export function claimNames(members: readonly CopyFacts[]): string {
+  return members.map(({ claim }) => claim).join(", ");
+}

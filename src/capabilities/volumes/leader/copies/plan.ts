@@ -1,0 +1,260 @@
+/**
+ * Decides the next plan of a volume's copies: which board has the volume, which keep copies, and how a move or a promotion
+ * goes on. Each step is one write of the PersistentVolume, so that another leader can continue after any of them.
+ */
+import { formatTime } from "../../../../api/meta/time.ts";
+import { movingTo } from "../../../../api/volume-names.ts";
+import { type CopyPlan, type FormerBoard, firstPlan, staleAfterMs } from "../../contract/copy-plan.ts";
+import { forMove, isVerified } from "../../contract/copy-verification.ts";
+import { damageOf, moveRefusal } from "./damage.ts";
+import { awayMsOf, type CopyFacts, holdersOf, isReady, isServing, reportOf, unreadableBoard } from "./facts.ts";
+import { claimNames, groupIntervalMs, hasPlan, isOneMoment, type Member, planGroup, siblingsKeptOn } from "./group.ts";
+import { keeperLostAfterMs, planKeepers } from "./keepers.ts";
+import { answerMsMax, msUntilPromotion, newestCopy, promotionCandidates } from "./promotion.ts";
+
+/** After so long the volume goes back to the board that it came from, if that is there. */
+const takeoverMsMax = 60_000;
+
+export interface CopyNews {
+  readonly type: "Normal" | "Warning";
+  readonly reason: string;
+  readonly message: string;
+}
+
+export interface CopyStep {
+  /** Its `source` is also the volume's label. */
+  readonly plan: CopyPlan;
+  /** The requests for a move or a promotion are done, or refused. */
+  readonly endsRequests?: boolean;
+  readonly news?: CopyNews;
+}
+
+export interface CopyDecision extends CopyStep {
+  /** Data that was put aside. It needs a volume and a claim before `plan` is written, which forgets it. */
+  readonly asides: readonly FormerBoard[];
+  /** When time alone may change the decision. */
+  readonly recheckMs: number | undefined;
+}
+
+/** Undefined for a volume that has never needed a plan, and while a report cannot be read. */
+export function planCopies(facts: CopyFacts): CopyDecision | undefined {
+  const { settings, moveTo, promoteTo, isDeleted } = facts;
+  const isAsked = settings.copies > 0 || (moveTo ?? promoteTo) !== undefined;
+  if (facts.plan === undefined && (isDeleted || !isAsked)) return undefined;
+  // A person can still promote a copy whose report is readable.
+  const isPromoted = promoteTo !== undefined || facts.plan?.takeover !== undefined;
+  if (unreadableBoard(facts) !== undefined && !isPromoted) return undefined;
+  const { mayBeEmpty, copies, boards, promoteAfterMs } = settings;
+  const asked = { copies, boards, promoteAfterMs };
+  const intervalMs = groupIntervalMs(facts);
+  const before = { ...(facts.plan ?? firstPlan(facts.board)), intervalMs, mayBeEmpty, asked };
+  const step = isDeleted ? planDeletion(before) : planSource(facts, before);
+  const isDone = ({ board, epoch }: FormerBoard) => (reportOf(facts, board).cleared ?? 0) >= epoch;
+  const { former } = step.plan;
+  const left = isDeleted && facts.isRetained ? [] : former.filter((entry) => !isDone(entry));
+  const kept = { ...step.plan, ...planKeepers(facts, step.plan), former: left };
+  const plan = { ...kept, group: planGroup(facts, kept) };
+  const asides = former.filter((entry) => isDone(entry) && reportOf(facts, entry.board).aside?.includes(entry.epoch));
+  return { ...step, plan, asides, recheckMs: nextChangeMs(facts, plan) };
+}
+
+function planDeletion(plan: CopyPlan): CopyStep {
+  return { plan: { ...plan, takeover: undefined, stage: undefined, moveTo: undefined } };
+}
+
+function planSource(facts: CopyFacts, plan: CopyPlan): CopyStep {
+  if (facts.board !== plan.source) return { plan: followLabel(facts, plan), endsRequests: true };
+  return (
+    followSibling(facts, plan) ??
+    planTakeover(facts, plan) ??
+    planPromotion(facts, plan) ??
+    planMove(facts, plan) ??
+    planRest(facts, plan)
+  );
+}
+
+/** A command has put the data on another board itself, and removes the old directory if it can reach that. */
+function followLabel(facts: CopyFacts, plan: CopyPlan): CopyPlan {
+  const next = withSource(facts, plan, facts.board);
+  const isLeftBehind = !isReady(facts, plan.source) || plan.takeover !== undefined;
+  const left = isLeftBehind ? [{ board: plan.source, epoch: next.epoch, fate: "aside" as const }] : [];
+  return { ...next, former: [...next.former.filter(({ board }) => board !== facts.board), ...left] };
+}
+
+/** Another volume of the group has changed its board, and has decided for this one, too. */
+function followSibling(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
+  const isAhead = ({ source, takeover }: CopyPlan) =>
+    takeover?.along?.includes(facts.claim) === true && holdersOf(facts, plan).includes(source);
+  const first = facts.siblings.filter(hasPlan).find((sibling) => isAhead(sibling.plan));
+  if (first === undefined) return undefined;
+  const { source, takeover } = first.plan;
+  const along = [first.claim, ...(takeover?.along ?? [])].filter((claim) => claim !== facts.claim);
+  if (plan.stage === "choosing") return promoted(facts, plan, source, along);
+  return plan.stage === "lastPass" && plan.moveTo === source ? moved(facts, plan, source, along) : undefined;
+}
+
+/** The takeovers of a group all end, or all go back: until then, the old board keeps its directories. */
+function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
+  if (plan.takeover === undefined) return undefined;
+  const { source } = plan;
+  const { from, along = [] } = plan.takeover;
+  const siblings = facts.siblings.filter(hasPlan).filter(({ claim }) => along.includes(claim));
+  const hasEnded = (member: Member) => member.plan.source === source && member.plan.takeover === undefined;
+  const hasTaken = (member: Member) =>
+    hasEnded(member) || (member.plan.source === source && reportOf(member, source).took === member.plan.epoch);
+  const isLate = facts.roundMs >= takeoverMsMax;
+  const hasWayBack = from !== undefined && facts.boards.has(from) && !siblings.some(hasEnded);
+  const hanging = [{ ...facts, plan }, ...(isLate && !hasWayBack ? [] : siblings)].find((one) => !hasTaken(one));
+  if (hanging === undefined) {
+    // The pods of other boards are being deleted. None starts here before they are gone.
+    const isAlone = facts.usedOn.every((board) => board === source);
+    return isAlone ? { plan: { ...plan, takeover: undefined } } : undefined;
+  }
+  if (!hasWayBack || !isReady(facts, from) || !isLate) return undefined;
+  // No pod has run since, so that board still has the newest data.
+  const { problem = "it has not answered" } = reportOf(hanging, source);
+  const copy = hanging.volume === facts.volume ? "its copy" : `its copy of ${hanging.claim}`;
+  const message = `${source} has not made the volume of ${copy} (${problem}), so the volume stays on ${from}`;
+  return {
+    plan: followLabel({ ...facts, board: from }, plan),
+    news: { type: "Warning", reason: "TakeoverFailed", message },
+  };
+}
+
+function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
+  // The request for another claim of the group has done it.
+  if (facts.promoteTo === plan.source) return { plan, endsRequests: true };
+  const { boards, obstacle = "it is offline, or has no complete copy" } = promotionCandidates(facts, plan);
+  if (boards.length === 0) {
+    if (facts.promoteTo === undefined) return undefined;
+    const message = `the copy on ${facts.promoteTo} cannot be promoted: ${obstacle}`;
+    return { plan, endsRequests: true, news: { type: "Warning", reason: "PromotionRefused", message } };
+  }
+  if (plan.stage !== "choosing") return { plan: inStage({ ...plan, moveTo: undefined }, "choosing") };
+  const board = newestCopy(facts, plan, boards);
+  if (board === undefined) return { plan };
+  return promoted(
+    facts,
+    plan,
+    board,
+    siblingsKeptOn(facts, board).map(({ claim }) => claim),
+  );
+}
+
+function promoted(facts: CopyFacts, plan: CopyPlan, board: string, along: readonly string[]): CopyStep {
+  const damage = damageOf(facts, board);
+  const time = formatTime(reportOf(facts, board).copy?.time ?? 0);
+  const siblings = facts.siblings.filter(({ claim }) => along.includes(claim));
+  const moment = isOneMoment([facts, ...siblings], board)
+    ? "which is of the same moment"
+    : "which may be of another moment";
+  const message = [
+    `the copy on ${board} replaces the volume on ${plan.source}; it has everything up to ${time}`,
+    damage === undefined ? "" : `, but is damaged (${damage})`,
+    siblings.length === 0 ? "" : `. It is promoted together with ${claimNames(siblings)}, ${moment}`,
+  ].join("");
+  return {
+    plan: handedTo(facts, plan, board, "aside", along),
+    endsRequests: true,
+    news: { type: "Warning", reason: "Promoted", message },
+  };
+}
+
+function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
+  const { moveTo, moveWith = [] } = facts;
+  if (moveTo === undefined) return undefined;
+  if (moveTo === plan.source || !facts.boards.has(moveTo)) return { ...planRest(facts, plan), endsRequests: true };
+  const own = { ...facts, plan };
+  if (!isStill(own, moveTo)) return { plan: { ...planRest(facts, plan).plan, moveTo } };
+  if (plan.stage !== "lastPass" || plan.moveTo !== moveTo)
+    return { plan: { ...plan, moveTo, stage: "lastPass", round: plan.round + 1 } };
+  const refusal = moveRefusal(facts, plan, moveTo);
+  if (refusal !== undefined)
+    return {
+      ...planRest(facts, plan),
+      endsRequests: true,
+      news: { type: "Warning", reason: "MoveRefused", message: refusal },
+    };
+  const siblings = facts.siblings.filter(({ claim, board }) => moveWith.includes(claim) && board !== moveTo);
+  if (![own, ...siblings].every((member) => hasPlan(member) && hasArrived(member, moveTo))) return { plan };
+  return moved(
+    facts,
+    plan,
+    moveTo,
+    siblings.map(({ claim }) => claim),
+  );
+}
+
+/** The pods have stopped for the move. */
+function isStill(member: Member, to: string): boolean {
+  const { moveTo, copying, usedOn, plan } = member;
+  return moveTo === to && copying === movingTo(to) && usedOn.length === 0 && isServing(member, plan);
+}
+
+/** The last pass is on that board, and verified. */
+function hasArrived(member: Member, to: string): boolean {
+  const { plan } = member;
+  const { copy } = reportOf(member, to);
+  const isSent = plan.stage === "lastPass" && plan.moveTo === to && copy?.round === plan.round;
+  return isSent && isStill(member, to) && isVerified(copy, forMove) && moveRefusal(member, plan, to) === undefined;
+}
+
+function moved(facts: CopyFacts, plan: CopyPlan, to: string, along: readonly string[]): CopyStep {
+  // Files in which the two boards differ stay within reach.
+  const fate = reportOf(facts, to).copy?.sourceDamage === undefined ? "remove" : "aside";
+  return {
+    plan: handedTo(facts, plan, to, fate, along),
+    endsRequests: true,
+    news: { type: "Normal", reason: "Moved", message: `the volume has moved from ${plan.source} to ${to}` },
+  };
+}
+
+function planRest({ copying }: CopyFacts, plan: CopyPlan): CopyStep {
+  return { plan: inStage({ ...plan, moveTo: undefined }, copying === undefined ? undefined : "held") };
+}
+
+function inStage(plan: CopyPlan, stage: CopyPlan["stage"]): CopyPlan {
+  return plan.stage === stage ? plan : { ...plan, stage, round: plan.round + 1 };
+}
+
+/** The board makes the volume of its copy. A directory that it may still have from earlier times is put aside first. */
+function handedTo(
+  facts: CopyFacts,
+  plan: CopyPlan,
+  board: string,
+  fate: FormerBoard["fate"],
+  along: readonly string[],
+): CopyPlan {
+  const next = withSource(facts, plan, board);
+  const { epoch } = next;
+  const hasData = reportOf(facts, plan.source).isMissing !== true;
+  const { from } = plan.takeover ?? { from: hasData ? plan.source : undefined };
+  return {
+    ...next,
+    takeover: { ...(from !== undefined && from !== board && { from }), ...(along.length > 0 && { along }) },
+    former: [...next.former, { board: plan.source, epoch, fate }, { board, epoch, fate: "aside" }],
+  };
+}
+
+/** After the fleet was restored from a snapshot, boards may know later epochs than the plan. */
+function withSource(facts: CopyFacts, plan: CopyPlan, source: string): CopyPlan {
+  const known = [...facts.boards.values()].flatMap(({ report }) => [report?.copy?.epoch ?? 0, report?.cleared ?? 0]);
+  const ended = { takeover: undefined, stage: undefined, moveTo: undefined };
+  // A move that has not arrived has not taken the data along.
+  const former = plan.former.map((entry) => (plan.takeover ? { ...entry, fate: "aside" as const } : entry));
+  return { ...plan, ...ended, source, former, epoch: Math.max(plan.epoch, ...known) + 1, round: plan.round + 1 };
+}
+
+function nextChangeMs(facts: CopyFacts, plan: CopyPlan): number | undefined {
+  const until = (limitMs: number | undefined, passedMs: number | undefined) =>
+    limitMs !== undefined && passedMs !== undefined && passedMs < limitMs ? [limitMs - passedMs] : [];
+  const waitsMs = [
+    ...until(msUntilPromotion(facts, plan), 0),
+    ...until(plan.takeover && takeoverMsMax, facts.roundMs),
+    ...until(plan.stage === "choosing" ? answerMsMax : undefined, facts.roundMs),
+    ...plan.keepers.flatMap((keeper) =>
+      [keeperLostAfterMs, staleAfterMs(plan)].flatMap((limitMs) => until(limitMs, awayMsOf(facts, keeper))),
+    ),
+  ];
+  return waitsMs.length === 0 ? undefined : Math.min(...waitsMs);
+}

@@ -1,0 +1,115 @@
+/** Decides whether copies become the volumes of a group, and which ones. Each volume comes to the same answer. Pure. */
+import type { CopyPlan } from "../../contract/copy-plan.ts";
+import { ranked } from "../../contract/suited-boards.ts";
+import { damageOf } from "./damage.ts";
+import { awayMsOf, type CopyFacts, holdersOf, isReady, reportOf, unreadableBoard } from "./facts.ts";
+import { boardBeforeGroups, hasPlan, isOneMoment, type Member, siblingsKeptOn } from "./group.ts";
+
+/** A keeper that is Ready and does not answer delays the others no longer. */
+export const answerMsMax = 15_000;
+
+/** The boards whose copies may be promoted now; or why none is, if the claim allows it. */
+export type Candidates = { readonly boards: readonly string[]; readonly obstacle?: string };
+
+export function promotionCandidates(facts: CopyFacts, plan: CopyPlan): Candidates {
+  const own = { ...facts, plan };
+  if (facts.copying !== undefined) return { boards: [], obstacle: `the claim is held (${facts.copying})` };
+  const requested = requestedBoard(own);
+  return requested === undefined ? unaskedCandidates(own) : requestedCandidate(own, requested);
+}
+
+/** A request for one volume counts for all of its group that have copies there. */
+function requestedBoard(own: Member): string | undefined {
+  const isAskedFor = (keeper: string) => siblingsKeptOn(own, keeper).some(({ promoteTo }) => promoteTo === keeper);
+  return own.promoteTo ?? holdersOf(own, own.plan).find(isAskedFor);
+}
+
+function requestedCandidate(own: Member, board: string): Candidates {
+  if (!holdersOf(own, own.plan).includes(board) || !isReady(own, board)) return { boards: [] };
+  for (const member of [own, ...siblingsKeptOn(own, board)]) {
+    const damage = member.promotesDamaged === board ? undefined : damageOf(member, board);
+    const copy = member === own ? "it" : `the copy of ${member.claim}, a claim of the same pods,`;
+    if (damage !== undefined)
+      return { boards: [], obstacle: `${copy} is damaged (${damage}). To take it as it is, use --force` };
+    if (member.copying !== undefined)
+      return { boards: [], obstacle: `${member.claim}, a claim of the same pods, is held (${member.copying})` };
+  }
+  return { boards: [board] };
+}
+
+function unaskedCandidates(own: Member): Candidates {
+  const { plan, siblings } = own;
+  if ((msUntilPromotion(own, plan) ?? 1) > 0) return { boards: [] };
+  const members = [own, ...siblings.filter(hasPlan).filter((sibling) => sibling.board === plan.source)];
+  // A takeover that hangs goes back to its board, which loses nothing.
+  if (members.some(({ plan: { takeover } }) => takeover?.from !== undefined && isReady(own, takeover.from)))
+    return { boards: [] };
+  if (own.boards.get(plan.source)?.isCordoned) return { boards: [], obstacle: `${plan.source} is cordoned` };
+  const all = (test: (member: Member, board: string) => boolean) => (board: string) =>
+    members.every((member) => test(member, board));
+  const tests: readonly (readonly [string, (board: string) => boolean])[] = [
+    ["no board with a copy is online", (board) => isReady(own, board)],
+    ["another claim of its pods would not follow", (board) => siblings.every((one) => follows(one, own, board))],
+    ["the copy is damaged", all((member, board) => damageOf(member, board) === undefined)],
+    ["the copy was stale already", all((member, board) => !member.plan.behind.includes(board))],
+    ["the copy's age is unknown", all((member, board) => reportOf(member, board).copy?.epoch !== 0)],
+    [
+      "its pods would not start on the board with the copy",
+      all((member, board) => member.boards.get(board)?.runsPods === true),
+    ],
+    [
+      "the copies of its pods' claims are from different moments",
+      (board) => isOneMoment([own, ...siblings], board) || boardBeforeGroups(own, board) !== undefined,
+    ],
+  ];
+  let left = holdersOf(own, plan);
+  for (const [obstacle, passes] of tests) {
+    left = left.filter(passes);
+    if (left.length === 0) return { boards: [], obstacle };
+  }
+  return { boards: left };
+}
+
+function follows(sibling: CopyFacts, own: Member, board: string): boolean {
+  if (sibling.board === board) return true;
+  const isFree = sibling.copying === undefined && unreadableBoard(sibling) === undefined;
+  const isKept = siblingsKeptOn(own, board).some(({ volume }) => volume === sibling.volume);
+  return isKept && isFree && sibling.settings.promoteAfterMs !== undefined;
+}
+
+/**
+ * Until the longest `promote-after` of the group has passed since one of its volumes was lost. Undefined while none is, or
+ * if the claim has no such time.
+ */
+export function msUntilPromotion(facts: CopyFacts, plan: CopyPlan): number | undefined {
+  const members = [{ ...facts, plan }, ...facts.siblings.filter(hasPlan).filter(({ board }) => board === plan.source)];
+  const lostMs = members.flatMap((member) => lostMsOf(member) ?? []);
+  if (facts.settings.promoteAfterMs === undefined || lostMs.length === 0) return undefined;
+  return Math.max(...members.map(({ settings }) => settings.promoteAfterMs ?? 0)) - Math.max(...lostMs);
+}
+
+/** For how long the volume has been out of reach; undefined while it is not. */
+function lostMsOf(member: Member): number | undefined {
+  const { source, stage } = member.plan;
+  if (reportOf(member, source).isMissing !== true) return awayMsOf(member, source);
+  return stage === "choosing" ? Number.POSITIVE_INFINITY : member.roundMs;
+}
+
+/** The board with the newest copy, once the candidates have stopped taking data and have told how old theirs are. */
+export function newestCopy(facts: CopyFacts, plan: CopyPlan, candidates: readonly string[]): string | undefined {
+  const hasAnswer = (member: Member, board: string) =>
+    member.plan.stage === "choosing" && reportOf(member, board).copy?.round === member.plan.round;
+  const answers = candidates.flatMap((board) => {
+    const { copy } = reportOf(facts, board);
+    const isComplete = [{ ...facts, plan }, ...siblingsKeptOn(facts, board)].every((one) => hasAnswer(one, board));
+    return copy !== undefined && isComplete ? [{ board, ...copy }] : [];
+  });
+  if (answers.length < candidates.length && facts.roundMs < answerMsMax) return undefined;
+  // Ages do not depend on any board's clock being right.
+  const hasAges = answers.every(({ ageMs }) => ageMs !== undefined);
+  return ranked(answers, ({ epoch, isEmpty = false, ageMs = 0, time = 0 }) => [
+    isEmpty && !plan.mayBeEmpty,
+    -epoch,
+    hasAges ? ageMs : -time,
+  ])[0]?.board;
+}

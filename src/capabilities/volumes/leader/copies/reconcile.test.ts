@@ -1,0 +1,59 @@
+/** The planner as a real voter runs it. */
+import { expect, it, onTestFinished } from "vitest";
+import { nodeResource } from "../../../../api/kinds/node.ts";
+import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
+import { findCondition } from "../../../../api/meta/condition.ts";
+import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
+import { boardLabel, copyReportsAnnotation, localVolumeFinalizer } from "../../../../api/volume-names.ts";
+import { informerSource } from "../../../../boards/slice/informer-source.ts";
+import { SmallFleet } from "../../../../boards/testing/small-fleet.ts";
+import { SharedInformers } from "../../../../client/shared-informers.ts";
+import { copyPlanAnnotation, whyWithheld } from "../../contract/copy-plan.ts";
+import { copiedCondition } from "../../contract/copy-settings.ts";
+
+it("a plan that cannot be read stays, is reported on the claim, and still reaches the board with the copy", async () => {
+  const fleet = await SmallFleet.start(["b1", "b2", "b3"]);
+  const ending = new AbortController();
+  onTestFinished(() => {
+    ending.abort(new Error("the test is over"));
+    return fleet.stop();
+  });
+  const { client, test } = fleet;
+  const informers = new SharedInformers(client, fleet.environment);
+  const slices = informerSource(
+    informers,
+    () => [],
+    () => {},
+  );
+  void informers.run(ending.signal);
+  await fleet.until("the boards are there", async () => (await client.list(nodeResource)).items.length === 3);
+  const reports = { [copyReportsAnnotation]: '[["pv", {"isKept": true, "copy": {"epoch": 3}}]]' };
+  await client.mergePatch(nodeResource, { name: "b2" }, { metadata: { annotations: reports } });
+  const annotations = { [copyPlanAnnotation]: '{"source": "b1", "epoch": 3, "stage": "later"}' };
+  const data = { namespace: "default", name: "data" };
+  const storage = { accessModes: ["ReadWriteOnce"], storageClassName: "local-copied" };
+  await test.send("POST", "/api/v1/persistentvolumes", {
+    metadata: { name: "pv", labels: { [boardLabel]: "b1" }, annotations, finalizers: [localVolumeFinalizer] },
+    spec: {
+      ...storage,
+      capacity: { storage: "1Mi" },
+      local: { path: "/pv" },
+      claimRef: data,
+      nodeAffinity: affinityTo("b1"),
+    },
+  });
+  await test.send("POST", "/api/v1/namespaces/default/persistentvolumeclaims", {
+    metadata: { name: "data", annotations: { "bramble.io/copies": "1" } },
+    spec: { ...storage, volumeName: "pv", resources: { requests: { storage: "1Mi" } } },
+  });
+  const condition = async () =>
+    findCondition((await client.get(persistentVolumeClaimResource, data)).status.conditions, copiedCondition);
+  await fleet.until("the claim has a condition", async () => (await condition()) !== undefined);
+
+  expect(await condition()).toMatchObject({ status: "False", reason: "Unreadable" });
+  const volume = await client.get(persistentVolumeResource, { name: "pv" });
+  expect(volume.metadata.annotations).toMatchObject(annotations);
+  expect(whyWithheld(volume, "b1")).toContain("from a later release");
+  expect(["b1", "b2", "b3"].map((board) => slices.volumesOn(board).length)).toEqual([1, 1, 0]);
+});

@@ -1,0 +1,231 @@
+/** Keeps the plan of each volume's copies, ends pods that have lost their volume, and tells the claim how its copies are. */
+
+import { eventResource } from "../../../../api/kinds/event.ts";
+import { nodeResource } from "../../../../api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaimResource,
+} from "../../../../api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
+import { storageClassResource } from "../../../../api/kinds/storage/storage-class.ts";
+import { findCondition, withCondition } from "../../../../api/meta/condition.ts";
+import { formatTime } from "../../../../api/meta/time.ts";
+import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
+import {
+  asideOfAnnotation,
+  boardLabel,
+  localVolumeFinalizer,
+  moveToAnnotation,
+  moveWithAnnotation,
+  promoteToAnnotation,
+} from "../../../../api/volume-names.ts";
+import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
+import type { ControllerContext } from "../../../../client/controller-context.ts";
+import { defineController, watch } from "../../../../client/define-controller.ts";
+import { endPod } from "../../../../client/end-pod.ts";
+import { EventRecorder } from "../../../../client/event-recorder.ts";
+import { objectKey } from "../../../../client/object-cache.ts";
+import { AwayBoards } from "../../../../controllers/away-boards.ts";
+import { byClaimKey } from "../../../../controllers/indexes.ts";
+import { StatusWriter } from "../../../../controllers/status-writer.ts";
+import { canonicalJson } from "../../../../lib/canonical-json.ts";
+import {
+  boardsOfPlan,
+  type CopyPlan,
+  copyPlanAnnotation,
+  copyPlanOf,
+  hasUnreadablePlan,
+} from "../../contract/copy-plan.ts";
+import { copyReportsOf } from "../../contract/copy-report.ts";
+import { copiedCondition } from "../../contract/copy-settings.ts";
+import { copiesFinalizer } from "../claims/names.ts";
+import { keepAside } from "./aside.ts";
+import { type CopyCondition, copyCondition, unreadablePlan, unreadableReport, unsupported } from "./condition.ts";
+import { type CopyFacts, isReady, isServing } from "./facts.ts";
+import { type FleetObjects, gatherFacts, mayWrite, settingsOf } from "./gather-facts.ts";
+import { type CopyDecision, planCopies } from "./plan.ts";
+
+const again: Outcome = { kind: "after", delayMs: 0 };
+
+export function volumeCopiesController(context: ControllerContext): Controller {
+  const { client, informers, clock } = context;
+  const volumes = informers.for(persistentVolumeResource);
+  const claims = informers.for(persistentVolumeClaimResource);
+  const classes = informers.for(storageClassResource);
+  const nodes = informers.for(nodeResource);
+  const pods = informers.for(podResource);
+  const podsByClaim = pods.cache.indexBy(byClaimKey);
+  const claimUsers = pods.cache.indexBy((pod) => (byClaimKey(pod).length > 0 ? [pod.metadata.namespace ?? ""] : []));
+  /** By the keys of the other claims of their groups. */
+  const bySibling = volumes.cache.indexBy((volume) =>
+    (copyPlanOf(volume)?.group?.claims ?? []).map((name) => `${volume.spec.claimRef?.namespace}/${name}`),
+  );
+  const planned = volumes.cache.indexBy((volume) => (copyPlanOf(volume) === undefined ? [] : [""]));
+  const recorder = new EventRecorder(client, eventResource, "volume-copies", context);
+  const claimStatus = new StatusWriter(client, persistentVolumeClaimResource, claims);
+  const away = new AwayBoards();
+  nodes.onChange(({ type, key, object }) =>
+    away.note(key, type === "deleted" ? undefined : object, clock.monotonicMs()),
+  );
+  /** By volume; see `CopyFacts.roundMs`. */
+  const rounds = new Map<string, { readonly round: string; readonly sinceMs: number }>();
+
+  async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
+    const volume = volumes.cache.get(name);
+    if (volume === undefined) {
+      rounds.delete(name);
+      return done;
+    }
+    const { namespace = "", name: claimName = "", uid } = volume.spec.claimRef ?? {};
+    const named = claims.cache.get(`${namespace}/${claimName}`);
+    const claim = named?.metadata.uid === uid ? named : undefined;
+    if (hasUnreadablePlan(volume)) return tellUnreadable(volume, claim, unreadablePlan(name), signal);
+    const wantsCopies = claim !== undefined && settingsOf(volume, claim, Array.from(classes.cache.values())).copies > 0;
+    const { labels, annotations = {}, finalizers = [] } = volume.metadata;
+    const isAsked = [copyPlanAnnotation, moveToAnnotation, promoteToAnnotation].some((key) => key in annotations);
+    // A retained volume that was created again may lack its finalizers. Boards follow its plan, so the leader must, too.
+    const isOwn =
+      finalizers.includes(localVolumeFinalizer) ||
+      finalizers.includes(copiesFinalizer) ||
+      copyPlanAnnotation in annotations;
+    if (!isOwn || labels?.[boardLabel] === undefined || !(wantsCopies || isAsked))
+      return tell(claim, wantsCopies ? unsupported : undefined, undefined, signal);
+
+    const users = claim === undefined ? [] : podsByClaim.get(objectKey(claim)).filter(mayWrite);
+    const facts = gatherFacts({ volume, claim, pods: claimUsers.get(namespace).filter(mayWrite) }, fleetObjects());
+    const decision = planCopies(facts);
+    if (decision === undefined) {
+      const unreadable = unreadableReport(facts);
+      return unreadable === undefined ? done : tellUnreadable(volume, claim, unreadable, signal);
+    }
+    for (const former of decision.asides) {
+      const message = `${former.board} has put its data aside, in ${await keepAside(client, volume, former, signal)}`;
+      recorder.record(claim ?? volume, { type: "Warning", reason: "DataPutAside", message });
+    }
+    if (await write(volume, facts, decision, signal)) {
+      if (decision.news !== undefined) recorder.record(claim ?? volume, decision.news);
+      return again;
+    }
+    await endStrayPods(users, facts, decision.plan, signal);
+    const condition = copyCondition(facts, decision.plan, { namespace, name: claimName });
+    // A claim that asks for no copies any more keeps them while they may be all that is left.
+    const isTold = wantsCopies || (decision.plan.wasCopied && !isServing(facts, decision.plan));
+    return tell(claim, isTold ? condition : undefined, decision.recheckMs, signal);
+  }
+
+  function tellUnreadable(
+    volume: PersistentVolume,
+    claim: PersistentVolumeClaim | undefined,
+    condition: CopyCondition,
+    signal: AbortSignal,
+  ): Promise<Outcome> {
+    const { reason, message } = condition;
+    if (claim === undefined) recorder.record(volume, { type: "Warning", reason, message });
+    return tell(claim, condition, undefined, signal);
+  }
+
+  /** The claim's own volume, or for data that was put aside also the volume that it came from. */
+  function volumesConcerning({ metadata, spec }: PersistentVolumeClaim): readonly string[] {
+    const origin = claims.cache.get(`${metadata.namespace}/${metadata.annotations?.[asideOfAnnotation] ?? ""}`);
+    return [spec.volumeName, origin?.spec.volumeName].flatMap((name) => name ?? []);
+  }
+
+  function fleetObjects(): FleetObjects {
+    return {
+      nodes: Array.from(nodes.cache.values()).sort((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1)),
+      volumes: Array.from(volumes.cache.values()),
+      classes: Array.from(classes.cache.values()),
+      awayMs: away.awayMs(clock.monotonicMs()),
+      claim: (namespace, name) => claims.cache.get(`${namespace}/${name}`),
+      roundMs: roundMsOf,
+    };
+  }
+
+  function roundMsOf(volume: PersistentVolume): number {
+    const plan = copyPlanOf(volume);
+    const source = nodes.cache.get(plan?.source ?? "");
+    const round = `${plan?.round} ${source && copyReportsOf(source).get(volume.metadata.name)?.isMissing}`;
+    const nowMs = clock.monotonicMs();
+    const known = rounds.get(volume.metadata.name);
+    if (known !== undefined && known.round === round) return nowMs - known.sinceMs;
+    rounds.set(volume.metadata.name, { round, sinceMs: nowMs });
+    return 0;
+  }
+
+  /** Returns false if the volume has all of it already. */
+  async function write(
+    { metadata }: PersistentVolume,
+    facts: CopyFacts,
+    { plan, endsRequests = false }: CopyDecision,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { name, uid, resourceVersion, annotations, finalizers = [], deletionTimestamp } = metadata;
+    const text = canonicalJson(plan);
+    const has = finalizers.includes(copiesFinalizer);
+    // No finalizer can be added to an object that is being deleted.
+    const needs = boardsOfPlan(plan).some((board) => facts.boards.has(board)) && (has || !deletionTimestamp);
+    if (text === annotations?.[copyPlanAnnotation] && has === needs && !endsRequests) return false;
+    const requests = endsRequests
+      ? { [moveToAnnotation]: null, [moveWithAnnotation]: null, [promoteToAnnotation]: null }
+      : {};
+    const patch = {
+      metadata: {
+        ...{ uid, resourceVersion, labels: { [boardLabel]: plan.source } },
+        annotations: { [copyPlanAnnotation]: text, ...requests },
+        finalizers: [...finalizers.filter((other) => other !== copiesFinalizer), ...(needs ? [copiesFinalizer] : [])],
+      },
+      ...(plan.source !== facts.board && { spec: { nodeAffinity: affinityTo(plan.source) } }),
+    };
+    const written = await client.mergePatch(persistentVolumeResource, { name }, patch, signal);
+    await volumes.caughtUp(written.metadata.resourceVersion, signal);
+    return true;
+  }
+
+  /** A board that is away cannot confirm the end of its pod. */
+  async function endStrayPods(users: readonly Pod[], facts: CopyFacts, { source }: CopyPlan, signal: AbortSignal) {
+    const message = `its volume is on the board ${source} now`;
+    const why = { type: "DisruptionTarget", status: "True", reason: "VolumeMoved", message } as const;
+    for (const pod of users) {
+      const { nodeName = source } = pod.spec;
+      if (nodeName === source) continue;
+      if (!isReady(facts, nodeName)) await endPod(context, pod, why, { gracePeriodSeconds: 0 }, signal);
+      else if (pod.metadata.deletionTimestamp === undefined) await endPod(context, pod, why, {}, signal);
+    }
+  }
+
+  async function tell(
+    claim: PersistentVolumeClaim | undefined,
+    condition: CopyCondition | undefined,
+    recheckMs: number | undefined,
+    signal: AbortSignal,
+  ): Promise<Outcome> {
+    const known = claim?.status.conditions;
+    const isSilent = condition === undefined && findCondition(known, copiedCondition) === undefined;
+    if (claim?.status.phase !== "Bound" || isSilent)
+      return recheckMs === undefined ? done : { kind: "after", delayMs: recheckMs };
+    const conditions =
+      condition === undefined
+        ? known?.filter(({ type }) => type !== copiedCondition)
+        : withCondition(known, { type: copiedCondition, ...condition }, formatTime(clock.nowMs()));
+    return claimStatus.write(claim, { ...claim.status, conditions }, recheckMs, signal);
+  }
+
+  return defineController(context, {
+    name: "volume-copies",
+    // Volumes of the same pods follow each other's decisions.
+    concurrency: 1,
+    for: persistentVolumeResource,
+    watches: [
+      watch(claims, ({ object }) => volumesConcerning(object)),
+      watch(claims, ({ key }) => bySibling.get(key).map(objectKey)),
+      watch(volumes, ({ object: { spec } }) =>
+        bySibling.get(`${spec.claimRef?.namespace}/${spec.claimRef?.name}`).map(objectKey),
+      ),
+      watch(classes, () => Array.from(volumes.cache.values(), objectKey)),
+      watch(nodes, () => planned.get("").map(objectKey)),
+      watch(pods, ({ object }) => byClaimKey(object).flatMap((key) => claims.cache.get(key)?.spec.volumeName ?? [])),
+    ],
+    reconcile,
+  });
+}

@@ -1,0 +1,56 @@
+/** Claims whose copies are missing or stale, and data that was put aside. Pure. */
+import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
+import { parseTime } from "../../../api/meta/time.ts";
+import { asideOfAnnotation } from "../../../api/volume-names.ts";
+import type { Trouble } from "../../../telemetry/attention/trouble.ts";
+import { copiedCondition } from "../contract/copy-settings.ts";
+
+/** A first copy, or a promotion, is no problem until it has taken so long. */
+const underWayMsMax = 3_600_000;
+
+/** By the reason of the claim's condition. */
+const lacks: Readonly<Record<string, string>> = { Damaged: "has a damaged copy", SourceDamaged: "has damaged files" };
+
+/** `fromMs`: the time from which it is a problem. `claims`: all of the fleet. */
+export function copyTrouble(
+  claim: PersistentVolumeClaim,
+  claims: readonly PersistentVolumeClaim[],
+): { trouble: Trouble; fromMs: number } | undefined {
+  const { namespace = "", name, annotations } = claim.metadata;
+  const about = { namespace, kind: "PersistentVolumeClaim", name };
+  const origin = annotations?.[asideOfAnnotation];
+  if (origin !== undefined) {
+    const command = `bramble volume save ${name} ${name}.tar -n ${namespace}`;
+    const title = `Data of the claim ${namespace}/${origin} was put aside in the claim ${name}`;
+    const owner = claims.find(({ metadata }) => metadata.namespace === namespace && metadata.name === origin);
+    const advice =
+      owner !== undefined && isLost(owner)
+        ? `Keep it: ${origin} cannot reach its own data, so this may be all that is left. See \`bramble describe pvc ${origin} -n ${namespace}\`.`
+        : `It may have changes that ${origin} lacks. Look at it with \`${command}\`, and delete it once ${origin} has all that you need.`;
+    return { trouble: { ...about, severity: "warning", title, advice, command }, fromMs: 0 };
+  }
+  const {
+    status,
+    reason,
+    message = "",
+    lastTransitionTime,
+  } = findCondition(claim.status.conditions, copiedCondition) ?? {};
+  if (status !== "False") return undefined;
+  const title = `The claim ${namespace}/${name} ${isLost(claim) ? "cannot reach its data" : (lacks[reason ?? ""] ?? "lacks a current copy")}`;
+  const isUnderWay = reason === "Copying" || reason === "Promoting";
+  return {
+    trouble: {
+      ...about,
+      severity: isLost(claim) || reason === "SourceDamaged" ? "critical" : "warning",
+      title,
+      advice: message,
+    },
+    fromMs: isUnderWay ? (parseTime(lastTransitionTime ?? "") ?? 0) + underWayMsMax : 0,
+  };
+}
+
+function isLost({ status }: PersistentVolumeClaim): boolean {
+  const { reason } = findCondition(status.conditions, copiedCondition) ?? {};
+  return reason === "BoardAway" || reason === "DataMissing";
+}

@@ -1,0 +1,35 @@
+/** Claims whose data is missing, and directories with data that no volume names. Pure. */
+import type { Node } from "../../../api/kinds/node.ts";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
+import { dataMissingCondition } from "../../../api/volume-names.ts";
+import type { Trouble } from "../../../telemetry/attention/trouble.ts";
+import { copiedCondition } from "../contract/copy-settings.ts";
+import { straysOf } from "../contract/stray-directories.ts";
+import { directoryTitle, volumeReportOf } from "../contract/volume-report.ts";
+
+export function missingData({ metadata, status }: PersistentVolumeClaim): Trouble | undefined {
+  const { namespace = "", name } = metadata;
+  const advice = findCondition(status.conditions, dataMissingCondition)?.message;
+  const { reason } = findCondition(status.conditions, copiedCondition) ?? {};
+  // The problem of its copies says the same.
+  if (advice === undefined || reason === "DataMissing" || reason === "BoardAway") return undefined;
+  const title = `The data of the claim ${namespace}/${name} is missing`;
+  return { severity: "critical", title, advice, namespace, kind: "PersistentVolumeClaim", name };
+}
+
+/** One for a board. A stray copy is a fault of the board already. */
+export function strayData(node: Node, volumes: readonly PersistentVolume[]): Trouble | undefined {
+  const [first, ...others] = straysOf(volumeReportOf(node), volumes).filter(({ isCopy }) => isCopy !== true);
+  if (first === undefined) return undefined;
+  const board = node.metadata.name;
+  const more = others.length === 0 ? "" : `, and ${others.length} more`;
+  return {
+    severity: "warning",
+    title: `${board} has a directory that no volume names: ${directoryTitle(first)}${more}`,
+    advice: `Its data is kept. \`bramble volume adopt ${first.id}\` gives it a claim, and \`bramble volume discard ${first.id}\` moves it to the trash.`,
+    command: "bramble volume strays",
+    node: board,
+  };
+}

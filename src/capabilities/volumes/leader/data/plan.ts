@@ -1,0 +1,96 @@
+/** Decides what the fleet records of a volume's directory, and what it tells the claim when that is missing. Pure. */
+import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
+import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
+import { controllerOf } from "../../../../api/meta/owner.ts";
+import { claimsOfPod } from "../../../../api/pod-claims.ts";
+import { beginWithAnnotation, copyingAnnotation, createdAnnotation } from "../../../../api/volume-names.ts";
+import { copyPlanOf } from "../../contract/copy-plan.ts";
+import { trashTimeAnnotation, trashTimeOf } from "../../contract/trash-time.ts";
+import type { LooseDirectory, VolumeReport } from "../../contract/volume-report.ts";
+
+export interface VolumeFacts {
+  readonly volume: PersistentVolume;
+  /** The board that the volume's label names. */
+  readonly board: string;
+  readonly claim: PersistentVolumeClaim | undefined;
+  readonly storageClass: StorageClass | undefined;
+  /** Those that name the claim. */
+  readonly pods: readonly Pod[];
+  /** Of all boards that have a Node; undefined where it cannot be read. */
+  readonly reports: ReadonlyMap<string, VolumeReport | undefined>;
+}
+
+/** The volume's annotations that have to change; `null` removes one. */
+export function planAnnotations(facts: VolumeFacts): Readonly<Record<string, string | null>> {
+  const { name, annotations = {} } = facts.volume.metadata;
+  const order = annotations[beginWithAnnotation];
+  const answer = facts.reports.get(facts.board)?.begun.find(({ volume, id }) => volume === name && id === order);
+  const trashTime = wantedTrashTime(facts);
+  return {
+    ...(annotations[createdAnnotation] === undefined && mayHaveExisted(facts) && { [createdAnnotation]: "true" }),
+    ...(answer !== undefined && answer.problem === undefined && { [beginWithAnnotation]: null }),
+    ...(trashTime !== annotations[trashTimeAnnotation] && { [trashTimeAnnotation]: trashTime ?? null }),
+  };
+}
+
+/** A board of an earlier release reports nothing, and one that was removed may have had no time to. */
+function mayHaveExisted({ volume, board, pods, reports }: VolumeFacts): boolean {
+  const hasStarted = ({ spec, status }: Pod) =>
+    spec.nodeName === board &&
+    [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].some(
+      ({ containerID }) => containerID !== undefined,
+    );
+  // A finished pod does not keep its claim from being deleted, so it may have used an earlier one of that name.
+  const isUsed = pods.some((pod) => !isPodFinished(pod) && hasStarted(pod));
+  return !reports.has(board) || reports.get(board)?.created.includes(volume.metadata.name) || isUsed;
+}
+
+/** The volume keeps its time while its class or its claim is missing. An ephemeral volume ends with its pod. */
+function wantedTrashTime({ volume, claim, storageClass, pods }: VolumeFacts): string | undefined {
+  const present = volume.metadata.annotations?.[trashTimeAnnotation];
+  if (claim === undefined) return present;
+  if (controllerOf(claim)?.kind !== "Pod") return storageClass === undefined ? present : trashTimeOf(storageClass);
+  // A pod also owns the claim of a StatefulSet that scales down with `whenScaled: Delete`.
+  const isEphemeral = pods.flatMap(claimsOfPod).some((each) => each.isEphemeral && each.name === claim.metadata.name);
+  return isEphemeral ? "0s" : present;
+}
+
+/** The message of the claim's condition: the cause, and the next command. Undefined while no data is missing. */
+export function missingDataMessage(facts: VolumeFacts, claim: PersistentVolumeClaim): string | undefined {
+  const { volume, board, reports } = facts;
+  // A restore is under way.
+  if (claim.metadata.annotations?.[copyingAnnotation] !== undefined) return undefined;
+  if (!reports.has(board)) return `${board}, which had the volume, was removed. ${remedy(facts, claim)}`;
+  const isOwn = (entry: { readonly volume: string }) => entry.volume === volume.metadata.name;
+  const problem = reports.get(board)?.begun.find(isOwn)?.problem;
+  if (problem !== undefined)
+    return `${board} cannot give the volume its data: ${problem}. To call that off: \`kubectl annotate pv ${volume.metadata.name} ${beginWithAnnotation}-\``;
+  const missing = reports.get(board)?.missing.find(isOwn);
+  if (missing === undefined) return undefined;
+  if (missing.cause !== undefined) return `${board} cannot reach the volume's directory: ${missing.cause}`;
+  const disk = volume.spec.local?.path.startsWith("/") ? " If its disk is not mounted, mount it." : "";
+  return `${board} no longer has the volume's directory, and no pod starts without it.${disk} ${remedy(facts, claim)}`;
+}
+
+/** The newest data first: a stray directory, a copy, the trash, a backup. */
+function remedy({ volume, board, reports }: VolumeFacts, { metadata }: PersistentVolumeClaim): string {
+  const claim = `${metadata.name} -n ${metadata.namespace}`;
+  const place = reports.has(board) ? "" : " --to BOARD";
+  const find = (listOf: (report: VolumeReport) => readonly LooseDirectory[]) =>
+    Array.from(reports).flatMap(([board, report]) =>
+      (report === undefined ? [] : listOf(report))
+        .filter(({ name }) => name === volume.metadata.name)
+        .map(({ id }) => ({ board, id })),
+    )[0];
+  const stray = find(({ strays }) => strays);
+  if (stray !== undefined)
+    return `${stray.board} has a directory of it: \`bramble volume adopt ${stray.id} --replace\``;
+  if (copyPlanOf(volume)?.wasCopied === true) return `Use its copy: \`bramble volume promote ${claim}\``;
+  const trashed = find(({ trash }) => trash);
+  const others = `\`bramble backup restore claim ${claim}${place}\` restores a backup, and \`bramble volume start-empty ${claim}${place}\` gives the data up`;
+  if (trashed === undefined) return others;
+  return `The trash of ${trashed.board} has an earlier state: \`bramble volume trash restore ${trashed.id} --replace\`. ${others}`;
+}

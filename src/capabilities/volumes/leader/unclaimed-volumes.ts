@@ -1,0 +1,25 @@
+/** Volumes whose claim was deleted and whose data stays: they take space until a person decides. Pure. */
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+import { ownValue } from "../../../lib/own-value.ts";
+import type { Trouble } from "../../../telemetry/attention/trouble.ts";
+
+export function unclaimedVolume({ metadata, spec, status }: PersistentVolume): Trouble | undefined {
+  if (status.phase !== "Released" || metadata.deletionTimestamp !== undefined) return undefined;
+  // Of any other policy the fleet takes care itself.
+  if (spec.persistentVolumeReclaimPolicy !== "Retain") return undefined;
+  const { name, labels } = metadata;
+  const node = ownValue(labels, boardLabel);
+  const discard = `kubectl patch pv ${name} -p '{"spec": {"persistentVolumeReclaimPolicy": "Delete"}}'`;
+  // Deleting one of Bramble's own retained volumes would leave its directory, as a stray one.
+  const command = node === undefined ? `kubectl delete pv ${name}` : discard;
+  return {
+    severity: "warning",
+    title: `No claim uses the volume ${name}${node === undefined ? "" : ` on ${node}`} any more`,
+    advice: `Its data is kept. When nobody needs it any more: ${command}`,
+    command,
+    kind: "PersistentVolume",
+    name,
+    ...(node !== undefined && { node }),
+  };
+}

@@ -1,0 +1,76 @@
+/** The checks that a target makes of its copy without the source (`docs/design/verified-copies.md`). */
+import { crc32 } from "node:zlib";
+import { type Clock, delay } from "../../../../../lib/clock.ts";
+import type { CopyHealth, WeekShare } from "../../../board/transfer/ports.ts";
+import { judge } from "../../../board/transfer/seal.ts";
+import type { Place } from "../target/place.ts";
+import { glanceAt, inspectCopy } from "./inspect-copy.ts";
+import { type Reader, readOfCopy } from "./read-entries.ts";
+import { readThrough } from "./read-through.ts";
+import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
+
+/** A fifth of what a slow card delivers, and enough for 2 TB a week. */
+const slowBytesPerMs = 4_000;
+
+export interface Checker extends Reader {
+  /** Makes the directory for temporary files, and returns it. */
+  scratchDirectory(): Promise<string>;
+}
+
+/** The cheap check. It also names the damage that a reading has marked. */
+export async function healthOf(listing: SealedListing, checker: Checker): Promise<CopyHealth> {
+  const { isAsSealed, lacksSums } = await glanceAt(listing, checker.signal);
+  if (isAsSealed) return { damage: undefined, lacksSums };
+  const scratchDirectory = await checker.scratchDirectory();
+  return { damage: await inspectCopy(listing, { scratchDirectory }, checker), lacksSums };
+}
+
+/** Reads as much of the content as the time allows. */
+export async function readFor(listing: SealedListing, limitMs: number, clock: Clock, reader: Reader): Promise<void> {
+  const limit = new AbortController();
+  const cancel = clock.after(limitMs, () => limit.abort());
+  const signal = AbortSignal.any([reader.signal, limit.signal]);
+  try {
+    await readThrough(listing, { isWanted: ({ seal }) => seal.sum !== undefined }, { ...reader, signal });
+  } catch (thrown) {
+    if (thrown !== limit.signal.reason) throw thrown;
+  } finally {
+    cancel();
+  }
+}
+
+/** An entry's path decides when in the week it is read. Reading a symbolic link would write its access time. */
+export async function entriesInShare(listing: SealedListing, { from, length }: WeekShare): Promise<SealedEntry[]> {
+  const isDue = ({ entry, seal }: SealedEntry) =>
+    seal.sum !== undefined && entry.kind !== "l" && (crc32(entry.path) / 2 ** 32 - from + 1) % 1 < length;
+  const due: SealedEntry[] = [];
+  for (const digest of listing.record.pages) {
+    const page = (await listing.read(digest)) ?? [];
+    // An entry's strings are slices of its page. Without the clone they would keep the whole listing in memory.
+    due.push(...structuredClone(page.filter(isDue)));
+  }
+  return due;
+}
+
+/** Passes go on meanwhile. So this returns the paths that look damaged, to be read again while the copy stands still. */
+export async function readSlowly(
+  place: Place,
+  due: readonly SealedEntry[],
+  clock: Clock,
+  reader: Reader,
+): Promise<ReadonlySet<string>> {
+  let owedMs = 0;
+  const pace = async (bytes: number) => {
+    await reader.pace(bytes);
+    owedMs += bytes / slowBytesPerMs;
+    if (owedMs < 100) return;
+    const waitMs = owedMs;
+    owedMs = 0;
+    await delay(clock, waitMs, reader.signal);
+  };
+  const entries = due.map(({ entry }) => entry);
+  const readings = await readOfCopy(place, entries, { ...reader, pace }, "disk");
+  const looksDamaged = ({ entry, seal }: SealedEntry, index: number) =>
+    typeof judge(entry, seal, readings[index], undefined).seal.mark === "string";
+  return new Set(due.filter(looksDamaged).map(({ entry }) => entry.path));
+}

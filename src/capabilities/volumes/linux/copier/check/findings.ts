@@ -1,0 +1,26 @@
+import { pathText } from "../../../board/transfer/volume-path.ts";
+
+const examplesMax = 3;
+
+/** Counts what a check finds, and names the first few. */
+export class Findings {
+  readonly #examples: string[] = [];
+  #count = 0;
+
+  /** `what` follows the path, such as "is missing". */
+  add(path: string, what: string): void {
+    this.addText(`${pathText(path)} ${what}`);
+  }
+
+  addText(text: string): void {
+    if (this.#examples.includes(text)) return;
+    this.#count += 1;
+    if (this.#examples.length < examplesMax) this.#examples.push(text);
+  }
+
+  /** Undefined if there are none. */
+  get text(): string | undefined {
+    const more = this.#count - this.#examples.length;
+    return [...this.#examples, ...(more > 0 ? [`and ${more} more`] : [])].join(", ") || undefined;
+  }
+}

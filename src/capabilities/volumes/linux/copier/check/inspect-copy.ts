@@ -1,0 +1,122 @@
+/** The cheap check: compares the names and the status of a copy's real files with its listing and its seals. */
+import { type Entry, isBefore, lineOf } from "../../../board/transfer/listing.ts";
+import { isAsListed, judge, markOf, plainDifference, type Status, statusOf } from "../../../board/transfer/seal.ts";
+import { Findings } from "./findings.ts";
+import { type Reader, readOfCopy } from "./read-entries.ts";
+import type { RepairListing } from "./repair-listing.ts";
+import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
+import { walkCopy, walkCopySorted } from "./walk-copy.ts";
+
+export interface Glance {
+  /** Every entry has the status that was sealed, and there is no other entry. */
+  readonly isAsSealed: boolean;
+  readonly lacksSums: boolean;
+}
+
+/** Adds up the marks on both sides, so it needs no sorting and writes nothing, however large the copy is. */
+export async function glanceAt(listing: SealedListing, signal: AbortSignal): Promise<Glance> {
+  let balance = 0;
+  let isAsSealed = true;
+  let lacksSums = false;
+  for (const digest of listing.record.pages) {
+    signal.throwIfAborted();
+    const seals = (await listing.page(digest)) && (await listing.seals(digest));
+    if (seals === undefined) return { isAsSealed: false, lacksSums: true };
+    for (const { mark, sum } of seals) {
+      if (typeof mark === "number") balance = (balance + mark) % 2 ** 48;
+      else isAsSealed = false;
+      lacksSums ||= sum === undefined;
+    }
+  }
+  for await (const lines of walkCopy(listing.place.files, signal))
+    for (const line of lines) balance = (balance + 2 ** 48 - markOf(line)) % 2 ** 48;
+  return { isAsSealed: isAsSealed && balance === 0, lacksSums };
+}
+
+export interface Inspection {
+  readonly scratchDirectory: string;
+  /** Gets the listing that makes the source repair the copy. */
+  readonly repair?: RepairListing;
+  /** The source is also to compare the entries that have no sum, block by block. */
+  readonly distrustsUnsummed?: boolean;
+}
+
+/** Names the damage, if there is any. An entry whose status has changed is read, and sealed again if it is sound. */
+export async function inspectCopy(
+  listing: SealedListing,
+  { scratchDirectory, repair, distrustsUnsummed = false }: Inspection,
+  reader: Reader,
+): Promise<string | undefined> {
+  const damage = new Findings();
+  const lines = walkCopySorted(listing.place.files, scratchDirectory, reader.signal);
+  const next = async () => {
+    const { value } = await lines.next();
+    return value === undefined ? undefined : statusOf(value);
+  };
+  try {
+    let real = await next();
+    let isListLost = false;
+    for (const digest of listing.record.pages) {
+      const page = await listing.read(digest);
+      if (page === undefined) {
+        damage.addText("its list of files is damaged");
+        repair?.lose(digest);
+        isListLost = true;
+        continue;
+      }
+      const sealed: SealedEntry[] = [];
+      for (const listed of page) {
+        const { entry } = listed;
+        for (; real !== undefined && isBefore(real, entry); real = await next()) await addExtra(real, isListLost);
+        isListLost = false;
+        const status = real?.path === entry.path ? real : undefined;
+        if (status !== undefined) real = await next();
+        const { seal, fault } = await inspectEntry(listing, listed, status, reader);
+        sealed.push({ entry, seal });
+        if (fault !== undefined) damage.add(entry.path, fault);
+        // A directory's time is put right, but is no damage of its own.
+        const hasOtherTime = status?.kind === "d" && !isAsListed(entry, status);
+        const isWanted = fault !== undefined || hasOtherTime || (distrustsUnsummed && seal.sum === undefined);
+        const doubt = seal.mark === "unreadable" ? "unknown" : doubtOf(status);
+        await repair?.add(lineOf(entry, isWanted ? doubt : entry.doubt), isWanted);
+      }
+      await repair?.endPage(digest);
+      await listing.write(digest, sealed);
+    }
+    for (; real !== undefined; real = await next()) await addExtra(real, isListLost);
+    await repair?.endPage(undefined);
+  } finally {
+    await lines.return(undefined);
+  }
+  return damage.text;
+
+  /** The source removes the entry, or sends it if it has one of that name. */
+  async function addExtra(status: Status, mayBeListed: boolean): Promise<void> {
+    if (!mayBeListed) damage.add(status.path, "does not belong there");
+    await repair?.add(`${status.path}//${status.kind} 0 1 0 0 0 ?${doubtOf(status)}`, true);
+  }
+}
+
+/** See `EntrySender`: the source sends the blocks of an `outdated` file that differ, and any other entry whole. */
+function doubtOf(status: Status | undefined): NonNullable<Entry["doubt"]> {
+  return status?.kind === "f" && status.links === 1 ? "outdated" : "unknown";
+}
+
+async function inspectEntry(
+  { place }: SealedListing,
+  { entry, seal }: SealedEntry,
+  status: Status | undefined,
+  reader: Reader,
+): Promise<{ readonly seal: SealedEntry["seal"]; readonly fault?: string }> {
+  if (status === undefined) return { seal, fault: "is missing" };
+  const difference = plainDifference(entry, status);
+  if (difference !== undefined) return { seal, fault: difference };
+  if (seal.mark === status.mark) return { seal };
+  if (seal.mark === undefined && (entry.kind === "d" || isAsListed(entry, status)))
+    return { seal: { ...seal, mark: status.mark } };
+  const mayBeSound = typeof seal.mark === "number" && seal.sum !== undefined;
+  const [reading] = mayBeSound ? await readOfCopy(place, [entry], reader, "disk") : [];
+  const judged = judge(entry, seal, reading, undefined).seal;
+  if (reading !== undefined && typeof judged.mark === "number") return { seal: judged };
+  return { seal: judged, fault: judged.mark === "unreadable" ? "cannot be read" : "differs" };
+}

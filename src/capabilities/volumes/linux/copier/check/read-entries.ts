@@ -1,0 +1,175 @@
+/** Reads entries in full, on either board, and sums up their content and attributes. */
+import { createHash } from "node:crypto";
+import { type BigIntStats, constants } from "node:fs";
+import { type FileHandle, lstat, open, readlink } from "node:fs/promises";
+import { join } from "node:path";
+import { crc32 } from "node:zlib";
+import { pathOnly, placeOf } from "../../../../../agent/volumes/held-path.ts";
+import { hasErrorCode } from "../../../../../lib/errors.ts";
+import { blockBytes } from "../../../board/transfer/block-hashes.ts";
+import type { Entry } from "../../../board/transfer/listing.ts";
+import { markOf, portableSeconds, type Reading, unreadable } from "../../../board/transfer/seal.ts";
+import { isVolumePath, parentOf } from "../../../board/transfer/volume-path.ts";
+import type { FileCalls } from "../file-calls.ts";
+import { readSegments } from "../file-segments.ts";
+import { HeldTree, locationIn, openEntry, openToRead, unlessMissing } from "../held-tree.ts";
+import { entriesAtOnce, Overlap } from "../overlap.ts";
+import { hasStamp } from "../source/open-entry.ts";
+import type { Place } from "../target/place.ts";
+
+const smallBytesMax = 64 * 1024;
+const zeros = Buffer.alloc(blockBytes);
+
+export interface Reader {
+  readonly calls: FileCalls;
+  readonly signal: AbortSignal;
+  /** Learns of all bytes that were read, and may slow the reading down. */
+  pace(bytes: number): Promise<void> | void;
+}
+
+/** `disk` passes the page cache by, which may hide a bad block. `status` reads no content, and has no sum. */
+export type Depth = "disk" | "cache" | "status";
+
+/** Undefined for an entry that is missing. */
+export async function readOfCopy(
+  place: Place,
+  entries: readonly Entry[],
+  reader: Reader,
+  depth: Depth,
+): Promise<readonly (Reading | undefined)[]> {
+  if (entries.length === 0) return [];
+  await using root = await open(place.files, pathOnly | constants.O_DIRECTORY);
+  const failed = { mark: 0, sum: unreadable, isLinkedRight: true };
+  return await readEach(root, entries, reader, failed, async (entry, held, at) => {
+    const stats = await held.stat({ bigint: true });
+    const sum = depth === "status" ? "" : await sumOf(held, at, stats, reader, depth);
+    return {
+      mark: markOf(statusLine(entry.path, stats)),
+      sum,
+      isLinkedRight: await isLinkedRight(place, entry, stats),
+    };
+  });
+}
+
+/** Undefined for an entry that has changed since it was listed, also while it was being read. */
+export function sumsOfSource(
+  root: FileHandle,
+  entries: readonly Entry[],
+  reader: Reader,
+): Promise<readonly (string | undefined)[]> {
+  return readEach(root, entries, reader, unreadable, async (entry, held, at) => {
+    const stats = await held.stat({ bigint: true });
+    if (!hasStamp(stats, entry)) return undefined;
+    // The pods' page cache stays: its content is what they work with.
+    const sum = await sumOf(held, at, stats, reader, "cache");
+    return hasStamp(await held.stat({ bigint: true }), entry) ? sum : undefined;
+  });
+}
+
+/** Small entries of one directory overlap. `failed` stands for an entry that the disk cannot deliver. */
+async function readEach<T>(
+  root: FileHandle,
+  entries: readonly Entry[],
+  { signal, pace }: Reader,
+  failed: T,
+  read: (entry: Entry, held: FileHandle, at: Buffer) => Promise<T | undefined>,
+): Promise<readonly (T | undefined)[]> {
+  const results = new Map<Entry, T | undefined>();
+  const readOne = async (entry: Entry, locating: Promise<FileHandle | undefined>) => {
+    try {
+      const parent = await locating;
+      const at = parent && locationIn(parent, entry.path);
+      await using held = at && (await openEntry(at));
+      results.set(entry, at && held && (await read(entry, held, at)));
+    } catch (thrown) {
+      // A link may be replaced while it is read.
+      if (isBadBlock(thrown)) results.set(entry, failed);
+      else if (!hasErrorCode(thrown, "EINVAL")) unlessMissing(thrown);
+    }
+  };
+  await using tree = new HeldTree(root);
+  const valid = entries.filter(({ path }) => isVolumePath(path));
+  for (const siblings of Map.groupBy(valid, ({ path }) => parentOf(path)).values()) {
+    const locating = tree.locate(siblings[0]?.path ?? "").then((location) => location?.parent);
+    await locating.catch(() => {});
+    await using overlap = new Overlap();
+    for (const [index, entry] of siblings.entries()) {
+      signal.throwIfAborted();
+      if (index % entriesAtOnce === 0) await pace(Math.min(entriesAtOnce, siblings.length - index) * blockBytes);
+      if (entry.size > smallBytesMax) await readOne(entry, locating);
+      else await overlap.start(() => readOne(entry, locating));
+    }
+    await overlap.finish();
+  }
+  return entries.map((entry) => results.get(entry));
+}
+
+/** EBADMSG and EUCLEAN, for which Node has no names, are how file systems report a wrong checksum or structure. */
+function isBadBlock(thrown: unknown): boolean {
+  const errno = thrown instanceof Error && "errno" in thrown ? thrown.errno : undefined;
+  return hasErrorCode(thrown, "EIO") || errno === -74 || errno === -117;
+}
+
+/** A directory's time is left out: it changes with every entry that is lost or repaired. */
+async function sumOf(held: FileHandle, at: Buffer, stats: BigIntStats, reader: Reader, depth: Depth): Promise<string> {
+  const { mode, uid, gid, rdev, size, mtimeNs } = stats;
+  const sum = createHash("sha256");
+  sum.update(`${mode} ${uid} ${gid} ${rdev} ${portableAttributes(await reader.calls.extendedAttributes(held))}\n`);
+  if (!stats.isDirectory()) sum.update(`${portableSeconds(secondsOf(mtimeNs))}\n`);
+  if (stats.isSymbolicLink()) sum.update(await readlink(at, "buffer"));
+  if (stats.isFile()) {
+    sum.update(`${size}\n`);
+    await using file = await openToRead(placeOf(held));
+    if (depth === "disk") await reader.calls.dropCache(file);
+    for await (const { index, bytes } of readSegments(file, stats, reader.calls)) {
+      reader.signal.throwIfAborted();
+      // The same checksum as file systems use: on a processor without SHA instructions it is many times faster.
+      if (!isHole(bytes)) sum.update(`${index} ${crc32(bytes)}\n`);
+      await reader.pace(bytes.length);
+    }
+  }
+  return sum.digest("hex").slice(0, 16);
+}
+
+function isHole(segment: Buffer): boolean {
+  for (let at = 0; at < segment.length; at += blockBytes) {
+    const block = segment.subarray(at, at + blockBytes);
+    if (block.compare(zeros, 0, block.length) !== 0) return false;
+  }
+  return true;
+}
+
+/** Without the labels of security modules, which each board sets by itself. */
+function portableAttributes(extended: string): string {
+  const bytes = Buffer.from(extended, "hex");
+  let kept = "";
+  for (let at = 0; at < bytes.length; ) {
+    const valueAt = at + 4 + bytes.readUInt32BE(at);
+    const end = valueAt + 4 + bytes.readUInt32BE(valueAt);
+    if (!/^security\.(?!capability)/.test(bytes.toString("latin1", at + 4, valueAt)))
+      kept += bytes.toString("hex", at, end);
+    at = end;
+  }
+  return kept;
+}
+
+async function isLinkedRight(place: Place, entry: Entry, stats: BigIntStats): Promise<boolean> {
+  if (entry.kind !== "f") return true;
+  if (entry.links === 1) return stats.nlink === 1n;
+  return (await lstat(join(place.inodes, entry.inode), { bigint: true }).catch(unlessMissing))?.ino === stats.ino;
+}
+
+/** As `walkCopy` prints it. */
+function statusLine(path: string, stats: BigIntStats): string {
+  const { mode, uid, gid, nlink, size, mtimeNs, ctimeNs } = stats;
+  if (stats.isDirectory()) return `${path}//${mode} ${uid} ${gid}`;
+  const changed = `${secondsOf(ctimeNs)} ${ctimeNs - BigInt(secondsOf(ctimeNs)) * second}`;
+  return `${path}//${mode} ${uid} ${gid} ${nlink} ${size} ${secondsOf(mtimeNs)} ${changed}`;
+}
+
+const second = 1_000_000_000n;
+
+/** Rounded down, also before 1970. */
+function secondsOf(ns: bigint): number {
+  return Number(ns / second) - (ns % second < 0n ? 1 : 0);
+}

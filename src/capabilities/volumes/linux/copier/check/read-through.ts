@@ -1,0 +1,64 @@
+/** Reads the content of a copy, and compares it with its seals and with the source. Damage is marked in the seals. */
+
+import type { Channel } from "../../../board/transfer/channel.ts";
+import { badPeer } from "../../../board/transfer/copy-error.ts";
+import { digestOf } from "../../../board/transfer/listing.ts";
+import { judge, type Reading, unreadable } from "../../../board/transfer/seal.ts";
+import type { Findings } from "./findings.ts";
+import { type Reader, readOfCopy } from "./read-entries.ts";
+import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
+
+export interface ReadingPlan {
+  /** Called once for each entry, in the order of the listing. */
+  isWanted(sealed: SealedEntry): boolean;
+  /** Present if the source reads the same entries at the same time. */
+  readonly source?: { readonly channel: Channel; readonly damage: Findings } | undefined;
+}
+
+export async function readThrough(listing: SealedListing, plan: ReadingPlan, reader: Reader): Promise<void> {
+  const { source } = plan;
+  for (const digest of listing.record.pages) {
+    // `inspectCopy` reports a page that is lost.
+    const page = (await listing.read(digest)) ?? [];
+    const lines = page.flatMap((sealed, line) => (plan.isWanted(sealed) ? [line] : []));
+    const wanted = lines.flatMap((line) => page[line] ?? []);
+    if (wanted.length === 0) continue;
+    const entries = wanted.map(({ entry }) => entry);
+    const reading = readOfCopy(listing.place, entries, reader, "disk");
+    const question = { digest, ...(lines.length < page.length && { lines }) };
+    const [own, atSource] = await Promise.all([reading, source && askSums(listing, source.channel, question, reading)]);
+    const judged = new Map<SealedEntry, SealedEntry>();
+    for (const [index, sealed] of wanted.entries()) {
+      const { seal, isSourceDamaged } = judge(sealed.entry, sealed.seal, own[index], atSource?.[index]);
+      judged.set(sealed, { entry: sealed.entry, seal });
+      const what = atSource?.[index] === unreadable ? "cannot be read" : "differs";
+      if (isSourceDamaged) source?.damage.add(sealed.entry.path, what);
+    }
+    await listing.write(
+      digest,
+      page.map((sealed) => judged.get(sealed) ?? sealed),
+    );
+  }
+}
+
+/** One digest stands for the sums of a page. Only if it differs do the sums cross the link. */
+async function askSums(
+  listing: SealedListing,
+  channel: Channel,
+  question: { readonly digest: string; readonly lines?: number[] },
+  reading: Promise<readonly (Reading | undefined)[]>,
+): Promise<readonly (string | undefined)[]> {
+  await channel.send({ type: "askSums", ...question });
+  let answer = await channel.expect("askPage", "sums");
+  if (answer.type === "askPage") {
+    await channel.send({ type: "page" }, await listing.page(answer.digest));
+    answer = await channel.expect("sums");
+  }
+  const changed = new Set(answer.changed);
+  const own = (await reading).map((one, index) => (changed.has(index) ? undefined : (one?.sum ?? "missing")));
+  if (digestOf(own.join()) === answer.digest) return own;
+  await channel.send({ type: "askEachSum" });
+  const sums = (await channel.expect("eachSum")).payload.toString().split(",");
+  if (sums.length !== own.length || !sums.every((sum) => /^\w{0,16}$/.test(sum))) throw badPeer("invalid sums");
+  return sums.map((sum) => sum || undefined);
+}

@@ -1,0 +1,72 @@
+/**
+ * The listing that a target shows in place of its own, to have its copy repaired: damaged entries are doubted, and extra
+ * ones are listed. An ordinary pass then sends and removes them, also from a source of release 0.6.0.
+ */
+import { digestOf, pageOf } from "../../../board/transfer/listing.ts";
+import { type Extent, Scratch } from "../scratch.ts";
+
+const memoryBytes = 2 ** 20;
+/** Of a page that extra entries have made longer. */
+const pageBytesMax = 512 * 1024;
+
+export class RepairListing implements AsyncDisposable {
+  readonly pages: string[] = [];
+  /** The copy's own pages that are not among `pages`. */
+  readonly replaced = new Set<string>();
+  /** Those of them that are missing or damaged. */
+  readonly lost = new Set<string>();
+  /** Whether the listing differs from the copy's own. */
+  isNeeded = false;
+  readonly #scratch: Scratch;
+  readonly #extents = new Map<string, Extent>();
+  #lines: string[] = [];
+  #bytes = 0;
+  #hasChanges = false;
+
+  constructor(scratchDirectory: string) {
+    this.#scratch = new Scratch(scratchDirectory, memoryBytes);
+  }
+
+  async add(line: string, isChanged: boolean): Promise<void> {
+    this.#lines.push(line);
+    this.#bytes += line.length;
+    this.#hasChanges ||= isChanged;
+    if (this.#hasChanges && this.#bytes > pageBytesMax) await this.#cut();
+  }
+
+  /** `digest`: of the copy's page that the lines stand for. */
+  async endPage(digest: string | undefined): Promise<void> {
+    if (this.#hasChanges) await this.#cut();
+    if (digest !== undefined && this.#hasChanges) this.replaced.add(digest);
+    else if (digest !== undefined) this.pages.push(digest);
+    this.#lines = [];
+    this.#bytes = 0;
+    this.#hasChanges = false;
+  }
+
+  lose(digest: string): void {
+    this.isNeeded = true;
+    this.replaced.add(digest);
+    this.lost.add(digest);
+  }
+
+  /** Undefined for a page of the copy's own. */
+  async read(digest: string): Promise<Buffer | undefined> {
+    const extent = this.#extents.get(digest);
+    return extent && this.#scratch.read(extent);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#scratch[Symbol.asyncDispose]();
+  }
+
+  async #cut(): Promise<void> {
+    if (this.#lines.length === 0) return;
+    this.isNeeded = true;
+    const page = pageOf(this.#lines);
+    this.#lines = [];
+    this.#bytes = 0;
+    this.pages.push(digestOf(page));
+    this.#extents.set(digestOf(page), await this.#scratch.append(page));
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * The pages of a copy's listing, with the seals of their entries. The seals lie among the pages, where release 0.6.0
+ * removes them when it changes the copy: so they never describe other files than those of their page.
+ */
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { hasErrorCode } from "../../../../../lib/errors.ts";
+import { digestOf, type Entry, entriesOf } from "../../../board/transfer/listing.ts";
+import type { CopyRecord } from "../../../board/transfer/messages.ts";
+import { noSeal, type Seal, sealsOf, sealsText } from "../../../board/transfer/seal.ts";
+import { openToRead, unlessMissing } from "../held-tree.ts";
+import { type Place, sealNames } from "../target/place.ts";
+
+export interface SealedEntry {
+  readonly entry: Entry;
+  readonly seal: Seal;
+}
+
+export class SealedListing {
+  readonly place: Place;
+  readonly record: CopyRecord;
+
+  constructor(place: Place, record: CopyRecord) {
+    this.place = place;
+    this.record = record;
+  }
+
+  /** Undefined if the page is missing or damaged. */
+  async read(digest: string): Promise<readonly SealedEntry[] | undefined> {
+    const page = await this.page(digest);
+    if (page === undefined) return undefined;
+    const seals = await this.seals(digest);
+    return entriesOf(page).map((entry, index) => ({ entry, seal: seals?.[index] ?? noSeal }));
+  }
+
+  async page(digest: string): Promise<Buffer | undefined> {
+    const page = await this.#readFile(digest);
+    return page !== undefined && digestOf(page) === digest ? page : undefined;
+  }
+
+  async seals(digest: string): Promise<readonly Seal[] | undefined> {
+    const { lasting, dated } = sealNames(digest, this.record);
+    const text = (await this.#readFile(lasting)) ?? (await this.#readFile(dated));
+    return text && sealsOf(text.toString());
+  }
+
+  /** Writes nothing if the seals are the same. A mark of damage must outlast a power cut; other seals need not. */
+  async write(digest: string, page: readonly SealedEntry[]): Promise<void> {
+    const seals = page.map(({ seal }) => seal);
+    const text = sealsText(seals);
+    if (text === sealsText((await this.seals(digest)) ?? page.map(() => noSeal))) return;
+    const { lasting, dated } = sealNames(digest, this.record);
+    const name = page.some(({ entry }) => entry.doubt !== undefined) ? dated : lasting;
+    const hasDamage = seals.some(({ mark }) => typeof mark === "string");
+    await writeFile(join(this.place.listing, name), text, { flush: hasDamage }).catch((thrown: unknown) => {
+      // A sound copy on a full or read-only disk is still sound.
+      if (hasDamage) throw thrown;
+    });
+  }
+
+  async #readFile(name: string): Promise<Buffer | undefined> {
+    try {
+      await using file = await openToRead(join(this.place.listing, name));
+      return await file.readFile();
+    } catch (thrown) {
+      return hasErrorCode(thrown, "EIO") ? undefined : unlessMissing(thrown);
+    }
+  }
+}

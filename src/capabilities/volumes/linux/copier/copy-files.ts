@@ -1,0 +1,51 @@
+/** The board's records of its copies, and the directories of volumes as a whole. */
+import { readdir, readFile, rename, unlink } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { makeDirectories } from "../../../../agent/volumes/make-path.ts";
+import { isThere } from "../../../../agent/volumes/own-directory.ts";
+import { jsonOf } from "../../../../lib/json-of.ts";
+import { syncDirectory, writeDurably } from "../../../../platform/host/write-durably.ts";
+import { type CopyFiles, momentsSchema, volumeRecordSchema } from "../../board/copies/ports.ts";
+import type { VolumeDirectories } from "../../board/volume-directories.ts";
+
+const suffix = ".json";
+/** Without the suffix, so that it is no record of a volume. */
+const momentsName = "moments";
+
+export interface CopyFilesOptions {
+  /** `<data directory>/copies`. */
+  readonly recordsDirectory: string;
+  readonly directories: VolumeDirectories;
+}
+
+export function copyFiles({ recordsDirectory, directories }: CopyFilesOptions): CopyFiles {
+  const writeJson = async (name: string, value: unknown) => {
+    const path = join(recordsDirectory, name);
+    if (value === undefined) return (await isThere(path)) ? unlink(path) : undefined;
+    if (await makeDirectories(recordsDirectory, 0o700)) await syncDirectory(dirname(recordsDirectory));
+    await writeDurably(path, JSON.stringify(value));
+  };
+  return {
+    async readRecords() {
+      const names = (await isThere(recordsDirectory)) ? await readdir(recordsDirectory) : [];
+      const read = async (name: string) => {
+        const text = await readFile(join(recordsDirectory, name), "utf8").catch(() => "");
+        return [name.slice(0, -suffix.length), volumeRecordSchema.safeParse(jsonOf(text)).data] as const;
+      };
+      return new Map(await Promise.all(names.filter((name) => name.endsWith(suffix)).map(read)));
+    },
+    writeRecord: (volume, record) => writeJson(volume + suffix, record),
+    async readMoments() {
+      const text = await readFile(join(recordsDirectory, momentsName), "utf8").catch(() => "");
+      return momentsSchema.safeParse(jsonOf(text)).data ?? [];
+    },
+    writeMoments: (moments) => writeJson(momentsName, moments.length === 0 ? undefined : moments),
+    requireDisk: (directory) => directories.disks.require(dirname(directory)),
+    isThere,
+    async rename(from, to) {
+      await rename(from, to);
+      await syncDirectory(dirname(to));
+    },
+    giveUp: (path, reason) => directories.giveUp(path, reason),
+  };
+}

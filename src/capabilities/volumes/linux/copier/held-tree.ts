@@ -1,0 +1,85 @@
+/** Reaches the entries of a directory tree one name at a time, by descriptors, and never through a symbolic link. */
+import { constants } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
+import { pathOnly, placeOf } from "../../../../agent/volumes/held-path.ts";
+import { hasErrorCode } from "../../../../lib/errors.ts";
+
+export interface Location {
+  readonly parent: FileHandle;
+  /** A path to the entry for calls that do not follow its last name. It is valid until the tree goes to another directory. */
+  readonly at: Buffer;
+}
+
+/** Keeps the directories of the last path open, because sorted paths share them. */
+export class HeldTree implements AsyncDisposable {
+  readonly #root: FileHandle;
+  readonly #levels: { readonly name: string; readonly directory: FileHandle }[] = [];
+
+  /** `root` stays the caller's. */
+  constructor(root: FileHandle) {
+    this.#root = root;
+  }
+
+  /** Undefined if something on the way is missing or no directory, unless `makeDirectory` puts one there. */
+  async locate(path: string, makeDirectory?: (at: Buffer) => Promise<void>): Promise<Location | undefined> {
+    const names = path.split("/");
+    names.pop();
+    const firstOther = this.#levels.findIndex(({ name }, level) => name !== names[level]);
+    if (firstOther >= 0) await this.#closeFrom(firstOther);
+    for (const name of names.slice(this.#levels.length)) {
+      const { at } = this.#below(name);
+      let directory = await openDirectory(at);
+      if (directory === undefined && makeDirectory !== undefined) {
+        await makeDirectory(at);
+        directory = await openDirectory(at);
+      }
+      if (directory === undefined) return undefined;
+      this.#levels.push({ name, directory });
+    }
+    return this.#below(path);
+  }
+
+  /** Undefined if the entry is missing. A link is opened itself, and a device or FIFO is not activated. */
+  async open(path: string): Promise<FileHandle | undefined> {
+    const location = await this.locate(path);
+    return location && openEntry(location.at);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#closeFrom(0);
+  }
+
+  #below(path: string): Location {
+    const parent = this.#levels.at(-1)?.directory ?? this.#root;
+    return { parent, at: locationIn(parent, path) };
+  }
+
+  async #closeFrom(level: number): Promise<void> {
+    for (const { directory } of this.#levels.splice(level)) await directory.close();
+  }
+}
+
+/** The last name of `path` in its open directory. */
+export function locationIn(parent: FileHandle, path: string): Buffer {
+  return Buffer.from(`${placeOf(parent)}/${path.slice(path.lastIndexOf("/") + 1) || "."}`, "latin1");
+}
+
+export function openEntry(at: Buffer | string): Promise<FileHandle | undefined> {
+  return open(at, pathOnly | constants.O_NOFOLLOW).catch(unlessMissing);
+}
+
+export function openDirectory(at: Buffer | string): Promise<FileHandle | undefined> {
+  return open(at, pathOnly | constants.O_NOFOLLOW | constants.O_DIRECTORY).catch(unlessMissing);
+}
+
+/** Reading must not write the time of access to the disk. Only root and a file's owner may ask for that. */
+export function openToRead(path: string): Promise<FileHandle> {
+  return open(path, constants.O_RDONLY | constants.O_NOATIME).catch((thrown: unknown) => {
+    if (!hasErrorCode(thrown, "EPERM")) throw thrown;
+    return open(path, constants.O_RDONLY);
+  });
+}
+
+export function unlessMissing(thrown: unknown): undefined {
+  if (!hasErrorCode(thrown, "ENOENT") && !hasErrorCode(thrown, "ENOTDIR")) throw thrown;
+}

@@ -1,0 +1,222 @@
+/** Sends the entries of one pass that may have changed, and of files only the blocks that have. */
+import type { BigIntStats } from "node:fs";
+import type { FileHandle } from "node:fs/promises";
+import { withDiskRemedy } from "../../../../../lib/disk-faults.ts";
+import { changedRuns, hashBlocks, segmentBytes } from "../../../board/transfer/block-hashes.ts";
+import { CopyError } from "../../../board/transfer/copy-error.ts";
+import { digestOf, type Entry } from "../../../board/transfer/listing.ts";
+import type { Content, Message, MessageOf } from "../../../board/transfer/messages.ts";
+import { isVolumePath, levelsMax, parentOf, pathText } from "../../../board/transfer/volume-path.ts";
+import type { HeldTree } from "../held-tree.ts";
+import { entriesAtOnce } from "../overlap.ts";
+import type { Extent } from "../scratch.ts";
+import { type OpenEntry, openListed } from "./open-entry.ts";
+import type { PassOptions, Source } from "./source.ts";
+
+/** Two writes within this time may leave the same time on a file: some file systems count whole seconds. */
+const sameTimeMsMax = 2_000;
+/** The doubt of an entry that was left out, so that the copy's entry is unknown. Most doubts are digests of attributes. */
+const unknown = "unknown";
+/** Likewise, but the copy has a regular file there whose blocks may be of use. */
+const outdated = "outdated";
+const none = Buffer.alloc(0);
+
+/** An entry that is new, or has another stamp or a doubt in the listing before. */
+export interface Suspect {
+  readonly entry: Entry;
+  readonly previous: Entry | undefined;
+}
+
+interface Opened extends Suspect, OpenEntry {
+  readonly parent: FileHandle;
+  /** Whether the next change will show in the entry's stamp. */
+  readonly isCertain: boolean;
+}
+
+type Put = (message: Message, payload?: Buffer) => Promise<void>;
+
+export class EntrySender {
+  hasChanged = false;
+  hasLeftOut = false;
+  changing: string | undefined;
+  readonly #source: Source;
+  readonly #tree: HeldTree;
+  readonly #options: PassOptions;
+  #wholeBytes = 0;
+  #lastParent: string | undefined;
+
+  constructor(source: Source, tree: HeldTree, options: PassOptions) {
+    this.#source = source;
+    this.#tree = tree;
+    this.#options = options;
+  }
+
+  remove(path: string): Promise<void> {
+    return this.#put({ type: "remove", path });
+  }
+
+  /** Returns the entries' doubts. */
+  async send(suspects: readonly Suspect[]): Promise<ReadonlyMap<Entry, string | undefined>> {
+    const doubts = new Map<Entry, string | undefined>();
+    for (const siblings of Map.groupBy(suspects, ({ entry }) => parentOf(entry.path)).values()) {
+      for (let from = 0; from < siblings.length; from += entriesAtOnce) {
+        this.#options.signal.throwIfAborted();
+        await this.#sendSiblings(siblings.slice(from, from + entriesAtOnce), doubts);
+      }
+    }
+    return doubts;
+  }
+
+  /** Opens them all at once, and sends them in turn. */
+  async #sendSiblings(siblings: readonly Suspect[], doubts: Map<Entry, string | undefined>): Promise<void> {
+    const path = siblings[0]?.entry.path ?? "";
+    if (!isVolumePath(path)) namingPath(path)(`it lies more than ${levelsMax} directories deep`);
+    const parent = (await this.#tree.locate(path).catch(namingPath(path)))?.parent;
+    const turns = siblings.map((suspect) => {
+      const stack = new AsyncDisposableStack();
+      return { suspect, stack, opening: this.#open(suspect, parent, stack) };
+    });
+    await Promise.allSettled(turns.map(({ opening }) => opening));
+    try {
+      for (const { suspect, opening } of turns) {
+        const sending = opening.then((opened) => this.#sendEntry(suspect, opened));
+        doubts.set(suspect.entry, await sending.catch(namingPath(suspect.entry.path)));
+      }
+    } finally {
+      await Promise.all(turns.map(({ stack }) => stack.disposeAsync()));
+    }
+  }
+
+  async #open(suspect: Suspect, parent: FileHandle | undefined, stack: AsyncDisposableStack) {
+    if (parent === undefined) return undefined;
+    const { clock, calls, hasReliableTimes } = this.#source;
+    const { entry } = suspect;
+    // A time in the future is as good as one in the past: the next write will leave another.
+    const isOld = Math.abs(clock.nowMs() - entry.changedMs) > sameTimeMsMax;
+    const isCertain = hasReliableTimes && isOld && !(entry.kind === "f" && this.#options.held !== undefined);
+    const opened = await openListed(parent, entry, { calls, stack, settles: isCertain });
+    return opened && { ...suspect, ...opened, parent, isCertain };
+  }
+
+  async #sendEntry(suspect: Suspect, opened: Opened | undefined): Promise<string | undefined> {
+    const { entry, previous } = suspect;
+    if (opened === undefined) this.changing = entry.path;
+    const doubt = opened && (opened.stats.isFile() ? await this.#sendFile(opened) : await this.#sendOther(opened));
+    if (doubt !== undefined) return opened?.isCertain ? undefined : doubt;
+    this.hasLeftOut = true;
+    return hasOwnContent(entry) && hasOwnContent(previous) ? outdated : unknown;
+  }
+
+  async #sendOther(opened: Opened): Promise<string> {
+    const { entry, stats, attributes, target } = opened;
+    const { path } = entry;
+    const message: Message = stats.isDirectory()
+      ? { type: "directory", path, attributes }
+      : stats.isSymbolicLink()
+        ? { type: "symlink", path, attributes }
+        : { type: "special", path, kind: specialKindOf(stats), device: Number(stats.rdev), attributes };
+    const doubt = digestOf(JSON.stringify([message, target.toString("hex")]));
+    if (!isAsBefore(opened, doubt)) await this.#begin(opened, message, target);
+    return doubt;
+  }
+
+  /** Undefined if the file is left for a later pass. */
+  async #sendFile(opened: Opened): Promise<string | undefined> {
+    const { entry, attributes } = opened;
+    const size = Number(opened.stats.size);
+    const content = { path: entry.path, ...(entry.links > 1 && { inode: entry.inode }) };
+    const base = await this.#baseOf(content, size, opened.previous);
+    if (base === "later") return undefined;
+    let hasBegun = false;
+    const put: Put = async (message, payload) => {
+      if (!hasBegun) await this.#begin(opened, { type: "file", ...content, isWhole: base === undefined });
+      hasBegun = true;
+      await this.#put(message, payload);
+    };
+    await this.#sendBlocks(opened, content, base, put);
+    const doubt = digestOf(JSON.stringify([attributes, size]));
+    if (hasBegun || base === undefined || !isAsBefore(opened, doubt)) await put({ type: "fileEnd", size, attributes });
+    if (this.#options.held !== undefined && !(await opened.isAsListed())) this.changing = entry.path;
+    return doubt;
+  }
+
+  /** The hashes of what the target has. Undefined if the file is to be sent whole. */
+  async #baseOf(content: Content, size: number, previous: Entry | undefined): Promise<Extent | "later" | undefined> {
+    const { hashes, channel } = this.#source;
+    if (content.inode === undefined && !hasOwnContent(previous)) return undefined;
+    const sent = hashes.find(content);
+    if (sent !== undefined) return sent;
+    const { held } = this.#options;
+    if (held === undefined) return hashes.mayBeForgotten(content) ? undefined : hashes.fetch(content, channel);
+    if (this.#wholeBytes + size > held.wholeBytesMax) return "later";
+    this.#wholeBytes += size;
+    return undefined;
+  }
+
+  async #sendBlocks({ stats, segments }: Opened, content: Content, base: Extent | undefined, put: Put): Promise<void> {
+    const { hashes: sent } = this.#source;
+    const putRuns = async (index: number, before: Buffer, now: Buffer, bytes: Buffer) => {
+      for (const { at, length, isHole } of changedRuns(before, now)) {
+        const offset = index * segmentBytes + at;
+        if (isHole) await put({ type: "hole", at: offset, length });
+        else await put({ type: "blocks", at: offset }, bytes.subarray(at, at + length));
+      }
+    };
+    const oldSegments = sent.segments(base ?? { at: 0, length: 0 });
+    let old = (await oldSegments.next()).value;
+    const clearUpTo = async (index: number) => {
+      for (; old !== undefined && old.index < index; old = (await oldSegments.next()).value)
+        await putRuns(old.index, old.hashes, none, none);
+    };
+    const record = sent.record(content, Number(stats.size));
+    for await (const { index, bytes } of segments()) {
+      this.#options.signal.throwIfAborted();
+      await clearUpTo(index);
+      const before = old?.index === index ? old : undefined;
+      if (before !== undefined) old = (await oldSegments.next()).value;
+      const tag = sent.tagOf(bytes);
+      const hashes = before !== undefined && tag?.equals(before.tag) ? before.hashes : hashBlocks(bytes);
+      await putRuns(index, before?.hashes ?? none, hashes, bytes);
+      await record(index, hashes, tag);
+    }
+    await clearUpTo(Number(stats.size) / segmentBytes);
+  }
+
+  /** Puts the first message of an entry. */
+  async #begin({ entry, parent }: Opened, message: Message, payload?: Buffer): Promise<void> {
+    const path = parentOf(entry.path);
+    if (path !== this.#lastParent) {
+      this.#lastParent = path;
+      const { mtimeNs } = await parent.stat({ bigint: true });
+      await this.#put({ type: "directoryTime", path, modifiedNs: String(mtimeNs) });
+    }
+    await this.#put(message, payload);
+  }
+
+  #put(message: Message, payload?: Buffer): Promise<void> {
+    this.hasChanged = true;
+    return this.#options.writer.put(message, payload);
+  }
+}
+
+/** Whether the copy has a regular file for this entry that no other name shares. */
+function hasOwnContent(entry: Entry | undefined): boolean {
+  return entry?.kind === "f" && entry.links === 1 && entry.doubt !== unknown;
+}
+
+function isAsBefore({ entry, previous }: Suspect, doubt: string): boolean {
+  return previous?.stamp === entry.stamp && previous.doubt === doubt;
+}
+
+function specialKindOf(stats: BigIntStats): MessageOf<"special">["kind"] {
+  if (stats.isFIFO()) return "fifo";
+  if (stats.isSocket()) return "socket";
+  return stats.isBlockDevice() ? "block" : "character";
+}
+
+function namingPath(path: string): (cause: unknown) => never {
+  return (cause) => {
+    if (cause instanceof CopyError) throw cause;
+    throw new CopyError("SourceFailed", `cannot copy ${pathText(path)}: ${withDiskRemedy(cause)}`, { cause });
+  };
+}

@@ -1,0 +1,108 @@
+/** Lists a volume with GNU find and sort: they follow no link, need bounded memory, and leave the event loop free. */
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { createHash } from "node:crypto";
+import type { FileHandle } from "node:fs/promises";
+import { pipeline } from "node:stream/promises";
+import { placeOf } from "../../../../../agent/volumes/held-path.ts";
+import { OperationalError } from "../../../../../lib/errors.ts";
+import { commandEnvironment } from "../../../../../platform/host/run-command.ts";
+import { lineFormat, PageCutter } from "../../../board/transfer/listing.ts";
+
+export interface Survey {
+  /** Of the lines in the order of the directories, which is the same as long as they do not change. */
+  readonly digest: string;
+  /** Why lines may be missing. Entries that vanish meanwhile can cause one. */
+  readonly problem: string | undefined;
+}
+
+export interface Listed extends Survey {
+  readonly files: number;
+  readonly bytes: number;
+}
+
+/** Writes nothing to any disk, however large the volume is. */
+export async function surveyVolume(root: FileHandle, signal: AbortSignal): Promise<Survey> {
+  const { lines, survey } = findLines(root, signal);
+  for await (const _ of lines);
+  return survey();
+}
+
+/** Hands the sorted listing to `onPage`. A large one is sorted in files of `scratchDirectory`. */
+export async function listVolume(
+  root: FileHandle,
+  scratchDirectory: string,
+  signal: AbortSignal,
+  onPage: (page: Buffer) => Promise<void>,
+): Promise<Listed> {
+  const { lines, survey } = findLines(root, signal);
+  const sort = startSort(scratchDirectory, signal);
+  // If sort ends early, its own message says why.
+  const feeding = pipeline(lines, sort.child.stdin).catch(() => {});
+  const cutter = new PageCutter();
+  try {
+    for await (const chunk of sort.child.stdout) for (const page of cutter.add(chunk)) await onPage(page);
+    const problem = await sort.problem;
+    signal.throwIfAborted();
+    if (problem !== undefined) throw new OperationalError(problem);
+  } finally {
+    sort.child.kill();
+    await feeding;
+  }
+  if (cutter.hasLines) await onPage(cutter.cut());
+  return { ...(await survey()), files: cutter.files, bytes: cutter.bytes };
+}
+
+export function startSort(scratchDirectory: string, signal: AbortSignal): Program {
+  const options = [
+    "--zero-terminated",
+    "--buffer-size=8M",
+    "--parallel=1",
+    `--temporary-directory=${scratchDirectory}`,
+  ];
+  return startProgram("sort", options, "/", signal);
+}
+
+function findLines(root: FileHandle, signal: AbortSignal) {
+  const find = startProgram(
+    "find",
+    [".", "-ignore_readdir_race", "-xdev", "-printf", lineFormat],
+    placeOf(root),
+    signal,
+  );
+  const hash = createHash("sha256");
+  let isRead = false;
+  async function* read(): AsyncGenerator<Buffer, void, undefined> {
+    for await (const chunk of find.child.stdout) {
+      hash.update(chunk);
+      yield chunk;
+    }
+    isRead = true;
+  }
+  const survey = async (): Promise<Survey> => {
+    const problem = isRead ? await find.problem : "the listing was cut short";
+    signal.throwIfAborted();
+    return { digest: hash.digest("hex").slice(0, 32), problem };
+  };
+  return { lines: read(), survey };
+}
+
+interface Program {
+  readonly child: ChildProcessWithoutNullStreams;
+  /** The program's first complaint, if it fails. */
+  readonly problem: Promise<string | undefined>;
+}
+
+export function startProgram(program: string, args: readonly string[], cwd: string, signal: AbortSignal): Program {
+  const child = spawn(program, args, { cwd, env: commandEnvironment(), signal });
+  let stderr = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    stderr = (stderr + text).slice(0, 500);
+  });
+  const problem = new Promise<string | undefined>((resolve) => {
+    child.on("error", (error) => resolve(error.message));
+    child.on("close", (status, killer) => {
+      resolve(status === 0 ? undefined : stderr.split("\n")[0] || `${program} ended with ${killer ?? status}`);
+    });
+  });
+  return { child, problem };
+}

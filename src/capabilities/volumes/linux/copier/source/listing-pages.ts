@@ -1,0 +1,43 @@
+import type { Channel } from "../../../board/transfer/channel.ts";
+import { CopyError } from "../../../board/transfer/copy-error.ts";
+import { digestOf, type Entry, entriesOf } from "../../../board/transfer/listing.ts";
+import { type Extent, Scratch } from "../scratch.ts";
+
+const memoryBytes = 2 * 2 ** 20;
+
+/** The pages of all listings of one copy: those of the passes, and those of the target, which are fetched when needed. */
+export class ListingPages implements AsyncDisposable {
+  readonly #channel: Channel;
+  readonly #scratch: Scratch;
+  readonly #kept = new Map<string, Extent>();
+
+  constructor(channel: Channel, scratchDirectory: string) {
+    this.#channel = channel;
+    this.#scratch = new Scratch(scratchDirectory, memoryBytes);
+  }
+
+  /** Returns the page's digest. */
+  async keep(page: Buffer): Promise<string> {
+    const digest = digestOf(page);
+    if (!this.#kept.has(digest)) this.#kept.set(digest, await this.#scratch.append(page));
+    return digest;
+  }
+
+  async read(digest: string): Promise<Buffer> {
+    const extent = this.#kept.get(digest);
+    if (extent !== undefined) return this.#scratch.read(extent);
+    await this.#channel.send({ type: "askPage", digest });
+    const { payload } = await this.#channel.expect("page");
+    if (digestOf(payload) === digest) return payload;
+    const remedy = "Check the other board's disk, and let the copy be made anew";
+    throw new CopyError("TargetFailed", `the copy's list of files is damaged. ${remedy}`);
+  }
+
+  async *entries(digests: readonly string[]): AsyncGenerator<Entry, undefined, undefined> {
+    for (const digest of digests) yield* entriesOf(await this.read(digest));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#scratch[Symbol.asyncDispose]();
+  }
+}

@@ -1,0 +1,77 @@
+/** Opens an entry of a listing, which a pod may have changed since, and reads everything but a large file's content. */
+import type { BigIntStats } from "node:fs";
+import { type FileHandle, readlink } from "node:fs/promises";
+import { placeOf } from "../../../../../agent/volumes/held-path.ts";
+import { hasErrorCode } from "../../../../../lib/errors.ts";
+import type { Entry } from "../../../board/transfer/listing.ts";
+import type { Attributes } from "../../../board/transfer/messages.ts";
+import type { FileCalls } from "../file-calls.ts";
+import { readAt, readSegments, type Segment } from "../file-segments.ts";
+import { locationIn, openEntry, openToRead, unlessMissing } from "../held-tree.ts";
+
+const smallBytesMax = 64 * 1024;
+
+export interface OpenEntry {
+  readonly stats: BigIntStats;
+  readonly attributes: Attributes;
+  /** Empty unless the entry is a symbolic link. */
+  readonly target: Buffer;
+  /** None unless the entry is a regular file. */
+  segments(): AsyncIterable<Segment> | readonly Segment[];
+  /** Whether the entry's size and time of change are still those of the listing. */
+  isAsListed(): Promise<boolean>;
+}
+
+export interface OpenOptions {
+  readonly calls: FileCalls;
+  /** Gets the descriptors. */
+  readonly stack: AsyncDisposableStack;
+  /** See `FileCalls.settle`. */
+  readonly settles: boolean;
+}
+
+/** Undefined if the name is gone, or belongs to something else by now. */
+export async function openListed(
+  parent: FileHandle,
+  entry: Entry,
+  { calls, stack, settles }: OpenOptions,
+): Promise<OpenEntry | undefined> {
+  const at = locationIn(parent, entry.path);
+  const held = stack.use(await openEntry(at));
+  const stats = await held?.stat({ bigint: true });
+  if (held === undefined || stats === undefined || !isSameEntry(stats, entry)) return undefined;
+  const target = stats.isSymbolicLink() ? await readTarget(at) : Buffer.alloc(0);
+  if (target === undefined) return undefined;
+  // Only now is it known that this opens no device and no FIFO.
+  const file = stats.isFile() ? stack.use(await openToRead(placeOf(held))) : undefined;
+  if (file !== undefined && settles) await calls.settle(file);
+  const attributes = attributesOf(stats, await calls.extendedAttributes(held));
+  const isAsListed = async () => hasStamp(await held.stat({ bigint: true }), entry);
+  const opened = { stats, attributes, target, isAsListed };
+  if (file === undefined) return { ...opened, segments: () => [] };
+  if (stats.size > smallBytesMax) return { ...opened, segments: () => readSegments(file, stats, calls) };
+  const bytes = await readAt(file, Buffer.allocUnsafe(Number(stats.size)), 0);
+  return { ...opened, segments: () => [{ index: 0, bytes }] };
+}
+
+/** Whether this is the listed entry, with the same size and time of change. */
+export function hasStamp(stats: BigIntStats, entry: Entry): boolean {
+  const hasSameTime = Math.abs(Number(stats.ctimeNs) / 1e6 - entry.changedMs) < 0.01;
+  return isSameEntry(stats, entry) && Number(stats.size) === entry.size && hasSameTime;
+}
+
+function isSameEntry(stats: BigIntStats, { inode, kind }: Entry): boolean {
+  return String(stats.ino) === inode && stats.isFile() === (kind === "f") && stats.isDirectory() === (kind === "d");
+}
+
+function attributesOf({ uid, gid, mode, mtimeNs }: BigIntStats, extended: string): Attributes {
+  const permissions = Number(mode) & 0o7777;
+  return { uid: Number(uid), gid: Number(gid), permissions, modifiedNs: String(mtimeNs), extended };
+}
+
+/** Undefined if the name is no link any more. */
+function readTarget(at: Buffer): Promise<Buffer | undefined> {
+  return readlink(at, "buffer").catch((thrown: unknown) =>
+    hasErrorCode(thrown, "EINVAL") ? undefined : unlessMissing(thrown),
+  );
+}

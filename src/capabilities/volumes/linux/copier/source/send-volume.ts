@@ -1,0 +1,197 @@
+/** The source's side of a copy: passes while the volume is in use, a last one while it is held still, and the commit. */
+import { constants } from "node:fs";
+import { open, statfs } from "node:fs/promises";
+import { pathOnly, placeOf } from "../../../../../agent/volumes/held-path.ts";
+import type { Clock } from "../../../../../lib/clock.ts";
+import { untilAborted } from "../../../../../lib/until-aborted.ts";
+import type { Channel } from "../../../board/transfer/channel.ts";
+import { CopyError } from "../../../board/transfer/copy-error.ts";
+import { MessageWriter } from "../../../board/transfer/frames.ts";
+import type { CopyResult, CopyState, HoldStill, SendOptions } from "../../../board/transfer/ports.ts";
+import { pathText } from "../../../board/transfer/volume-path.ts";
+import { FileCalls } from "../file-calls.ts";
+import { type Extent, Scratch } from "../scratch.ts";
+import { awaitCopy } from "./answer-sums.ts";
+import { type Listed, surveyVolume } from "./list-volume.ts";
+import { ListingPages } from "./listing-pages.ts";
+import { type PassResult, runPass } from "./pass.ts";
+import { SentHashes } from "./sent-hashes.ts";
+import type { Source } from "./source.ts";
+
+const usualHoldMsMax = 20_000;
+const holdsMax = 3;
+/** Of files that first change just before a hold. With more, another pass and another hold are cheaper. */
+const wholeBytesMax = 512 * 1024;
+const heldMemoryBytes = 8 * 2 ** 20;
+/** After a pass this short, little can have changed. */
+const shortPassMs = 300;
+/** A volume that takes longer to list is not held still if two passes found it the same. */
+const longListingMs = 2_000;
+const passesMax = 5;
+/** ext4, XFS, Btrfs and F2FS, by statfs(2). On others, such as tmpfs, every pass reads every file. */
+const typesWithReliableTimes = new Set([0xef53, 0x58465342, 0x9123683e, 0xf2f52010]);
+
+export interface SourceContext {
+  readonly clock: Clock;
+  /** Makes the directory for temporary files, and returns it. */
+  scratchDirectory(): Promise<string>;
+  /** Surveys that were found to equal a copy, by its id. The target cannot record them without a write. */
+  readonly provenSurveys: Map<string, string>;
+}
+
+export async function sendVolume(
+  directory: string,
+  channel: Channel,
+  options: SendOptions,
+  context: SourceContext,
+): Promise<CopyResult> {
+  const { clock } = context;
+  await using root = await open(directory, pathOnly | constants.O_DIRECTORY);
+  const { copy } = await awaitCopy(root, channel, context.scratchDirectory);
+  // Always awaited: a promise that rejects while the files are being closed would count as unhandled, and end the process.
+  const end = async (state: CopyState, hasChanged: boolean, heldMs: number) => {
+    if (!hasChanged) await channel.send({ type: "unchanged", time: state.time });
+    await channel.expect("done");
+    const { time, files, bytes } = state;
+    return { time, files, bytes, hasChanged, sentBytes: channel.sentBytes, heldMs };
+  };
+
+  const all = (vote: boolean) =>
+    options.all ? untilAborted(options.all(vote), channel.signal) : Promise.resolve(vote);
+
+  const proven = copy && (context.provenSurveys.get(copy.id) ?? copy.survey);
+  const surveyTime = clock.nowMs();
+  const survey = proven === undefined ? undefined : await surveyVolume(root, channel.signal);
+  const isAsProven = survey !== undefined && survey.digest === proven && survey.problem === undefined;
+  if ((await all(isAsProven)) && copy !== undefined) return await end({ ...copy, time: surveyTime }, false, 0);
+
+  const scratchDirectory = await context.scratchDirectory();
+  const hasReliableTimes = typesWithReliableTimes.has((await statfs(placeOf(root))).type);
+  using calls = new FileCalls();
+  await using pages = new ListingPages(channel, scratchDirectory);
+  await using hashes = new SentHashes(scratchDirectory);
+  const check = (listed: Listed) => requireFiles(listed, options.mayBeEmpty ? 0 : (copy?.files ?? 0));
+  const source = {
+    root,
+    hasReliableTimes,
+    channel,
+    pages,
+    hashes,
+    calls,
+    clock,
+    scratchDirectory,
+    check,
+    hasSentChanges: false,
+  };
+  await channel.send({ type: "askPages" });
+  const atTarget = (await channel.expect("pages")).pages;
+
+  const first = await runPass(source, atTarget, channel);
+  const isSame = copy !== undefined && !first.hasChanged && first.isComplete;
+  if (isSame && !first.hasDoubts) context.provenSurveys.set(copy.id, first.digest);
+  const votedMs = clock.monotonicMs();
+  if (await all(isSame)) return await end(first, false, 0);
+  // What has changed while another volume was sent must not wait for the pause.
+  const hasWaited = options.all !== undefined && clock.monotonicMs() - votedMs > shortPassMs;
+  const latest = hasWaited ? await runPass(source, first.pages, channel) : first;
+  const { last, heldMs } = await finishPasses(source, latest, options, all);
+  // Only another volume of the group has changed.
+  if (isSame && !source.hasSentChanges) return await end(last, false, heldMs);
+  const known = new Set(atTarget);
+  for (const digest of last.pages)
+    if (!known.has(digest)) await channel.writer.put({ type: "page" }, await pages.read(digest));
+  const { time, files, bytes } = last;
+  const record = { time, files, bytes, pages: [...last.pages], ...(!last.hasDoubts && { survey: last.digest }) };
+  await channel.send({ type: "commit", record });
+  return await end(last, true, heldMs);
+}
+
+/** Runs passes until one has seen the volume as it was at one moment. */
+async function finishPasses(
+  source: Source,
+  first: PassResult,
+  options: SendOptions,
+  all: (vote: boolean) => Promise<boolean>,
+) {
+  const { holdStill, holdMsMax = usualHoldMsMax } = options;
+  let pass = first;
+  let heldMs = 0;
+  for (let hold = 1; hold <= holdsMax; hold += 1) {
+    pass = await catchUp(source, hold === 1 ? pass : await runPass(source, pass.pages, source.channel));
+    // The volumes of a group may have been still at different times.
+    const wasStill = options.all === undefined && pass.isComplete && !pass.hasChanged;
+    if (wasStill && pass.listingMs > longListingMs) return { last: pass, heldMs };
+    // A pause that cannot be enough would only harm the pods.
+    if (pass.listingMs > holdMsMax) throw holdTooLong(holdMsMax, pass);
+    const limits = { holdMsMax, wholeBytesMax: hold < holdsMax ? wholeBytesMax : Infinity };
+    const held = await runHeldPass(source, pass, holdStill, limits);
+    pass = held.pass;
+    heldMs += held.heldMs;
+    if (!pass.isComplete && hold === holdsMax) break;
+    if (await all(pass.isComplete)) return { last: pass, heldMs };
+  }
+  if (pass.changing === undefined) throw cannotList(pass);
+  const remedy = "Stop the program outside the volume's pods that writes to it";
+  throw new CopyError("SourceChanging", `${pathText(pass.changing)} changed while the pods were paused. ${remedy}`);
+}
+
+/** Repeats passes as long as they get shorter, to leave little for the hold. */
+async function catchUp(source: Source, first: PassResult): Promise<PassResult> {
+  let pass = first;
+  for (let count = 1; count < passesMax && pass.hasChanged && pass.tookMs > shortPassMs; count += 1) {
+    const before = pass;
+    pass = await runPass(source, before.pages, source.channel);
+    if (pass.tookMs > 0.7 * before.tookMs) break;
+  }
+  return pass;
+}
+
+/** The changes wait on this board until the writers run again. */
+async function runHeldPass(
+  source: Source,
+  before: PassResult,
+  holdStill: HoldStill,
+  { holdMsMax, wholeBytesMax }: { readonly holdMsMax: number; readonly wholeBytesMax: number },
+) {
+  const { channel, clock } = source;
+  await using changes = new Scratch(source.scratchDirectory, heldMemoryBytes);
+  const frames: Extent[] = [];
+  const writer = new MessageWriter(async (frame) => void frames.push(await changes.append(frame)));
+  const limit = new AbortController();
+  const signal = AbortSignal.any([channel.signal, limit.signal]);
+  let passing: Promise<PassResult> | undefined;
+  const held = await holdStill(async () => {
+    const cancel = clock.after(holdMsMax, () => limit.abort(holdTooLong(holdMsMax, before)));
+    passing = runPass(source, before.pages, { writer, signal, held: { wholeBytesMax } });
+    // The writers go on even if a read of the disk does not return.
+    const pass = await untilAborted(passing, signal).finally(cancel);
+    return { pass, heldMs: Math.ceil(pass.tookMs) };
+  }).finally(() => {
+    // `holdStill` may give up first.
+    limit.abort();
+    return passing?.catch(() => {});
+  });
+  for (const frame of frames) await channel.write(await changes.read(frame));
+  return held;
+}
+
+function requireFiles(listed: Listed, filesOfCopy: number): void {
+  if (listed.files > 0 || filesOfCopy === 0) return;
+  if (listed.problem !== undefined) throw cannotList(listed);
+  throw new CopyError(
+    "SourceEmpty",
+    `the volume has no files, so its copy with ${filesOfCopy} is kept. Check that the volume's disk is mounted`,
+  );
+}
+
+function cannotList({ problem }: Listed): CopyError {
+  return new CopyError("SourceFailed", `cannot list the volume: ${problem}`);
+}
+
+function holdTooLong(holdMsMax: number, { files }: Listed): CopyError {
+  const cause = `The volume has too many files (${files}) or changes too much for this disk`;
+  return new CopyError(
+    "HoldTooLong",
+    `the last pass needs more than the ${holdMsMax / 1_000} s for which pods may be paused. ${cause}: use a faster disk, or several claims`,
+  );
+}

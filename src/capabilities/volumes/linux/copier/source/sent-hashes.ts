@@ -1,0 +1,116 @@
+/** The hashes of the files that this copy has read, as the target will have them. A later pass compares with these. */
+import { createCipheriv, randomBytes } from "node:crypto";
+import { segmentHashesBytesMax } from "../../../board/transfer/block-hashes.ts";
+import type { Channel } from "../../../board/transfer/channel.ts";
+import { badPeer } from "../../../board/transfer/copy-error.ts";
+import { digestOf } from "../../../board/transfer/listing.ts";
+import type { Content } from "../../../board/transfer/messages.ts";
+import { type Extent, Scratch } from "../scratch.ts";
+
+/** Enough for a gigabyte of changed files. */
+const memoryBytes = 4 * 2 ** 20;
+/** Small files are forgotten first, because it costs little to send one again. */
+const filesMax = { small: 10_000, large: 30_000 };
+const smallBytesMax = 64 * 1024;
+const forgottenBits = 2 ** 22;
+const tagBytes = 16;
+/** The segment's index, the length of its hashes, and its tag. */
+const headerBytes = 8 + tagBytes;
+
+interface SegmentHashes {
+  readonly index: number;
+  readonly tag: Buffer;
+  readonly hashes: Buffer;
+}
+
+export class SentHashes implements AsyncDisposable {
+  readonly #scratch: Scratch;
+  readonly #files = new Map<string, Extent>();
+  /** One bit for many keys: set if a file with one of them was sent, and is not remembered. */
+  readonly #forgotten = Buffer.alloc(forgottenBits / 8);
+  readonly #key = randomBytes(32);
+
+  constructor(scratchDirectory: string) {
+    this.#scratch = new Scratch(scratchDirectory, memoryBytes);
+  }
+
+  /**
+   * Poly1305 of a whole segment, which tells that it is unchanged several times faster than its blocks' hashes do on
+   * a processor without SHA instructions. One nonce is enough, because neither key nor tags leave this board.
+   */
+  tagOf(segment: Buffer): Buffer | undefined {
+    if (segment.length <= smallBytesMax) return undefined;
+    const cipher = createCipheriv("chacha20-poly1305", this.#key, Buffer.alloc(12), { authTagLength: tagBytes });
+    cipher.setAAD(segment, { plaintextLength: 0 }).final();
+    return cipher.getAuthTag();
+  }
+
+  find(content: Content): Extent | undefined {
+    return this.#files.get(keyOf(content));
+  }
+
+  /** Whether the target's own hashes of the file may be out of date, although `find` has none. */
+  mayBeForgotten(content: Content): boolean {
+    const { byte, mask } = bitOf(keyOf(content));
+    return (this.#forgotten.readUInt8(byte) & mask) !== 0;
+  }
+
+  /** Asks for the hashes of the target's complete copy. */
+  async fetch(content: Content, channel: Channel): Promise<Extent> {
+    await channel.send({ type: "askHashes", ...content });
+    const at = this.#scratch.length;
+    for (let last = -1; ; ) {
+      const answer = await channel.expect("hashes", "done");
+      if (answer.type === "done") return { at, length: this.#scratch.length - at };
+      if (answer.segment <= last || answer.payload.length > segmentHashesBytesMax) throw badPeer("invalid hashes");
+      last = answer.segment;
+      await this.#append(answer.segment, answer.payload);
+    }
+  }
+
+  async *segments({ at, length }: Extent): AsyncGenerator<SegmentHashes, undefined, undefined> {
+    for (let next = at; next < at + length; ) {
+      const header = await this.#scratch.read({ at: next, length: headerBytes });
+      const hashes = await this.#scratch.read({ at: next + headerBytes, length: header.readUInt32BE(4) });
+      yield { index: header.readUInt32BE(0), tag: header.subarray(8), hashes };
+      next += headerBytes + hashes.length;
+    }
+  }
+
+  /** Replaces the file's hashes by those that are handed to the returned function. One file at a time. */
+  record(content: Content, size: number): (index: number, hashes: Buffer, tag?: Buffer) => Promise<void> {
+    const key = keyOf(content);
+    if (!this.#files.has(key) && this.#files.size >= (size > smallBytesMax ? filesMax.large : filesMax.small)) {
+      const { byte, mask } = bitOf(key);
+      this.#forgotten[byte] = this.#forgotten.readUInt8(byte) | mask;
+      return async () => {};
+    }
+    const extent = { at: this.#scratch.length, length: 0 };
+    this.#files.set(key, extent);
+    return async (...segment) => {
+      const { length } = await this.#append(...segment);
+      extent.length += length;
+    };
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#scratch[Symbol.asyncDispose]();
+  }
+
+  #append(index: number, hashes: Buffer, tag: Buffer = Buffer.alloc(tagBytes)): Promise<Extent> {
+    const bytes = Buffer.concat([Buffer.alloc(8), tag, hashes]);
+    bytes.writeUInt32BE(index, 0);
+    bytes.writeUInt32BE(hashes.length, 4);
+    return this.#scratch.append(bytes);
+  }
+}
+
+function bitOf(key: string): { readonly byte: number; readonly mask: number } {
+  const bit = Number.parseInt(key.slice(0, 8), 16) % forgottenBits;
+  return { byte: bit >> 3, mask: 1 << (bit & 7) };
+}
+
+/** A digest, because a path would keep its whole page in memory. */
+function keyOf({ path, inode }: Content): string {
+  return digestOf(inode === undefined ? path : `/${inode}`);
+}

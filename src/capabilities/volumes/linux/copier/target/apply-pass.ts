@@ -1,0 +1,171 @@
+/**
+ * Applies one pass of a complete journal to the copy. Each step states a result, whatever is there before, so that the
+ * pass can be applied again after a power cut.
+ */
+import { randomUUID } from "node:crypto";
+import { constants, createReadStream } from "node:fs";
+import { type FileHandle, link, lstat, mkdir, open, rename, unlink } from "node:fs/promises";
+import { join } from "node:path";
+import { pathOnly } from "../../../../../agent/volumes/held-path.ts";
+import { assert } from "../../../../../lib/assert.ts";
+import { hasErrorCode } from "../../../../../lib/errors.ts";
+import { CopyError } from "../../../board/transfer/copy-error.ts";
+import { ByteReader, readMessages } from "../../../board/transfer/frames.ts";
+import type { MessageOf, Received } from "../../../board/transfer/messages.ts";
+import { parentOf } from "../../../board/transfer/volume-path.ts";
+import type { FileCalls } from "../file-calls.ts";
+import { writeAt } from "../file-segments.ts";
+import { HeldTree, openDirectory, unlessMissing } from "../held-tree.ts";
+import { Overlap } from "../overlap.ts";
+
+interface Directories {
+  readonly files: string;
+  readonly inodes: string;
+  readonly journal: string;
+}
+
+export async function applyPass(passFile: string, place: Directories, calls: FileCalls): Promise<void> {
+  await using root = await open(place.files, pathOnly | constants.O_DIRECTORY);
+  await using tree = new HeldTree(root);
+  await using entries = new Entries(tree, place, calls);
+  const changes = readPass(passFile);
+  for await (const change of changes) {
+    if (change.type === "remove") await entries.remove(change.path);
+    else if (change.type === "directory") await entries.makeDirectory(change.path);
+    else if (change.type === "staged") await entries.moveIn(change);
+    else if (change.type === "file") await entries.patch(change, changes);
+  }
+  await entries.finish();
+  // Directories get their times last, because the steps above change them.
+  for await (const change of readPass(passFile)) {
+    if (change.type !== "directory" && change.type !== "directoryTime") continue;
+    const location = await tree.locate(change.path);
+    await using directory = location && (await openDirectory(location.at));
+    if (directory === undefined) continue;
+    if (change.type === "directory") await calls.setAttributes(directory, change.attributes);
+    else await calls.setTime(directory, change.modifiedNs);
+  }
+}
+
+type Changes = AsyncGenerator<Received, void, undefined>;
+
+async function* readPass(path: string): Changes {
+  await using stream = createReadStream(path);
+  const chunks = stream[Symbol.asyncIterator]();
+  let cause: unknown;
+  try {
+    for await (const change of readMessages(new ByteReader(() => chunks.next()))) {
+      if (change.type === "passEnd") return;
+      yield change;
+    }
+  } catch (thrown) {
+    if (!(thrown instanceof CopyError)) throw thrown;
+    cause = thrown;
+  }
+  const remedy = "Check this board's disk, and let the copy be made anew";
+  throw new CopyError("TargetFailed", `the journal ${path} is damaged. ${remedy}`, { cause });
+}
+
+/** The steps within one directory overlap: a pass has at most one for each path. */
+class Entries implements AsyncDisposable {
+  readonly #tree: HeldTree;
+  readonly #place: Directories;
+  readonly #calls: FileCalls;
+  readonly #siblings = new Overlap();
+  #parent = "";
+
+  constructor(tree: HeldTree, place: Directories, calls: FileCalls) {
+    this.#tree = tree;
+    this.#place = place;
+    this.#calls = calls;
+  }
+
+  async remove(path: string): Promise<void> {
+    await this.#enterParentOf(path);
+    const location = await this.#tree.locate(path);
+    if (location !== undefined) await this.#siblings.start(() => this.#clear(location.at));
+  }
+
+  async makeDirectory(path: string): Promise<void> {
+    const at = await this.#reach(path);
+    if (!(await lstat(at).catch(unlessMissing))?.isDirectory()) await this.#replaceByDirectory(at);
+  }
+
+  /** If the staged entry is missing, it was moved before the power cut. */
+  async moveIn({ name, path }: MessageOf<"staged">): Promise<void> {
+    const [staged, at] = [join(this.#place.journal, String(name)), await this.#reach(path)];
+    await this.#siblings.start(() =>
+      rename(staged, at).catch(async (thrown: unknown) => {
+        if (!hasErrorCode(thrown, "EISDIR")) return unlessMissing(thrown);
+        await this.#clear(at);
+        return rename(staged, at);
+      }),
+    );
+  }
+
+  /** Takes the file's further messages from `changes`. */
+  async patch({ path, inode, isWhole }: MessageOf<"file">, changes: Changes): Promise<void> {
+    const at = await this.#reach(path);
+    const shared = inode === undefined ? undefined : join(this.#place.inodes, inode);
+    const present = await lstat(at, { bigint: true }).catch(unlessMissing);
+    if (shared === undefined && present?.isFile() === false) await this.#clear(at);
+    await using file = await open(shared ?? at, constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW, 0o600);
+    if (isWhole) await file.truncate(0);
+    await writeContent(file, async () => (await changes.next()).value ?? undefined, this.#calls);
+    if (shared === undefined || present?.ino === (await file.stat({ bigint: true })).ino) return;
+    await this.#clear(at);
+    await link(shared, at);
+  }
+
+  finish(): Promise<void> {
+    return this.#siblings.finish();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#siblings[Symbol.asyncDispose]();
+  }
+
+  async #enterParentOf(path: string): Promise<void> {
+    if (parentOf(path) !== this.#parent) await this.finish();
+    this.#parent = parentOf(path);
+  }
+
+  async #reach(path: string): Promise<Buffer> {
+    await this.#enterParentOf(path);
+    const location = await this.#tree.locate(path, (at) => this.#replaceByDirectory(at));
+    assert(location !== undefined, "nothing else changes a copy");
+    return location.at;
+  }
+
+  async #replaceByDirectory(at: Buffer): Promise<void> {
+    await this.#clear(at);
+    await mkdir(at, 0o700);
+  }
+
+  /** A directory goes into the journal, and is deleted with it. */
+  async #clear(at: Buffer): Promise<void> {
+    await unlink(at).catch((thrown: unknown) =>
+      hasErrorCode(thrown, "EISDIR")
+        ? rename(at, join(this.#place.journal, `removed-${randomUUID()}`))
+        : unlessMissing(thrown),
+    );
+  }
+}
+
+/** Writes the messages of one file to it, up to its `fileEnd`. */
+export async function writeContent(
+  file: FileHandle,
+  next: () => Promise<Received | undefined>,
+  calls: FileCalls,
+): Promise<void> {
+  for (;;) {
+    const change = await next();
+    if (change?.type === "blocks") await writeAt(file, change.payload, change.at);
+    else if (change?.type === "hole") await calls.punchHole(file, change.at, change.length);
+    else {
+      assert(change?.type === "fileEnd", "the messages of a file were checked when they arrived");
+      await file.truncate(change.size);
+      return calls.setAttributes(file, change.attributes);
+    }
+  }
+}

@@ -1,0 +1,210 @@
+/**
+ * Writes the changes of one copy beside the last complete one. New entries are made in full, to be renamed later, so
+ * their bytes are written once. Whatever could keep the journal from being applied is tried here, before the commit.
+ */
+import { constants } from "node:fs";
+import { type FileHandle, mkdir, open, statfs, symlink, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { openName } from "../../../../../agent/volumes/held-path.ts";
+import { byteText } from "../../../../../lib/byte-text.ts";
+import { messageOf } from "../../../../../lib/errors.ts";
+import { blockBytes } from "../../../board/transfer/block-hashes.ts";
+import type { Channel } from "../../../board/transfer/channel.ts";
+import { badPeer, CopyError } from "../../../board/transfer/copy-error.ts";
+import { MessageWriter } from "../../../board/transfer/frames.ts";
+import { digestOf } from "../../../board/transfer/listing.ts";
+import type { Attributes, CopyRecord, Received } from "../../../board/transfer/messages.ts";
+import { pathText } from "../../../board/transfer/volume-path.ts";
+import type { FileCalls } from "../file-calls.ts";
+import { Overlap } from "../overlap.ts";
+import { writeContent } from "./apply-pass.ts";
+import type { Place } from "./place.ts";
+
+export const changeTypes = ["remove", "directory", "directoryTime", "symlink", "special", "file"] as const;
+export type Change = Received<(typeof changeTypes)[number]>;
+
+const typeBits = {
+  fifo: constants.S_IFIFO,
+  socket: constants.S_IFSOCK,
+  character: constants.S_IFCHR,
+  block: constants.S_IFBLK,
+};
+/** A copy leaves this much of the disk to the board's own pods. */
+const spare = { share: 0.05, bytesMax: 500e6 };
+const spaceCheckBytes = 2 ** 20;
+const smallBytesMax = 64 * 1024;
+
+export class Journal implements AsyncDisposable {
+  readonly #place: Place;
+  readonly #channel: Channel;
+  readonly #calls: FileCalls;
+  readonly #pages: Set<string>;
+  readonly #writer = new MessageWriter((frame) => this.#append(frame));
+  readonly #staging = new Overlap();
+  #passFile: FileHandle | undefined;
+  #passes = 0;
+  #staged = 0;
+  /** At most this much will be added to the disk when the journal is applied. */
+  readonly #needed = { bytes: 0, inodes: 0 };
+  #uncheckedBytes = 0;
+
+  private constructor(place: Place, channel: Channel, calls: FileCalls, pages: readonly string[]) {
+    this.#place = place;
+    this.#channel = channel;
+    this.#calls = calls;
+    this.#pages = new Set(pages);
+  }
+
+  /** `pages`: those that the place has; undefined if it has no complete copy. */
+  static async begin(
+    place: Place,
+    pages: readonly string[] | undefined,
+    channel: Channel,
+    calls: FileCalls,
+  ): Promise<Journal> {
+    await place.beginJournal(pages === undefined);
+    await mkdir(join(place.journal, "trial-directory"));
+    await writeFile(join(place.journal, "trial-file"), "");
+    return new Journal(place, channel, calls, pages ?? []);
+  }
+
+  /** Reads the further messages of a file from the channel. */
+  async add(change: Change): Promise<void> {
+    await this.#count(blockBytes);
+    if (change.type === "symlink" || change.type === "special") return naming(change.path, this.#stageOther(change));
+    if (change.type === "file" && change.isWhole && change.inode === undefined) return this.#stageFile(change.path);
+    await this.#put(change);
+    if (change.type === "file") await naming(change.path, this.#addPatch());
+    else if (change.type === "directory") await naming(change.path, this.#try("trial-directory", change.attributes));
+    else return;
+    this.#needed.bytes += blockBytes;
+    this.#needed.inodes += 1;
+  }
+
+  async addPage(page: Buffer): Promise<void> {
+    const digest = digestOf(page);
+    if (!this.#pages.has(digest)) await writeFile(join(this.#place.listing, digest), page);
+    this.#pages.add(digest);
+    await this.#count(page.length);
+  }
+
+  async endPass(): Promise<void> {
+    await this.#writer.flush();
+    if (this.#passFile === undefined) return;
+    await this.#writer.put({ type: "passEnd" });
+    await this.#writer.flush();
+    await this.#passFile.close();
+    this.#passFile = undefined;
+    this.#passes += 1;
+  }
+
+  async commit(record: CopyRecord, agreement?: () => Promise<void>): Promise<void> {
+    if (!record.pages.every((digest) => this.#pages.has(digest))) throw badPeer("an incomplete list of files");
+    await this.endPass();
+    await this.#staging.finish();
+    await this.#requireSpace();
+    await this.#place.commit(record, this.#passes, this.#calls, agreement);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#staging[Symbol.asyncDispose]();
+    await this.#passFile?.close();
+  }
+
+  async #stageFile(path: string): Promise<void> {
+    const name = await this.#stage(path);
+    const first = await this.#nextOfFile();
+    const isSmall = first.type === "blocks" && first.payload.length <= smallBytesMax;
+    const ahead = isSmall ? [first, await this.#nextOfFile()] : [first];
+    const write = async () => {
+      await using file = await open(join(this.#place.journal, String(name)), "wx", 0o600);
+      await writeContent(file, async () => ahead.shift() ?? this.#nextOfFile(), this.#calls);
+    };
+    if (ahead.at(-1)?.type === "fileEnd") await this.#staging.start(() => naming(path, write()));
+    else await naming(path, write());
+  }
+
+  async #stageOther(change: Received<"symlink" | "special">): Promise<void> {
+    const name = await this.#stage(change.path);
+    const staged = join(this.#place.journal, String(name));
+    if (change.type === "symlink") await symlink(change.payload, staged);
+    else {
+      await using journal = await openName(this.#place.journal);
+      await this.#calls.makeNode(journal, name, typeBits[change.kind], change.device);
+    }
+    await using entry = await openName(staged);
+    await this.#calls.setAttributes(entry, change.attributes);
+  }
+
+  async #stage(path: string): Promise<number> {
+    this.#staged += 1;
+    // For its name in a directory.
+    this.#needed.bytes += 2 * (path.length - path.lastIndexOf("/") + 8);
+    await this.#writer.put({ type: "staged", path, name: this.#staged });
+    return this.#staged;
+  }
+
+  async #addPatch(): Promise<void> {
+    let end = 0;
+    let hole: Received<"hole"> | undefined;
+    for (;;) {
+      const change = await this.#nextOfFile();
+      await this.#put(change);
+      if (change.type === "fileEnd") {
+        await using trial = await open(join(this.#place.journal, "trial-file"), "r+");
+        await trial.truncate(Math.max(end, change.size));
+        if (hole !== undefined) await this.#calls.punchHole(trial, hole.at, hole.length);
+        return await this.#try("trial-file", change.attributes);
+      }
+      if (change.type === "hole") hole = change;
+      end = Math.max(end, change.at + (change.type === "hole" ? change.length : change.payload.length));
+      this.#needed.bytes += change.payload.length;
+    }
+  }
+
+  async #nextOfFile(): Promise<Received<"blocks" | "hole" | "fileEnd">> {
+    const change = await this.#channel.expect("blocks", "hole", "fileEnd");
+    await this.#count(change.payload.length);
+    return change;
+  }
+
+  /** Fails if this file system does not take the extended attributes. */
+  async #try(name: string, attributes: Attributes): Promise<void> {
+    if (attributes.extended === "") return;
+    await using trial = await openName(join(this.#place.journal, name));
+    await this.#calls.setAttributes(trial, { ...attributes, permissions: 0o700 });
+  }
+
+  #put({ payload, ...change }: Received): Promise<void> {
+    return this.#writer.put(change, payload);
+  }
+
+  async #append(frame: Buffer): Promise<void> {
+    this.#passFile ??= await open(this.#place.passFile(this.#passes), "ax", 0o600);
+    await this.#passFile.appendFile(frame);
+  }
+
+  async #count(bytes: number): Promise<void> {
+    this.#uncheckedBytes += bytes;
+    if (this.#uncheckedBytes >= spaceCheckBytes) await this.#requireSpace();
+  }
+
+  async #requireSpace(): Promise<void> {
+    this.#uncheckedBytes = 0;
+    await this.#place.makeSpace?.(this.#place.journal, this.#needed.bytes);
+    const { bsize, blocks, bavail, files, ffree } = await statfs(this.#place.journal);
+    const spareBytes = Math.min(spare.share * blocks * bsize, spare.bytesMax);
+    // Btrfs counts no inodes.
+    const lacksInodes = files > 0 && ffree < this.#needed.inodes;
+    if (!lacksInodes && bavail * bsize >= this.#needed.bytes + spareBytes) return;
+    const lack = lacksInodes ? "too few free inodes" : `less than ${byteText(spareBytes)} left with this copy`;
+    const remedy = "Delete files or unused images on that board (see `df -h` and `df -i`)";
+    throw new CopyError("TargetFull", `the disk of the copy's board is full: it would have ${lack}. ${remedy}`);
+  }
+}
+
+function naming(path: string, work: Promise<void>): Promise<void> {
+  return work.catch((cause: unknown) => {
+    throw cause instanceof CopyError ? cause : new Error(`${pathText(path)}: ${messageOf(cause)}`, { cause });
+  });
+}

@@ -1,0 +1,173 @@
+/** The directory in which a target keeps one copy, and the steps by which it goes from one complete copy to the next. */
+import { lstat, open, opendir, rename, unlink } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { z } from "zod";
+import { makeDirectories } from "../../../../../agent/volumes/make-path.ts";
+import { runLongCommand } from "../../../../../platform/host/run-command.ts";
+// biome-ignore lint/style/noRestrictedImports: removes only journals, and what is left of a copy that is incomplete or promoted
+import { removeTree } from "../../../../../platform/host/volumes/remove-tree.ts";
+import { syncDirectory, writeDurably } from "../../../../../platform/host/write-durably.ts";
+import { CopyError } from "../../../board/transfer/copy-error.ts";
+import { type CopyRecord, copyRecord } from "../../../board/transfer/messages.ts";
+import type { FileCalls } from "../file-calls.ts";
+import { openToRead, unlessMissing } from "../held-tree.ts";
+import { applyPass } from "./apply-pass.ts";
+
+/** `passes` is the number of files in the journal that led to this copy. */
+const storedRecord = copyRecord.extend({ version: z.literal(1), passes: z.int() });
+
+/** Frees space for `bytes` on the disk of `path`, as far as the board can. */
+export type MakeSpace = (path: string, bytes: number) => Promise<unknown>;
+
+export class Place {
+  readonly directory: string;
+  /** The copy itself. */
+  readonly files: string;
+  /** One more name for each file with hard links: its inode at the source. */
+  readonly inodes: string;
+  /** The pages of the listing, by their digests, and their seals. */
+  readonly listing: string;
+  /** Exists from the first change of a copy until all are applied or dropped. */
+  readonly journal: string;
+  readonly makeSpace: MakeSpace | undefined;
+  readonly #record: string;
+  /** Once this exists, the journal is complete and will be applied. */
+  readonly #nextRecord: string;
+  /** The same, while the journal waits for those of other volumes. */
+  readonly #preparedRecord: string;
+
+  constructor(directory: string, makeSpace?: MakeSpace) {
+    this.makeSpace = makeSpace;
+    this.directory = directory;
+    this.files = join(directory, "files");
+    this.inodes = join(directory, "inodes");
+    this.listing = join(directory, "listing");
+    this.journal = join(directory, "journal");
+    this.#record = join(directory, "copy.json");
+    this.#nextRecord = join(this.journal, "copy.json");
+    this.#preparedRecord = join(this.journal, "prepared.json");
+  }
+
+  passFile(pass: number): string {
+    return join(this.journal, `pass-${pass}`);
+  }
+
+  /** The newest complete copy, which may still be in the journal. */
+  async read(): Promise<CopyRecord | undefined> {
+    const record = (await readRecord(this.#nextRecord)) ?? (await readRecord(this.#record));
+    return record !== undefined && (await exists(this.files)) ? record : undefined;
+  }
+
+  /** `isFirst`: there is no complete copy, so whatever is here is a remainder. */
+  async beginJournal(isFirst: boolean): Promise<void> {
+    if (isFirst) await this.#clear();
+    for (const path of [this.journal, this.files, this.inodes, this.listing]) await makeDirectories(path, 0o700);
+  }
+
+  /** With `agreement`, the journal counts only once that has resolved. */
+  async commit(record: CopyRecord, passes: number, calls: FileCalls, agreement?: () => Promise<void>): Promise<void> {
+    await this.#sync(calls);
+    const text = JSON.stringify({ version: 1, passes, ...record });
+    if (agreement === undefined) return writeDurably(this.#nextRecord, text);
+    await writeDurably(this.#preparedRecord, text);
+    await agreement();
+    await this.commitPrepared(record.time);
+  }
+
+  /** Marks a journal that waits as complete, if it leads to the copy of that time. `settle` makes that durable. */
+  async commitPrepared(time: number): Promise<void> {
+    if ((await readRecord(this.#preparedRecord))?.time === time) await rename(this.#preparedRecord, this.#nextRecord);
+  }
+
+  /**
+   * Applies a complete journal and drops any other. Writes nothing if there is none. `onApplied` still finds the pages
+   * from before.
+   */
+  async settle(calls: FileCalls, onApplied?: (record: CopyRecord) => Promise<void>): Promise<void> {
+    if (!(await exists(this.journal))) return;
+    const next = await readRecord(this.#nextRecord);
+    if (next !== undefined) {
+      // An earlier process may have ended before its last step reached the disk.
+      await syncDirectory(this.journal);
+      for (let pass = 0; pass < next.passes; pass += 1) await this.#apply(pass, calls);
+      await rename(this.#nextRecord, this.#record);
+      await syncDirectory(this.directory);
+      await onApplied?.(next);
+    }
+    await this.#removeUnusedPages();
+    await removeTree(this.journal);
+    // Last, because the journal held the directories that were removed.
+    if (await hasEntries(this.inodes))
+      await runLongCommand(["find", this.inodes, "-type", "f", "-links", "1", "-delete"]);
+  }
+
+  /** For a settled place. Returns the copy that is at `directory` now, also if an interrupted call has moved it. */
+  async moveTo(directory: string): Promise<CopyRecord | undefined> {
+    const record = await readRecord(this.#record);
+    if (record !== undefined && (await exists(this.files))) {
+      await makeDirectories(dirname(directory), 0o700);
+      await rename(this.files, directory);
+    } else if ((await exists(this.files)) || !(await exists(directory))) {
+      throw new CopyError("NoCopy", "this board has no complete copy of the volume");
+    }
+    await syncDirectory(dirname(directory));
+    await this.#clear();
+    await removeTree(this.directory);
+    await syncDirectory(dirname(this.directory)).catch(unlessMissing);
+    return record;
+  }
+
+  /** A pass can be applied twice, but not after a later one. So each is gone for good before the next begins. */
+  async #apply(pass: number, calls: FileCalls): Promise<void> {
+    if (!(await exists(this.passFile(pass)))) return;
+    await applyPass(this.passFile(pass), this, calls);
+    await this.#sync(calls);
+    await unlink(this.passFile(pass));
+    await syncDirectory(this.journal);
+  }
+
+  async #sync(calls: FileCalls): Promise<void> {
+    await using directory = await open(this.directory);
+    await calls.syncFileSystem(directory);
+  }
+
+  async #removeUnusedPages(): Promise<void> {
+    const record = await readRecord(this.#record);
+    const used = new Set(record?.pages.flatMap((digest) => [digest, ...Object.values(sealNames(digest, record))]));
+    for await (const { name } of (await opendir(this.listing).catch(unlessMissing)) ?? [])
+      if (!used.has(name)) await unlink(join(this.listing, name));
+  }
+
+  /** The record goes last: without its files it describes no copy. */
+  async #clear(): Promise<void> {
+    for (const path of [this.files, this.inodes, this.listing, this.#record]) await removeTree(path);
+  }
+}
+
+/** The files of a page with doubts may change while its digest stays. So its seals are `dated`, and count for one copy. */
+export function sealNames(digest: string, { time }: CopyRecord): { readonly lasting: string; readonly dated: string } {
+  return { lasting: `${digest}.seals`, dated: `${digest}.seals-${time}` };
+}
+
+async function readRecord(path: string): Promise<z.infer<typeof storedRecord> | undefined> {
+  await using file = await openToRead(path).catch(unlessMissing);
+  const text = await file?.readFile("utf8");
+  try {
+    return text === undefined ? undefined : storedRecord.parse(JSON.parse(text));
+  } catch (cause) {
+    throw new CopyError(
+      "TargetFailed",
+      `${path} is damaged or from a later release. Upgrade the board, or let the copy be made anew`,
+      { cause },
+    );
+  }
+}
+
+async function exists(path: string): Promise<boolean> {
+  return (await lstat(path).catch(unlessMissing)) !== undefined;
+}
+
+async function hasEntries(path: string): Promise<boolean> {
+  for await (const _ of (await opendir(path).catch(unlessMissing)) ?? []) return true;
+  return false;
+}

@@ -1,0 +1,91 @@
+/** Receives one copy, with the checks before it, the repair within it, and the seals after it. */
+
+import type { Channel } from "../../../board/transfer/channel.ts";
+import type { Agree, CopyResult, PassChecks } from "../../../board/transfer/ports.ts";
+import { type Checker, healthOf } from "../check/check-copy.ts";
+import { Findings } from "../check/findings.ts";
+import { glanceAt, inspectCopy } from "../check/inspect-copy.ts";
+import { readThrough } from "../check/read-through.ts";
+import { RepairListing } from "../check/repair-listing.ts";
+import { sealCopy, WrittenEntries } from "../check/seal-copy.ts";
+import { type SealedEntry, SealedListing } from "../check/sealed-listing.ts";
+import type { Place } from "./place.ts";
+import { receiveVolume } from "./receive-volume.ts";
+
+/** Of the entries without a sum, one copy compares about so many bytes. Each entry counts at least `entryBytes`. */
+const unsummed = { bytesMax: 256e6, entryBytes: 64e3 };
+
+/** For a settled place, and leaves it settled. */
+export async function receiveChecked(
+  place: Place,
+  channel: Channel,
+  checks: PassChecks,
+  checker: Checker,
+  agree?: Agree,
+): Promise<CopyResult> {
+  const { calls, signal } = checker;
+  const copy = await place.read();
+  const before = copy && new SealedListing(place, copy);
+  const sourceDamage = new Findings();
+  const written = new WrittenEntries();
+  await using stack = new AsyncDisposableStack();
+  const prepared = before && checks.before && (await prepare(before, channel, checks, checker, sourceDamage, stack));
+  const repair = prepared?.repair.isNeeded ? prepared.repair : undefined;
+  // The pods have stopped, so this runs while the source lists its volume. The files change only after the commit.
+  const isGlanceDue = before !== undefined && checks.isLast === true && checks.before === undefined;
+  const glancing = isGlanceDue ? glanceAt(before, signal).catch(() => undefined) : undefined;
+  const result = await receiveVolume(place, channel, calls, { copy, repair, written, agree }).catch(
+    async (thrown: unknown) => {
+      // The first failure is the one to report. The next call tries again to drop the journal.
+      await place.settle(calls).catch(() => {});
+      throw thrown;
+    },
+  );
+  const isSuspect = isGlanceDue && (await glancing)?.isAsSealed !== true;
+  const repairedPages = repair?.replaced ?? new Set<string>();
+  const depth = checks.isLast ? "status" : "cache";
+  await place.settle(calls, (record) =>
+    // The copy is complete without seals. A later comparison with the source adds them.
+    sealCopy(new SealedListing(place, record), { before, written, repairedPages, sourceDamage, depth }, checker).catch(
+      () => {},
+    ),
+  );
+  if (checks.before === undefined && checks.isLast !== true && before !== undefined) return result;
+  const now = repair !== undefined || isSuspect ? await place.read() : undefined;
+  const damage = now && (await healthOf(new SealedListing(place, now), checker)).damage;
+  const repaired = damage === undefined ? prepared?.damage : undefined;
+  return { ...result, findings: { damage, repaired, sourceDamage: sourceDamage.text } };
+}
+
+/** Finds the damage, and makes the listing that has it repaired. */
+async function prepare(
+  listing: SealedListing,
+  channel: Channel,
+  { before, canCompare }: PassChecks,
+  checker: Checker,
+  sourceDamage: Findings,
+  stack: AsyncDisposableStack,
+): Promise<{ readonly repair: RepairListing; readonly damage: string | undefined } | undefined> {
+  const source = canCompare ? { channel, damage: sourceDamage } : undefined;
+  const isFull = before === "content";
+  if (isFull) {
+    const isWanted = ({ seal }: SealedEntry) => source !== undefined || seal.sum !== undefined;
+    await readThrough(listing, { isWanted, source }, checker);
+  } else if (source !== undefined) await readThrough(listing, { isWanted: someUnsummed(), source }, checker);
+  if (!isFull && (await glanceAt(listing, checker.signal)).isAsSealed) return undefined;
+  const scratchDirectory = await checker.scratchDirectory();
+  const repair = stack.use(new RepairListing(scratchDirectory));
+  return {
+    repair,
+    damage: await inspectCopy(listing, { scratchDirectory, repair, distrustsUnsummed: isFull }, checker),
+  };
+}
+
+function someUnsummed(): (sealed: SealedEntry) => boolean {
+  let bytes = 0;
+  return ({ entry, seal }) => {
+    if (seal.sum !== undefined || bytes >= unsummed.bytesMax) return false;
+    bytes += Math.max(entry.size, unsummed.entryBytes);
+    return true;
+  };
+}

@@ -1,0 +1,107 @@
+/** The target's side of a copy: answers from the last complete copy, and takes changes into a journal. */
+import { join } from "node:path";
+import { placeOf } from "../../../../../agent/volumes/held-path.ts";
+import { hashBlocks } from "../../../board/transfer/block-hashes.ts";
+import type { Channel } from "../../../board/transfer/channel.ts";
+import { badPeer } from "../../../board/transfer/copy-error.ts";
+import { digestOf } from "../../../board/transfer/listing.ts";
+import type { Content, CopyRecord } from "../../../board/transfer/messages.ts";
+import type { Agree, CopyResult, CopyState } from "../../../board/transfer/ports.ts";
+import type { RepairListing } from "../check/repair-listing.ts";
+import type { WrittenEntries } from "../check/seal-copy.ts";
+import type { FileCalls } from "../file-calls.ts";
+import { readSegments } from "../file-segments.ts";
+import { HeldTree, openDirectory, openToRead, unlessMissing } from "../held-tree.ts";
+import { changeTypes, Journal } from "./journal.ts";
+import type { Place } from "./place.ts";
+
+const expected = [
+  ...changeTypes,
+  "askPages",
+  "askPage",
+  "askHashes",
+  "passEnd",
+  "page",
+  "commit",
+  "unchanged",
+] as const;
+
+export interface Receiving {
+  readonly copy: CopyRecord | undefined;
+  /** Shown to the source in place of the copy's own listing. */
+  readonly repair: RepairListing | undefined;
+  readonly written: WrittenEntries;
+  readonly agree?: Agree | undefined;
+}
+
+/** For a settled place. Leaves a journal, complete or not, which the caller settles. */
+export async function receiveVolume(
+  place: Place,
+  channel: Channel,
+  calls: FileCalls,
+  { copy, repair, written, agree }: Receiving,
+): Promise<CopyResult> {
+  const shown = copy && repair ? { ...copy, survey: undefined, pages: repair.pages } : copy;
+  const soundPages = copy?.pages.filter((digest) => !repair?.lost.has(digest));
+  await channel.send({ type: "copy", ...(shown && { copy: summaryOf(shown) }) });
+  const result = ({ time, files, bytes }: CopyState, hasChanged: boolean) => {
+    return { time, files, bytes, hasChanged, sentBytes: channel.sentBytes, heldMs: 0 };
+  };
+  let journal: Journal | undefined;
+  try {
+    for (;;) {
+      const message = await channel.expect(...expected);
+      if (message.type === "askPages") await channel.send({ type: "pages", pages: shown?.pages ?? [] });
+      else if (message.type === "askPage")
+        await channel.send(
+          { type: "page" },
+          (await repair?.read(message.digest)) ?? (await readPage(place, message.digest)),
+        );
+      else if (message.type === "askHashes") {
+        if (copy !== undefined) await putHashes(place, message, channel, calls);
+        await channel.send({ type: "done" });
+      } else if (message.type === "passEnd") await journal?.endPass();
+      else if (message.type === "unchanged") {
+        if (copy === undefined || journal !== undefined) throw badPeer("that nothing has changed, which is not so");
+        await agree?.(copy.time, channel.signal);
+        return result({ ...copy, time: message.time }, false);
+      } else {
+        journal ??= await Journal.begin(place, soundPages, channel, calls);
+        if ("path" in message && message.type !== "directoryTime") written.add(message);
+        if (message.type === "page") await journal.addPage(message.payload);
+        else if (message.type !== "commit") await journal.add(message);
+        else {
+          await journal.commit(message.record, agree && (() => agree(message.record.time, channel.signal)));
+          return result(message.record, true);
+        }
+      }
+    }
+  } finally {
+    await journal?.[Symbol.asyncDispose]();
+  }
+}
+
+function summaryOf({ time, files, bytes, survey, pages }: CopyRecord) {
+  return { time, files, bytes, survey, id: digestOf([time, ...pages].join()) };
+}
+
+/** The source notices a missing page as it does a damaged one. */
+async function readPage(place: Place, digest: string): Promise<Buffer | undefined> {
+  await using file = await openToRead(join(place.listing, digest)).catch(unlessMissing);
+  return await file?.readFile();
+}
+
+/** From the file itself, so a block that has gone bad on this disk is sent again. */
+async function putHashes(place: Place, { path, inode }: Content, channel: Channel, calls: FileCalls): Promise<void> {
+  await using root = await openDirectory(inode === undefined ? place.files : place.inodes);
+  if (root === undefined) return;
+  await using tree = new HeldTree(root);
+  await using held = await tree.open(inode ?? path);
+  const stats = await held?.stat({ bigint: true });
+  if (held === undefined || !stats?.isFile()) return;
+  await using file = await openToRead(placeOf(held));
+  for await (const { index, bytes } of readSegments(file, stats, calls)) {
+    channel.signal.throwIfAborted();
+    await channel.writer.put({ type: "hashes", segment: index }, hashBlocks(bytes));
+  }
+}

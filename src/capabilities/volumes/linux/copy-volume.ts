@@ -1,0 +1,161 @@
+/** Copies volumes between boards, and between boards and files of this machine. */
+import { open, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { basename, dirname } from "node:path";
+import type { AdministratorFiles, VolumeCopyRequest } from "../../../cli/cli-actions.ts";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
+import { readLargeFile } from "../../../platform/host/large-files.ts";
+import { requireNewFile } from "../../../platform/host/new-file.ts";
+import { syncDirectory } from "../../../platform/host/write-durably.ts";
+import { ArchiveSummer } from "../board/archive-sum.ts";
+import type { NoteOf, VolumeNote } from "../contract/volume-copy.ts";
+import { type ClientEnds, requestVolumeCopy } from "./volume-client.ts";
+
+/** Two blocks of zeros. */
+const endMarkBytes = 1024;
+
+type Progress = (bytes: number, of: number) => void;
+
+/** Returns the files that could not be read, if the request allows that. Throws `ApiError` and `UsageError`. */
+export async function copyVolume(
+  files: AdministratorFiles,
+  request: VolumeCopyRequest,
+  progress: Progress,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { volume, file, partial, live, ...boards } = request;
+  const { server, user } = await administratorTransport(files);
+  const ask = (ends: ClientEnds, onNote: (note: VolumeNote) => void, more: Readonly<Record<string, string>> = {}) =>
+    requestVolumeCopy(
+      { ...user, server: `https://${server}` },
+      volume,
+      { ...boards, ...more, ...(partial === true && { partial: "true" }), ...(live === true && { live: "true" }) },
+      ends,
+      onNote,
+      signal,
+    );
+  if (file !== undefined && boards.from !== undefined) return save(file, ask, progress);
+  if (file !== undefined) {
+    await restore(file, ask, progress);
+    return [];
+  }
+  let size = 0;
+  await ask({}, (note) => {
+    if (note.type === "size") size = note.bytes;
+    if (note.type === "progress") progress(note.bytes, size);
+  });
+  return [];
+}
+
+/** Throws `UsageError` for a file with which the copy would fail. */
+export async function checkVolumeFile(path: string, purpose: "save" | "restore"): Promise<void> {
+  if (purpose === "save") return requireNewFile(path);
+  await sizeOfArchive(path);
+  const expected = await expectedSum(path);
+  if (expected === undefined) return;
+  const sum = new ArchiveSummer();
+  for await (const chunk of readLargeFile(path)) sum.add(chunk);
+  requireSum(path, expected, sum.result().sha256);
+}
+
+type Ask = (
+  ends: ClientEnds,
+  onNote: (note: VolumeNote) => void,
+  more?: Readonly<Record<string, string>>,
+) => Promise<void>;
+
+async function save(path: string, ask: Ask, progress: Progress): Promise<readonly string[]> {
+  await requireNewFile(path);
+  const aside = `${path}.part`;
+  try {
+    const sum = new ArchiveSummer();
+    let size = 0;
+    let whole: NoteOf<"whole"> | undefined;
+    const file = await open(aside, "w", 0o600);
+    try {
+      await ask(
+        {
+          async write(bytes) {
+            sum.add(bytes);
+            await file.writeFile(bytes);
+            progress(sum.bytes, size);
+          },
+        },
+        (note) => {
+          if (note.type === "size") size = note.bytes;
+          if (note.type === "whole") whole = note;
+        },
+      );
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    const { sha256 } = sum.result();
+    if (whole?.sha256 !== sha256) throw new UsageError("the volume did not arrive complete: run the command again");
+    await writeFile(sumPath(path), `${sha256}  ${basename(path)}\n`, { mode: 0o600 });
+    await rename(aside, path);
+    await syncDirectory(dirname(path));
+    return whole.problems ?? [];
+  } catch (error) {
+    await rm(aside, { force: true });
+    if (error instanceof Error && "code" in error && typeof error.code === "string") {
+      throw new UsageError(`${path} cannot be written (${messageOf(error)})`, { cause: error });
+    }
+    throw error;
+  }
+}
+
+async function restore(path: string, ask: Ask, progress: Progress): Promise<void> {
+  const size = await sizeOfArchive(path);
+  const expected = await expectedSum(path);
+  const sum = new ArchiveSummer();
+  async function* archive(): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const chunk of readLargeFile(path)) {
+      sum.add(chunk);
+      yield chunk;
+      progress(sum.bytes, size);
+    }
+  }
+  const whole = (): NoteOf<"whole"> => {
+    const result = sum.result();
+    // The board discards a copy whose sender does not confirm it.
+    requireSum(path, expected, result.sha256);
+    return { type: "whole", ...result };
+  };
+  await ask({ read: { archive: archive(), whole } }, () => {}, { bytes: `${size}` });
+}
+
+/** Throws `UsageError` for a file without the mark at the end: tar(1) itself does not miss it after a cut between two files. */
+async function sizeOfArchive(path: string): Promise<number> {
+  const end = Buffer.alloc(endMarkBytes, 1);
+  let size = 0;
+  try {
+    const file = await open(path);
+    try {
+      ({ size } = await file.stat());
+      await file.read(end, 0, endMarkBytes, Math.max(0, size - endMarkBytes));
+    } finally {
+      await file.close();
+    }
+  } catch (cause) {
+    throw new UsageError(`${path} cannot be read (${messageOf(cause)})`, { cause });
+  }
+  if (end.every((byte) => byte === 0)) return size;
+  throw new UsageError(`${path} is not a complete tar file: it is cut short, or compressed (unpack it first)`);
+}
+
+/** Undefined for an archive without a checksum beside it. */
+async function expectedSum(path: string): Promise<string | undefined> {
+  const [expected] = (await readFile(sumPath(path), "utf8").catch(() => "")).split(" ");
+  return expected || undefined;
+}
+
+function requireSum(path: string, expected: string | undefined, found: string): void {
+  if (expected === undefined || expected === found) return;
+  throw new UsageError(`${path} is damaged: it does not match ${sumPath(path)}. The volume is unchanged`);
+}
+
+/** As sha256sum(1) writes and checks it. */
+function sumPath(path: string): string {
+  return `${path}.sha256`;
+}

@@ -1,0 +1,192 @@
+/** Connects the room `copies` to this board's slice, pods, disks and mesh. */
+import { join } from "node:path";
+import { ownDirectory } from "../../../agent/volumes/own-directory.ts";
+import {
+  boardLabel,
+  copyReportsAnnotation,
+  promoteDamagedAnnotation,
+  verifyAnnotation,
+} from "../../../api/volume-names.ts";
+import type { BoardPartContext } from "../../../daemon/board/board-part.ts";
+import { assert } from "../../../lib/assert.ts";
+import type { Fault } from "../../../lib/parts/fault.ts";
+import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
+import { gatewayOf } from "../../../network/render/links.ts";
+import type { BoardTelemetry } from "../../../protocol/telemetry/carriers.ts";
+import { BoardCopies } from "../board/copies/board-copies.ts";
+import type { PlannedVolume } from "../board/copies/ports.ts";
+import type { CopyLink } from "../board/transfer/ports.ts";
+import { copyPlanOf, hasUnreadablePlan } from "../contract/copy-plan.ts";
+import { copyReportsOf, copyReportsText } from "../contract/copy-report.ts";
+import { BlockCopier } from "./copier/block-copier.ts";
+import { copyFiles } from "./copier/copy-files.ts";
+import { type CopyListener, copyPort, dialBoard, listenForCopies } from "./copier/mesh-links.ts";
+
+/** For voters that have restarted since the last pass. */
+const agesEveryMs = { usual: 30_000, metered: 600_000 };
+
+const recordsEveryMs = 10_000;
+
+const failure: Fault = {
+  reason: "CopiesNotKept",
+  message: "the board cannot look after its copies of volumes",
+  remedy: `see bramble doctor on the board; if port ${copyPort} is in use, find the program with: ss -ltnp`,
+  condition: "Degraded",
+};
+
+export class CopyWork {
+  readonly #context: BoardPartContext;
+  readonly #recordsDirectory: string;
+  readonly #volumesDirectory: string;
+  readonly #loop: PartLoop;
+  readonly #endRenewals: () => void;
+  #copies: BoardCopies | undefined;
+  #server: { readonly address: string; readonly listener: CopyListener } | undefined;
+  #reported: string | undefined;
+  /** The times of the copies in the last message, and when that was sent. */
+  #told: { readonly times: string; readonly atMs: number } | undefined;
+
+  constructor(context: BoardPartContext, recordsDirectory: string) {
+    const { board, desired } = context;
+    this.#context = context;
+    this.#recordsDirectory = recordsDirectory;
+    this.#volumesDirectory = join(board.directory.path, "volumes");
+    this.#loop = new PartLoop({ name: "copies", failure, reconcile: () => this.#reconcile() }, context);
+    this.#endRenewals = board.credentials.onChange((pki) => this.#server?.listener.renew(pki));
+    desired.slice.subscribe(() => this.#loop.wake());
+    desired.isInStep.follow(() => {
+      this.#told = undefined;
+      this.#loop.wake();
+    });
+  }
+
+  async stop(): Promise<void> {
+    await this.#loop.stop();
+    this.#endRenewals();
+    this.#server?.listener[Symbol.dispose]();
+    await this.#copies?.stop();
+  }
+
+  async #reconcile(): Promise<Outcome> {
+    const { node, desired, reporter } = this.#context;
+    this.#copies ??= await this.#open();
+    const copies = this.#copies;
+    if (copies.damagedRecords.length > 0) await copies.readRecords();
+    const volumes = this.#volumes();
+    const unreadable = desired.slice.value.view.persistentVolumes.filter(hasUnreadablePlan);
+    copies.update(
+      volumes,
+      desired.isInStep.value,
+      unreadable.map(({ metadata }) => metadata.name),
+    );
+    const text = copyReportsText(copies.reports);
+    if (text !== this.#reported) reporter.node.annotate({ [copyReportsAnnotation]: text });
+    this.#reported = text;
+    const againMs = this.#tellAges(copies);
+    await this.#listen(
+      copies,
+      volumes.some(({ plan }) => plan.keepers.includes(node)),
+    );
+    const damaged = copies.damagedRecords.slice(0, 1).map((name) => join(this.#recordsDirectory, `${name}.json`));
+    return {
+      faults: [...copies.orphans.slice(0, 1).map(orphaned), ...damaged.map(damagedRecord)],
+      againMs: damaged.length > 0 ? recordsEveryMs : againMs,
+    };
+  }
+
+  #open(): Promise<BoardCopies> {
+    const { node, board, clock, log, desired, found } = this.#context;
+    const [agent, own] = [found.pods.value, desired.slice.value.view.node(node)];
+    assert(agent !== undefined, "the pods start before the copies");
+    return BoardCopies.open({
+      ...{ node, clock, log: log.with({ room: "copies" }), holdStill: agent.holdStill, isUsed: agent.isVolumeUsed },
+      copier: new BlockCopier(clock, join(board.directory.path, "copy-scratch"), (path, bytes) =>
+        this.#context.directories.makeSpace(path, bytes),
+      ),
+      files: copyFiles({ recordsDirectory: this.#recordsDirectory, directories: this.#context.directories }),
+      dial: (keeper, signal) => this.#dial(keeper, signal),
+      warn: (volume, reason, message) => this.#warn(volume, reason, message),
+      reports: own === undefined ? new Map() : copyReportsOf(own),
+      onChange: () => this.#loop.wake(),
+    });
+  }
+
+  #volumes(): readonly PlannedVolume[] {
+    return this.#context.desired.slice.value.view.persistentVolumes.flatMap((volume) => {
+      const [plan, directory] = [copyPlanOf(volume), ownDirectory(volume, this.#volumesDirectory)];
+      if (plan === undefined || directory === undefined) return [];
+      const { name, labels, annotations, deletionTimestamp } = volume.metadata;
+      const claim = { namespace: volume.spec.claimRef?.namespace ?? "", name: volume.spec.claimRef?.name ?? "" };
+      // A command has given the volume to another board, and the leader's plan has yet to follow.
+      const current = labels?.[boardLabel] === plan.source ? plan : { ...plan, stage: "held" as const };
+      const isDeleted = deletionTimestamp !== undefined && volume.spec.persistentVolumeReclaimPolicy !== "Retain";
+      const verify = annotations?.[verifyAnnotation];
+      const promotesDamaged = annotations?.[promoteDamagedAnnotation];
+      return [{ name, directory, claim, plan: current, isDeleted, verify, promotesDamaged }];
+    });
+  }
+
+  #warn(volume: string, reason: string, message: string): void {
+    const { desired, reporter } = this.#context;
+    const found = desired.slice.value.view.persistentVolumes.find(({ metadata }) => metadata.name === volume);
+    const { namespace, name, uid } = found?.spec.claimRef ?? {};
+    if (namespace === undefined || name === undefined || uid === undefined) return;
+    reporter.events.recordOf({ kind: "PersistentVolumeClaim", namespace, name, uid }, "Warning", reason, message);
+  }
+
+  #addressOf(board: string): string | undefined {
+    const range = this.#context.desired.slice.value.view.node(board)?.spec.podCIDR;
+    return range === undefined ? undefined : gatewayOf(range).address;
+  }
+
+  async #dial(name: string, signal: AbortSignal): Promise<CopyLink> {
+    const { node, board } = this.#context;
+    const [address, localAddress] = [this.#addressOf(name), this.#addressOf(node)];
+    if (address === undefined || localAddress === undefined) throw new Error("it has no address there");
+    return dialBoard({ name, address }, { localAddress, credentials: board.credentials.current }, signal);
+  }
+
+  async #listen(copies: BoardCopies, isKeeper: boolean): Promise<void> {
+    const { node, board } = this.#context;
+    const address = isKeeper ? this.#addressOf(node) : undefined;
+    if (address === this.#server?.address) return;
+    this.#server?.listener[Symbol.dispose]();
+    this.#server = undefined;
+    if (address === undefined) return;
+    const accept = (from: string, link: CopyLink) => void copies.accept(from, link);
+    this.#server = { address, listener: await listenForCopies(address, board.credentials.current, accept) };
+  }
+
+  /** After each pass, and now and then. Returns the time until the next message. */
+  #tellAges({ ages }: BoardCopies): number | undefined {
+    const { link, clock, board, found } = this.#context;
+    if (ages.length === 0) return undefined;
+    const everyMs = board.telemetry.metered ? agesEveryMs.metered : agesEveryMs.usual;
+    const times = ages.map(({ volume, time }) => `${volume} ${time}`).join();
+    const leftMs = this.#told?.times === times ? this.#told.atMs + everyMs - clock.monotonicMs() : 0;
+    if (leftMs > 0) return leftMs;
+    this.#told = { times, atMs: clock.monotonicMs() };
+    const payload = Buffer.from(JSON.stringify({ copies: [...ages] } satisfies BoardTelemetry));
+    found.traffic.send({ kind: "telemetry", bytes: payload.length });
+    link.sendTelemetry(payload);
+    return everyMs;
+  }
+}
+
+function damagedRecord(path: string): Fault {
+  return {
+    reason: "CopyRecordDamaged",
+    message: `${path} is damaged or from a later release, so the board leaves that volume and its copy as they are`,
+    remedy: "upgrade the board, or delete the file: the board then looks for the copy itself",
+    condition: "Degraded",
+  };
+}
+
+function orphaned(place: string): Fault {
+  return {
+    reason: "CopyWithoutVolume",
+    message: `${place} is the copy of a volume that the fleet no longer has`,
+    remedy: "create its PersistentVolume again; or see `bramble volume strays`, and adopt or discard it",
+    condition: "Degraded",
+  };
+}

@@ -1,0 +1,65 @@
+/** Asks a voter to copy a PersistentVolume, and sends or receives its archive. */
+import { UsageError } from "../../../lib/errors.ts";
+import type { KubeconfigUser } from "../../../platform/host/clients/read-kubeconfig.ts";
+import { openVoterSocket } from "../../../platform/host/clients/voter-socket.ts";
+import { type NoteOf, type VolumeNote, volumeNoteSchema, volumesPath } from "../contract/volume-copy.ts";
+
+/** The client's end of a copy; neither for a copy between boards. */
+export interface ClientEnds {
+  /** Called with one chunk after another. */
+  readonly write?: (bytes: Buffer) => Promise<void>;
+  /** The archive to send, and its sum, which is read after its last byte. */
+  readonly read?: { readonly archive: AsyncIterable<Uint8Array>; readonly whole: () => NoteOf<"whole"> };
+}
+
+/** `query` is that of `protocol/volume-copy.ts`. Resolves when the request is done; throws `ApiError` and `UsageError`. */
+export function requestVolumeCopy(
+  user: KubeconfigUser,
+  volume: string,
+  query: Readonly<Record<string, string>>,
+  { write, read }: ClientEnds,
+  onNote: (note: VolumeNote) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const path = `${volumesPath}${encodeURIComponent(volume)}?${new URLSearchParams(query)}`;
+    const socket = openVoterSocket(user, path, [], reject);
+    const fail = (error: unknown) => {
+      reject(error);
+      socket.terminate();
+    };
+    signal.addEventListener("abort", () => fail(signal.reason), { once: true });
+    if (signal.aborted) return fail(signal.reason);
+    // One message after another: the last note must not overtake the archive.
+    let handled: Promise<void> = Promise.resolve();
+    const handle = async (data: Buffer, isBinary: boolean): Promise<void> => {
+      if (isBinary) {
+        await write?.(data);
+        return;
+      }
+      const note = volumeNoteSchema.parse(JSON.parse(data.toString()));
+      if (note.type === "failed") throw new UsageError(note.message);
+      onNote(note);
+      if (note.type === "done") resolve();
+    };
+    socket.on("message", (data: Buffer, isBinary: boolean) => {
+      socket.pause();
+      handled = handled.then(() => handle(data, isBinary)).then(() => socket.resume());
+      handled.catch(fail);
+    });
+    socket.on("open", () => {
+      if (read !== undefined) send(read).catch(fail);
+    });
+    socket.on("close", () => {
+      const lost = () => reject(new UsageError("the connection was lost before the copy was complete: run it again"));
+      handled.then(lost, lost);
+    });
+
+    async function send({ archive, whole }: NonNullable<ClientEnds["read"]>): Promise<void> {
+      for await (const chunk of archive) {
+        await new Promise<void>((sent, failed) => socket.send(chunk, (error) => (error ? failed(error) : sent())));
+      }
+      socket.send(JSON.stringify(whole()));
+    }
+  });
+}

@@ -1,0 +1,48 @@
+/** Connects the care of the volumes' directories to this board's slice, Node and events. */
+import { BoardVolumes, type WantedVolumes } from "../../../agent/volumes/board-volumes.ts";
+import { discardAnnotation, volumeDisksAnnotation, volumeReportAnnotation } from "../../../api/volume-names.ts";
+import type { BoardPartContext, RunningPart } from "../../../daemon/board/board-part.ts";
+import type { DirectoryChange } from "../board/volume-directories.ts";
+import { directoryTitle, trashReasonText, volumeReportOf, volumeReportText } from "../contract/volume-report.ts";
+
+export function startVolumeWork(context: BoardPartContext): RunningPart {
+  const { node, directories, desired, reporter, found } = context;
+  const ownNode = () => desired.slice.value.view.node(node);
+  const wanted = (): WantedVolumes => ({
+    volumes: desired.slice.value.view.persistentVolumes,
+    discarded: ownNode()?.metadata.annotations?.[discardAnnotation]?.split(",") ?? [],
+    disks: ownNode()?.metadata.annotations?.[volumeDisksAnnotation]?.split(/ *, */) ?? [],
+    isInStep: desired.isInStep.value,
+  });
+  const registered = ownNode();
+  let hasReported = false;
+  const volumes = new BoardVolumes({
+    ...context,
+    wanted,
+    knownStrays: (registered && volumeReportOf(registered))?.strays ?? [],
+    isUsed: (volume) => found.pods.value?.isVolumeUsed(volume) ?? true,
+    onReport(report) {
+      const text = volumeReportText(report);
+      // A board that has never had anything to report needs no annotation that says so.
+      hasReported ||= Boolean(text || ownNode()?.metadata.annotations?.[volumeReportAnnotation]);
+      if (hasReported) reporter.node.annotate({ [volumeReportAnnotation]: text });
+    },
+  });
+  directories.changes.subscribe((change) => recordEvent(change, context));
+  desired.slice.subscribe(() => volumes.wake());
+  desired.isInStep.follow(() => volumes.wake());
+  return volumes;
+}
+
+function recordEvent(change: DirectoryChange, { reporter: { events, ownNode } }: BoardPartContext): void {
+  if (change.type === "changed" || change.entry.note.keepMs === 0) return;
+  const { id, note } = change.entry;
+  const title = `the ${note.isCopy ? "copy" : "data"} of ${directoryTitle({ ...note, id })}`;
+  if (change.type === "trashed") {
+    const message = `${title} is in the trash, because ${trashReasonText(note)}: \`bramble volume trash restore ${id}\` brings it back`;
+    events.recordOf(ownNode, "Normal", "MovedToTrash", message);
+  } else if (change.cause === "space") {
+    const message = `${title} was removed from the trash before its time, because the disk needed the space`;
+    events.recordOf(ownNode, "Warning", "TrashEmptiedEarly", message);
+  }
+}

@@ -1,9 +1,0 @@
-/** `bramble release sign`. */
-import type { SignedList, SignOptions } from "../../cli/release-actions.ts";
-import { readSecretKey } from "../../platform/upgrade/key-files.ts";
-import { listRelease } from "../../platform/upgrade/list-release.ts";
-
-export async function signRelease(directory: string, options: SignOptions): Promise<SignedList> {
-  const key = await readSecretKey(options.key);
-  return { list: await listRelease(directory, { ...options, key }), keyId: key.publicKey.id };
-}

@@ -1,0 +1,26 @@
+import type { RunOptions } from "../../cli/cli-actions.ts";
+import type { Environment } from "../../client/controller.ts";
+import type { FleetClock } from "../../lib/fleet-clock.ts";
+import type { ReplicationTuning } from "../../replication/tuning.ts";
+import type { BoardIdentity } from "../host/board-identity.ts";
+import type { FleetDirectory } from "../host/fleet-directory.ts";
+import type { BoardCredentials } from "./board-credentials.ts";
+
+/** The context of every part of a board's process. */
+export interface Board {
+  readonly identity: BoardIdentity;
+  readonly credentials: BoardCredentials;
+  readonly directory: FleetDirectory;
+  readonly environment: Environment;
+  /** The clock of `environment`, with its reliability. */
+  readonly time: FleetClock;
+  /** What a voter remembers while it leads; see `ReplicationTuning`. */
+  readonly history: Pick<ReplicationTuning, "historyRevisions" | "historyAgeMs">;
+  readonly telemetry: Pick<RunOptions, "telemetryIntervalMs" | "metered" | "homeAssistant" | "serverNames">;
+  readonly ingressPorts: RunOptions["ingressPorts"];
+  readonly staticPods: RunOptions["staticPods"];
+  /** How the board keeps room for itself; as by default if not given. */
+  readonly upkeep?: RunOptions["upkeep"];
+  /** The audit log of a voter; none by default. */
+  readonly audit?: NonNullable<RunOptions["audit"]>;
+}

@@ -1,0 +1,106 @@
+/** Finds the administrator's kubeconfig and connects the `bramble` command to the fleet with it. */
+import { readFile } from "node:fs/promises";
+import { homedir } from "node:os";
+import { delimiter, join } from "node:path";
+import type { AdministratorFiles, ExecRequest, FleetConnection } from "../../../cli/cli-actions.ts";
+import { FleetUnreachableError, messageOf, UsageError } from "../../../lib/errors.ts";
+import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import { certificateSha256 } from "../../pki/fingerprint.ts";
+import { FleetDirectory } from "../fleet-directory.ts";
+import { systemClock } from "../system-clock.ts";
+import { answeringVoter } from "./answering-voter.ts";
+import { executeInPod } from "./exec-client.ts";
+import { HttpsTransport } from "./https-transport.ts";
+import { type KubeconfigFile, type KubeconfigUser, readKubeconfigs } from "./read-kubeconfig.ts";
+
+/** By default a voter's own, and kubectl's on systems that cannot be boards. Throws `UsageError` where there is none. */
+export async function administratorKubeconfig({ dataDir, kubeconfig }: AdministratorFiles): Promise<KubeconfigFile> {
+  const [usual, remedy] =
+    process.platform === "linux"
+      ? [new FleetDirectory(dataDir).adminKubeconfigPath, "run this as root on a voter"]
+      : [join(homedir(), ".kube", "config"), "save what `bramble kubeconfig` prints on a voter there"];
+  const path = kubeconfig ?? usual;
+  try {
+    return { path, text: textOfBytes(await readFile(path)) };
+  } catch (cause) {
+    const unreadable = new UsageError(
+      `the administrator's kubeconfig cannot be read (${messageOf(cause)}): ${remedy}, or give --kubeconfig`,
+      { cause },
+    );
+    throw kubeconfig === undefined ? new FleetUnreachableError(unreadable.message, { cause }) : unreadable;
+  }
+}
+
+/** How to ask the fleet as its administrator. Throws `UsageError`. */
+export async function administratorTransport(files: AdministratorFiles) {
+  const { server, at, user } = await reachFleet(files);
+  return { transport: at(server), at, server, user };
+}
+
+export async function connectAsAdministrator(files: AdministratorFiles): Promise<FleetConnection> {
+  const { transport, at, server, user } = await administratorTransport(files);
+  const { fleet, caPem, namespace = "default" } = user;
+  const text: FleetConnection["text"] = (path, query, signal) => transport.stream(path, query, signal);
+  return { api: transport, at, fleet, text, namespace, caSha256: certificateSha256(caPem), server };
+}
+
+/** Runs a program in a pod, joined to this process's terminal. Throws `ApiError` and `UsageError`. */
+export async function executeAsAdministrator(files: AdministratorFiles, request: ExecRequest): Promise<number> {
+  // A failure of the session itself does not tell whether the program has run, so it must not count as unreachable.
+  const { server, user } = await reachFleet(files, { mustAnswer: true });
+  const namespace = request.namespace ?? user.namespace ?? "default";
+  return executeInPod({ ...user, server: `https://${server}` }, { ...request, namespace }, process);
+}
+
+/** The user and the fleet of the kubeconfig that is meant. Throws `UsageError`. */
+export async function kubeconfigUser(files: AdministratorFiles): Promise<KubeconfigUser> {
+  return readKubeconfigs(await kubeconfigsOf(files), files.context);
+}
+
+/** The voter that the kubeconfig names, or another one of the same fleet where that is silent. */
+async function reachFleet(files: AdministratorFiles, { mustAnswer = false } = {}) {
+  const user = await kubeconfigUser(files);
+  const transports = new Map<string, HttpsTransport>();
+  const at = (server: string) => {
+    const transport = transports.get(server) ?? new HttpsTransport({ ...user, server });
+    transports.set(server, transport);
+    return transport;
+  };
+  const named = hostOf(user.server);
+  const others = user.otherServers.map(hostOf);
+  const isByVariable = files.kubeconfig === undefined && files.kubeconfigList !== undefined;
+  if (others.length === 0 && !isByVariable && !mustAnswer) return { server: named, at, user };
+  const ask = (server: string, signal: AbortSignal) => at(server).request({ method: "GET", path: "/livez" }, signal);
+  try {
+    return { server: await answeringVoter([named, ...others], ask, systemClock), at, user };
+  } catch (cause) {
+    // It may name another kind of cluster, and its user may have forgotten that it is set.
+    const hint = isByVariable ? `; the address comes from KUBECONFIG (${files.kubeconfigList})` : "";
+    throw new UsageError(`${messageOf(cause)}${hint}`, { cause });
+  }
+}
+
+/** Those of `KUBECONFIG` that are there, as for kubectl; otherwise the one file that is meant. */
+async function kubeconfigsOf(files: AdministratorFiles): Promise<readonly KubeconfigFile[]> {
+  const { kubeconfig, kubeconfigList } = files;
+  if (kubeconfig !== undefined || kubeconfigList === undefined) return [await administratorKubeconfig(files)];
+  const found = await Promise.all(kubeconfigList.split(delimiter).filter(Boolean).map(readIfThere));
+  const there = found.flatMap((file) => file ?? []);
+  if (there.length > 0) return there;
+  throw new UsageError(`KUBECONFIG names no existing file (${kubeconfigList}): correct it, or unset it`);
+}
+
+async function readIfThere(path: string): Promise<KubeconfigFile | undefined> {
+  try {
+    return { path, text: textOfBytes(await readFile(path)) };
+  } catch (cause) {
+    if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return undefined;
+    throw new UsageError(`${path}, which KUBECONFIG names, cannot be read (${messageOf(cause)})`, { cause });
+  }
+}
+
+/** With its port, which addresses of HTTPS may leave out. */
+function hostOf(url: string): string {
+  const { host, port } = new URL(url);
+  return port === "" ? `${host}:443` : host;
+}

@@ -1,0 +1,41 @@
+import { type Clock, delay } from "../../../lib/clock.ts";
+import { FleetUnreachableError, messageOf } from "../../../lib/errors.ts";
+
+/** Voters that have not answered by then are given up. */
+const answerMsMax = 10_000;
+/** The others are asked as well when the first one says nothing for so long. */
+const timeoutMs = 2_000;
+
+/**
+ * Returns the first of `servers`, or another that answers if the first is silent. `ask` resolves with any answer.
+ * Throws `FleetUnreachableError` that names all of them.
+ */
+export async function answeringVoter(
+  servers: readonly [string, ...string[]],
+  ask: (server: string, signal: AbortSignal) => Promise<unknown>,
+  clock: Clock,
+): Promise<string> {
+  const [usual, ...others] = servers;
+  const done = new AbortController();
+  const cancel = clock.after(answerMsMax, () => done.abort(new Error(`no answer within ${answerMsMax / 1_000} s`)));
+  const tried = async (server: string) => {
+    done.signal.throwIfAborted();
+    await ask(server, done.signal);
+    return server;
+  };
+  const asked = tried(usual);
+  const silence = Promise.race([asked.catch(() => {}), delay(clock, timeoutMs, done.signal)]);
+  try {
+    return await Promise.any([asked, ...others.map((server) => silence.then(() => tried(server)))]);
+  } catch (cause) {
+    const [first] = cause instanceof AggregateError ? cause.errors : [cause];
+    const reason = first instanceof Error && first.cause !== undefined ? first.cause : first;
+    throw new FleetUnreachableError(
+      `no voter answers at ${servers.join(", ")} (${messageOf(reason)}): check that one runs and is reachable`,
+      { cause },
+    );
+  } finally {
+    cancel();
+    done.abort(new Error("a voter has answered"));
+  }
+}

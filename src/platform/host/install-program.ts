@@ -1,0 +1,69 @@
+/** Installs programs from Debian's packages when the first Ingress needs them. */
+import { spawn } from "node:child_process";
+import { access, chmod, mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { UsageError } from "../../lib/errors.ts";
+import { isInstalled, searchPath } from "./run-command.ts";
+
+const timeoutMs = 15 * 60_000;
+const unitDirectory = "/etc/systemd/system";
+
+export async function installProxy(): Promise<void> {
+  if (isInstalled("apt-get")) await keepServiceOff();
+  await installProgram("haproxy", "haproxy openssl");
+}
+
+/** Throws `UsageError`, which says what to do, where it cannot be installed. `packages`: the names of Debian's packages. */
+export async function installProgram(program: string, packages = program): Promise<void> {
+  if (!isInstalled("apt-get")) throw new UsageError(`The program ${program} is missing: install it on this board`);
+  const install = `install -y --no-install-recommends ${packages}`;
+  const first = await apt(install);
+  if (first === undefined) return;
+  // The lists of packages may be old.
+  const failure = (await apt("update")) ?? (await apt(install));
+  if (failure === undefined) return;
+  throw new UsageError(
+    `The program ${program} is missing, and could not be installed (${failure}): connect the board to the internet, or install it with: apt-get install ${program}`,
+  );
+}
+
+/** Resolves with the reason of a failure. */
+function apt(command: string): Promise<string | undefined> {
+  const options = "-qq -o DPkg::Lock::Timeout=300";
+  // The service's own umask would make files that other users cannot read.
+  const child = spawn("sh", ["-c", `umask 022; exec apt-get ${options} ${command}`], {
+    stdio: ["ignore", "ignore", "pipe"],
+    timeout: timeoutMs,
+    env: { PATH: searchPath(), LC_ALL: "C", DEBIAN_FRONTEND: "noninteractive" },
+  });
+  let said = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    said = (said + text).slice(-10_000);
+  });
+  return new Promise((resolve) => {
+    child.on("error", (error) => resolve(error.message));
+    child.on("exit", (status) => {
+      const [error = "apt-get failed"] = said.split("\n").filter((line) => line.startsWith("E: "));
+      resolve(status === 0 ? undefined : error);
+    });
+  });
+}
+
+/** The package starts a proxy of its own, which Bramble does not need. */
+async function keepServiceOff(): Promise<void> {
+  const isThere = await access(unitDirectory).then(
+    () => true,
+    () => false,
+  );
+  if (!isThere) return;
+  const directory = join(unitDirectory, "haproxy.service.d");
+  await mkdir(directory, { recursive: true });
+  const text = `# Bramble runs haproxy for Ingresses, and not this service. Remove this file to use the service yourself.
+[Unit]
+ConditionPathExists=!/
+`;
+  await writeFile(join(directory, "bramble.conf"), text);
+  // systemd warns of unit files that not everybody can read, as under the service's umask.
+  await chmod(directory, 0o755);
+  await chmod(join(directory, "bramble.conf"), 0o644);
+}

@@ -1,0 +1,56 @@
+/**
+ * Reads a TCP connection into one buffer, and lets the kernel gather what comes slowly. Node's HTTP client wakes up for each
+ * packet instead, and leaves a buffer for each to the garbage collector.
+ */
+import { connect, type TcpNetConnectOpts } from "node:net";
+import { type Chunks, trickleBytes } from "../../capabilities/images/board/ports.ts";
+import { deadline, delay } from "../../lib/clock.ts";
+import { systemClock } from "../host/system-clock.ts";
+import { type Exchange, fetchErrorOf, timedOut } from "./http-exchange.ts";
+
+const bufferBytes = 256 * 1024;
+/** After a shorter read, the next one waits. */
+const shortBytes = 32 * 1024;
+const gatherMs = 50;
+
+/** Sends `request`, and yields all that comes until the other side closes. Throws `FetchError`, or the reason of the signal. */
+export async function* readSocket(
+  place: TcpNetConnectOpts,
+  request: string,
+  { who, stallMs, signal }: Exchange,
+): Chunks {
+  const buffer = Buffer.allocUnsafeSlow(bufferBytes);
+  let read = Promise.withResolvers<number>();
+  let end: { readonly error?: unknown } | undefined;
+  const callback = (bytes: number) => {
+    read.resolve(bytes);
+    return false;
+  };
+  const finish = (error?: unknown) => {
+    end ??= { error };
+    read.resolve(0);
+  };
+  const socket = connect({ ...place, signal, onread: { buffer, callback } });
+  socket.on("error", finish).on("end", finish).write(request);
+  let [waitedMs, trickled, totalBytes] = [0, 0, 0];
+  try {
+    for (;;) {
+      const startMs = performance.now();
+      const cancel = deadline(systemClock, Math.max(0, stallMs - waitedMs), () => finish(timedOut(who)));
+      const bytes = end === undefined ? await read.promise : 0;
+      cancel();
+      if (bytes === 0) break;
+      [waitedMs, trickled, totalBytes] = [waitedMs + performance.now() - startMs, trickled + bytes, totalBytes + bytes];
+      if (trickled >= trickleBytes) [waitedMs, trickled] = [0, 0];
+      read = Promise.withResolvers();
+      yield buffer.subarray(0, bytes);
+      // Manifests are read at once.
+      if (bytes < shortBytes && totalBytes > shortBytes) await delay(systemClock, gatherMs, signal);
+      socket.resume();
+    }
+    signal.throwIfAborted();
+    if (end?.error !== undefined) throw fetchErrorOf(who, end.error);
+  } finally {
+    socket.destroy();
+  }
+}
