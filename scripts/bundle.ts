@@ -114,7 +114,11 @@ async function asFunction(text: string): Promise<string> {
   const required = text.replace(/\bimport\(("\.\/[^"]+")\)/g, "Promise.resolve().then(()=>require($1))");
   const { charset, lineLimit, minifySyntax, minifyWhitespace, target } = shared;
   const { code } = await transform(withPlainExports(required), {
-    ...{ charset, lineLimit, minifySyntax, minifyWhitespace, target },
+    charset,
+    lineLimit,
+    minifySyntax,
+    minifyWhitespace,
+    target,
     // For Node, esbuild would list each part's exports a second time.
     platform: "neutral",
     format: "cjs",
@@ -134,7 +138,8 @@ function withPlainExports(text: string): string {
   const [statement, list] = /\bexport\s*\{([\w$,\s]+)\};\s*$/.exec(text) ?? [];
   if (statement === undefined || list === undefined || /\bexport\s+default\b/.test(text)) return text;
   const functions = new Set(Array.from(text.matchAll(/\bfunction[\s*]+([\w$]+)\(/g), ([, name]) => name));
-  const [plain, getters]: [string[], string[]] = [[], []];
+  const plain: string[] = [];
+  const getters: string[] = [];
   for (const item of list.split(",")) {
     const [local = "", exported = local] = item.trim().split(/\s+as\s+/);
     if (functions.has(local)) plain.push(`${exported}:${local}`);

@@ -125,7 +125,9 @@ function print(valueBytes: number, turns: readonly Turn[], fanOuts: readonly Fan
   }
   const commitMs = of("store put", 1, "p50Ms");
   for (const { watchers, delaysMs, lastDelaysMs } of fanOuts) {
-    const [p50, p99, last] = [quantile(delaysMs, 0.5), quantile(delaysMs, 0.99), quantile(lastDelaysMs, 0.5)];
+    const p50 = quantile(delaysMs, 0.5);
+    const p99 = quantile(delaysMs, 0.99);
+    const last = quantile(lastDelaysMs, 0.5);
     console.log(
       `${watchers} watchers: an event comes ${p50.toFixed(2)} ms after the writer's answer, p99 ${p99.toFixed(2)} ms, the last one's median ${last.toFixed(2)} ms: p99 × ${(p99 / commitMs).toFixed(2)} of one commit's p50 (goal ≤ 1)`,
     );

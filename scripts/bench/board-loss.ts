@@ -65,7 +65,8 @@ export async function boardLoss(bench: BenchRun): Promise<void> {
     },
     { voters: 1 },
   );
-  const [ours, theirs] = [median(results.map(({ oursMs }) => oursMs)), median(results.map(({ swarmMs }) => swarmMs))];
+  const ours = median(results.map(({ oursMs }) => oursMs));
+  const theirs = median(results.map(({ swarmMs }) => swarmMs));
   console.log(`  median of ${rounds}: ${describe(ours, theirs)} (goal ≤ 0.33)`);
   const errorsMs = results.map(({ errorMs }) => errorMs);
   const [errors, longest] = [median(errorsMs), Math.max(...errorsMs)].map((ms) => (ms / 1_000).toFixed(1));
@@ -85,8 +86,10 @@ async function forgetLosses({ record }: Lab): Promise<void> {
 }
 
 async function isSpread(lab: Lab, deployed: DeployedPods): Promise<boolean> {
-  const [all, elsewhere] = [await deployed.ready(), await deployed.ready(lost)];
-  const [tasks, tasksElsewhere] = [await runningTasks(lab, name), await runningTasks(lab, name, lost)];
+  const all = await deployed.ready();
+  const elsewhere = await deployed.ready(lost);
+  const tasks = await runningTasks(lab, name);
+  const tasksElsewhere = await runningTasks(lab, name, lost);
   return all === replicas && elsewhere < replicas && tasks === replicas && tasksElsewhere < replicas;
 }
 

@@ -46,7 +46,8 @@ export function boardMemory(lab: string, board: string): BoardMemory {
 function processMemory(pid: number): Omit<ProgramMemory, "processes">[] {
   try {
     const program = basename(readlinkSync(`/proc/${pid}/exe`));
-    const [ownMb, filesMb] = [statusKibibytes(pid, "RssAnon") / 1_024, statusKibibytes(pid, "RssFile") / 1_024];
+    const ownMb = statusKibibytes(pid, "RssAnon") / 1_024;
+    const filesMb = statusKibibytes(pid, "RssFile") / 1_024;
     return [{ name: program === "node" ? "bramble" : program, ownMb, filesMb }];
   } catch {
     return [];

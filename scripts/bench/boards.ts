@@ -112,7 +112,8 @@ interface Rollout {
 
 async function rollOut(lab: Lab, voter: number, template: string, count: number): Promise<Rollout> {
   await lab.kubectl(["apply", "-f", "-"], JSON.stringify(daemonSet(template)));
-  const [voterBefore, boardsBefore] = [cpuSeconds(voter), cpuSeconds(process.pid)];
+  const voterBefore = cpuSeconds(voter);
+  const boardsBefore = cpuSeconds(process.pid);
   return {
     seconds: await seconds(() => rolledOut(lab, count)),
     voterCpuSeconds: cpuSeconds(voter) - voterBefore,

@@ -32,6 +32,7 @@ export async function closedLoop(
   };
   await Promise.all(Array.from({ length: clients }, (_, client) => run(client)));
   const operations = latenciesMs.length;
-  const [p50Ms, p99Ms] = [quantile(latenciesMs, 0.5), quantile(latenciesMs, 0.99)];
+  const p50Ms = quantile(latenciesMs, 0.5);
+  const p99Ms = quantile(latenciesMs, 0.99);
   return { answered, operations, opsPerSecond: operations / (ms / 1_000), p50Ms, p99Ms };
 }

@@ -34,7 +34,8 @@ export async function commit(bench: BenchRun): Promise<void> {
   const resident: Record<string, number[]> = {};
   for (const valueBytes of sizes) {
     const place = join(bench.directory, `commit-${valueBytes}`);
-    const [oursPlace, etcdPlace] = [join(place, "ours"), join(place, "etcd")];
+    const oursPlace = join(place, "ours");
+    const etcdPlace = join(place, "etcd");
     for (const each of [oursPlace, etcdPlace]) mkdirSync(each, { recursive: true });
     const ours = await OurVoters.start(oursPlace);
     const etcd = await EtcdMembers.start(etcdPlace).catch(async (error: unknown) => {
@@ -48,7 +49,8 @@ export async function commit(bench: BenchRun): Promise<void> {
           for (const contestant of contestantNames) {
             const pids = [...(contestant.startsWith("ours") ? ours : etcd).pids.values()];
             const cpuOf = () => pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
-            const [clientBefore, membersBefore] = [cpuSeconds(process.pid), cpuOf()];
+            const clientBefore = cpuSeconds(process.pid);
+            const membersBefore = cpuOf();
             const figures = await contestants[contestant]({ clients, valueBytes, ...timing });
             const { answered, opsPerSecond, p50Ms, p99Ms } = figures;
             const clientCpuMicros = ((cpuSeconds(process.pid) - clientBefore) * 1e6) / answered;

@@ -50,9 +50,12 @@ const rows = (count: number) =>
 async function database({ directory }: BenchRun) {
   await using stack = new AsyncDisposableStack();
   const newDisk = async (name: string) => stack.adopt(await makeLoopDisk(directory, name), (disk) => disk.remove());
-  const [from, to] = [await newDisk("source"), await newDisk("target")];
-  const [boards, writers] = [newGroup(stack), newGroup(stack)];
-  const [volume, file] = [join(from.directory, "volume"), join(from.directory, "volume/home.db")];
+  const from = await newDisk("source");
+  const to = await newDisk("target");
+  const boards = newGroup(stack);
+  const writers = newGroup(stack);
+  const volume = join(from.directory, "volume");
+  const file = join(from.directory, "volume/home.db");
   await shell('mkdir "$1"; sqlite3 "$2" "$3"', volume, file, `PRAGMA cache_size=-50000; ${schema}${rows(950_000)}`);
   const source = new CopierProcess(boards, join(from.directory, "scratch"));
   const target = new CopierProcess(boards, join(to.directory, "scratch"));
@@ -90,7 +93,8 @@ async function database({ directory }: BenchRun) {
       const startMs = performance.now();
       const { linkBytes, heldMs } = await run();
       const tookMs = performance.now() - startMs;
-      const [atSource, atTarget] = [(await from.bytesWritten()) - before[0], (await to.bytesWritten()) - before[1]];
+      const atSource = (await from.bytesWritten()) - before[0];
+      const atTarget = (await to.bytesWritten()) - before[1];
       figures.push({ name, linkBytes, atSource, atTarget, tookMs, heldMs });
       const written = `written ${byteText(atTarget)} on the target and ${byteText(atSource)} on the source`;
       const held = heldMs === undefined ? "" : `, paused for ${heldMs.toFixed(0)} ms`;
@@ -131,13 +135,15 @@ async function memory({ directory }: BenchRun, sizes: readonly VolumeSize[]) {
   const figures = [];
   for (const { files, fileBytes } of sizes) {
     await using stack = new AsyncDisposableStack();
-    const [volume, place] = [join(directory, "volume"), join(directory, "place")];
+    const volume = join(directory, "volume");
+    const place = join(directory, "place");
     stack.defer(async () => void (await shell('rm -rf "$@"', volume, place)));
     const make = 'mkdir "$1"; head -c "$2" /dev/urandom | split -a 7 -d -b "$3" - "$1/"';
     await shell(make, volume, String(files * fileBytes), String(fileBytes));
     const boards = newGroup(stack);
     const start = (name: string) => new CopierProcess(boards, join(directory, name));
-    const [source, target] = [start("source"), start("target")];
+    const source = start("source");
+    const target = start("target");
     await Promise.all([source.port, target.port]);
     const pids = [source, target].map(({ child }) => child.pid ?? 0);
     // Resets the peak, which loading the program has set.

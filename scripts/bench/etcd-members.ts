@@ -39,7 +39,8 @@ export class EtcdMembers implements Cluster {
     if (!version.startsWith("3.4.")) console.error(`bench: compares with etcd 3.4, this is ${version}`);
     const ports = await freePorts(6);
     const urls = ports.map((port) => `http://127.0.0.1:${port}`);
-    const [clientUrls, peerUrls] = [urls.slice(0, 3), urls.slice(3)];
+    const clientUrls = urls.slice(0, 3);
+    const peerUrls = urls.slice(3);
     const initialCluster = peerUrls.map((url, place) => `m${place + 1}=${url}`).join(",");
     const members = clientUrls.map((url, place): Member => {
       const peerUrl = peerUrls[place] ?? "";

@@ -39,7 +39,8 @@ export async function failover(bench: BenchRun): Promise<void> {
     console.log("loss     round   ours ms   etcd ms   ratio");
     for (const loss of chosen) {
       for (let round = 0; round < rounds; round += 1) {
-        const [our, their] = [await loseLeader(ours, loss), await loseLeader(etcd, loss)];
+        const our = await loseLeader(ours, loss);
+        const their = await loseLeader(etcd, loss);
         results.push({ loss, system: "ours", ms: our }, { loss, system: "etcd", ms: their });
         const cells = [
           our.toFixed(0).padStart(10),
@@ -56,7 +57,8 @@ export async function failover(bench: BenchRun): Promise<void> {
   for (const loss of chosen) {
     const of = (system: string) =>
       median(results.filter((each) => each.loss === loss && each.system === system).map(({ ms }) => ms));
-    const [our, their] = [of("ours"), of("etcd")];
+    const our = of("ours");
+    const their = of("etcd");
     if (loss === "paused") bench.reached({ row: "failover", value: our / their, goal: { atMost: 1 } });
     console.log(
       `leader ${loss}: first committed write after ${our.toFixed(0)} ms, etcd ${their.toFixed(0)} ms, medians of ${rounds}: × ${(our / their).toFixed(2)} (goal ≤ 1)`,

@@ -110,8 +110,15 @@ async function endure(
   await pause(seconds * 100);
   const { latenciesMs, postponed, failed } = honest;
   return {
-    ...{ name, sent, beforeMb, peakMb, afterMb: residentMb(voter.pid) },
-    ...{ answered: latenciesMs.length, postponed, failed, p99Ms: quantile(latenciesMs, 0.99) },
+    name,
+    sent,
+    beforeMb,
+    peakMb,
+    afterMb: residentMb(voter.pid),
+    answered: latenciesMs.length,
+    postponed,
+    failed,
+    p99Ms: quantile(latenciesMs, 0.99),
     elections: (await term(ours)) - termBefore,
   };
 }

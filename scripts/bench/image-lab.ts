@@ -46,7 +46,10 @@ export async function upImageLab(boards: number, systems: readonly string[], bra
   const secret = ["--type=kubernetes.io/dockerconfigjson", `--from-literal=.dockerconfigjson=${config}`];
   if (bramble) await lab.kubectl(["create", "secret", "generic", "farm", ...secret]);
   return {
-    ...{ lab, uplink, registry, dockerConfig: config },
+    lab,
+    uplink,
+    registry,
+    dockerConfig: config,
     pullByEngine: (board, image, secondsMax = 1_200) =>
       runLongCommand([
         "env",

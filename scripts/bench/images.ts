@@ -96,11 +96,16 @@ interface Crossing {
 }
 
 async function crossing(uplink: LabUplink, work: () => Promise<unknown>): Promise<Crossing> {
-  const [before, startMs] = [await uplink.sentBytes(), performance.now()];
-  let [last, linkMs, isCut, isOver] = [before, 0, false, false];
+  const before = await uplink.sentBytes();
+  const startMs = performance.now();
+  let last = before;
+  let linkMs = 0;
+  let isCut = false;
+  let isOver = false;
   const watching = (async () => {
     for (; !isOver; await pause(250)) {
-      const [sent, atMs] = [await uplink.sentBytes(), performance.now() - startMs];
+      const sent = await uplink.sentBytes();
+      const atMs = performance.now() - startMs;
       if (sent - last > 50_000) linkMs = atMs;
       last = sent;
       const isDue = atMs % cut.everyMs > cut.everyMs - cut.forMs;
@@ -127,7 +132,8 @@ async function fast({ quick }: BenchRun) {
     const busy = { engine: [] as number[], bramble: [] as number[] };
     for (let round = 0; round < (quick ? 1 : 5); round += 1) {
       for (const who of ["engine", "bramble"] as const) {
-        const [app, image] = [`${who}-${round}`, `farm/${who}:${round}`];
+        const app = `${who}-${round}`;
+        const image = `farm/${who}:${round}`;
         await fleet.registry.upload(await imageOf(app, 200e6), image);
         await runLongCommand(["sync"]);
         const busyBefore = machineCpuSeconds();
@@ -136,7 +142,8 @@ async function fast({ quick }: BenchRun) {
         busy[who].push(machineCpuSeconds() - busyBefore);
       }
     }
-    const [engine, bramble] = [median(times.engine), median(times.bramble)];
+    const engine = median(times.engine);
+    const bramble = median(times.bramble);
     ratios[store] = bramble / engine;
     const shown = (who: keyof typeof times) =>
       `${who} ${median(times[who]).toFixed(2)} s (processors ${median(busy[who]).toFixed(2)} s)`;

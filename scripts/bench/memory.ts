@@ -59,7 +59,8 @@ export async function memory(bench: BenchRun): Promise<void> {
 async function measure(lab: Lab, restMs: number): Promise<Figures> {
   const { name } = lab.record;
   await pause(restMs);
-  const [voter, idle] = [boardMemory(name, "b1"), boardMemory(name, "b2")];
+  const voter = boardMemory(name, "b1");
+  const idle = boardMemory(name, "b2");
   await lab.kubectl(["cordon", "b1"]);
   const deployed = new DeployedPods(lab, "ten");
   await deployed.apply(pods, 300);

@@ -70,7 +70,8 @@ async function ask(server: NameServerAddress, clients: number, ms: number): Prom
   );
   try {
     return await closedLoop(clients, { warmUpMs: 500, ms }, (client, turn) => {
-      const [socket, question] = [sockets[client], questions[(client * 37 + turn) % serviceCount]];
+      const socket = sockets[client];
+      const question = questions[(client * 37 + turn) % serviceCount];
       if (socket === undefined || question === undefined) throw new Error("each client has a socket");
       return answerTo(socket, question);
     });

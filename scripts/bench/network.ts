@@ -85,7 +85,8 @@ async function throughIngress({ lab, pods, networks, rounds }: Traffic): Promise
   // Many short rounds: other load then falls on both proxies alike.
   const figures = await ingressRates(lab, { ...pods, networks }, rounds * 5);
   const middle = (of: (round: IngressRound) => number, digits = 0) => median(figures.map(of)).toFixed(digits);
-  const [ours, byHand] = [middle(({ ours }) => ours.requestsASecond), middle(({ byHand }) => byHand.requestsASecond)];
+  const ours = middle(({ ours }) => ours.requestsASecond);
+  const byHand = middle(({ byHand }) => byHand.requestsASecond);
   console.log(`\nrequests a second: Ingress ${ours}, the same proxy by hand ${byHand}`);
   const ratio = middle(({ ours, byHand }) => ours.requestsASecond / byHand.requestsASecond, 2);
   console.log(`  ratio ${ratio} (goal ≥ ${goals.ingress})`);

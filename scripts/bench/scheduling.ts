@@ -73,7 +73,8 @@ export async function measureScheduling(bench: BenchRun, all: readonly ComparedA
 function printBindings(rounds: readonly Round[], { reached }: BenchRun): void {
   const of = (name: string) =>
     median(rounds.filter(({ server }) => server === name).map(({ boundPerSecond }) => boundPerSecond));
-  const [ours, theirs] = [of("bramble"), of("kubernetes")];
+  const ours = of("bramble");
+  const theirs = of("kubernetes");
   console.log(`pods bound a second with ${nodes} nodes: ${ours.toFixed(0)}`);
   if (Number.isNaN(theirs)) return;
   console.log(`  kube-scheduler ${theirs.toFixed(0)}: × ${(ours / theirs).toFixed(2)} (goal ≥ ${goals.bindings})`);
@@ -84,7 +85,8 @@ function printKubectl(times: readonly (KubectlTimes & { readonly server: string 
   const commands = { apply: "applyMs", "delete --wait=false": "deleteMs" } as const;
   for (const [name, field] of Object.entries(commands)) {
     const of = (server: string) => median(times.filter((each) => each.server === server).map((each) => each[field]));
-    const [ours, theirs] = [of("bramble"), of("kubernetes")];
+    const ours = of("bramble");
+    const theirs = of("kubernetes");
     console.log(`kubectl ${name}, 30 pods: ${ours.toFixed(0)} ms`);
     if (Number.isNaN(theirs)) continue;
     console.log(`  Kubernetes ${theirs.toFixed(0)} ms: × ${(ours / theirs).toFixed(2)} (goal ≤ ${goals.kubectl})`);

@@ -46,7 +46,8 @@ export async function webhooks(bench: BenchRun): Promise<void> {
   const leader = await ours.leader();
   const { pid, termLed } = ours.voter(leader);
   const target = ours.httpsTarget(leader);
-  const [writer, other] = [new HttpsClient(target), new HttpsClient(target)];
+  const writer = new HttpsClient(target);
+  const other = new HttpsClient(target);
   const phases: Phase[] = [];
   const run = async (name: string, ms: number): Promise<void> => {
     const phase: Phase = { name, latenciesMs: [], written: 0, refused: 0, peakMb: 0 };
@@ -103,8 +104,11 @@ class SleepyWebhook {
 function configuration(caBundle: string) {
   const rule = { operations: ["*"], apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"] };
   const webhook = {
-    ...{ name: "sleepy.hooks.example.com", clientConfig: { url: "https://hooks.example.com/", caBundle } },
-    ...{ rules: [rule], sideEffects: "None", admissionReviewVersions: ["v1"] },
+    name: "sleepy.hooks.example.com",
+    clientConfig: { url: "https://hooks.example.com/", caBundle },
+    rules: [rule],
+    sideEffects: "None",
+    admissionReviewVersions: ["v1"],
   };
   return { metadata: { name: "sleepy" }, webhooks: [webhook] };
 }

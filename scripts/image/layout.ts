@@ -35,7 +35,8 @@ export function layoutOf(recipe: Pick<Recipe, "boot" | "partitions">): Layout {
     nextMib = alignedUp(nextMib + sizeMib);
     return partition;
   };
-  const [boot, root] = [place("boot", bootMib), place("root", rootMib)];
+  const boot = place("boot", bootMib);
+  const root = place("root", rootMib);
   const spare = hasSlots(recipe) ? [place("spare", rootMib)] : [];
   const data = place("data", dataMib);
   const imageBytes = data.offsetBytes + data.sizeBytes + (table === "gpt" ? backupTableMib * mibBytes : 0);

@@ -46,7 +46,8 @@ const emulation = { QEMU_CPU: "cortex-a72" };
  * directory. Runs programs of the board's architecture, by emulation where that is another. Throws `UsageError`.
  */
 export async function makeDebianRoot(recipe: Recipe, work: string, log: string): Promise<string> {
-  const [root, stamp] = [join(work, "root"), join(work, "root.complete")];
+  const root = join(work, "root");
+  const stamp = join(work, "root.complete");
   const madeFrom = JSON.stringify(rootCommand(recipe, "root"));
   if (existsSync(stamp) && readFileSync(stamp, "utf8") === madeFrom) return root;
   mkdirSync(work, { recursive: true });

@@ -35,13 +35,11 @@ export async function makeSingleExecutable(
   mkdirSync(scratch, { recursive: true });
   const path = (file: string) => join(scratch, `${name}-${file}`);
 
-  const [node, first, parts, compiled, blob] = [
-    path("node"),
-    path("first.cjs"),
-    path("parts"),
-    path("compiled"),
-    path("blob"),
-  ];
+  const node = path("node");
+  const first = path("first.cjs");
+  const parts = path("parts");
+  const compiled = path("compiled");
+  const blob = path("blob");
   await runTool([strip, "-o", node, runtime.program]);
   chmodSync(node, 0o755);
   writeFileSync(first, await bundleEntry(join(root, "src/daemon/single-executable.ts")));

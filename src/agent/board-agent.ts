@@ -155,9 +155,14 @@ export class BoardAgent {
     this.#hasLoadedRollouts = true;
     const { openRollouts } = await import("../capabilities/rollouts/board/board-rollouts.ts");
     if (this.#ended) return;
-    const [wake, readAgain] = [(uid: string) => this.#workers.get(uid)?.wake(), () => this.sliceChanged()];
+    const wake = (uid: string) => this.#workers.get(uid)?.wake();
+    const readAgain = () => this.sliceChanged();
     this.#rollouts = openRollouts(this.#context, {
-      ...{ ...this.#options, onAnswer: wake, onProblemAhead: wake, onTime: readAgain, onDecision: readAgain },
+      ...this.#options,
+      onAnswer: wake,
+      onProblemAhead: wake,
+      onTime: readAgain,
+      onDecision: readAgain,
       slice: () => desired.slice.value,
       isLinked: () => desired.isInStep.value && !lacksLeader(),
       isOnBoard: (uid) => this.#workers.get(uid)?.isGone === false,

@@ -62,7 +62,12 @@ export async function openBoardContext<Link extends AgentLink>(
   const reporter = new BoardReporter({ ...options, health, onError, report: sessions.report });
   desired.slice.follow((next) => reporter.node.sliceChanged(next));
   return {
-    ...{ ...options, desired, reporter, health, isConnected, onError },
+    ...options,
+    desired,
+    reporter,
+    health,
+    isConnected,
+    onError,
     [Symbol.dispose]() {
       health.stop();
       sessions.end();

@@ -32,7 +32,8 @@ it("a board that is well says so in its conditions, and has no annotation for it
 });
 
 it("a frozen engine makes the board NotReady within 30 s, is revived, and keeps its pods", async () => {
-  const [before, sinceMs] = [bench.containers(), bench.clock.nowMs()];
+  const before = bench.containers();
+  const sinceMs = bench.clock.nowMs();
   bench.engine.isFrozen = true;
   await bench.advanceUntil("the board is not Ready", () => bench.readiness() === "False");
   expect(bench.clock.nowMs() - sinceMs).toBeLessThanOrEqual(30_000);

@@ -14,7 +14,8 @@ function volumeWith(change: Partial<CopyPlan>) {
   const plan = { ...first, ...nobody, keepers: ["b2"], ...change };
   const annotations = { "bramble.io/copy-plan": JSON.stringify(plan) };
   return {
-    ...{ apiVersion: "v1", kind: "PersistentVolume" },
+    apiVersion: "v1",
+    kind: "PersistentVolume",
     metadata: { name: "pv", labels: { "bramble.io/board": plan.source }, annotations },
     spec: { claimRef: { namespace: "default", name: "data" }, local: { path: "pv" } },
   };

@@ -201,11 +201,15 @@ it("gives a container the disk of its claim, and mounts that of another", async 
     const claimRef = { namespace: "default", name };
     return [
       {
-        ...{ apiVersion: "v1", kind: "PersistentVolume", metadata: { name } },
+        apiVersion: "v1",
+        kind: "PersistentVolume",
+        metadata: { name },
         spec: { local: { path }, volumeMode, claimRef },
       },
       {
-        ...{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name, namespace: "default" } },
+        apiVersion: "v1",
+        kind: "PersistentVolumeClaim",
+        metadata: { name, namespace: "default" },
         spec: { volumeName: name, volumeMode },
       },
     ];

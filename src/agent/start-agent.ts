@@ -183,8 +183,14 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
       keptRecords: await context.sliceStore.loadKept(),
     },
     {
-      ...{ ...all, podsDirectory, addresses, imageHistory, arch: facts.arch, events: reporter.events },
-      ...{ devices, paused },
+      ...all,
+      podsDirectory,
+      addresses,
+      imageHistory,
+      arch: facts.arch,
+      events: reporter.events,
+      devices,
+      paused,
       seccompDirectory: join(options.dataDir, "seccomp"),
       starts: new Semaphore(startsAtOnce(facts.memoryBytes)),
       makeSpace: async (bytes) => void (await makeSpace(disk, signal, { bytes })),
@@ -212,7 +218,9 @@ function openImages(context: BoardContext, options: AgentOptions, agent: BoardAg
   const images = new ImageList({ ...context, runtime: history, neededImages, onImages });
   const { highPercent, lowPercent } = upkeep.imageGc;
   const disk: DiskSpaceOptions = {
-    ...{ ...context, ...options, history },
+    ...context,
+    ...options,
+    history,
     trash: options.directories.trash,
     neededImages: () => agent.neededImages?.concat(agent.neededBuilds),
     hasEnded: (uid) => agent.hasEnded(uid),
@@ -254,7 +262,9 @@ function subscribe({ desired, reporter, isConnected }: BoardContext, options: Ag
 
 function startEngine(context: BoardContext, options: AgentOptions, { agent, images }: BuiltAgent): EnginePart {
   return new EnginePart({
-    ...{ ...context, runtime: options.runtime, arch: context.facts.arch },
+    ...context,
+    runtime: options.runtime,
+    arch: context.facts.arch,
     onReady(engine, containers) {
       context.reporter.node.setEngine(engine);
       agent.engineReady(containers);
@@ -276,7 +286,8 @@ function evictionParts(
   const { reporter, isConnected, upkeep } = context;
   const useOf = (...path: readonly string[]) => options.directoryUse(join(options.dataDir, "pods", ...path));
   const shared = {
-    ...{ ...context, ...options },
+    ...context,
+    ...options,
     pods: () => agent.slice.pods,
     evict(uid: string, eviction: Eviction) {
       if (!signal.aborted) agent.evict(uid, eviction);

@@ -39,14 +39,16 @@ function clean(schema: Unwrapped, value: unknown, stored: unknown): unknown {
     else result[name] = member;
   };
   for (const name in value) {
-    const [rule, member] = [rules.get(name), value[name]];
+    const rule = rules.get(name);
+    const member = value[name];
     if (rule === undefined) continue;
     const next =
       rule.absent !== undefined && isZero(member) ? rule.absent.value : clean(rule.schema, member, before?.[name]);
     if (next !== member) put(name, next);
   }
   for (const name in before) {
-    const [rule, kept] = [rules.get(name), before[name]];
+    const rule = rules.get(name);
+    const kept = before[name];
     if (rule !== undefined && saysTheSame(rule, kept, (result ?? value)[name])) put(name, kept);
   }
   return result ?? value;

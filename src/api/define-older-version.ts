@@ -35,7 +35,13 @@ export function defineOlderVersion<Stored extends ApiObject>(
   });
   const name = { apiVersion: apiVersionOf(stored.group, stored.version), kind: stored.kind };
   return defineVersion<ApiObject, Stored>(stored, {
-    ...{ group, version, kind, plural, schema, deprecated, isHidden: true },
+    group,
+    version,
+    kind,
+    plural,
+    schema,
+    deprecated,
+    isHidden: true,
     // The two schemas have the same fields but for these literals.
     toStored: (object) => ({ ...object, ...name }) as Stored,
     fromStored: (object) => ({ ...object, apiVersion, kind }),

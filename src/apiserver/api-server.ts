@@ -123,7 +123,11 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     defaultPriority: new DefaultPriority(fleet, log),
     serviceCidr: options.serviceCidr ?? defaultServiceCidr,
     webhooks: new AdmissionWebhooks({
-      ...{ objects: fleet, kinds, extensions, newUid, log },
+      objects: fleet,
+      kinds,
+      extensions,
+      newUid,
+      log,
       authorizer: access.authorizer,
       convert: (from, to, object) => converter.convertObject(from, to, object),
     }),

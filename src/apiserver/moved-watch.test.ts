@@ -38,7 +38,8 @@ describe("fault 35: a watch that moves to another voter", () => {
     await trio.startAll();
     const [, there, behind] = trio.voters;
     if (there === undefined || behind === undefined) throw new Error("three voters");
-    const [fast, slow] = [serverOf(trio, there), serverOf(trio, behind)];
+    const fast = serverOf(trio, there);
+    const slow = serverOf(trio, behind);
     await settled(trio, ensureBootstrapObjects(fast.asTransport(administrator)));
     trio.cutOff.add(behind.member.id);
     await create(trio, fast, "a");

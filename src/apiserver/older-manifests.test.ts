@@ -19,7 +19,9 @@ const user = {
 await writeFile(
   config,
   JSON.stringify({
-    ...{ apiVersion: "v1", kind: "Config", "current-context": "test" },
+    apiVersion: "v1",
+    kind: "Config",
+    "current-context": "test",
     clusters: [{ name: "test", cluster }],
     users: [{ name: "test", user }],
     contexts: [{ name: "test", context: { cluster: "test", user: "test" } }],
@@ -33,7 +35,10 @@ afterAll(async () => {
 
 const template = { metadata: { labels: { app: "kubia" } }, spec: { containers: [{ name: "nodejs", image: "kubia" }] } };
 const manifest = (apiVersion: string, kind: string, name: string, spec: object) => ({
-  ...{ apiVersion, kind, metadata: { name }, spec },
+  apiVersion,
+  kind,
+  metadata: { name },
+  spec,
 });
 const backend = { serviceName: "kubia-nodeport", servicePort: 80 };
 const manifests = [
@@ -43,7 +48,9 @@ const manifests = [
     rules: [{ host: "kubia.example.com", http: { paths: [{ path: "/", backend }] } }],
   }),
   manifest("apiextensions.k8s.io/v1beta1", "CustomResourceDefinition", "websites.extensions.example.com", {
-    ...{ group: "extensions.example.com", version: "v1", scope: "Namespaced" },
+    group: "extensions.example.com",
+    version: "v1",
+    scope: "Namespaced",
     names: { kind: "Website", singular: "website", plural: "websites" },
   }),
 ];

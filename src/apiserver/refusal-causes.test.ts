@@ -36,9 +36,13 @@ const definition = (...versions: readonly object[]): Request => [
   {
     metadata: { name: "things.example.com" },
     spec: {
-      ...{ group: "example.com", scope: "Cluster", names: { plural: "things", kind: "Thing" } },
+      group: "example.com",
+      scope: "Cluster",
+      names: { plural: "things", kind: "Thing" },
       versions: versions.map((version, index) => ({
-        ...{ name: `v${index + 1}`, served: true, storage: index === 0 },
+        name: `v${index + 1}`,
+        served: true,
+        storage: index === 0,
         ...schemaWith({ type: "string" }),
         ...version,
       })),
@@ -62,7 +66,8 @@ async function fieldsOf(request: Request): Promise<readonly string[]> {
 }
 
 describe("a cause has Kubernetes' path, and its message the exact place", () => {
-  const [first, volumes] = ["spec.containers[0]", "spec.volumes[0]"];
+  const first = "spec.containers[0]";
+  const volumes = "spec.volumes[0]";
   const terms = "spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0]";
   const term = { topologyKey: "a", labelSelector: {}, namespaces: ["A"] };
   const scopeSelector = { matchExpressions: [{ scopeName: "Wrong", operator: "In", values: ["a"] }] };

@@ -179,7 +179,8 @@ describe("a fleet of three boards", () => {
     const { metadata: _, spec, ...volume } = makeVolume("shelf");
     const { local: __, ...rest } = spec;
     await fleet.client.create(persistentVolumeResource, {
-      ...{ ...volume, metadata: { name: "shelf" } },
+      ...volume,
+      metadata: { name: "shelf" },
       spec: { ...rest, hostPath: { path: "/srv", type: "" }, persistentVolumeReclaimPolicy: "Recycle" },
     });
     const claim = (name: string) => ({ namespace: "default", name });

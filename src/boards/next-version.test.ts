@@ -10,7 +10,9 @@ function podOf(version: string, annotations: object = {}, status: object = {}) {
   const ownerReferences = [{ apiVersion: "apps/v1", kind: "DaemonSet", name: "sensor", uid: "set", controller: true }];
   const labels = { "controller-revision-hash": version };
   return podSchema.parse({
-    ...{ apiVersion: "v1", kind: "Pod", status },
+    apiVersion: "v1",
+    kind: "Pod",
+    status,
     metadata: { name: version, namespace: "default", uid: version, labels, annotations, ownerReferences },
     spec: { nodeName: "b1", containers: [{ name: "main", image: "sensor:latest" }] },
   });

@@ -72,7 +72,8 @@ function auditLog({ settings, facts, nameOf }: JudgedSettings): Objection[] {
 function imageThresholds({ settings, nameOf }: JudgedSettings): Objection[] {
   const { imageGcLowThreshold: low, imageGcHighThreshold: high } = settings;
   if (low < high) return [];
-  const [lowName, highName] = [nameOf("imageGcLowThreshold"), nameOf("imageGcHighThreshold")];
+  const lowName = nameOf("imageGcLowThreshold");
+  const highName = nameOf("imageGcHighThreshold");
   return objection(
     "fatal",
     ["imageGcLowThreshold", "imageGcHighThreshold"],

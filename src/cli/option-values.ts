@@ -76,7 +76,8 @@ export function serviceCidrValue(text: string): string {
 
 /** Throws `UsageError` if the ranges share an address. */
 export function requireDistinct(podCidr: string, serviceCidr: string): void {
-  const [pods, services] = [parsePrefix(podCidr), parsePrefix(serviceCidr)];
+  const pods = parsePrefix(podCidr);
+  const services = parsePrefix(serviceCidr);
   if (pods === undefined || services === undefined || !overlaps(pods, services)) return;
   throw new UsageError(
     `the ranges of pods (${podCidr}) and Services (${serviceCidr}) overlap: choose others with --pod-cidr and --service-cidr`,
@@ -113,7 +114,8 @@ export function webAddressValue(option: string): (text: string) => string {
 /** `zone=attic`, added to those given before. */
 export function labelValue(text: string, given: Readonly<Record<string, string>> = {}): Record<string, string> {
   const separator = text.indexOf("=");
-  const [key, value] = [text.slice(0, Math.max(separator, 0)), text.slice(separator + 1)];
+  const key = text.slice(0, Math.max(separator, 0));
+  const value = text.slice(separator + 1);
   const wrong = boardLabelMistake(key, value);
   if (wrong === undefined) return { ...given, [key]: value };
   throw new UsageError(

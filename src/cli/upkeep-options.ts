@@ -102,7 +102,8 @@ export function addUpkeepOptions(command: Command): Command {
 }
 
 export function upkeepOf(flags: UpkeepFlags): UpkeepSettings {
-  const [highPercent, lowPercent] = [flags.imageGcHighThreshold, flags.imageGcLowThreshold];
+  const highPercent = flags.imageGcHighThreshold;
+  const lowPercent = flags.imageGcLowThreshold;
   return {
     evictionHard: flags.evictionHard,
     imageGc: { highPercent, lowPercent },

@@ -97,8 +97,12 @@ await post("/api/v1/namespaces/default/endpoints", { metadata: { name: "zoo" }, 
 await post("/apis/apiregistration.k8s.io/v1/apiservices", {
   metadata: { name: "v1.zoo.example.com" },
   spec: {
-    ...{ group: "zoo.example.com", version: "v1", groupPriorityMinimum: 1000, versionPriority: 15 },
-    ...{ service: { namespace: "default", name: "zoo" }, caBundle: extension.caBundle },
+    group: "zoo.example.com",
+    version: "v1",
+    groupPriorityMinimum: 1000,
+    versionPriority: 15,
+    service: { namespace: "default", name: "zoo" },
+    caBundle: extension.caBundle,
   },
 });
 

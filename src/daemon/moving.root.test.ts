@@ -84,7 +84,8 @@ class RunningBoard {
   /** The command line on this board. Throws what it complained of. */
   async bramble(line: string): Promise<string> {
     const child = this.#spawn(...line.split(" "));
-    let [said, complained] = ["", ""];
+    let said = "";
+    let complained = "";
     child.stdout?.on("data", (chunk) => {
       said += chunk;
     });

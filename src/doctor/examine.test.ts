@@ -29,7 +29,9 @@ const membership = { address: "192.168.1.11", isLeased: true, otherVoters: 2, an
 const member = { fleet: "home", node: "b1", isVoter: true, address: "192.168.1.11" };
 
 const withoutNftables = {
-  ...{ effect: "pods get no network", isEssential: true, error: "" },
+  effect: "pods get no network",
+  isEssential: true,
+  error: "",
   lacking: [{ name: "CONFIG_NF_TABLES", module: "nf_tables", state: "present" }],
 } as const;
 

@@ -36,6 +36,7 @@ export function diskRemedy(thrown: unknown): string | undefined {
 
 /** The message of any error; that of a disk's fault is followed by the remedy, once. */
 export function withDiskRemedy(thrown: unknown): string {
-  const [message, remedy] = [messageOf(thrown), diskRemedy(thrown)];
+  const message = messageOf(thrown);
+  const remedy = diskRemedy(thrown);
   return remedy === undefined || message.includes(remedy) ? message : `${message}. ${remedy}`;
 }

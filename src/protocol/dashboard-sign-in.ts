@@ -50,7 +50,10 @@ export interface SignInRecord {
 /** `list` is the API's answer with Secrets of one of the two types. */
 export function signInRecords(list: unknown): SignInRecord[] {
   return secretsSchema.parse(list).items.map(({ metadata: { name, namespace, creationTimestamp, annotations } }) => ({
-    ...{ namespace, name, id: name.replace(deviceSecretPrefix, ""), since: creationTimestamp },
+    namespace,
+    name,
+    id: name.replace(deviceSecretPrefix, ""),
+    since: creationTimestamp,
     device: oneLine(annotations[deviceNameAnnotation] ?? "", 80),
     expires: annotations[expiresAnnotation] ?? "",
   }));

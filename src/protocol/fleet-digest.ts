@@ -39,7 +39,8 @@ export class FleetDigest {
 
   /** Over everything. */
   get whole(): string {
-    let [first, second] = [0, 0];
+    let first = 0;
+    let second = 0;
     for (let at = 0; at < this.#halves.length; at += 2) {
       first ^= this.#halves[at] ?? 0;
       second ^= this.#halves[at + 1] ?? 0;

@@ -41,7 +41,8 @@ it("a snapshot arrives as it was made, whatever happens to its parts", () => {
     fc.property(fc.array(trouble, { maxLength: 40 }), (troubles) => {
       const cluster = new ScenarioCluster();
       for (const line of [...story, ...troubles, "release", "pass a ticks=60"]) runCommand(cluster, line);
-      const [leader, follower] = [cluster.node("a").raft, cluster.node("c").raft];
+      const leader = cluster.node("a").raft;
+      const follower = cluster.node("c").raft;
       expect(follower.commitIndex).toBe(leader.commitIndex);
       expect(follower.assembly).toBeUndefined();
     }),

@@ -7,7 +7,8 @@ function counted(toEffect: number) {
   const clock = new VirtualClock();
   const seen = { ticks: 0, wakes: 0, toEffect };
   const counting = {
-    ...{ nowMs: () => clock.nowMs(), monotonicMs: () => clock.monotonicMs() },
+    nowMs: () => clock.nowMs(),
+    monotonicMs: () => clock.monotonicMs(),
     after: (delayMs: number, action: () => void) =>
       clock.after(delayMs, () => {
         seen.wakes += 1;

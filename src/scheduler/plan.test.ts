@@ -57,7 +57,9 @@ const pinnedVolume = makeVolume("v", {
 });
 
 describe("planPlacement", () => {
-  const [b1, b2, b3] = [makeNode("b1"), makeNode("b2"), makeNode("b3")];
+  const b1 = makeNode("b1");
+  const b2 = makeNode("b2");
+  const b3 = makeNode("b3");
   const pod = makePod("p");
   it.each<{ story: string; decided: string; expected: string }>([
     { story: "of equal boards the first by name", decided: decide(pod, [b2, b1]), expected: "b1" },

@@ -57,7 +57,9 @@ function realPod(name: string, simple: SimplePod) {
       containers: [{ name: "main", image: "hello:1", resources }],
       affinity: { podAffinity: required(simple.near), podAntiAffinity: required(simple.away) },
       topologySpreadConstraints: simple.spread.map(({ maxSkew, ...each }) => ({
-        ...{ ...podTerm(each), maxSkew, whenUnsatisfiable: "DoNotSchedule" },
+        ...podTerm(each),
+        maxSkew,
+        whenUnsatisfiable: "DoNotSchedule",
       })),
       ...(simple.zone !== undefined && { nodeSelector: { zone: simple.zone } }),
       ...(simple.toleratesWet && { tolerations: [{ key: "wet", operator: "Exists" }] }),
@@ -66,7 +68,8 @@ function realPod(name: string, simple: SimplePod) {
 }
 
 it("binds a pod to a board that the reference allows, and to none only where it allows none", () => {
-  let [bound, refused] = [0, 0];
+  let bound = 0;
+  let refused = 0;
   fc.assert(
     fc.property(pod, fleet, (simple, boards) => {
       const candidates = boards.map(({ labels, cpu, isWet, isCordoned, pods }, index) => ({

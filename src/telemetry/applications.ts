@@ -111,7 +111,13 @@ export class Applications {
     const staging = this.#stagingOf(object);
     const rollout = { ...described.rollout, ...(staging && { staging: stagingTelemetry(object, staging) }) };
     return {
-      ...{ resource, namespace, name, kind: object.kind, rollout, pods, failedRun: described.failedRun },
+      resource,
+      namespace,
+      name,
+      kind: object.kind,
+      rollout,
+      pods,
+      failedRun: described.failedRun,
       ...judge({ ...described, rollout, resource }, isOfflineIn(view), view.nowMs),
       podLabels: template.metadata?.labels ?? {},
       conditions: ("conditions" in object.status && object.status.conditions) || [],
@@ -192,7 +198,10 @@ export class Applications {
         const runs = this.#jobsOf.get(object.metadata.uid ?? "");
         const failed = failedRun(object, runs);
         return {
-          ...{ object, template: object.spec.jobTemplate.spec.template, failedRun: failed, lastRun: failed?.state },
+          object,
+          template: object.spec.jobTemplate.spec.template,
+          failedRun: failed,
+          lastRun: failed?.state,
           pods: runs.flatMap((job) => this.#podsOf.get(`jobs ${objectKey(job)}`)),
           rollout: cronJobTelemetry(object, view.nowMs, this.#timeZones),
         };

@@ -25,7 +25,9 @@ it("a copy's age comes from its keeper, whatever the clocks show, and a stale co
   await fleet.send("POST", "/api/v1/persistentvolumes", {
     metadata: { name: "pv", labels: { "bramble.io/board": "b1" }, annotations },
     spec: {
-      ...{ accessModes: ["ReadWriteOnce"], capacity: { storage: "1Gi" }, hostPath: { path: "/pv" } },
+      accessModes: ["ReadWriteOnce"],
+      capacity: { storage: "1Gi" },
+      hostPath: { path: "/pv" },
       claimRef: { namespace: "default", name: "data" },
     },
   });
@@ -44,10 +46,16 @@ it("a copy's age comes from its keeper, whatever the clocks show, and a stale co
   };
   const telemetry = new Telemetry(
     {
-      ...{ ...environment, self: "b1.00000001", fleet: "home", version: "0.1.0", client, informers },
+      ...environment,
+      self: "b1.00000001",
+      fleet: "home",
+      version: "0.1.0",
+      client,
+      informers,
       boards: { onTelemetry, onWill: ignore, onArrival: ignore, onPresence: ignore, connected: new Set() },
       voters: { sendToOthers: ignore, onMessage: ignore, onEnded: ignore },
-      ...{ timeZones: runtimeTimeZone, onFactsChange: () => ignore },
+      timeZones: runtimeTimeZone,
+      onFactsChange: () => ignore,
       facts: () => ({ leadership: { term: 1 }, voters: [] }),
     },
     ending.signal,

@@ -10,8 +10,10 @@ function publisher() {
 }
 
 it("tells each place that is heard, each state once, and all of it again to one that begins to be heard", () => {
-  const [first, second] = [publisher(), publisher()];
-  const [one, other] = [new BrokerOutlet(first), new BrokerOutlet(second)];
+  const first = publisher();
+  const second = publisher();
+  const one = new BrokerOutlet(first);
+  const other = new BrokerOutlet(second);
   const heard: boolean[] = [];
   const all: Outlets = new Outlets((begins) => {
     heard.push(all.hasReaders);

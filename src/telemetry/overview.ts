@@ -17,7 +17,8 @@ import { isOwnApplication } from "./verdicts/application.ts";
 
 /** `known` has the dates of lasting problems. A `board` that is no voter learns only of its own pods and problems. */
 export function overviewOf(topics: FleetTopics, known: Attentions, board: string | undefined): Overview {
-  const [view, troubles] = [topics.view(), topics.troubleView()];
+  const view = topics.view();
+  const troubles = topics.troubleView();
   const seesAll = board === undefined || troubles.isVoter(board);
   const applications = troubles.applications
     .filter((each) => isOwnApplication(each) && (seesAll || each.pods.some(({ spec }) => spec.nodeName === board)))

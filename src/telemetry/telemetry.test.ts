@@ -27,7 +27,11 @@ it("tells a workload again when its autoscaler changes, and when a CronJob runs 
   const telemetry = new Telemetry(
     {
       ...environment,
-      ...{ self: "b1.00000001", fleet: "home", version: "0.1.0", client, informers },
+      self: "b1.00000001",
+      fleet: "home",
+      version: "0.1.0",
+      client,
+      informers,
       boards: {
         onTelemetry: () => {},
         onWill: () => {},
@@ -66,8 +70,10 @@ it("tells a workload again when its autoscaler changes, and when a CronJob runs 
   await client.create(
     autoscalerResource,
     parseOrRefuse(autoscalerResource, {
-      ...{ apiVersion: "autoscaling/v2", kind: "HorizontalPodAutoscaler" },
-      ...{ metadata: placeOf("web"), spec: { scaleTargetRef, maxReplicas: 4 } },
+      apiVersion: "autoscaling/v2",
+      kind: "HorizontalPodAutoscaler",
+      metadata: placeOf("web"),
+      spec: { scaleTargetRef, maxReplicas: 4 },
     }),
   );
   await soon("deployments/web").toMatchObject({ autoscaler: { min: 1, max: 4 } });

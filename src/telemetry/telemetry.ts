@@ -197,7 +197,8 @@ export class Telemetry {
     const judged = new Map<string, string>();
     for (const { resource, namespace, name, verdict, running } of view.applications) {
       const topic = { about: "workload", resource, namespace, name } as const;
-      const [key, text] = [this.#topics.name(topic), `${running} ${verdictText(verdict)}`];
+      const key = this.#topics.name(topic);
+      const text = `${running} ${verdictText(verdict)}`;
       if (this.#judged.get(key) !== text) this.#mark([topic]);
       judged.set(key, text);
     }
@@ -236,7 +237,8 @@ export class Telemetry {
     if (topic.about === "fleetAvailability") {
       this.outlets.announce(discoveryTopic(fleet), () => fleetDiscovery(fleet, version));
     } else if (topic.about === "node" && topic.what === "metrics") {
-      const [name, node] = [discoveryTopic(fleet, topic.node), nodes.cache.get(topic.node)];
+      const name = discoveryTopic(fleet, topic.node);
+      const node = nodes.cache.get(topic.node);
       const metrics = this.#boards.telemetry(topic.node)?.metrics;
       if (node === undefined) this.outlets.retain(name, "");
       else this.outlets.announce(name, ({ hasWill }) => boardDiscovery(fleet, version, node, { metrics, hasWill }));

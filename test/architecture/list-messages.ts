@@ -81,7 +81,8 @@ function messageOf(node: Tree): { readonly code: string; readonly text: unknown 
   if (node["type"] === "CallExpression") {
     const callee = node["callee"] as Tree;
     if (callee["type"] !== "MemberExpression") return undefined;
-    const [on, method] = [nameOf(callee["object"]), nameOf(callee["property"])];
+    const on = nameOf(callee["object"]);
+    const method = nameOf(callee["property"]);
     if (/^#?log(ger)?$/.test(on) && /^(warn|error|info)$/.test(method)) return { code: method, text: longest() };
     return on === "ApiError" ? { code: method, text: longest() } : undefined;
   }

@@ -100,7 +100,7 @@ export function actingTests(stage: () => Stage): void {
     const template = { spec: { restartPolicy: "Never", containers: [{ name: "main", image: "backup:1" }] } };
     const spec = { schedule: "0 3 * * *", jobTemplate: { spec: { template } } };
     await fixture.create(`${batch}/cronjobs`, { metadata: { name: "backup" }, spec });
-    const words = { ...{ desired: 0, updated: 0, ready: 0, available: 0 }, suspended: false };
+    const words = { desired: 0, updated: 0, ready: 0, available: 0, suspended: false };
     const cronJob = { about: "workload", namespace: "default", resource: "cronjobs", name: "backup" } as const;
     fixture.say(
       cronJob,
@@ -108,7 +108,7 @@ export function actingTests(stage: () => Stage): void {
     );
     const owner = { resource: "cronjobs", name: "backup" };
     const job = { ...cronJob, resource: "jobs", name: "backup-1" };
-    fixture.say(job, sampleWorkload({ ...{ desired: 1, available: 1 }, owner }));
+    fixture.say(job, sampleWorkload({ desired: 1, available: 1, owner }));
     await page.goto(`${fixture.url}#/workloads/default/cronjobs/backup`);
     await page.getByRole("table", { name: "Jobs of backup" }).getByText("backup-1").waitFor();
     await page.getByRole("button", { name: "Run now" }).click();

@@ -168,7 +168,10 @@ describe("once signed in, the page", () => {
       fixture.say(
         { about: "workload", namespace: "default", resource: "daemonsets", name: "sensor" },
         sampleWorkload({
-          ...{ desired: 3, updated, ready: updated, available: updated },
+          desired: 3,
+          updated,
+          ready: updated,
+          available: updated,
           complete: states.every((state) => state === "updated" || state === "offline"),
           boards: states.map((state, index) => ({ node: `pi-${index + 1}`, state })),
         }),
@@ -187,7 +190,9 @@ describe("once signed in, the page", () => {
     fixture.say(
       { about: "workload", namespace: "default", resource: "daemonsets", name: "sensor" },
       sampleWorkload({
-        ...{ desired: 3, updated: 1, complete: false },
+        desired: 3,
+        updated: 1,
+        complete: false,
         staging: {
           phase: "Progressing",
           message: "the stage shops waits for `bramble rollout approve`",
@@ -500,9 +505,14 @@ describe("pages of other sites", () => {
     const origin = "https://evil.example";
     const status = await new Promise<number | undefined>((resolve, reject) => {
       const headers = {
-        ...{ connection: "Upgrade", upgrade: "websocket", "sec-websocket-version": "13", origin },
-        ...{ "sec-websocket-key": "AAAAAAAAAAAAAAAAAAAAAA==", "sec-websocket-protocol": "mqtt" },
-        ...{ authorization: `Bearer ${administrator}`, "user-agent": "Mozilla/5.0 (X11; Linux x86_64)" },
+        connection: "Upgrade",
+        upgrade: "websocket",
+        "sec-websocket-version": "13",
+        origin,
+        "sec-websocket-key": "AAAAAAAAAAAAAAAAAAAAAA==",
+        "sec-websocket-protocol": "mqtt",
+        authorization: `Bearer ${administrator}`,
+        "user-agent": "Mozilla/5.0 (X11; Linux x86_64)",
       };
       const call = request({ ...fixture.https.options({ as: undefined, headers }), path });
       call.on("response", ({ statusCode }) => resolve(statusCode));

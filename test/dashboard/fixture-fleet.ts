@@ -74,7 +74,11 @@ export class FixtureFleet implements AsyncDisposable {
       keyPem: https.board.key,
     };
     const broker = await TelemetryBroker.start({
-      ...{ address: "127.0.0.1", port: 0, credentials, clock: systemClock, logger: silentLogger },
+      address: "127.0.0.1",
+      port: 0,
+      credentials,
+      clock: systemClock,
+      logger: silentLogger,
       certifiedUser: clientIdentity,
       gate: telemetryGate(https.fleet.api.access, fleet),
     });

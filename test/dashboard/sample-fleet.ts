@@ -43,7 +43,10 @@ export function sampleFleet(fixture: FixtureFleet, boards: number, pods: number)
   fixture.say(
     { about: "fleet" },
     {
-      ...{ name: "test", version: "0.1.0", leader: nodes[0], term: 4 },
+      name: "test",
+      version: "0.1.0",
+      leader: nodes[0],
+      term: 4,
       voters: voters.map((node, index) => ({ node, address: `10.0.0.${index}`, role: "voter" })),
       nodes: { total: boards, ready: boards, offline: 0 },
       pods: { total: pods, ready: pods, failed: 0 },

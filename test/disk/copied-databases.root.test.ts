@@ -104,7 +104,8 @@ async function startWriters(group: ProcessGroup, volume: string): Promise<void> 
 
 /** Promotes a twin of the place, so that the next round finds the place as the power cut left it. Returns the copy's time. */
 async function checkCopy(place: string, group: ProcessGroup): Promise<number> {
-  const [twin, volume] = [join(directory, "twin"), join(directory, "promoted")];
+  const twin = join(directory, "twin");
+  const volume = join(directory, "promoted");
   await runLongCommand(["cp", "--archive", place, twin]);
   const time = (await new BlockCopier(systemClock, join(directory, "scratch")).promote(twin, volume))?.time ?? 0;
   await startPostgres(group, volume);
@@ -132,7 +133,8 @@ it("every promoted copy is sound, and has everything up to its time", {
   await using pod = new ProcessGroup();
   await using sourceBoard = new ProcessGroup();
   await using targetBoard = new ProcessGroup();
-  const [volume, place] = [join(from.directory, "volume"), join(to.directory, "place")];
+  const volume = join(from.directory, "volume");
+  const place = join(to.directory, "place");
   const seen = { copies: 0, cutsWhileReceiving: 0, cutsWhileApplying: 0 };
   const isApplying = () => existsSync(join(place, "journal/copy.json"));
   let confirmedTime = 0;

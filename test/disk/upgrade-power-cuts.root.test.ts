@@ -61,7 +61,8 @@ it("the old or the new program starts every time, and the next upgrade works", {
   const struck = ["stage", "start", "first start", "confirm", "return", "afterwards"];
   const outcomes: Record<string, number> = {};
   for (let cut = 0; cut < cuts; cut += 1) {
-    const [name = "", next] = [struck[cut % struck.length], `1.1.${cut}`];
+    const name = struck[cut % struck.length] ?? "";
+    const next = `1.1.${cut}`;
     const steps = stepsTo(next, name === "return");
     const at = steps.findIndex((step) => step.name === name);
     for (const step of steps.slice(0, at)) await timed(step);

@@ -194,7 +194,8 @@ const drive = ["-drive", `file=${card},if=virtio,format=raw`];
 
 /** Leaves `image` and `root.part` in a directory of this name. */
 async function build(name: string, from: Recipe, change = (_root: string) => {}): Promise<void> {
-  const [work, root] = [at(name), at(`${name}/root`)];
+  const work = at(name);
+  const root = at(`${name}/root`);
   makeTinyRoot(debianRoot, root);
   writeFileSync(join(root, "etc/version"), `${name}\n`);
   change(root);

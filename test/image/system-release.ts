@@ -22,7 +22,10 @@ export interface SystemRelease {
 export async function makeSystemRelease(release: SystemRelease, scratch: string): Promise<string> {
   const { recipe, image, version, secretKey } = release;
   const at = (name: string) => join(scratch, name);
-  const [directory, fileSystem, content, log] = [at(version), at("root.part"), at("content"), at("release.log")];
+  const directory = at(version);
+  const fileSystem = at("root.part");
+  const content = at("content");
+  const log = at("release.log");
   const [, { offsetBytes, sizeBytes }] = layoutOf(recipe).partitions;
   const range = [`skip=${offsetBytes}`, `count=${sizeBytes}`, "iflag=skip_bytes,count_bytes"];
   await runProgram(["dd", `if=${image}`, `of=${fileSystem}`, "bs=4M", "conv=sparse", ...range], { log });

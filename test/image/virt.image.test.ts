@@ -187,7 +187,8 @@ describe("the image for QEMU's virt", () => {
 });
 
 describe("bramble upgrade of that board's system", () => {
-  const [good, broken] = ["90.0.0", "91.0.0"];
+  const good = "90.0.0";
+  const broken = "91.0.0";
   let before = "";
   let bootSeconds = 0;
 

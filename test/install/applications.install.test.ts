@@ -89,7 +89,10 @@ function expectRolledOut(workload: string): Promise<void> {
 describe("RabbitMQ", () => {
   const publish = (board: string, payload: string) =>
     ask(board, "31672/api/exchanges/%2f/amq.default/publish", "POST", {
-      ...{ properties: { delivery_mode: 2 }, routing_key: "orders", payload, payload_encoding: "string" },
+      properties: { delivery_mode: 2 },
+      routing_key: "orders",
+      payload,
+      payload_encoding: "string",
     });
   const read = (board: string) =>
     ask(board, "31672/api/queues/%2f/orders/get", "POST", { count: 9, ackmode: "ack_requeue_true", encoding: "auto" });

@@ -15,7 +15,9 @@ import { bootDebian, type DebianRoot, layLan, makeDebianArchive, removeLan } fro
 import { Load, type Tally } from "./upgrade/load.ts";
 
 const repository = join(import.meta.dirname, "../..");
-const [old, next, later] = [packageMin, `${packageMin}.1`, `${packageMin}.2`];
+const old = packageMin;
+const next = `${packageMin}.1`;
+const later = `${packageMin}.2`;
 const executable = `bramble-linux-${process.arch}`;
 const scratch = mkdtempSync(join(tmpdir(), "bramble-upgrade-"));
 const boards: DebianRoot[] = [];
@@ -97,7 +99,8 @@ afterAll(async () => {
 
 /** Since the last call, every client had answers and no failure. No container has restarted, and no write is lost. */
 async function expectUndisturbed(): Promise<void> {
-  const [before, now] = [counted, await load.tallies()];
+  const before = counted;
+  const now = await load.tallies();
   counted = now;
   const since = [...now].map(([client, { answered, failures }]) => ({
     client,
@@ -203,7 +206,8 @@ it("a good build reaches every board, the voters one by one", { timeout: 1_200_0
 });
 
 it("an older package leaves the fleet's version running, and a newer one takes its place", async () => {
-  const [packaged, placed] = [board(4), board(5)];
+  const packaged = board(4);
+  const placed = board(5);
   expect(await packaged.run("sh", "-c", "apt-get install -y --reinstall /release/old/bramble_*.deb")).toContain(
     `stays on bramble ${next}`,
   );

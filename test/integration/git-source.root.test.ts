@@ -39,7 +39,8 @@ it("follows a branch, and fetches only the manifests of its folder", async () =>
   expect(await fleet.values()).toEqual({ a: "2", c: "1" });
   expect(server.traffic.bytes).toBeLessThan(20_000);
 
-  const [{ bytes, requests }, { transactions }] = [{ ...server.traffic }, fleet.api.store];
+  const { bytes, requests } = { ...server.traffic };
+  const { transactions } = fleet.api.store;
   await fleet.round();
   expect(server.traffic.requests - requests).toBe(3);
   expect(server.traffic.bytes - bytes).toBeLessThan(1_000);

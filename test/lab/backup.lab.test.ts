@@ -17,10 +17,12 @@ import { boardPaths } from "./lab-names.ts";
 import { boardNamed } from "./lab-record.ts";
 import { removeLab } from "./remove-lab.ts";
 
-const [name, newName] = ["test-backup", "test-restored"];
+const name = "test-backup";
+const newName = "test-restored";
 const patiently = { timeout: 90_000, interval: 1_000 };
 const home = mkdtempSync(join(tmpdir(), "bramble-backup-"));
-const [disk, passwordFile] = [join(home, "usb"), join(home, "password")];
+const disk = join(home, "usb");
+const passwordFile = join(home, "password");
 const repository = join(disk, "backups");
 let lab: Lab;
 
@@ -35,7 +37,9 @@ const ledger = `
   if [ -z "$a" ]; then echo empty >>starts; elif [ $((a - b)) -gt 1 ] || [ $((b - a)) -gt 0 ]; then echo torn >>starts; else echo whole >>starts; fi
   trap exit TERM; while :; do a=$((a + 1)); echo $a >>a; echo $a >>b; sleep 0.05; done`;
 const statefulSet = {
-  ...{ apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "ledger", namespace: "shop" } },
+  apiVersion: "apps/v1",
+  kind: "StatefulSet",
+  metadata: { name: "ledger", namespace: "shop" },
   spec: {
     selector: { matchLabels: { app: "ledger" } },
     volumeClaimTemplates: [
@@ -50,7 +54,9 @@ const statefulSet = {
         volumes: [{ name: "tls", secret: { secretName: "site" } }],
         containers: [
           {
-            ...{ name: "ledger", image: "bramble/hello:1", command: ["sh", "-c", ledger] },
+            name: "ledger",
+            image: "bramble/hello:1",
+            command: ["sh", "-c", ledger],
             envFrom: [{ secretRef: { name: "login" } }],
             volumeMounts: [
               { name: "data", mountPath: "/data" },
@@ -197,7 +203,8 @@ it("restores the fleet on one new board, after all boards are destroyed", async 
   await removeLab(name);
 
   lab = await upLab({ name: newName, boards: 1, voters: 1, bramble: false, say: () => {} });
-  const [board, dataDir] = [boardNamed(lab.record, "b1"), boardPaths(newName, "b1").bramble];
+  const board = boardNamed(lab.record, "b1");
+  const dataDir = boardPaths(newName, "b1").bramble;
   const restore = `backup restore fleet --repository ${repository} --password-file ${passwordFile} --cordon`;
   const printed = await lab.on("b1")([
     brambleProgram,

@@ -87,11 +87,15 @@ beforeAll(async () => {
   const metadata = { name: "notes" };
   const items = [
     {
-      ...{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { ...metadata, annotations } },
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { ...metadata, annotations },
       spec: { ...storage, storageClassName: "local-copied" },
     },
     {
-      ...{ apiVersion: "apps/v1", kind: "Deployment", metadata },
+      apiVersion: "apps/v1",
+      kind: "Deployment",
+      metadata,
       spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
     },
     {

@@ -119,7 +119,8 @@ describe("@kubernetes/client-node", () => {
   });
 
   it("executes in a pod: output, errors and exit code apart", async () => {
-    const [out, err] = [new PassThrough(), new PassThrough()];
+    const out = new PassThrough();
+    const err = new PassThrough();
     const said = Promise.all([text(out), text(err)]);
     const status = await new Promise<V1Status>((resolve, reject) => {
       const command = ["sh", "-c", "cat; echo err >&2; exit 4"];

@@ -34,7 +34,8 @@ const lampAfter = (motion: string) =>
 async function nodeRed(board: number, body?: unknown): Promise<string> {
   const reply = await fetch(`http://${boardAddress(lab.record.subnet, board)}:1880/flows`, {
     ...(body !== undefined && { method: "POST", body: JSON.stringify(body) }),
-    ...{ headers: { "content-type": "application/json" }, signal: AbortSignal.timeout(5_000) },
+    headers: { "content-type": "application/json" },
+    signal: AbortSignal.timeout(5_000),
   });
   return `${reply.status} ${await reply.text()}`;
 }
@@ -47,7 +48,10 @@ async function writeImages(): Promise<string[]> {
     .map((path) => ({ name: `opt/${path}`, mode: 0o644, content: readFileSync(join(installed, path)) }));
   const write = (image: string, files: readonly ImageFile[], Cmd: readonly string[]) =>
     writeImage(join(scratch, `${image}.tar`), {
-      ...{ name: image, architecture: ownArchitecture, createdBy: "test/lab/compose.lab.test.ts", files },
+      name: image,
+      architecture: ownArchitecture,
+      createdBy: "test/lab/compose.lab.test.ts",
+      files,
       config: { Env: ["PATH=/bin"], Cmd },
     });
   const users = { name: "etc/passwd", mode: 0o644, content: "root:x:0:0::/:\nred:x:1000:1000::/data:\n" };

@@ -29,7 +29,9 @@ const apply = (object: object) => shell("b1", `bramble apply -f - <<'END'\n${JSO
 const inPod = (line: string) => lab.kubectl(["exec", "deployment/zigbee", "--", "sh", "-c", `${line} 2>&1 || true`]);
 
 const container = {
-  ...{ name: "main", image: "bramble/hello:1", command: ["sleep", "86400"] },
+  name: "main",
+  image: "bramble/hello:1",
+  command: ["sleep", "86400"],
   securityContext: { runAsUser: 1234 },
   resources: { limits: { "devices.bramble.io/zigbee": 1 } },
 };
@@ -49,7 +51,9 @@ it("says why a pod waits, until its device has a name", async () => {
   await lab.kubectl(["label", "namespace", "default", "pod-security.kubernetes.io/enforce=baseline"]);
   const metadata = { labels: { app: "zigbee" }, annotations: { "devices.bramble.io/zigbee": "/dev/ttyACM0" } };
   const warnings = await apply({
-    ...{ apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "zigbee" } },
+    apiVersion: "apps/v1",
+    kind: "Deployment",
+    metadata: { name: "zigbee" },
     spec: { selector: { matchLabels: metadata.labels }, template: { metadata, spec: { containers: [container] } } },
   });
   expect(warnings).toMatch(/there is no Device zigbee.*\n.*set spec.strategy.type to Recreate/);

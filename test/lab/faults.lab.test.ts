@@ -54,7 +54,8 @@ async function usePodsAt(board: string): Promise<void> {
     lab.on(board)(["sh", "-c", `${brambleProgram} ${line} 2>&1; echo "exit $?"`], input);
   const notice = `Showing this board only (${board}), not the whole fleet.\n`;
   // These wait for the fleet first, so they run beside the others.
-  const [fallback, forScript] = [bramble("get pods"), bramble("get pods -o json")];
+  const fallback = bramble("get pods");
+  const forScript = bramble("get pods -o json");
   const pod = /hello-\w+/.exec(await bramble("local pods -l app=hello"))?.[0] ?? "";
   const typed = await bramble(`local exec -i ${pod} -- sh -c 'tee /proc/1/fd/1; exit 3'`, "typed\n");
   expect(typed).toBe(`${notice}typed\ncommand terminated with exit code 3\nexit 3\n`);

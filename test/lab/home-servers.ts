@@ -21,7 +21,8 @@ export interface HeardAlert {
 }
 
 export const brokerPassword = "pa$$ word";
-const [webPort, brokerPort] = [8_099, 1_883];
+const webPort = 8_099;
+const brokerPort = 1_883;
 
 export type HomeServers = Awaited<ReturnType<typeof openHomeServers>>;
 
@@ -44,11 +45,9 @@ export async function openHomeServers(lab: Lab) {
 
   const directory = await mkdtemp(join(tmpdir(), "bramble-home-"));
   stack.defer(() => rm(directory, { recursive: true }));
-  const [passwords, rights, configuration] = [
-    join(directory, "passwords"),
-    join(directory, "rights"),
-    join(directory, "conf"),
-  ];
+  const passwords = join(directory, "passwords");
+  const rights = join(directory, "rights");
+  const configuration = join(directory, "conf");
   await writeFile(passwords, `fleet:${brokerPassword}\nguest:${brokerPassword}\n`, { mode: 0o600 });
   await runCommand(["mosquitto_passwd", "-U", passwords]);
   await writeFile(rights, "user fleet\ntopic #\nuser guest\ntopic read #\n", { mode: 0o600 });

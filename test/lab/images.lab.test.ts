@@ -207,12 +207,11 @@ describe("from a registry", () => {
 
   it("each board's use of its uplink is a topic", async () => {
     const sub = new MosquittoSub({
-      ...{ host: boardNamed(lab.record, "b1").address, caFile: join(boardPaths(name, "b1").bramble, "pki", "ca.crt") },
-      ...{
-        user: "test",
-        token: (await dashboardAccess()).token,
-        filter: `bramble/${name}/telemetry/v1/nodes/+/uplink`,
-      },
+      host: boardNamed(lab.record, "b1").address,
+      caFile: join(boardPaths(name, "b1").bramble, "pki", "ca.crt"),
+      user: "test",
+      token: (await dashboardAccess()).token,
+      filter: `bramble/${name}/telemetry/v1/nodes/+/uplink`,
     });
     onTestFinished(() => sub.close());
     await expect.poll(() => new Set(sub.heard.map(({ topic }) => topic)).size).toBe(boards.length);
@@ -274,7 +273,8 @@ describe("from a registry", () => {
     const large = `large-${task.result?.retryCount ?? 0}`;
     const mirror = await startDockerRegistry({ ...uplink, port: 5001, isOpen: true });
     // A cut loses the bytes that are on their way. The step is larger, so a download that starts over fails the test.
-    const [lossBytesMax, stepBytes] = [4 * 2 ** 20, 6_000_000];
+    const lossBytesMax = 4 * 2 ** 20;
+    const stepBytes = 6_000_000;
     const content = noise(large, (powerCuts + 1) * (stepBytes + 3_000_000));
     const image = await makeImage([shellLayer(), [file("large", content)]]);
     await mirror.upload(image, `library/${large}:1`);

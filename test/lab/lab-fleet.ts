@@ -28,7 +28,8 @@ export async function startFleet(
 
   const token = await createToken(lab, founder);
   // Voters are admitted one at a time; other boards need not wait for one another.
-  const [voters, rest] = [others.filter(({ voter }) => voter), others.filter(({ voter }) => !voter)];
+  const voters = others.filter(({ voter }) => voter);
+  const rest = others.filter(({ voter }) => !voter);
   for (const board of voters) await joinFleet(lab, founder, board, token, say);
   await Promise.all(rest.map((board) => joinFleet(lab, founder, board, token, say)));
 }

@@ -25,7 +25,8 @@ export const serverOf = ({ address }: LabBoard): string => `https://${address}:6
  */
 export function writeLabKubeconfig(lab: LabRecord, issued: string): void {
   const { clusters, users } = kubeconfigSchema.parse(parse(readFileSync(issued, "utf8")));
-  const [cluster, user] = [clusters[0]?.cluster, users[0]];
+  const cluster = clusters[0]?.cluster;
+  const user = users[0];
   const voters = lab.boards.filter((board) => board.voter);
   const kubeconfig = {
     apiVersion: "v1",

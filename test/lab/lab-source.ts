@@ -17,12 +17,16 @@ export async function addLabSource(lab: Lab, files: FileChanges): Promise<GitSer
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
     { apiVersion: "v1", kind: "Secret", metadata, stringData: server.secret },
     {
-      ...{ apiVersion: "rbac.authorization.k8s.io/v1", kind: "RoleBinding", metadata },
+      apiVersion: "rbac.authorization.k8s.io/v1",
+      kind: "RoleBinding",
+      metadata,
       roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "edit" },
       subjects: [{ kind: "ServiceAccount", name: "git", namespace: "default" }],
     },
     {
-      ...{ apiVersion: "bramble.io/v1", kind: "ManifestSource", metadata },
+      apiVersion: "bramble.io/v1",
+      kind: "ManifestSource",
+      metadata,
       spec: { git, serviceAccountName: "git", intervalSeconds: sourceIntervalSeconds },
     },
   ];

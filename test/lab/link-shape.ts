@@ -20,7 +20,9 @@ const program = join(import.meta.dirname, "link-shaper.py");
 /** Replaces whatever shape the link has. Throws `UsageError` where Python is missing. */
 export async function shapeLink(lab: LabRecord, board: LabBoard, shape: LinkShape): Promise<void> {
   await straightenLink(lab, board);
-  const [port, outer, loose] = [board.name, lanEnd(board.name), looseEnd(board.name)];
+  const port = board.name;
+  const outer = lanEnd(board.name);
+  const loose = looseEnd(board.name);
   await inLan(lab, [
     `link add ${outer} type veth peer name ${loose}`,
     `link set ${loose} up`,

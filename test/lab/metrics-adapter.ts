@@ -14,7 +14,9 @@ const options = {
   requestCert: true,
 };
 const kinds = {
-  ...{ kind: "APIResourceList", apiVersion: "v1", groupVersion: group },
+  kind: "APIResourceList",
+  apiVersion: "v1",
+  groupVersion: group,
   resources: [
     { name: "services/waiting", singularName: "", namespaced: true, kind: "MetricValueList", verbs: ["get"] },
   ],

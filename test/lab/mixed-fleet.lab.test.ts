@@ -24,7 +24,8 @@ const sample = join(import.meta.dirname, "../../config/samples/hello-daemonset.y
 const configMaps = "/api/v1/namespaces/default/configmaps";
 const policy = "apiVersion: bramble.io/v1\nkind: RolloutPolicy\nmetadata: {name: careful}\nspec: {}\n";
 const copiedClaim = JSON.stringify({
-  ...{ apiVersion: "v1", kind: "PersistentVolumeClaim" },
+  apiVersion: "v1",
+  kind: "PersistentVolumeClaim",
   metadata: { name: "data", annotations: { "bramble.io/copies": "1" } },
   spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } },
 });

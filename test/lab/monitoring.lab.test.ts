@@ -46,15 +46,21 @@ function template(app: string, script: string, container: object = {}, spec: obj
 }
 const onBoard = (board: string) => ({ "kubernetes.io/hostname": board });
 const deployment = (...[app, ...rest]: Parameters<typeof template>) => ({
-  ...{ apiVersion: "apps/v1", kind: "Deployment", metadata: { name: app } },
+  apiVersion: "apps/v1",
+  kind: "Deployment",
+  metadata: { name: app },
   spec: { strategy: { type: "Recreate" }, selector: { matchLabels: { app } }, template: template(app, ...rest) },
 });
 const service = (name: string, app: string, type = "ClusterIP") => ({
-  ...{ apiVersion: "v1", kind: "Service", metadata: { name } },
+  apiVersion: "v1",
+  kind: "Service",
+  metadata: { name },
   spec: { type, selector: { app }, ports: [{ port: 80, targetPort: 8080 }] },
 });
 const backup = (script: string) => ({
-  ...{ apiVersion: "batch/v1", kind: "CronJob", metadata: { name: "backup" } },
+  apiVersion: "batch/v1",
+  kind: "CronJob",
+  metadata: { name: "backup" },
   spec: {
     schedule: "0 0 1 1 *",
     jobTemplate: { spec: { backoffLimit: 0, template: template("backup", script, {}, { restartPolicy: "Never" }) } },
@@ -348,10 +354,8 @@ describe("a fleet that loses boards", { tags: "first-try" }, () => {
     };
     const isTold = (status: string) => (each: string) => alertsOf(`service.default.${each}`, status).length > 0;
     for (let round = 0; round < changes; round += 1) {
-      const [fresh, earlier] = [
-        names.slice(2 * round, 2 * round + 2),
-        names.slice(Math.max(0, 2 * round - 2), 2 * round),
-      ];
+      const fresh = names.slice(2 * round, 2 * round + 2);
+      const earlier = names.slice(Math.max(0, 2 * round - 2), 2 * round);
       await apply(...fresh.map((each) => service(each, "none")));
       if (earlier.length > 0) await lab.kubectl(["delete", "service", ...earlier]);
       // In turns before the problem shows, while it is about to become an alert, and as that is sent.

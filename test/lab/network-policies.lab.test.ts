@@ -158,8 +158,12 @@ function casesOf(table: string, role: "server" | "client"): readonly Case[] {
       protocols.map((protocol) => {
         const [from, to] = role === "server" ? [other, pod] : [pod, other];
         return {
-          ...{ from, to: addresses[to] ?? "", port: Number(port), protocol },
-          ...{ text: `${from} → ${to}:${port}/${protocol}`, isAllowed: marks[index] === "x" },
+          from,
+          to: addresses[to] ?? "",
+          port: Number(port),
+          protocol,
+          text: `${from} → ${to}:${port}/${protocol}`,
+          isAllowed: marks[index] === "x",
         };
       }),
     );

@@ -78,7 +78,8 @@ beforeAll(async () => {
 afterAll(() => removeLab(name));
 
 it("a crashing version reaches only the first stage, whose board runs the old one again within 90 s", async () => {
-  const [others, before] = [await podsOfOthers(), await perPod("metadata.uid")];
+  const others = await podsOfOthers();
+  const before = await perPod("metadata.uid");
   const startMs = performance.now();
   await applyVersion("echo no sensor at /dev/i2c-9; exit 3");
   await expect.poll(() => perPod("metadata.uid"), patiently).not.toBe(before);

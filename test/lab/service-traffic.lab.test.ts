@@ -37,7 +37,9 @@ const web = {
           spec: {
             containers: [
               {
-                ...{ name: "web", image: "bramble/hello:1", command: ["sh", "-c", server] },
+                name: "web",
+                image: "bramble/hello:1",
+                command: ["sh", "-c", server],
                 readinessProbe: { httpGet: { port: 8080, path: "/" }, periodSeconds: 1 },
               },
             ],
@@ -46,11 +48,15 @@ const web = {
       },
     },
     {
-      ...{ apiVersion: "v1", kind: "Service", metadata: { name: "web" } },
+      apiVersion: "v1",
+      kind: "Service",
+      metadata: { name: "web" },
       spec: { selector: { app: "web" }, ports: [{ port: 80, targetPort: 8080 }] },
     },
     {
-      ...{ apiVersion: "v1", kind: "Service", metadata: { name: "sticky" } },
+      apiVersion: "v1",
+      kind: "Service",
+      metadata: { name: "sticky" },
       spec: { selector: { app: "web" }, sessionAffinity: "ClientIP", ports: [{ port: 80, targetPort: 8080 }] },
     },
   ],
@@ -66,13 +72,17 @@ function client(of: string, board: string, host: string) {
   };
   const command = ["/node/node", "/client/steady-client.ts", `http://${host}/`, `${requestsASecond}`];
   const volumeMounts = Object.entries(mounts).map(([volume, { mountPath }]) => ({
-    ...{ name: volume, mountPath },
+    name: volume,
+    mountPath,
     readOnly: true,
   }));
   return {
-    ...{ apiVersion: "v1", kind: "Pod", metadata: { name: of } },
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: of },
     spec: {
-      ...{ nodeName: board, terminationGracePeriodSeconds: 1 },
+      nodeName: board,
+      terminationGracePeriodSeconds: 1,
       containers: [{ name: "client", image: "bramble/hello:1", command, volumeMounts }],
       volumes: Object.entries(mounts).map(([volume, { hostPath }]) => ({ name: volume, hostPath: { path: hostPath } })),
     },

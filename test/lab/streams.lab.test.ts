@@ -20,23 +20,31 @@ const pods = {
   kind: "List",
   items: [
     {
-      ...{ apiVersion: "v1", kind: "Pod", metadata: { name: "web", labels: { app: "web" } } },
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name: "web", labels: { app: "web" } },
       spec: { nodeName: "b4", containers: [{ name: "main", image, imagePullPolicy: "IfNotPresent" }] },
     },
     {
-      ...{ apiVersion: "v1", kind: "Pod", metadata: { name: "counter" } },
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name: "counter" },
       spec: {
         nodeName: "b4",
         containers: [
           {
-            ...{ name: "main", image, imagePullPolicy: "IfNotPresent" },
+            name: "main",
+            image,
+            imagePullPolicy: "IfNotPresent",
             command: ["sh", "-c", "i=0; while true; do i=$((i+1)); echo line $i; sleep 1; done"],
           },
         ],
       },
     },
     {
-      ...{ apiVersion: "v1", kind: "Service", metadata: { name: "web" } },
+      apiVersion: "v1",
+      kind: "Service",
+      metadata: { name: "web" },
       spec: { selector: { app: "web" }, ports: [{ port: 80, targetPort: 8080 }] },
     },
   ],

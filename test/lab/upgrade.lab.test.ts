@@ -91,7 +91,8 @@ it("the first board undoes a program that does not start, and no second board ge
 });
 
 it("upgrades the boards that are there, the leader last, and restarts no container", async () => {
-  const [good, leader] = [await makeRelease("1.1.0"), await leaderOf(lab)];
+  const good = await makeRelease("1.1.0");
+  const leader = await leaderOf(lab);
   await lab.unplug("b5");
   await lab.kubectl(["wait", "node/b5", "--for=condition=Ready=Unknown", "--timeout=25s"]);
   expect(await bramble(`upgrade --to ${good} --dry-run`)).toMatch(/b5 .* upgrade when it returns/);

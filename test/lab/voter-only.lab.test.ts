@@ -131,7 +131,8 @@ describe("two boards and the third voter", () => {
   /** Cuts the power while a client writes; resolves with the time until a write that began after the cut is acknowledged. */
   async function lose(lost: string, writer: string): Promise<number> {
     await waitUntil("a write is taken", 30_000, () => write(writer));
-    const [cutMs, underWay] = [performance.now(), write(writer)];
+    const cutMs = performance.now();
+    const underWay = write(writer);
     await lab.unplug(lost);
     const killed = lab.kill(lost);
     await waitUntil("writes resume", 30_000, () => write(writer), 10);
@@ -198,7 +199,8 @@ describe("the end of a voter-only machine", { tags: ["long"] }, () => {
 
 /** The add-on of `tutorial-autoscaling.txt`. */
 async function addApiOfPod(): Promise<void> {
-  const [key, certificate] = [join(labDirectory(name), "queue.key"), join(labDirectory(name), "queue.crt")];
+  const key = join(labDirectory(name), "queue.key");
+  const certificate = join(labDirectory(name), "queue.crt");
   const request = "req -x509 -newkey rsa:2048 -nodes -subj /CN=queue -addext subjectAltName=DNS:queue.default.svc";
   await runCommand(["openssl", ...request.split(" "), "-keyout", key, "-out", certificate]);
   await lab.kubectl(["create", "secret", "tls", "queue", `--cert=${certificate}`, `--key=${key}`]);

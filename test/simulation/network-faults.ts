@@ -22,7 +22,8 @@ export function isolate(fleet: Fleet, alone: SimulatedVoter | undefined): void {
 }
 
 function separate(fleet: Fleet, isHere: (voter: SimulatedVoter) => boolean): void {
-  const [here, there] = [fleet.voters.filter(isHere), fleet.voters.filter((voter) => !isHere(voter))];
+  const here = fleet.voters.filter(isHere);
+  const there = fleet.voters.filter((voter) => !isHere(voter));
   for (const a of here) {
     for (const b of there) cutPair(fleet, a, b);
   }

@@ -54,7 +54,8 @@ describe("a fleet under faults", () => {
   });
 
   it("does the same again for the same seed", async () => {
-    const [first, second] = [await simulate(7), await simulate(7)];
+    const first = await simulate(7);
+    const second = await simulate(7);
     expect(second).toEqual(first);
   });
 });

@@ -4,7 +4,8 @@ import { createServer } from "node:net";
 import { hasErrorCode } from "../../src/lib/errors.ts";
 
 /** Below NodePorts and the kernel's ephemeral ports, which any connection could take before a test listens. */
-const [portMin, portEnd] = [20_000, 30_000];
+const portMin = 20_000;
+const portEnd = 30_000;
 
 /** Ports of the loopback that nobody listens on now. */
 export async function freePorts(count: number, address?: string): Promise<number[]> {

@@ -5,7 +5,8 @@ import { outageMs } from "../lab/requests-from-pod.ts";
 const requests = (text: string) => Array.from(text, (sign, at) => ({ sentMs: at * 80, answered: sign !== "x" }));
 
 it("an outage lasts from the first failed request to the last one before many are answered", () => {
-  const [few, many] = [".".repeat(20), ".".repeat(30)];
+  const few = ".".repeat(20);
+  const many = ".".repeat(30);
   expect(outageMs(requests(many))).toBe(0);
   expect(outageMs(requests(`${many}x..x${few}x${many}`))).toBe(24 * 80);
   expect(outageMs(requests(`x..x${many}x`))).toBe(3 * 80);

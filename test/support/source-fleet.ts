@@ -66,7 +66,13 @@ export async function openSourceFleet() {
   const items = async (path: string): Promise<Loose[]> => (await api.get(path)).body.items;
 
   return {
-    ...{ api, home, directory, state, create, bind, deployer },
+    api,
+    home,
+    directory,
+    state,
+    create,
+    bind,
+    deployer,
     addSource: (spec: object, name = "fleet") =>
       create(sourcesPath, { metadata: { name }, spec: { serviceAccountName: "deployer", ...spec } }),
     change: (patch: object) => api.send("PATCH", `${sourcesPath}/fleet`, patch, mergePatch),

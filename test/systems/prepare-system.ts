@@ -46,7 +46,9 @@ export async function prepareSystem(system: System): Promise<PreparedSystem> {
     busybox: at("busybox"),
     key: at("key"),
   };
-  const [root, stamp, log] = [at("root"), at("made-from"), at("log")];
+  const root = at("root");
+  const stamp = at("made-from");
+  const log = at("log");
   const init = join(import.meta.dirname, "init");
   const command = bootstrapCommand(system, root);
   const files = settingsOf(system);

@@ -27,7 +27,8 @@ export class SliceInventory {
 
   /** The index of the first line that does not sort before `line`. */
   #placeOf(line: string): number {
-    let [low, high] = [0, this.#lines.length];
+    let low = 0;
+    let high = this.#lines.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if ((this.#lines[middle] ?? "") < line) low = middle + 1;

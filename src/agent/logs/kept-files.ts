@@ -70,7 +70,14 @@ function parsePath(root: string, path: string): KeptFile | undefined {
   const [, container, run = "", start, end, code] = /^([^_]+)_(\w{12})_(\d+)_(\d+)_(-?\d*)_[01]\.log$/.exec(file) ?? [];
   if (container === undefined) return undefined;
   return {
-    ...{ path, namespace, owner: { resource, name }, pod, container, run, startMs: Number(start), endMs: Number(end) },
+    path,
+    namespace,
+    owner: { resource, name },
+    pod,
+    container,
+    run,
+    startMs: Number(start),
+    endMs: Number(end),
     ...(code !== "" && { exitCode: Number(code) }),
   };
 }

@@ -29,7 +29,15 @@ export function loggedContainer(container: RuntimeContainer): LoggedContainer | 
   const areNames = [namespace, pod, podUid, name, attempt, resource, owner].every((text) => fileName.test(text));
   if (!areNames || startMs === undefined) return undefined;
   return {
-    ...{ id, run: id.slice(0, 12), namespace, pod, podUid, container: name, attempt, logFile, startMs },
+    id,
+    run: id.slice(0, 12),
+    namespace,
+    pod,
+    podUid,
+    container: name,
+    attempt,
+    logFile,
+    startMs,
     owner: { resource, name: owner },
     ...(state === "exited" && { endMs: finishedAtMs ?? startMs, exitCode }),
   };

@@ -2,7 +2,10 @@ import { expect, it } from "vitest";
 import { beyondBudget } from "./plan.ts";
 
 const file = (name: string, bytes: number, keptMs: number, resource = "deployments") => ({
-  ...{ namespace: "shop", owner: { resource, name }, bytes, keptMs },
+  namespace: "shop",
+  owner: { resource, name },
+  bytes,
+  keptMs,
 });
 const dropped = (files: readonly ReturnType<typeof file>[], bytesMax: number) =>
   beyondBudget(files, { bytesMax, ageMsMax: 100 }, 100).map(({ owner, keptMs }) => `${owner.name} ${keptMs}`);

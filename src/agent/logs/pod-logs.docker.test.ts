@@ -44,7 +44,10 @@ afterEach(async () => {
 
 function startLogs(budget: Partial<PodLogsOptions["budget"]> = {}): PodLogs {
   started = new PodLogs({
-    ...{ ...partContext(systemClock), runtime: engine, linkDirectory, findKeptDirectory: async () => kept },
+    ...partContext(systemClock),
+    runtime: engine,
+    linkDirectory,
+    findKeptDirectory: async () => kept,
     budget: { bytesMax: 100_000_000, ageMsMax: 3_600_000, ...budget },
   });
   return started;
@@ -52,16 +55,23 @@ function startLogs(budget: Partial<PodLogsOptions["budget"]> = {}): PodLogs {
 
 /** The pod `web-1` belongs to the Deployment `web`. */
 const labelsOf = (pod: string) => ({
-  ...{ [label.namespace]: "home", [label.pod]: pod, [label.uid]: `uid-${pod}` },
-  ...{ [label.container]: "main", [label.attempt]: "0", [label.workload]: `deployments/${pod.split("-")[0]}` },
+  [label.namespace]: "home",
+  [label.pod]: pod,
+  [label.uid]: `uid-${pod}`,
+  [label.container]: "main",
+  [label.attempt]: "0",
+  [label.workload]: `deployments/${pod.split("-")[0]}`,
 });
 
 const exited = (id: string) => eventually("it exits", async () => (await engine.inspect(id))?.state === "exited");
 
 async function run({ runtime }: Pick<PodLogs, "runtime">, pod: string, script: string): Promise<string> {
   const id = await runtime.create({
-    ...{ ...plainContainer, name: pod, image },
-    ...{ labels: labelsOf(pod), command: ["sh", "-c", script] },
+    ...plainContainer,
+    name: pod,
+    image,
+    labels: labelsOf(pod),
+    command: ["sh", "-c", script],
   });
   await runtime.start(id);
   await exited(id);
@@ -120,7 +130,9 @@ it.each([
 
 it.runIf(engine.engine === "docker")("tells a log that the engine refuses from one that is gone", async () => {
   const { id } = await loadDockerode(socketPath).createContainer({
-    ...{ Image: image, Cmd: ["echo", "hello"], Labels: labelsOf("web-1") },
+    Image: image,
+    Cmd: ["echo", "hello"],
+    Labels: labelsOf("web-1"),
     HostConfig: { NetworkMode: "none", LogConfig: { Type: "none", Config: {} } },
   });
   await engine.start(id);
@@ -141,7 +153,11 @@ it.each([
   await run(startLogs(), "web-1", "echo hello");
   await expect.poll(() => links("containers")).toHaveLength(1);
   const id = await engine.create({
-    ...{ ...plainContainer, name: "collector", image, labels: { [label.uid]: "collector" }, command: ["sleep", "60"] },
+    ...plainContainer,
+    name: "collector",
+    image,
+    labels: { [label.uid]: "collector" },
+    command: ["sleep", "60"],
     mounts: [linkDirectory, files].map((source) => ({ source, target: source, readOnly: true })),
   });
   await engine.start(id);
@@ -153,7 +169,9 @@ it.each([
 it.runIf(engine.engine === "docker")("copies the log of a container that an earlier release has made", async () => {
   const { [label.workload]: _, ...labels } = labelsOf("web-1");
   const container = await loadDockerode(socketPath).createContainer({
-    ...{ Image: image, Cmd: ["echo", "from before"], Labels: labels },
+    Image: image,
+    Cmd: ["echo", "from before"],
+    Labels: labels,
     HostConfig: { NetworkMode: "none", LogConfig: { Type: "local", Config: {} } },
   });
   await engine.start(container.id);
@@ -205,8 +223,11 @@ it("catches up with containers that came and went while it did not run", async (
   await before.stop();
   await engine.remove(gone);
   const id = await engine.create({
-    ...{ ...plainContainer, name: "web-2", image },
-    ...{ labels: labelsOf("web-2"), command: ["echo", "two"] },
+    ...plainContainer,
+    name: "web-2",
+    image,
+    labels: labelsOf("web-2"),
+    command: ["echo", "two"],
   });
   await engine.start(id);
   startLogs();

@@ -163,7 +163,8 @@ export class PodLogs {
     }
     // Containers of an earlier release have a format that only the engine reads.
     const { asJsonLog } = await import("./log-file.ts");
-    const [path, all] = [pathOf(1), { follow: false, timestamps: true, tailLines: undefined, sinceMs: undefined }];
+    const path = pathOf(1);
+    const all = { follow: false, timestamps: true, tailLines: undefined, sinceMs: undefined };
     await makeDirectories(dirname(path), 0o700);
     const file = createWriteStream(path, { mode: 0o600 });
     await pipeline(asJsonLog(this.#options.runtime.logs(id, all, AbortSignal.timeout(copyMsMax))), file);

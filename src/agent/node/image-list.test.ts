@@ -5,7 +5,12 @@ import type { StoredImage } from "../ports.ts";
 import { ImageList, type NodeImages, nodeImages } from "./image-list.ts";
 
 const stored = (sizeBytes: number, ...names: string[]): StoredImage => ({
-  ...{ id: names.join(), names, sizeBytes, isUsed: false, isFromRegistry: true, taggedAtMs: 0 },
+  id: names.join(),
+  names,
+  sizeBytes,
+  isUsed: false,
+  isFromRegistry: true,
+  taggedAtMs: 0,
 });
 
 it("names the largest images, and none without a name", () => {

@@ -51,7 +51,10 @@ export async function ensurePodImage(
   using download = context.downloads.begin(pod, container.name, reference);
   let firstBytes: number | undefined;
   const requestFor = (build: ImageBuild | undefined): ImageRequest => ({
-    ...{ reference, build, credentials, makeSpace },
+    reference,
+    build,
+    credentials,
+    makeSpace,
     onProgress(progress) {
       download.progress(progress);
       // The first report counts what earlier attempts have left.
@@ -65,7 +68,11 @@ export async function ensurePodImage(
     },
   });
   const local = await ensureImage(container, runtime, {
-    ...{ signal, credentials, arch, isRestart, makeSpace: () => makeSpace(0) },
+    signal,
+    credentials,
+    arch,
+    isRestart,
+    makeSpace: () => makeSpace(0),
     chooseBuild: (named) => chooseBuild(pod, { image: reference, policy }, { named, ...occasion }, context),
     beforePullAhead: ahead?.beforePull,
     fetch: fetchImage && ((build) => fetchImage(requestFor(build), signal)),

@@ -32,7 +32,8 @@ export function pullCredentials(reference: string, secrets: readonly Secret[]): 
 }
 
 function entriesOf({ metadata: { name }, data = {} }: Secret): readonly Entry[] {
-  const [config, olderConfig] = [data[".dockerconfigjson"], data[".dockercfg"]];
+  const config = data[".dockerconfigjson"];
+  const olderConfig = data[".dockercfg"];
   if (config === undefined && olderConfig === undefined) return [];
   try {
     const found =

@@ -18,7 +18,10 @@ async function failing(sparesStart: boolean, ranSeconds = 0): Promise<{ verdicts
   const verdicts: number[] = [];
   const failures: number[] = [];
   const stop = startProbeLoop({
-    ...{ probe, clock, sparesStart, ranMs: ranSeconds * 1_000 },
+    probe,
+    clock,
+    sparesStart,
+    ranMs: ranSeconds * 1_000,
     ask: async () => ({ ok: false, message: "refused" }),
     onFailure: () => failures.push(seconds()),
     onVerdict: () => verdicts.push(seconds()),

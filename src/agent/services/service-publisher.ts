@@ -39,7 +39,8 @@ export class ServicePublisher {
   fleetChanged({ upserts, removes }: FleetChange): void {
     const parsed = <T extends ApiObject>({ kind, schema }: Resource<T>) =>
       upserts.flatMap((object) => (object.kind === kind ? (schema.safeParse(object).data ?? []) : []));
-    const [services, slices] = [parsed(serviceResource), parsed(endpointSliceResource)];
+    const services = parsed(serviceResource);
+    const slices = parsed(endpointSliceResource);
     this.#pass(this.#book.setFleet({ services, slices, removes }));
     for (const [uid, left] of this.#leaving) if (this.#book.standingOf(uid) !== "offered") left();
   }

@@ -27,7 +27,11 @@ it("a server that cannot be reached is reported once, whatever the network says 
   };
   const problems: string[] = [];
   const pods = new StaticPods({
-    ...{ node: "b1", dataDir, clock, log: silentLogger, sources: [source] },
+    node: "b1",
+    dataDir,
+    clock,
+    log: silentLogger,
+    sources: [source],
     onProblem: (problem) => problems.push(problem),
     onChange() {},
   });

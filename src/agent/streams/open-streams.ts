@@ -41,7 +41,10 @@ interface BoardPods {
 export function openStreams(options: StreamOptions, pods: BoardPods): () => void {
   const { archiver, address: hostAddress } = options;
   const handle = serveStreams({
-    ...{ ...options, hostAddress, usage: new UsageMeter(options), slice: () => pods.slice },
+    ...options,
+    hostAddress,
+    usage: new UsageMeter(options),
+    slice: () => pods.slice,
     ...(archiver !== undefined && { copies: openVolumeCopies(options, archiver, pods) }),
   });
   const acceptor = new StreamAcceptor({ ...options, handle });

@@ -56,7 +56,8 @@ async function* readRun(
   const isMeant = (each: BoardRun) => each.run === run && each.pod === pod;
   const options = { follow: false, timestamps, tailLines, sinceMs };
   const container = (await presentRuns(context, `${label.pod}=${pod}`, namespace)).find(isMeant);
-  let [hasLines, refusal] = [false, ""];
+  let hasLines = false;
+  let refusal = "";
   try {
     for await (const bytes of container === undefined ? [] : context.runtime.logs(container.id, options, signal)) {
       hasLines = true;

@@ -22,7 +22,8 @@ export function fillVolume(
   archiver: Archiver,
   signal: AbortSignal,
 ): Promise<void> {
-  const [incoming, complete] = [besides(directory, incomingPrefix), besides(directory, ".filling-")];
+  const incoming = besides(directory, incomingPrefix);
+  const complete = besides(directory, ".filling-");
   return fillings.run(directory, async () => {
     try {
       if (!(await isThere(complete))) {

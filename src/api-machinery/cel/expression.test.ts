@@ -3,7 +3,12 @@ import { celValue, compileExpression, optionalValue } from "./expression.ts";
 import { CostError } from "./metered.ts";
 
 const self = {
-  ...{ name: "web", replicas: 3, ratio: 1.5, ports: [80, 443], image: "registry.example.com/web:1", empty: null },
+  name: "web",
+  replicas: 3,
+  ratio: 1.5,
+  ports: [80, 443],
+  image: "registry.example.com/web:1",
+  empty: null,
   labels: { app: "web", "a.b/c": "d" },
   memory: "1Gi",
 };

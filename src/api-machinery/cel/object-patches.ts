@@ -37,7 +37,8 @@ export function applyTypedObject(object: object, value: unknown, { schema }: Pic
 /** The paths of lists and maps that merge as a whole and that the object has already, with another content. */
 function replacedWholes(live: unknown, applied: unknown, type: FieldType, path: readonly string[]): string[] {
   if (live === undefined || live === null || typeof applied !== "object" || applied === null) return [];
-  const [old, now] = [divide(live, type), divide(applied, type)];
+  const old = divide(live, type);
+  const now = divide(applied, type);
   if (old === undefined || now === undefined) return sameJson(live, applied) ? [] : [pathText(path)];
   return Array.from(now).flatMap(([element, part]) =>
     replacedWholes(old.get(element)?.value, part.value, part.type, [...path, element]),

@@ -6,11 +6,15 @@ import { checkRules } from "./object-rules.ts";
 type Rule = NonNullable<StructuralSchema["x-kubernetes-validations"]>[number];
 
 const box = (own: object, metadata: object = {}): ApiObject => ({
-  ...{ apiVersion: "example.com/v1", kind: "Box", metadata: { name: "b", ...metadata } },
+  apiVersion: "example.com/v1",
+  kind: "Box",
+  metadata: { name: "b", ...metadata },
   ...own,
 });
 const kind = (properties: Record<string, StructuralSchema>, rules: Rule[] = []): StructuralSchema => ({
-  ...{ type: "object", properties, "x-kubernetes-validations": rules },
+  type: "object",
+  properties,
+  "x-kubernetes-validations": rules,
 });
 const integer: StructuralSchema = { type: "integer" };
 
@@ -33,7 +37,8 @@ describe("the rules of a kind", () => {
 
   it("compare the elements of long lists by their keys", () => {
     const items: StructuralSchema = {
-      ...{ type: "object", properties: { name: { type: "string" }, size: integer } },
+      type: "object",
+      properties: { name: { type: "string" }, size: integer },
       "x-kubernetes-validations": [{ rule: "self.size >= oldSelf.size" }],
     };
     const list = { type: "array", items, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"] };
@@ -60,7 +65,8 @@ describe("the rules of a kind", () => {
   it("share one limit, also where they fail, and then refuse the object", () => {
     const rule = "self.all(a, self.all(b, true)) && self[0].missing == 1";
     const lists: StructuralSchema = {
-      ...{ type: "array", items: { type: "array", items: integer, "x-kubernetes-validations": [{ rule }] } },
+      type: "array",
+      items: { type: "array", items: integer, "x-kubernetes-validations": [{ rule }] },
     };
     const numbers = Array.from({ length: 200 }, (_, at) => at);
     const object = box({ lists: Array.from({ length: 100 }, () => numbers) });

@@ -56,7 +56,8 @@ function allTokens(text: string, lines: LineCounter): Iterable<CST.Token> {
 function* limitedTokens(text: string, lines: LineCounter): Iterable<CST.Token> {
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
-  let [count, line] = [0, 1];
+  let count = 0;
+  let line = 1;
   for (const lexeme of new Lexer().lex(text)) {
     if (++count > tokensMax)
       throw new UnreadableTextError(

@@ -7,7 +7,10 @@ function established(conversion: object, ...versions: readonly object[]) {
   return parseOrRefuse(customResourceDefinitionResource, {
     metadata: { name: "dogs.example.com" },
     spec: {
-      ...{ group: "example.com", scope: "Namespaced", names: { plural: "dogs", kind: "Dog" }, conversion },
+      group: "example.com",
+      scope: "Namespaced",
+      names: { plural: "dogs", kind: "Dog" },
+      conversion,
       versions: versions.map((version) => ({
         served: true,
         schema: { openAPIV3Schema: { type: "object" } },
@@ -25,10 +28,8 @@ it("a kind is served although its definition has unreadable rules, which earlier
 
 it("controllers read a kind in its stored version, which needs no webhook", () => {
   const webhook = { clientConfig: { url: "https://dogs.example.com/" }, conversionReviewVersions: ["v1"] };
-  const [older, newer] = [
-    { name: "v1", storage: false },
-    { name: "v2", storage: true },
-  ];
+  const older = { name: "v1", storage: false };
+  const newer = { name: "v2", storage: true };
   for (const conversion of [{ strategy: "Webhook", webhook }, { strategy: "None" }])
     expect(mainResource(established(conversion, older, newer))?.version).toBe("v2");
   expect(mainResource(established({ strategy: "None" }, older, { ...newer, served: false }))?.version).toBe("v1");

@@ -10,7 +10,11 @@ import type { AnyResource } from "../resource.ts";
 export function foreignResource(group: string, version: string, listed: ListedResource): AnyResource {
   const { name: plural, kind, namespaced, verbs } = listed;
   const resource = defineResource<ApiObject>({
-    ...{ group, version, plural, kind, namespaced },
+    group,
+    version,
+    plural,
+    kind,
+    namespaced,
     schema: z.looseObject({ ...typeMeta(`${group}/${version}`, kind), metadata: objectMetaSchema }),
     columns: [],
   });

@@ -17,7 +17,11 @@ export const bindingSchema = define(
 export type Binding = z.infer<typeof bindingSchema>;
 
 export const bindingResource: Resource<Binding> = defineResource<Binding>({
-  ...{ group: "", version: "v1", kind: "Binding", plural: "bindings", namespaced: true },
+  group: "",
+  version: "v1",
+  kind: "Binding",
+  plural: "bindings",
+  namespaced: true,
   schema: bindingSchema,
   backing: "binding",
   columns: [nameColumn],

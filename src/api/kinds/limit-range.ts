@@ -110,7 +110,8 @@ function validateSubmittedItem(item: LimitRangeItem, path: string): Cause[] {
     Object.keys(item[field] ?? {}).flatMap((name) => validateText(name, labelKey, `${path}.${field}[${name}]`)),
   );
   const ratios = Object.entries(item.maxLimitRequestRatio ?? {}).flatMap(([name, ratio]) => {
-    const [min, max] = [ownValue(item.min, name), ownValue(item.max, name)];
+    const min = ownValue(item.min, name);
+    const max = ownValue(item.max, name);
     if (min === undefined || max === undefined) return [];
     if (quantityMilliValue(ratio) * quantityMilliValue(min) <= quantityMilliValue(max) * 1000) return [];
     const detail = `ratio ${ratio} is greater than max/min = ${max}/${min}`;

@@ -25,7 +25,8 @@ describe("a workload of an older version", () => {
     ["apps/v1alpha1", "PetSet", "StatefulSet"],
   ])("%s %s selects what its template makes", (apiVersion, kind, today) => {
     expect(stored(apiVersion, kind, { metadata, spec: { template } })).toMatchObject({
-      ...{ apiVersion: "apps/v1", kind: today },
+      apiVersion: "apps/v1",
+      kind: today,
       spec: { selector: { matchLabels: labels } },
     });
   });
@@ -65,7 +66,8 @@ describe("an Ingress with serviceName and servicePort", () => {
     const backend = { serviceName: "kubia-nodeport", servicePort: 80 };
     const path = { path: "/", pathType: "ImplementationSpecific" };
     expect(stored(apiVersion, "Ingress", { metadata, spec: { backend, rules } })).toMatchObject({
-      ...{ apiVersion: "networking.k8s.io/v1", kind: "Ingress" },
+      apiVersion: "networking.k8s.io/v1",
+      kind: "Ingress",
       spec: {
         defaultBackend: service({ number: 80 }),
         rules: [

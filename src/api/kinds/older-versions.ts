@@ -33,58 +33,84 @@ import { priorityClassResource } from "./scheduling/priority-class.ts";
 import { storageClassResource } from "./storage/storage-class.ts";
 
 const extensions: OlderVersion = {
-  ...{ group: "extensions", version: "v1beta1", prefix: "io.k8s.api.extensions.v1beta1" },
+  group: "extensions",
+  version: "v1beta1",
+  prefix: "io.k8s.api.extensions.v1beta1",
   deprecated: { since: 8, removed: 16 },
 };
 const firstApps: OlderVersion = {
-  ...{ group: "apps", version: "v1beta1", prefix: "io.k8s.api.apps.v1beta1" },
+  group: "apps",
+  version: "v1beta1",
+  prefix: "io.k8s.api.apps.v1beta1",
   deprecated: { since: 8, removed: 16 },
 };
 const secondApps: OlderVersion = {
-  ...{ group: "apps", version: "v1beta2", prefix: "io.k8s.api.apps.v1beta2" },
+  group: "apps",
+  version: "v1beta2",
+  prefix: "io.k8s.api.apps.v1beta2",
   deprecated: { since: 9, removed: 16 },
 };
 /** StatefulSets under their first name. */
 const petSets: OlderVersion = {
-  ...{ group: "apps", version: "v1alpha1", prefix: "io.k8s.api.apps.v1alpha1" },
-  ...{ kind: "PetSet", plural: "petsets" },
+  group: "apps",
+  version: "v1alpha1",
+  prefix: "io.k8s.api.apps.v1alpha1",
+  kind: "PetSet",
+  plural: "petsets",
   deprecated: { since: 5, removed: 5 },
 };
 const networking: OlderVersion = {
-  ...{ group: "networking.k8s.io", version: "v1beta1", prefix: "io.k8s.api.networking.v1beta1" },
+  group: "networking.k8s.io",
+  version: "v1beta1",
+  prefix: "io.k8s.api.networking.v1beta1",
   deprecated: { since: 19, removed: 22 },
 };
 const rbac: OlderVersion = {
-  ...{ group: "rbac.authorization.k8s.io", version: "v1beta1", prefix: "io.k8s.api.rbac.v1beta1" },
+  group: "rbac.authorization.k8s.io",
+  version: "v1beta1",
+  prefix: "io.k8s.api.rbac.v1beta1",
   deprecated: { since: 17, removed: 22 },
 };
 const storage: OlderVersion = {
-  ...{ group: "storage.k8s.io", version: "v1beta1", prefix: "io.k8s.api.storage.v1beta1" },
+  group: "storage.k8s.io",
+  version: "v1beta1",
+  prefix: "io.k8s.api.storage.v1beta1",
   deprecated: { since: 19, removed: 22 },
 };
 const scheduling: OlderVersion = {
-  ...{ group: "scheduling.k8s.io", version: "v1beta1", prefix: "io.k8s.api.scheduling.v1beta1" },
+  group: "scheduling.k8s.io",
+  version: "v1beta1",
+  prefix: "io.k8s.api.scheduling.v1beta1",
   deprecated: { since: 14, removed: 22 },
 };
 const coordination: OlderVersion = {
-  ...{ group: "coordination.k8s.io", version: "v1beta1", prefix: "io.k8s.api.coordination.v1beta1" },
+  group: "coordination.k8s.io",
+  version: "v1beta1",
+  prefix: "io.k8s.api.coordination.v1beta1",
   deprecated: { since: 19, removed: 22 },
 };
 const node: OlderVersion = {
-  ...{ group: "node.k8s.io", version: "v1beta1", prefix: "io.k8s.api.node.v1beta1" },
+  group: "node.k8s.io",
+  version: "v1beta1",
+  prefix: "io.k8s.api.node.v1beta1",
   deprecated: { since: 22, removed: 25 },
 };
 const apiregistration: OlderVersion = {
-  ...{ group: "apiregistration.k8s.io", version: "v1beta1" },
+  group: "apiregistration.k8s.io",
+  version: "v1beta1",
   prefix: "io.k8s.kube-aggregator.pkg.apis.apiregistration.v1beta1",
   deprecated: { since: 19, removed: 22 },
 };
 const admission: OlderVersion = {
-  ...{ group: "admissionregistration.k8s.io", version: "v1beta1", prefix: "io.k8s.api.admissionregistration.v1beta1" },
+  group: "admissionregistration.k8s.io",
+  version: "v1beta1",
+  prefix: "io.k8s.api.admissionregistration.v1beta1",
   deprecated: { since: 31, removed: 34 },
 };
 const firstAdmission: OlderVersion = {
-  ...{ ...admission, version: "v1alpha1", prefix: "io.k8s.api.admissionregistration.v1alpha1" },
+  ...admission,
+  version: "v1alpha1",
+  prefix: "io.k8s.api.admissionregistration.v1alpha1",
   deprecated: { since: 34, removed: 37 },
 };
 const selectsTemplate = true;

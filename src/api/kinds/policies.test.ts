@@ -170,7 +170,8 @@ describe("a CertificateSigningRequest", () => {
 
   it("stays what was asked", () => {
     const other = { metadata: fleet, spec: { ...spec, usages: ["server auth"] } };
-    const [current, next] = [parseOrRefuse(signing, { metadata: fleet, spec }), parseOrRefuse(signing, other)];
+    const current = parseOrRefuse(signing, { metadata: fleet, spec });
+    const next = parseOrRefuse(signing, other);
     expect(signing.prepareForUpdate(next, current)).toMatchObject({ spec: { usages: spec.usages } });
   });
 

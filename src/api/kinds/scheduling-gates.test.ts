@@ -19,7 +19,10 @@ describe("scheduling gates", () => {
   it("are the status of a new pod", () => {
     expect(created(pod, bodyOf({ schedulingGates })).status.conditions).toEqual([
       {
-        ...{ type: "PodScheduled", observedGeneration: 1, status: "False", reason: "SchedulingGated" },
+        type: "PodScheduled",
+        observedGeneration: 1,
+        status: "False",
+        reason: "SchedulingGated",
         message: "Scheduling is blocked due to non-empty scheduling gates",
       },
     ]);

@@ -33,7 +33,8 @@ function validateChange(next: Container, current: Container | undefined, path: s
   if (list === "initContainers" && !isSidecar(current))
     return [forbidden(path, "resources for non-sidecar init containers are immutable")];
   return (["limits", "requests"] as const).flatMap((kind) => {
-    const [before, after] = [current.resources[kind] ?? {}, next.resources[kind] ?? {}];
+    const before = current.resources[kind] ?? {};
+    const after = next.resources[kind] ?? {};
     const removed = Object.keys(before).filter((name) => resizable.has(name) && !Object.hasOwn(after, name));
     if (removed.length > 0) return [forbidden(`${path}.${kind}`, `resource ${kind} cannot be removed`)];
     if (sameJson(fixedPart(before), fixedPart(after))) return [];

@@ -85,7 +85,8 @@ function validateActions(
       causes.push(invalid(`${path}.${name}.terminationGracePeriodSeconds`, seconds, "must be greater than 0"));
   }
   for (const turn of ["postStart", "preStop"] as const) {
-    const [hook, at] = [container.lifecycle?.[turn], `${path}.lifecycle.${turn}`];
+    const hook = container.lifecycle?.[turn];
+    const at = `${path}.lifecycle.${turn}`;
     checkHeaders(hook, at);
     const seconds = hook?.sleep?.seconds ?? 0;
     const detail = `must be non-negative and less than terminationGracePeriodSeconds (${grace})`;

@@ -36,7 +36,10 @@ export function textOfBase64(base64: string): string {
 
 export function bytesOfBase64(base64: string): Uint8Array {
   const bytes = new Uint8Array(Math.max(0, base64ByteLength(base64)));
-  for (let [at, bits, count, place] = [0, 0, 0, 0]; place < bytes.length; at += 1) {
+  let bits = 0;
+  let count = 0;
+  let place = 0;
+  for (let at = 0; place < bytes.length; at += 1) {
     bits = ((bits << 6) | alphabet.indexOf(base64.charAt(at))) & 0xffff;
     count += 6;
     if (count < 8) continue;

@@ -54,7 +54,8 @@ describe("quantities", () => {
     expect(quantityValue("1500m")).toBe(2);
     expect(quantityMilliValue("0.25")).toBe(250);
     expect(quantityMilliValue("1n")).toBe(1);
-    const [a, b] = [parseQuantity("1Gi"), parseQuantity("1Mi")];
+    const a = parseQuantity("1Gi");
+    const b = parseQuantity("1Mi");
     expect(a && b && formatQuantity(addQuantities(a, b))).toBe("1025Mi");
   });
 

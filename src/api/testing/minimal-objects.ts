@@ -12,8 +12,10 @@ const selector = { matchLabels: labels };
 const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
 const roleRef = { kind: "ClusterRole", name: "view" };
 const webhook = {
-  ...{ name: "a.b.example.com", clientConfig: { url: "https://a.example.com/" } },
-  ...{ sideEffects: "None", admissionReviewVersions: ["v1"] },
+  name: "a.b.example.com",
+  clientConfig: { url: "https://a.example.com/" },
+  sideEffects: "None",
+  admissionReviewVersions: ["v1"],
 };
 const podRule = { operations: ["CREATE"], apiGroups: [""], apiVersions: ["v1"], resources: ["pods"] };
 const admissionPolicy = {

@@ -15,7 +15,8 @@ const namesMax = 5;
 export const respectOlderReleases: MutatingStep = (context, request) => {
   const { resource, subresource, object, oldObject } = request;
   if (subresource !== undefined || resource.isCustom === true) return object;
-  const [features, former] = [addedFeatures(object, oldObject), formerTemplates.of(object, oldObject)];
+  const features = addedFeatures(object, oldObject);
+  const former = formerTemplates.of(object, oldObject);
   if (features.length === 0 && former === undefined) return object;
   return judge(context, request, features, former);
 };

@@ -25,7 +25,8 @@ export const warnOfMissingNames: MutatingStep = ({ fleet }, { resource, subresou
   if (subresource !== undefined || resource.isCustom === true) return object;
   const added = (namesOf: (object: ApiObject) => readonly string[]) =>
     namesOf(object).filter((name) => oldObject === undefined || !namesOf(oldObject).includes(name));
-  const [labels, classes] = [added(knownLabels), added(storageClasses)];
+  const labels = added(knownLabels);
+  const classes = added(storageClasses);
   if (labels.length + classes.length === 0) return object;
   return warningsOf(fleet, labels, classes).then((warnings) => {
     for (const text of warnings) warn(text);

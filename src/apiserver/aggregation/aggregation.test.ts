@@ -69,8 +69,12 @@ await post(`${inDefault}/services`, { metadata: { name: "zoo" }, spec: { ports }
 const subsets = [{ addresses: [{ ip: "10.42.0.7" }], ports: [{ port: 8443 }] }];
 await post(`${inDefault}/endpoints`, { metadata: { name: "zoo" }, subsets });
 const spec = {
-  ...{ group: "zoo.example.com", version: "v1", groupPriorityMinimum: 2000, versionPriority: 200 },
-  ...{ service: { namespace: "default", name: "zoo" }, caBundle: extension.caBundle },
+  group: "zoo.example.com",
+  version: "v1",
+  groupPriorityMinimum: 2000,
+  versionPriority: 200,
+  service: { namespace: "default", name: "zoo" },
+  caBundle: extension.caBundle,
 };
 expect(await post(apiServices, { metadata: { name: "v1.zoo.example.com" }, spec })).toMatchObject({ status: 201 });
 
@@ -93,19 +97,21 @@ beforeEach(() => setAvailable("True"));
 describe("a request to an aggregated API", () => {
   it("reaches the extension in its caller's name, by the certificate of the front proxy", async () => {
     const headers = {
-      ...{ "content-type": "application/json", "x-remote-user": "eve", authorization: "Basic eve" },
-      ...{
-        "impersonate-user": "anna",
-        "impersonate-group": "system:masters",
-        "impersonate-extra-example.com%2fzoo": "north",
-      },
+      "content-type": "application/json",
+      "x-remote-user": "eve",
+      authorization: "Basic eve",
+      "impersonate-user": "anna",
+      "impersonate-group": "system:masters",
+      "impersonate-extra-example.com%2fzoo": "north",
     };
     const created = await ask(`${animals}?dryRun=All`, { method: "POST", headers, body: '{"kind":"Animal"}' });
     expect(created).toMatchObject({ status: 201, json: { kind: "Animal" } });
     const got = seen.at(-1);
     expect(got?.url).toBe(`${animals}?dryRun=All`);
     expect(got?.headers).toMatchObject({
-      ...{ "x-remote-user": "anna", "x-remote-group": "system:masters, system:authenticated", host: "zoo.default.svc" },
+      "x-remote-user": "anna",
+      "x-remote-group": "system:masters, system:authenticated",
+      host: "zoo.default.svc",
       "x-remote-extra-example.com%2fzoo": "north",
     });
     for (const name of ["authorization", "impersonate-user"]) expect(got?.headers[name]).toBeUndefined();
@@ -170,7 +176,8 @@ describe("discovery", () => {
     expect((await ask("/apis/zoo.example.com/v1")).json).toEqual(kinds);
     expect((await discovered()).versions).toMatchObject([
       {
-        ...{ version: "v1", freshness: "Current" },
+        version: "v1",
+        freshness: "Current",
         resources: [{ resource: "animals", scope: "Namespaced", subresources: [{ subresource: "feed" }] }],
       },
     ]);

@@ -84,8 +84,11 @@ export class Aggregator {
     const search = new URLSearchParams(query).toString();
     const headers = { accept, ...(body !== undefined && { "content-type": contentType }), ...callerHeaders(identity) };
     const call = {
-      ...{ method, path: `${encodedPath(path)}${search === "" ? "" : `?${search}`}`, headers },
-      ...{ timeoutMs: callMsMax, answerBytesMax: callBytesMax },
+      method,
+      path: `${encodedPath(path)}${search === "" ? "" : `?${search}`}`,
+      headers,
+      timeoutMs: callMsMax,
+      answerBytesMax: callBytesMax,
       ...(body !== undefined && { body: JSON.stringify(body) }),
     };
     try {
@@ -107,7 +110,8 @@ export class Aggregator {
     requireAvailable(api);
     const search = new URLSearchParams(query).toString();
     const call = {
-      ...{ method: "GET", path: `${encodedPath(path)}?${search}` },
+      method: "GET",
+      path: `${encodedPath(path)}?${search}`,
       headers: { accept: "application/json", ...callerHeaders(identity) },
     };
     try {
@@ -142,7 +146,8 @@ export class Aggregator {
     const { host: _, ...forwarded } = forwardedHeaders(request, addressOf(api), "");
     const upgrade = headers.upgrade === undefined ? {} : { connection: "Upgrade", upgrade: headers.upgrade };
     const call = {
-      ...{ method, path: `${encodedPath(path)}${search}` },
+      method,
+      path: `${encodedPath(path)}${search}`,
       headers: { ...forwarded, ...callerHeaders(identity), ...upgrade },
     };
     try {

@@ -29,11 +29,15 @@ export class DiscoveredApis {
   constructor(aggregator: Aggregator, clock: Clock) {
     this.#aggregator = aggregator;
     this.#kinds = new KeptAnswers({
-      ...{ clock, renewMs: kindsRenewMs, outlivesExtension: false },
+      clock,
+      renewMs: kindsRenewMs,
+      outlivesExtension: false,
       read: (api, before) => this.#readKinds(api, before),
     });
     this.#documents = new KeptAnswers({
-      ...{ clock, renewMs: openApiRenewMs, outlivesExtension: true },
+      clock,
+      renewMs: openApiRenewMs,
+      outlivesExtension: true,
       read: (api, before) => this.#readOpenApi(api, before),
     });
   }

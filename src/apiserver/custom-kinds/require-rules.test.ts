@@ -33,7 +33,8 @@ const spec = {
     {
       rule: "!has(self.min) || !has(self.max) || self.min <= self.max",
       messageExpression: "'min %d is more than max %d'.format([self.min, self.max])",
-      ...{ reason: "FieldValueForbidden", fieldPath: ".min" },
+      reason: "FieldValueForbidden",
+      fieldPath: ".min",
     },
     { rule: "!has(self.open__dash__at) || self.open__dash__at > timestamp('2000-01-01T00:00:00Z')" },
     {
@@ -47,10 +48,14 @@ const spec = {
 const definition = (properties: object, rules: object[] = []) => ({
   metadata: { name: "boxes.example.com" },
   spec: {
-    ...{ group: "example.com", scope: "Namespaced", names: { kind: "Box", plural: "boxes" } },
+    group: "example.com",
+    scope: "Namespaced",
+    names: { kind: "Box", plural: "boxes" },
     versions: [
       {
-        ...{ name: "v1", served: true, storage: true },
+        name: "v1",
+        served: true,
+        storage: true,
         schema: { openAPIV3Schema: { type: "object", properties, "x-kubernetes-validations": rules } },
       },
     ],

@@ -28,7 +28,8 @@ export function parseEventCopy(value: unknown): EventCopy | undefined {
 
 /** Whether `candidate` tells more than `present`. Of two different copies one is newer, on every voter the same one. */
 export function isNewerEvent(candidate: string, present: string): boolean {
-  const [a, b] = [rankOf(candidate), rankOf(present)];
+  const a = rankOf(candidate);
+  const b = rankOf(present);
   if (a.count !== b.count) return a.count > b.count;
   if (a.seenMs !== b.seenMs) return a.seenMs > b.seenMs;
   return candidate > present;

@@ -40,7 +40,8 @@ describe("events through the API", () => {
   });
 
   it("are watched from a list on, and elsewhere listed anew", async () => {
-    const [server, other] = [await TestApi.open(), await TestApi.open(2)];
+    const server = await TestApi.open();
+    const other = await TestApi.open(2);
     await server.send("POST", events, event("a"));
     const { resourceVersion } = (await server.get(events)).body.metadata;
     const watch = server.watch(`${events}?resourceVersion=${resourceVersion}`);

@@ -50,7 +50,10 @@ await addService("other", ["10.42.0.7"]);
 await addService("empty", []);
 
 const call = (path = "/", more: Partial<ExtensionCall> = {}): ExtensionCall => ({
-  ...{ method: "POST", path, timeoutMs: 10_000, ...more },
+  method: "POST",
+  path,
+  timeoutMs: 10_000,
+  ...more,
 });
 const web = extension.at("web");
 
@@ -89,7 +92,8 @@ describe("a call to an extension", () => {
   it("reads no answer that is too large, and waits for none that is late", async () => {
     const large = extensions.call(web, call("/long", { answerBytesMax: 999 }));
     await expect(large).rejects.toMatchObject({
-      ...{ reason: "tooLarge", message: "the answer is larger than 999 bytes" },
+      reason: "tooLarge",
+      message: "the answer is larger than 999 bytes",
       request: 'Post "https://web.default.svc:443/long"',
     });
     expect((await extensions.call(web, call("/long", { answerBytesMax: 1000 }))).body.length).toBe(1000);

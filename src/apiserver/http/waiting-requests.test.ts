@@ -44,7 +44,10 @@ function release() {
 it("keep no turn of large bodies", async () => {
   const rule = { operations: ["CREATE"], apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"] };
   const webhook = {
-    ...{ name: "slow.hooks.example.com", sideEffects: "None", admissionReviewVersions: ["v1"], rules: [rule] },
+    name: "slow.hooks.example.com",
+    sideEffects: "None",
+    admissionReviewVersions: ["v1"],
+    rules: [rule],
     objectSelector: { matchLabels: { slow: "yes" } },
     clientConfig: { url: "https://hooks.example.com/", caBundle: extension.caBundle },
   };
@@ -71,8 +74,12 @@ it("keep no place among lists", async () => {
     await https.fleet.send("POST", `${inDefault}/services`, { metadata: { name }, spec: { ports: [{ port: 443 }] } });
     await https.fleet.send("POST", `${inDefault}/endpoints`, { metadata: { name }, subsets });
     const spec = {
-      ...{ group: `${name}.example.com`, version: "v1", groupPriorityMinimum: 2000, versionPriority: 200 },
-      ...{ service: { namespace: "default", name }, caBundle: extension.caBundle },
+      group: `${name}.example.com`,
+      version: "v1",
+      groupPriorityMinimum: 2000,
+      versionPriority: 200,
+      service: { namespace: "default", name },
+      caBundle: extension.caBundle,
     };
     const metadata = { name: `v1.${name}.example.com` };
     await https.fleet.send("POST", "/apis/apiregistration.k8s.io/v1/apiservices", { metadata, spec });

@@ -95,12 +95,13 @@ export async function standing(
   const isInvited = (await store.reader.get(invitationKey(node))) !== undefined;
   const timeMs = trustedNowMs?.();
   const hasMembership = own.length > 0 || isInvited;
-  return {
+  const answer = {
     isMember: own.some(({ id }) => id === parsed.value.voterId),
     hasMembership,
-    ...{ [formerMembership]: hasMembership },
+    [formerMembership]: hasMembership,
     ...(timeMs !== undefined && { timeMs }),
   };
+  return answer;
 }
 
 /** Refuses a board whose name another board has now, and one that was neither a voter nor invited. */

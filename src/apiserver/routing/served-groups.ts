@@ -41,7 +41,8 @@ const shape = /^v(\d+)(?:(alpha|beta)(\d+))?$/u;
 
 /** `v10`, `v2`, `v1`, `v2beta2`, `v1beta1`, `v1alpha1`; whatever else last, by the alphabet. As Kubernetes has it. */
 function comparePriority(a: string, b: string): number {
-  const [left, right] = [shape.exec(a), shape.exec(b)];
+  const left = shape.exec(a);
+  const right = shape.exec(b);
   if (left === null || right === null) return left === right ? (a < b ? -1 : 1) : left === null ? 1 : -1;
   const stage = ([, , name = ""]: RegExpExecArray) => stages.indexOf(name);
   const number = (match: RegExpExecArray, place: number) => Number(match[place] ?? 0);

@@ -14,7 +14,8 @@ const config = new KubeConfig();
 config.loadFromFile(fleet.kubeconfig);
 
 async function exec(command: string[], stdin: Readable | null, tty = false) {
-  const [stdout, stderr] = [new PassThrough(), new PassThrough()];
+  const stdout = new PassThrough();
+  const stderr = new PassThrough();
   const ended = Promise.withResolvers<V1Status>();
   const socket = await new Exec(config).exec(
     "default",
@@ -89,7 +90,8 @@ it("forwards a port over a WebSocket's own channels", async () => {
   await once(echo.listen(0, "127.0.0.1"), "listening");
   const address = echo.address();
   const port = typeof address === "object" && address !== null ? address.port : 0;
-  const [output, errors] = [new PassThrough(), new PassThrough()];
+  const output = new PassThrough();
+  const errors = new PassThrough();
   const input = new PassThrough();
   const socket = await new PortForward(config).portForward("default", "web", [port], output, errors, input);
   input.write("hello");

@@ -269,7 +269,8 @@ describe("a SPDY session", () => {
     const client = new SpdyClient(`POST ${pod}/exec${query("sh", "-c", endless)} HTTP/1.1\r\nHost: x\r\n${spdy}\r\n`);
     for (const [index, streamtype] of ["error", "stdout", "stderr"].entries())
       client.open(2 * index + 1, { streamtype });
-    let [before, now] = ["", " "];
+    let before = "";
+    let now = " ";
     await expect
       .poll(
         async () => {

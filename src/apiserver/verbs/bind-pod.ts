@@ -27,7 +27,9 @@ export async function bindPod(context: ServerContext, request: ObjectRequest): P
     checkPreconditions(resource, current, binding.metadata);
     const object = boundPod(current.object, binding, formatTime(clock.nowMs()));
     const bound = admissionOf(request, {
-      ...{ operation: "CREATE", object, oldObject: current.object },
+      operation: "CREATE",
+      object,
+      oldObject: current.object,
       settle: (next: ApiObject) => next,
     });
     const { complete, ...admitted } = await admit(context, bound, () => {});

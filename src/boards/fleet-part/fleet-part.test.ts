@@ -56,7 +56,9 @@ describe("the fleet part between voters and boards", () => {
 
   it("compares with another voter, be it the same one in a new life, and sends what differs alone", async () => {
     const wires = new FleetWires();
-    const [first, second, third] = [wires.voter("e1"), wires.voter("e2"), wires.voter("e3")];
+    const first = wires.voter("e1");
+    const second = wires.voter("e2");
+    const third = wires.voter("e3");
     for (const voter of [first, second, third]) voter.put(...many(1000));
     const board = wires.board("b1");
     board.connect(first);
@@ -78,7 +80,8 @@ describe("the fleet part between voters and boards", () => {
 
   it("takes nothing away while the new voter is behind", async () => {
     const wires = new FleetWires();
-    const [first, second] = [wires.voter("e1"), wires.voter("e2")];
+    const first = wires.voter("e1");
+    const second = wires.voter("e2");
     first.put(...many(3));
     const board = wires.board("b1");
     board.connect(first);
@@ -118,7 +121,8 @@ describe("the fleet part between voters and boards", () => {
   it("sends no message that brokers would refuse, however much there is and however it came", async () => {
     const wires = new FleetWires();
     const voter = wires.voter("e1");
-    const [early, late] = [wires.board("b1"), wires.board("b2")];
+    const early = wires.board("b1");
+    const late = wires.board("b2");
     early.connect(voter);
     await wires.pass();
     voter.put(...many(3000, 500));

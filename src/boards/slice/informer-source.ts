@@ -91,7 +91,8 @@ export function informerSource(
     touch(bothSides(change).flatMap(byNodeName));
   });
   nodes.onChange((change) => {
-    const [before, after] = [change.type === "updated" ? change.old : undefined, change.object];
+    const before = change.type === "updated" ? change.old : undefined;
+    const after = change.object;
     const isSameForPeers =
       before !== undefined && peerNode(before).metadata.resourceVersion === peerNode(after).metadata.resourceVersion;
     if (!isSameForPeers) {

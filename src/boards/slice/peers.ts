@@ -79,7 +79,8 @@ const peerJson = memoize((peer: SliceObject) => `,${JSON.stringify(peer)}`);
 
 function joined(texts: readonly string[]): Joined {
   const encoder = new TextEncoder();
-  const [whole, starts] = [texts.join(""), [0]];
+  const whole = texts.join("");
+  const starts = [0];
   const bytes = encoder.encode(whole);
   const isAscii = bytes.length === whole.length;
   for (const text of texts) starts.push((starts.at(-1) ?? 0) + (isAscii ? text : encoder.encode(text)).length);

@@ -225,7 +225,8 @@ describe("planChange", () => {
       new Map(Array.from(objects, (object) => [sliceKey(object), object.metadata.resourceVersion]));
     fc.assert(
       fc.property(slice, slice, (first, second) => {
-        const [from, to] = [sliceOf(first), sliceOf(second)];
+        const from = sliceOf(first);
+        const to = sliceOf(second);
         const change = planChange(sentOf(from), to);
         const held = byKey(from);
         for (const key of change?.removes ?? []) expect(held.delete(key)).toBe(true);

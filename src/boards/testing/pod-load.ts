@@ -45,7 +45,9 @@ export class PodLoad implements BoardStreams {
       return 0;
     };
     const pods = this.#podsOf(this.#boards.get(node)).map(({ metadata: { name, namespace = "", uid } }) => ({
-      ...{ namespace, name, uid: String(uid) },
+      namespace,
+      name,
+      uid: String(uid),
       containers: [{ name: "main", cpuNanoCores: shareOf(name), memoryBytes: 1_000_000 }],
     }));
     const measuredMs = this.#clock?.nowMs() ?? 0;

@@ -189,11 +189,9 @@ async function readEvidence(
   const podProblems = new Map<string, PodProblem>();
   const volumes = new Map<string, PodProblem | "ok">();
   for (const place of places) {
-    const [server, client, volume] = [
-      objectName("server", place),
-      objectName("client", place),
-      objectName("volume", place),
-    ];
+    const server = objectName("server", place);
+    const client = objectName("client", place);
+    const volume = objectName("volume", place);
     volumes.set(place.board, pods.get(volume)?.status.phase === "Succeeded" ? "ok" : problem(volume));
     const own = attempts.get(place.board);
     const errors = own && readResults(exitMessage(pods.get(client)), own.length);

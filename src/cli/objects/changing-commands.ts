@@ -32,7 +32,8 @@ export function addChangingCommands(program: Command, open: Open, actions: CliAc
     .addOption(outputOption())
     .option("--no-build", "Compose: build no images, and use the loaded ones")
     .action(async (given: Flags & ManifestFlags & Parameters<typeof applyObjects>[2]) => {
-      const [session, flags] = [await open(given), serverDryRun(given)];
+      const session = await open(given);
+      const flags = serverDryRun(given);
       const builds = given["build"] !== false && !flags.dryRun;
       for (const { objects, pruning } of await batchesOf(session, { ...flags, builds }, actions))
         await applyObjects(session, objects, { ...flags, ...pruning });

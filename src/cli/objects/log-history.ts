@@ -60,7 +60,8 @@ export async function printRuns(session: ObjectSession, runs: readonly LogRun[],
   const { untilMs } = period(session, flags);
   const until = untilMs === undefined ? "~" : new Date(untilMs).toISOString();
   const hasPrefix = flags.prefix || new Set(runs.map(({ pod, container }) => `${pod}/${container}`)).size > 1;
-  let [out, left] = ["", flags.limitBytes ?? Number.POSITIVE_INFINITY];
+  let out = "";
+  let left = flags.limitBytes ?? Number.POSITIVE_INFINITY;
   const flush = () => {
     const bytes = Buffer.from(out).subarray(0, left);
     session.io.out(bytes.toString());

@@ -12,11 +12,13 @@ const hiddenAnnotations = ["kubectl.kubernetes.io/last-applied-configuration", s
 
 /** Empty if nothing differs. `before` is undefined for a new object, and `after` for one that is pruned. */
 export function objectDiff(shown: string, before: PlainObject | undefined, after: PlainObject | undefined): string {
-  const [live, merged] = [textOf(before, after, "before"), textOf(after, before, "after")];
+  const live = textOf(before, after, "before");
+  const merged = textOf(after, before, "after");
   if (live === merged) return "";
   const namespace = (before ?? after)?.metadata.namespace;
   const name = namespace === undefined ? shown : `${namespace}/${shown}`;
-  const [from, to] = [before ? `live/${name}` : "/dev/null", after ? `merged/${name}` : "/dev/null"];
+  const from = before ? `live/${name}` : "/dev/null";
+  const to = after ? `merged/${name}` : "/dev/null";
   return createTwoFilesPatch(from, to, live, merged, undefined, undefined, {
     context: 3,
     headerOptions: FILE_HEADERS_ONLY,

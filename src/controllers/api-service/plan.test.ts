@@ -12,7 +12,10 @@ function apiService(group: string): ApiService {
   const service = { namespace: "default", name: "zoo" };
   const spec = { group, version: "v1", groupPriorityMinimum: 100, versionPriority: 100, service };
   return apiServiceResource.schema.parse({
-    ...{ apiVersion: "apiregistration.k8s.io/v1", kind: "APIService", metadata: { name: `v1.${group}` }, spec },
+    apiVersion: "apiregistration.k8s.io/v1",
+    kind: "APIService",
+    metadata: { name: `v1.${group}` },
+    spec,
   });
 }
 const withPort = (port: number) =>
@@ -29,7 +32,9 @@ it("the fleet's own APIs are listed by their names, without reading the schemas 
   const definition = parseOrRefuse(customResourceDefinitionResource, {
     metadata: { name: "dogs.example.com" },
     spec: {
-      ...{ group: "example.com", scope: "Namespaced", names: { plural: "dogs", kind: "Dog" } },
+      group: "example.com",
+      scope: "Namespaced",
+      names: { plural: "dogs", kind: "Dog" },
       versions: [
         { name: "v1", served: true, storage: true },
         { name: "v0", served: false, storage: false },

@@ -52,7 +52,10 @@ function unavailable(reason: string, message: string): Judgement {
 }
 
 export const passedCondition: ApiServiceCondition = {
-  ...{ ...kind, status: "True", reason: "Passed", message: "all checks passed" },
+  ...kind,
+  status: "True",
+  reason: "Passed",
+  message: "all checks passed",
 };
 
 /** `why` says what came instead of the list of kinds. */

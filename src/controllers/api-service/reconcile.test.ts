@@ -86,7 +86,9 @@ it("finds out whether an extension can be used, from which an autoscaler then ge
     { type: "Pods", pods: { metric: { name: "qps" }, target: { type: "AverageValue", averageValue: "1" } } },
   ];
   const autoscaler = autoscalerResource.schema.parse({
-    ...{ apiVersion: "autoscaling/v2", kind: "HorizontalPodAutoscaler", metadata: { name: "web" } },
+    apiVersion: "autoscaling/v2",
+    kind: "HorizontalPodAutoscaler",
+    metadata: { name: "web" },
     spec: { scaleTargetRef: { kind: "Deployment", name: "web" }, maxReplicas: 2, metrics },
   });
   const pods = { namespace: "default", selector: "app=web" };

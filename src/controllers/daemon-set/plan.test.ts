@@ -50,7 +50,9 @@ const boards = (count: number) => Array.from({ length: count }, (_, index) => ma
 
 describe("planDaemonSet", () => {
   const set = makeDaemonSet("hello");
-  const [b1, b2, b3] = [makeNode("b1"), makeNode("b2"), makeNode("b3")];
+  const b1 = makeNode("b1");
+  const b2 = makeNode("b2");
+  const b3 = makeNode("b3");
 
   it.each<{ story: string; set?: DaemonSet; nodes: Node[]; pods: Pod[]; create: string[]; remove: string[] }>([
     { story: "gives every board its pod", nodes: [b2, b1], pods: [], create: ["b1", "b2"], remove: [] },
@@ -177,7 +179,8 @@ describe("planDaemonSet", () => {
 
   describe("with boards that vanished during their own update", () => {
     const nodes = [makeNode("b1", away), makeNode("b2", away), b3, makeNode("b4")];
-    const [gone1, gone2] = [podOn(set, "b1", "old", "terminating"), podOn(set, "b2", "new", "pending")];
+    const gone1 = podOn(set, "b1", "old", "terminating");
+    const gone2 = podOn(set, "b2", "new", "pending");
     const others = ["b3", "b4"].map((board) => podOn(set, board, "old", "ready"));
     const condition = ({ status }: DaemonSetPlan) => status.conditions?.[0];
 

@@ -46,7 +46,8 @@ export function generationsOf({ spec }: Deployment, sets: readonly ReplicaSet[])
 
 /** Sorts by revision before time, because a board's clock may have jumped between two ReplicaSets. */
 function byRevision(a: ReplicaSet, b: ReplicaSet): number {
-  const [one, other] = [revisionOf(a), revisionOf(b)];
+  const one = revisionOf(a);
+  const other = revisionOf(b);
   return one === other ? byAge(a, b) : one < other ? -1 : 1;
 }
 

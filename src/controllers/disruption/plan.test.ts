@@ -44,7 +44,11 @@ describe("a budget allows", () => {
     const isAllowed = disruptionsAllowed !== 0;
     expect(plan(budgetOf(spec), all, scale)).toEqual({
       status: {
-        ...{ disruptionsAllowed, currentHealthy, desiredHealthy, expectedPods, observedGeneration: 3 },
+        disruptionsAllowed,
+        currentHealthy,
+        desiredHealthy,
+        expectedPods,
+        observedGeneration: 3,
         conditions: [
           {
             type: "DisruptionAllowed",

@@ -84,7 +84,8 @@ export function truncateSubsets(subsets: readonly EndpointSubset[], addressesMax
   if (ready + notReady <= addressesMax) return subsets;
   let readyLeft = Math.min(ready, addressesMax);
   let notReadyLeft = addressesMax - readyLeft;
-  const [readyShare, notReadyShare] = [readyLeft / ready, notReadyLeft / notReady];
+  const readyShare = readyLeft / ready;
+  const notReadyShare = notReadyLeft / notReady;
   return subsets.flatMap(({ addresses = [], notReadyAddresses = [], ...rest }) => {
     const some = addresses.slice(0, Math.min(readyLeft, Math.ceil(addresses.length * readyShare)));
     const others = notReadyAddresses.slice(

@@ -20,7 +20,9 @@ function measure(metric: object, replies: Readonly<Record<string, unknown>>) {
   };
   const client = new ApiClient({ request, watch: () => ({ [Symbol.asyncIterator]: () => Promise.reject() }) as never });
   const autoscaler = autoscalerResource.schema.parse({
-    ...{ apiVersion: "autoscaling/v2", kind: "HorizontalPodAutoscaler", metadata: { name: "web" } },
+    apiVersion: "autoscaling/v2",
+    kind: "HorizontalPodAutoscaler",
+    metadata: { name: "web" },
     spec: { scaleTargetRef: { kind: "Deployment", name: "web" }, maxReplicas: 2, metrics: [metric] },
   });
   const pods = { namespace: "shop", selector: "app=web" };

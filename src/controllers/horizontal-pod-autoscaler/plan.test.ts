@@ -13,12 +13,14 @@ import { noHistory } from "./scaling-limits.ts";
 const nowMs = Date.UTC(2026, 0, 1, 1);
 const startTime = "2026-01-01T00:00:00Z";
 const cpu = (averageUtilization: number) => ({
-  ...{ type: "Resource", resource: { name: "cpu", target: { type: "Utilization", averageUtilization } } },
+  type: "Resource",
+  resource: { name: "cpu", target: { type: "Utilization", averageUtilization } },
 });
 
 function autoscalerOf(spec: object = {}, status: object = {}): HorizontalPodAutoscaler {
   return autoscalerResource.schema.parse({
-    ...{ apiVersion: "autoscaling/v2", kind: "HorizontalPodAutoscaler" },
+    apiVersion: "autoscaling/v2",
+    kind: "HorizontalPodAutoscaler",
     metadata: { name: "web", namespace: "default", generation: 1 },
     spec: { scaleTargetRef: { kind: "Deployment", name: "web" }, maxReplicas: 10, metrics: [cpu(50)], ...spec },
     status,
@@ -49,7 +51,8 @@ function snapshotOf(replicas: number, reading: Reading, rest: Partial<Autoscaler
     autoscalers: ["default/web"],
     readings: [reading],
     history: noHistory,
-    ...{ nowMs, monotonicMs: 10_000_000 },
+    nowMs,
+    monotonicMs: 10_000_000,
     ...rest,
   };
 }
@@ -99,7 +102,8 @@ describe("by what pods use, an autoscaler", () => {
     expect(planAutoscaler(snapshot).events).toEqual([
       { type: "Warning", reason: "FailedGetResourceMetric", message: why },
       {
-        ...{ type: "Warning", reason: "FailedComputeMetricsReplicas" },
+        type: "Warning",
+        reason: "FailedComputeMetricsReplicas",
         message: `invalid metrics (1 invalid out of 1), first error is: failed to get cpu resource metric value: ${why}`,
       },
     ]);
@@ -111,7 +115,10 @@ describe("by what pods use, an autoscaler", () => {
       ...[4, ["New size: 4; reason: cpu resource utilization (percentage of request) above target"]],
     ]);
     expect(status).toMatchObject({
-      ...{ currentReplicas: 2, desiredReplicas: 4, lastScaleTime: "2026-01-01T01:00:00Z", observedGeneration: 1 },
+      currentReplicas: 2,
+      desiredReplicas: 4,
+      lastScaleTime: "2026-01-01T01:00:00Z",
+      observedGeneration: 1,
       currentMetrics: [{ resource: { name: "cpu", current: { averageUtilization: 100, averageValue: "100m" } } }],
     });
     expect(status.conditions?.map(({ type, status: is, reason }) => `${type} ${is} ${reason}`)).toEqual([
@@ -223,7 +230,8 @@ describe("whatever the metrics say, an autoscaler", () => {
 
 /** Replicas after each 15 s, while each pod uses what `load` says. */
 function replicasOver(behavior: object | undefined, first: number, load: readonly number[]): number[] {
-  let [replicas, history] = [first, noHistory];
+  let replicas = first;
+  let history = noHistory;
   return load.map((milli, period) => {
     const autoscaler = autoscalerOf({ maxReplicas: 100, behavior });
     const monotonicMs = 10_000_000 + period * 15_000;

@@ -137,12 +137,16 @@ function byMetrics(snapshot: AutoscalerSnapshot, target: Extract<Target, { type:
   const facts: Fact[] = [
     { type: "AbleToScale", isTrue: true, reason: steady.reason, message: steady.message },
     {
-      ...{ type: "ScalingActive", isTrue: true, reason: "ValidMetricFound" },
+      type: "ScalingActive",
+      isTrue: true,
+      reason: "ValidMetricFound",
       message: `the HPA was able to successfully calculate a replica count from ${highest.metric}`,
     },
     {
-      ...{ type: "ScalingLimited", isTrue: next.replicas !== steady.replicas },
-      ...{ reason: next.reason, message: next.message },
+      type: "ScalingLimited",
+      isTrue: next.replicas !== steady.replicas,
+      reason: next.reason,
+      message: next.message,
     },
   ];
   const noted = { ...snapshot, history: remembered(history, { wanted: highest.replicas, by: 0, atMs: monotonicMs }) };
@@ -211,7 +215,9 @@ export function failedRescale(
   const fact: Fact = { type: "AbleToScale", isTrue: false, reason: "FailedUpdateScale", message };
   const { lastScaleTime, desiredReplicas } = autoscaler.status;
   return {
-    ...{ scaleTo: undefined, cause, history },
+    scaleTo: undefined,
+    cause,
+    history,
     status: withFacts({ ...status, lastScaleTime, desiredReplicas }, [fact], nowMs),
     events: [warning("FailedRescale", `New size: ${scaleTo}; reason: ${cause}; error: ${why}`)],
   };

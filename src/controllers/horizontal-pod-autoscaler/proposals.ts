@@ -49,7 +49,8 @@ export function proposalOf(spec: MetricSpec, reading: Reading, measurement: Meas
     const asked = { title: `${name} container resource`, resource: name, container, target };
     const failure = { reason: "FailedGetContainerResourceMetric", subject: `${name} container` };
     return byResource(asked, reading, measurement, failure, (current) => ({
-      ...{ type, containerResource: { name, container, current } },
+      type,
+      containerResource: { name, container, current },
     }));
   }
   if (pods !== undefined) {
@@ -65,7 +66,8 @@ export function proposalOf(spec: MetricSpec, reading: Reading, measurement: Meas
     const asked = { title: `${describedObject.kind} metric ${metric.name}`, target };
     const failure = { reason: "FailedGetObjectMetric", subject: "object" };
     return byTotal(asked, reading, measurement, failure, (current) => ({
-      ...{ type, object: { metric, describedObject, current } },
+      type,
+      object: { metric, describedObject, current },
     }));
   }
   if (external !== undefined) {

@@ -64,7 +64,11 @@ export function horizontalPodAutoscalerController(context: ControllerContext): C
     const isMeasured = competing.length === 1 && needsMetrics(autoscaler, target);
     const selector = isMeasured && target.type === "found" ? target.selector : undefined;
     const snapshot: AutoscalerSnapshot = {
-      ...{ autoscaler, target, pods, history, autoscalers: competing },
+      autoscaler,
+      target,
+      pods,
+      history,
+      autoscalers: competing,
       readings: selector === undefined ? [] : await measureMetrics(client, autoscaler, { namespace, selector }, signal),
       nowMs: clock.nowMs(),
       monotonicMs: clock.monotonicMs(),

@@ -33,7 +33,8 @@ describe("index sets", () => {
     const numbers = fc.uniqueArray(fc.nat(30));
     fc.assert(
       fc.property(numbers, numbers, fc.nat(12), (one, other, count) => {
-        const [a, b] = [indexSetOf(one), indexSetOf(other)];
+        const a = indexSetOf(one);
+        const b = indexSetOf(other);
         const both = new Set([...one, ...other]);
         expect(parseIndexSet(formatIndexSet(a), 31)).toEqual(a);
         expect(sizeOf(union(a, b))).toBe(both.size);

@@ -122,7 +122,8 @@ export function statefulSetController(context: ControllerContext, gates: Rollout
   function stagingOf(set: StatefulSet, gate: TimedGate, { owned }: KeptRevisions, update: Revision): Staging {
     const versions = new Map(owned.map(({ metadata }) => [metadata.name, metadata.labels?.[revisionHashLabel]]));
     return inStages(set, {
-      ...{ gate, update },
+      gate,
+      update,
       revisionOf: (version) => (version === versions.get(update.name) ? update : revisionKeeper.find(set, version)),
       versionOf: ({ metadata }) => versions.get(metadata.labels?.[revisionLabel] ?? "") ?? "",
       nodeOf: ({ spec }) => nodes.cache.get(spec.nodeName ?? ""),

@@ -170,7 +170,8 @@ it("boards behind different routers reach each other through a voter, and all ot
   const keyOf = async () => (await moved?.run(["wg", "show", "bramble-wg", "public-key"])) ?? "";
   const formerKey = await keyOf();
   fleet.annotate(1, { [rotationAnnotation]: "please" });
-  let [answeredMs, gapMs] = [performance.now(), 0];
+  let answeredMs = performance.now();
+  let gapMs = 0;
   await eventually(async () => {
     expect(await seenFrom(0, 1)).toBe(fleet.podOf(0));
     gapMs = Math.max(gapMs, performance.now() - answeredMs);

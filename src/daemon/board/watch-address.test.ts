@@ -75,10 +75,8 @@ describe("a board that watches its address", () => {
 
   it("keeps a public address that leads to it, but no voter's, which must have it", async () => {
     const identity = { address: "203.0.113.5", voterId: undefined };
-    const [board, voter] = [
-      watched({ identity: { address: identity.address } }),
-      watched({ identity: { address: identity.address, voterId: "b1.00000001" as never } }),
-    ];
+    const board = watched({ identity: { address: identity.address } });
+    const voter = watched({ identity: { address: identity.address, voterId: "b1.00000001" as never } });
     await board.pass(60);
     await voter.pass(60);
     expect(board.found).toEqual([]);

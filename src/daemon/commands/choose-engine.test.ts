@@ -31,7 +31,11 @@ function place(path: string): void {
 
 function choose(engine: EngineName, isConfirmed = false, changes: Partial<EngineContext> = {}) {
   return chooseEngine({ engine, isConfirmed }, () => {}, {
-    ...{ root, uid: 0, env: {}, open: async () => runtime, isBrambleRunning: async () => true },
+    root,
+    uid: 0,
+    env: {},
+    open: async () => runtime,
+    isBrambleRunning: async () => true,
     run: async (command) => `${steps.push(command.slice(1).join(" "))}`,
     removePods: async (socket) => void steps.push(`remove the pods of ${socket}`),
     ...changes,

@@ -170,8 +170,13 @@ export function serveDestinationsWhenElected(
       leadership.term,
     );
     const options = {
-      ...{ ...environment, log: environment.log.with({ room: "telemetry" }) },
-      ...{ fleet: identity.fleet, client: new ApiClient(transport), telemetry, informers, fail },
+      ...environment,
+      log: environment.log.with({ room: "telemetry" }),
+      fleet: identity.fleet,
+      client: new ApiClient(transport),
+      telemetry,
+      informers,
+      fail,
       openCarrier: async () => (await import("../../capabilities/monitoring/linux/outside-carrier.ts")).outsideCarrier,
     };
     serveDestinations(options, AbortSignal.any([signal, leadership.signal])).catch(fail);

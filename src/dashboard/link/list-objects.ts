@@ -23,8 +23,12 @@ const port = z.object({
 const serviceSchema = z.object({
   metadata,
   spec: z.object({
-    ...{ type: z.string(), clusterIP: text, externalName: text, externalIPs: z.array(z.string()).optional() },
-    ...{ selector: texts.default({}), ports: z.array(port).default([]) },
+    type: z.string(),
+    clusterIP: text,
+    externalName: text,
+    externalIPs: z.array(z.string()).optional(),
+    selector: texts.default({}),
+    ports: z.array(port).default([]),
   }),
   status,
 });
@@ -106,7 +110,10 @@ export async function listServices(
     const labels = Object.entries(selector).map(([key, value]) => `${key}=${value}`);
     const isCounted = slices !== undefined && labels.length > 0 && type !== "ExternalName";
     return {
-      ...{ ...own, type, urls: serviceUrls(service, board), selector: labels.join(",") },
+      ...own,
+      type,
+      urls: serviceUrls(service, board),
+      selector: labels.join(","),
       address:
         externalName ??
         `${clusterIP === "None" ? "headless" : clusterIP}:${[...new Set(ports.map(({ port }) => port))].join(", ")}`,

@@ -23,12 +23,19 @@ describe("what a reader sends", () => {
     const password = `${"x".repeat(900)}ü`;
     const connect = connectPacket({ clientId: "dashboard-1", user: "dashboard", password, keepAliveSeconds: 20 });
     expect(readBack(connect)).toMatchObject({
-      ...{ cmd: "connect", protocolId: "MQTT", protocolVersion: 4, clean: true, keepalive: 20 },
-      ...{ clientId: "dashboard-1", username: "dashboard", password: Buffer.from(password) },
+      cmd: "connect",
+      protocolId: "MQTT",
+      protocolVersion: 4,
+      clean: true,
+      keepalive: 20,
+      clientId: "dashboard-1",
+      username: "dashboard",
+      password: Buffer.from(password),
     });
     const filters = ["bramble/home/telemetry/v1/#", "bramble/home/telemetry/v1/nodes/+/+"];
     expect(readBack(subscribePacket(7, filters))).toMatchObject({
-      ...{ cmd: "subscribe", messageId: 7 },
+      cmd: "subscribe",
+      messageId: 7,
       subscriptions: filters.map((topic) => ({ topic, qos: 0 })),
     });
     expect(readBack(pingPacket())).toMatchObject({ cmd: "pingreq" });

@@ -26,7 +26,8 @@ export function changesBetween(before: unknown, after: unknown, path = ""): read
       changesBetween(before[index], after[index], `${path}[${index}]`),
     ).flat();
   }
-  const [was, is] = [JSON.stringify(before), JSON.stringify(after)];
+  const was = JSON.stringify(before);
+  const is = JSON.stringify(after);
   if (was === is) return [];
   return [
     {

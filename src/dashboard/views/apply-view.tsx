@@ -83,7 +83,9 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
       const live = (project && (await compose?.liveObjects(value.api, project))) ?? [];
       const manifests = project?.manifests ?? readManifests(text.value);
       const options = {
-        ...{ namespace: namespace.value.trim() || "default", isDryRun, isForced },
+        namespace: namespace.value.trim() || "default",
+        isDryRun,
+        isForced,
         ...(version.value !== undefined && { editedVersion: version.value }),
       };
       // Editing goes on with the object's new version. The result waits for it, or it would replace what is typed next.

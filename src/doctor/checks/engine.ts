@@ -25,7 +25,8 @@ export function checkEngine({ engine, kernel, requirements }: HostFacts): readon
 
 function checkVersion({ version }: EngineFacts, name: EngineName): readonly Finding[] {
   if (/^24\.0\.[0-2]\b/.test(version)) return [forgetfulEngine(version)];
-  const [{ title, debianPackage }, range] = [engines[name], engineVersions[name]];
+  const { title, debianPackage } = engines[name];
+  const range = engineVersions[name];
   const place = placeOfVersion(version, range);
   if (place === "tried") return [];
   if (place === "newer") return [{ check: "engine-version", ...untried(title, version, range.newestTried) }];

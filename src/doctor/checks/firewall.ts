@@ -120,8 +120,12 @@ function portNeeds({ ports, isVoter, lanLinks: lan, webPorts }: FirewallBoard): 
   const need = (protocol: "tcp" | "udp", port: number, use: string, severity: Severity): Need => ({
     opening: { kind: "port", protocol, port },
     packet: {
-      ...{ hook: "input", family: ["ipv4"], in: lan, state: ["new"] },
-      ...{ protocol: [protocol], port: [`${port}`] },
+      hook: "input",
+      family: ["ipv4"],
+      in: lan,
+      state: ["new"],
+      protocol: [protocol],
+      port: [`${port}`],
     },
     use: `${use} (${port}/${protocol})`,
     severity,

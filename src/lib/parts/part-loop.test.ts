@@ -77,7 +77,8 @@ it("a repair that does not help is a fault, and no repair", async () => {
 it("a probe or a step that hangs is reported, and holds up neither other parts nor the probe's own", async () => {
   const { start, pass, messages } = board();
   const never = () => new Promise<never>(() => {});
-  let [calls, probes] = [0, 0];
+  let calls = 0;
+  let probes = 0;
   const reconcile = async () => {
     calls += 1;
     return {};

@@ -14,7 +14,8 @@ const vip = "192.168.1.240";
 const stepMs = 10;
 const lifetimeMs = 120_000;
 /** Two requests, and the rest of the time for the answers. */
-const [secondRequestMs, questionMs] = [400, 900];
+const secondRequestMs = 400;
+const questionMs = 900;
 const gapMsMax = 3_000;
 
 /** A board's machine, whose kernel answers also while its process is down or hangs. */

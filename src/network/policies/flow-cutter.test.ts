@@ -5,8 +5,13 @@ import type { Flow } from "./ports.ts";
 
 it("a flow that cannot be cut does not keep those behind it alive", async () => {
   const flow = (protocol: string): Flow => ({
-    ...{ protocol, client: "10.42.2.2", target: "10.42.1.2", server: "10.42.1.2" },
-    ...{ clientPort: undefined, targetPort: undefined, serverPort: undefined },
+    protocol,
+    client: "10.42.2.2",
+    target: "10.42.1.2",
+    server: "10.42.1.2",
+    clientPort: undefined,
+    targetPort: undefined,
+    serverPort: undefined,
   });
   const ended: string[] = [];
   const cut = async ({ protocol }: Flow) => {

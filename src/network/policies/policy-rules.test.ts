@@ -75,7 +75,8 @@ describe("the rules of NetworkPolicies", () => {
 
   it("change by element, with one chain for pods of the same rules", async () => {
     const board = new Board();
-    const [first, second] = [pod("10.42.1.2", "a.1"), pod("10.42.1.3", "a.1")];
+    const first = pod("10.42.1.2", "a.1");
+    const second = pod("10.42.1.3", "a.1");
     await board.change({ pods: [first] });
     const before = board.table.changes.length;
     await board.change({ pods: [first, second] });
@@ -133,10 +134,17 @@ describe("the rules of NetworkPolicies", () => {
   it("end connections that are forbidden now", async () => {
     const board = new Board();
     const flow = (client: string, server: string): Flow => ({
-      ...{ protocol: "tcp", client, clientPort: 40_000, target: "10.43.0.9", targetPort: 80 },
-      ...{ server, serverPort: 8080 },
+      protocol: "tcp",
+      client,
+      clientPort: 40_000,
+      target: "10.43.0.9",
+      targetPort: 80,
+      server,
+      serverPort: 8080,
     });
-    const [own, friend, stranger] = ["10.42.1.2", "10.42.2.2", "10.42.2.3"];
+    const own = "10.42.1.2";
+    const friend = "10.42.2.2";
+    const stranger = "10.42.2.3";
     board.flows = [flow(friend, own), flow(stranger, own), flow(own, stranger), flow(stranger, friend), flow(own, own)];
     const peers = new Map([["p", peer(friend, "a.1")]]);
     await board.change({ pods: [pod(own, "a.1")], peers });

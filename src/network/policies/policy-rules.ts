@@ -208,7 +208,8 @@ export class PolicyRules {
   async #reconcile(damage: string | undefined): Promise<Outcome> {
     if (this.#changes === 0) return {};
     if (damage !== undefined) this.#table = "unknown";
-    const [change, pods] = [this.#changes, this.#pods];
+    const change = this.#changes;
+    const pods = this.#pods;
     this.#hasFailed = false;
     try {
       await this.#write();

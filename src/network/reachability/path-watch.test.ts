@@ -68,7 +68,8 @@ class TestFleet {
   }
 
   reaches(one: number, other: number): boolean {
-    const [a, b] = [this.lans[one], this.lans[other]];
+    const a = this.lans[one];
+    const b = this.lans[other];
     return this.on[one] === true && this.on[other] === true && (a === b || a === 0 || b === 0);
   }
 
@@ -140,7 +141,8 @@ describe("boards without a direct path", () => {
   });
 
   it("publish nothing more in an idle fleet, and nothing at all where every path is direct", () => {
-    const [apart, together] = [new TestFleet([0, 1, 2]), new TestFleet([1, 1, 1])];
+    const apart = new TestFleet([0, 1, 2]);
+    const together = new TestFleet([1, 1, 1]);
     apart.pass(60);
     const { writes } = apart;
     for (const fleet of [apart, together]) fleet.pass(7_200);

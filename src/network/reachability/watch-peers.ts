@@ -104,7 +104,9 @@ const unsentPacketBytes = 100;
  * none leaves it, they count for every peer: then all are probed, and those that do not answer are unreachable.
  */
 function unsentCounter(): (counts: readonly PeerCount[], hasNewPackets: boolean) => readonly PeerCount[] {
-  let [before, checks, unsentBytes] = [-1, 0, 0];
+  let before = -1;
+  let checks = 0;
+  let unsentBytes = 0;
   return (counts, hasNewPackets) => {
     const total = counts.reduce((sum, { sentBytes }) => sum + sentBytes, 0);
     if (total !== before) checks = 0;

@@ -53,7 +53,9 @@ describe("peers", () => {
   });
 
   it("are asked for seldom while they are relayed and silent, and at once when they are heard", () => {
-    const [relay, silent, heard] = [peer(2), peer(9, { via: "b2" }), peer(3, { via: "b2" })];
+    const relay = peer(2);
+    const silent = peer(9, { via: "b2" });
+    const heard = peer(3, { via: "b2" });
     const relaying = held(2, { allowedIps: ["10.42.2.0/24", "10.42.3.0/24", "10.42.9.0/24"] });
     const behind = [held(9, { allowedIps: [] }), held(3, { allowedIps: [], keepaliveSeconds: 3600 })];
     expect(changes([relaying, ...behind], [relay, silent, heard])).toBe(
@@ -79,7 +81,8 @@ describe("peers", () => {
   });
 
   it("forward packets to boards without a direct path, which stay peers", () => {
-    const [relay, behind] = [peer(2), peer(3, { via: "b2" })];
+    const relay = peer(2);
+    const behind = peer(3, { via: "b2" });
     expect(changes([held(2), held(3)], [relay, behind])).toBe(
       "peer key2 allowed-ips 10.42.2.0/24,10.42.3.0/24 peer key3 allowed-ips ",
     );

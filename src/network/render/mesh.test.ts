@@ -58,7 +58,9 @@ describe("the mesh", () => {
   });
 
   it("gives a disputed prefix to the older Node, in whatever order they are listed", () => {
-    const [own, older, younger] = [node("b1", "10.42.1.0/24"), node("b2", "10.42.2.0/24"), node("b3", "10.42.2.0/24")];
+    const own = node("b1", "10.42.1.0/24");
+    const older = node("b2", "10.42.2.0/24");
+    const younger = node("b3", "10.42.2.0/24");
     for (const nodes of [
       [own, older, younger],
       [younger, older, own],

@@ -27,8 +27,14 @@ const sampleService: BoardService = {
   healthCheckNodePort: undefined,
   sourceRanges: ["198.51.100.0/24"],
   endpoints: ["10.42.1.2", "10.42.1.3"].map((address) => ({
-    ...{ address, node: "sample", isLocal: true, hostname: undefined },
-    ...{ ready: true, serving: true, terminating: false, ports },
+    address,
+    node: "sample",
+    isLocal: true,
+    hostname: undefined,
+    ready: true,
+    serving: true,
+    terminating: false,
+    ports,
   })),
 };
 

@@ -184,7 +184,8 @@ describe("a container's log on the engine", () => {
   it("is followed across rotation, without a line lost or doubled, until the container ends", async () => {
     // Three times what one file holds. An engine skips files that its follower has missed, so the container waits for it.
     // Docker 20.10 also opens the wrong file if it lags behind at a rotation, so the lines come at a steady pace.
-    const [count, step] = [180_000, 20_000];
+    const count = 180_000;
+    const step = 20_000;
     const wait = `[ $((i%500)) = 0 ] && usleep 30000; [ $((i%${step})) = 0 ] && until [ -e /dev/shm/$i ]; do usleep 10000; done`;
     const id = await begin(
       `i=0; while [ $i -lt ${count} ]; do echo $i ${"x".repeat(80)}; i=$((i+1)); ${wait}; done; sleep 1`,

@@ -141,7 +141,8 @@ it.each([
   expect(JSON.parse(lastBody).HostConfig.Memory).toBe(mebibytes * 1024 ** 2);
 });
 
-const [ofSystem, ofEngine] = ["/run/containerd/containerd.sock", "/var/run/docker/containerd/containerd.sock"];
+const ofSystem = "/run/containerd/containerd.sock";
+const ofEngine = "/var/run/docker/containerd/containerd.sock";
 
 it.each([
   ["the classic store", [], ofSystem, "", "/ssd/docker"],

@@ -63,7 +63,8 @@ it.each([
   ["America/Puerto_Rico", "EST5EDT,0/0,J365/25"],
 ])("reads the rule of %s as Node has it", (name, text) => {
   const times = Array.from({ length: 366 * 24 }, (_, hour) => Date.UTC(2025, 0) + hour * hourMs);
-  const [read, known] = [parseZoneRule(text), runtimeTimeZone(name)];
+  const read = parseZoneRule(text);
+  const known = runtimeTimeZone(name);
   // Node's tables are slow: they are asked every ten days, and on both sides of each change.
   const isAsked = (atMs: number, hour: number) => hour % 240 === 0 || read?.(atMs - hourMs) !== read?.(atMs + hourMs);
   expect(times.filter(isAsked).filter((atMs) => read?.(atMs) !== known(atMs))).toEqual([]);

@@ -3,7 +3,8 @@ import { join } from "node:path";
 
 /** `files`, by their paths in `directory`, must exist while the command runs. */
 export function isolatedSsh(key: string, knownHosts: string, directory: string) {
-  const [keyFile, hostsFile] = [join(directory, "key"), join(directory, "known_hosts")];
+  const keyFile = join(directory, "key");
+  const hostsFile = join(directory, "known_hosts");
   const options = [
     ...[`IdentityFile=${keyFile}`, "IdentitiesOnly=yes", "IdentityAgent=none", "PreferredAuthentications=publickey"],
     ...[`UserKnownHostsFile=${hostsFile}`, "GlobalKnownHostsFile=/dev/null", "StrictHostKeyChecking=yes"],

@@ -13,7 +13,8 @@ it("reads a file of 200 MiB with less than 16 MiB of buffers", async () => {
   await writeFile(path, "");
   await truncate(path, 200 * mebibyte);
   const before = process.memoryUsage().arrayBuffers;
-  let [bytes, peak] = [0, 0];
+  let bytes = 0;
+  let peak = 0;
   for await (const chunk of readLargeFile(path)) {
     bytes += chunk.length;
     peak = Math.max(peak, process.memoryUsage().arrayBuffers - before);

@@ -61,7 +61,8 @@ export function exchange(url: URL, { who, stallMs, ...options }: Exchange): Prom
 /** Ends with an error after all that has arrived. Only the time in which the answer is not held back counts as a stall. */
 export async function* bodyOf(response: IncomingMessage, { who, stallMs, signal }: Exchange): Chunks {
   const gatherer = new Gatherer(response);
-  let [waitedMs, seenBytes] = [0, 0];
+  let waitedMs = 0;
+  let seenBytes = 0;
   // Counted in steps, so that a process that has stood still does not blame the other side.
   const watch = setInterval(() => {
     if (gatherer.totalBytes - seenBytes >= trickleBytes) [waitedMs, seenBytes] = [0, gatherer.totalBytes];

@@ -32,7 +32,9 @@ export async function* readSocket(
   };
   const socket = connect({ ...place, signal, onread: { buffer, callback } });
   socket.on("error", finish).on("end", finish).write(request);
-  let [waitedMs, trickled, totalBytes] = [0, 0, 0];
+  let waitedMs = 0;
+  let trickled = 0;
+  let totalBytes = 0;
   try {
     for (;;) {
       const startMs = performance.now();

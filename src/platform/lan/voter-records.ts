@@ -34,7 +34,8 @@ export function encodeAnswer(service: string, voter: string): Buffer {
   const [address = "", port = ""] = voter.split(":");
   // As unique on the LAN as the address, so the name needs no check for conflicts.
   const name = `${address.replaceAll(".", "-")}-${port}`;
-  const [instance, target] = [`${name}.${serviceType}`, `${name}.local`];
+  const instance = `${name}.${serviceType}`;
+  const target = `${name}.local`;
   return encode({
     type: "response",
     flags: AUTHORITATIVE_ANSWER,

@@ -21,13 +21,22 @@ it("a port that is taken is named with the setting that changes it", async () =>
 
 it("forgets clients that are silent, leave, or reset their connection before their first byte", async () => {
   const listener = new BrokerListener({
-    ...{ address: "127.0.0.1", port: 0, setting: "ports.mqtt", minVersion: "TLSv1.3", requiresCertificate: true },
-    ...{ handshakeMsMax: 100, connectionsMax: 10, logger: silentLogger, onConnection: () => {} },
+    address: "127.0.0.1",
+    port: 0,
+    setting: "ports.mqtt",
+    minVersion: "TLSv1.3",
+    requiresCertificate: true,
+    handshakeMsMax: 100,
+    connectionsMax: 10,
+    logger: silentLogger,
+    onConnection: () => {},
     credentials: await (await TestFleet.create()).board("b1"),
   });
   await listener.listen();
   const open = () => connect(listener.port, "127.0.0.1").resume();
-  const [silent, leaving, resetting] = [open(), open(), open()];
+  const silent = open();
+  const leaving = open();
+  const resetting = open();
   leaving.end();
   resetting.once("connect", () => resetting.resetAndDestroy());
   await once(silent, "close");

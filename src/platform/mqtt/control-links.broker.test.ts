@@ -70,11 +70,9 @@ describe("voters", () => {
   });
 
   it("speak to one that is not at its address where it was found, and to nobody else there", async () => {
-    const [one, two, three] = [
-      await startVoter(await fleet.voter("b1")),
-      await startVoter(await fleet.voter("b2")),
-      await startVoter(await fleet.voter("b3")),
-    ];
+    const one = await startVoter(await fleet.voter("b1"));
+    const two = await startVoter(await fleet.voter("b2"));
+    const three = await startVoter(await fleet.voter("b3"));
     const gone = `${address}:${await freePort(address)}`;
     const ended: string[] = [];
     one.transport.onEnded((id) => ended.push(id));

@@ -58,7 +58,10 @@ describe("a new container", () => {
   it("keeps values, signals and capabilities as Docker does", () => {
     const security = { ...plainContainer.security, capabilitiesAdd: ["CAP_KILL"], capabilitiesDrop: ["kill", "ALL"] };
     expect(made({ env: ["A=b=c\nd", "EMPTY="], stopSignal: "SIGRTMAX-2", security })).toMatchObject({
-      ...{ env: { A: "b=c\nd", EMPTY: "" }, stop_signal: 62, cap_add: ["KILL"], cap_drop: ["ALL"] },
+      env: { A: "b=c\nd", EMPTY: "" },
+      stop_signal: 62,
+      cap_add: ["KILL"],
+      cap_drop: ["ALL"],
     });
   });
 

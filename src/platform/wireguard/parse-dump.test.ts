@@ -10,8 +10,12 @@ it("warnings and further columns in a dump are passed over", () => {
   ];
   expect(parseDump(lines.join("\n"))).toEqual([
     {
-      ...{ publicKey: "key", endpoint: "10.99.0.2:51820", allowedIps: ["10.42.2.0/24"] },
-      ...{ keepaliveSeconds: 25, handshakeSeconds: 1_700_000_000, receivedBytes: 10 },
+      publicKey: "key",
+      endpoint: "10.99.0.2:51820",
+      allowedIps: ["10.42.2.0/24"],
+      keepaliveSeconds: 25,
+      handshakeSeconds: 1_700_000_000,
+      receivedBytes: 10,
     },
   ]);
 });

@@ -42,7 +42,8 @@ export class AttentionWatch {
   look(): void {
     const { clock, onCheck } = this.#options;
     this.#cancelTimers();
-    const [view, before] = [this.#options.view(), this.#attentions];
+    const view = this.#options.view();
+    const before = this.#attentions;
     const { attentions, recheckMs } = planAttention(view, this.attentions);
     this.#isCurrent = true;
     this.#attentions = attentions;

@@ -53,6 +53,8 @@ function troubleOf({ metadata: { namespace = "", name }, spec }: Service): Troub
     title: `The Service ${namespace}/${name} has no pods`,
     advice: `No pod has the labels ${labelsText(spec.selector)}. Correct its selector, or delete it. See the pods' labels: ${command}`,
     command,
-    ...{ namespace, kind: "Service", name },
+    namespace,
+    kind: "Service",
+    name,
   };
 }

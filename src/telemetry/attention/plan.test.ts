@@ -114,15 +114,18 @@ const offline = (minutes: number) => ({
   presence: () => ({ state: "offline" as const, since: ago(minutes) }),
 });
 const application = (rest: Partial<Application>, telemetry: Partial<RolloutTelemetry> = {}): Application => ({
-  ...{ resource: "deployments", kind: "Deployment", namespace: "shop", name: "till", canUndo: true, conditions: [] },
-  ...{
-    verdict: { state: "Updating" },
-    running: 0,
-    offline: [],
-    untilMs: undefined,
-    pods: [],
-    podLabels: { app: "till" },
-  },
+  resource: "deployments",
+  kind: "Deployment",
+  namespace: "shop",
+  name: "till",
+  canUndo: true,
+  conditions: [],
+  verdict: { state: "Updating" },
+  running: 0,
+  offline: [],
+  untilMs: undefined,
+  pods: [],
+  podLabels: { app: "till" },
   rollout: {
     uid: "u",
     desired: 1,

@@ -4,8 +4,12 @@ import { voterOnlyTroubles } from "./voter-only-troubles.ts";
 
 const nowMs = Date.UTC(2027, 0, 2);
 const full: HealthRow = {
-  ...{ part: "hardware", reason: "DiskNearlyFull", message: "the disk is 97 % full", remedy: "free some space" },
-  ...{ condition: "Degraded", since: "2027-01-01T00:00:00Z" },
+  part: "hardware",
+  reason: "DiskNearlyFull",
+  message: "the disk is 97 % full",
+  remedy: "free some space",
+  condition: "Degraded",
+  since: "2027-01-01T00:00:00Z",
 };
 const troublesOf = (health: readonly HealthRow[], silentSinceMs?: number) =>
   voterOnlyTroubles({ node: "nas", voterId: "nas.00000001", version: "0.6.0", health, silentSinceMs }, nowMs).troubles;

@@ -73,7 +73,10 @@ export function scheduleTrouble({ namespace, resource, kind, name, failedRun }: 
       state === "failed" ? `The last run of ${namespace}/${name} failed` : `A run of ${namespace}/${name} is failing`,
     advice: `See why: ${command}`,
     command,
-    ...{ namespace, kind, name, workload: { resource, name } },
+    namespace,
+    kind,
+    name,
+    workload: { resource, name },
     since: findCondition(job.status.conditions, "Failed")?.lastTransitionTime,
   };
 }
@@ -86,7 +89,10 @@ export function verdictTrouble({ namespace, resource, kind, name, verdict }: App
     title: `${namespace}/${name} is ${verdictText(verdict)}`,
     advice: `See its events and those of its pods: ${command}`,
     command,
-    ...{ namespace, kind, name, workload: { resource, name } },
+    namespace,
+    kind,
+    name,
+    workload: { resource, name },
   };
 }
 

@@ -27,23 +27,19 @@ export function fleetDiscovery(fleet: string, version: string) {
     availability_topic: telemetryTopic(fleet, { about: "fleetAvailability" }),
     components: {
       problem: {
-        ...{
-          platform: "binary_sensor",
-          unique_id: `${id}_fleet_problem`,
-          name: "Problem",
-          device_class: "problem",
-          state_topic,
-        },
+        platform: "binary_sensor",
+        unique_id: `${id}_fleet_problem`,
+        name: "Problem",
+        device_class: "problem",
+        state_topic,
         value_template: "{{ 'ON' if value_json.problems > 0 else 'OFF' }}",
       },
       problems: {
-        ...{
-          platform: "sensor",
-          unique_id: `${id}_fleet_problems`,
-          name: "Problems",
-          state_class: "measurement",
-          state_topic,
-        },
+        platform: "sensor",
+        unique_id: `${id}_fleet_problems`,
+        name: "Problems",
+        state_class: "measurement",
+        state_topic,
         value_template: "{{ value_json.problems }}",
       },
     },
@@ -66,15 +62,15 @@ export function applicationDiscovery(fleet: string, version: string, workload: W
     availability_topic: telemetryTopic(fleet, { about: "fleetAvailability" }),
     components: {
       state: {
-        ...{
-          platform: "sensor",
-          unique_id: `${id}_state`,
-          name: "State",
-          device_class: "enum",
-          options: verdictStates,
-        },
-        ...{ state_topic: topic, value_template: "{{ value_json.verdict.state }}" },
-        ...{ json_attributes_topic: topic, json_attributes_template: "{{ value_json.verdict | tojson }}" },
+        platform: "sensor",
+        unique_id: `${id}_state`,
+        name: "State",
+        device_class: "enum",
+        options: verdictStates,
+        state_topic: topic,
+        value_template: "{{ value_json.verdict.state }}",
+        json_attributes_topic: topic,
+        json_attributes_template: "{{ value_json.verdict | tojson }}",
       },
     },
   };

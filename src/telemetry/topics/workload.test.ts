@@ -49,8 +49,12 @@ it("takes a StatefulSet as rolled out when the pods above its partition are upda
           updateStrategy: { type: "RollingUpdate", rollingUpdate: { partition: 2 } },
         },
         status: {
-          ...{ replicas: 3, readyReplicas: 3, availableReplicas: 3, updatedReplicas },
-          ...{ currentRevision: "db-1", updateRevision: "db-2" },
+          replicas: 3,
+          readyReplicas: 3,
+          availableReplicas: 3,
+          updatedReplicas,
+          currentRevision: "db-1",
+          updateRevision: "db-2",
         },
       }),
     ).complete;
@@ -90,7 +94,9 @@ it.each([
   const { schedule, suspended } = cronJobTelemetry(cronJob, Date.parse("2026-01-01T12:00:00Z"), runtimeTimeZone);
   expect(suspended).toBe(suspend);
   expect(schedule).toEqual({
-    ...{ cron: "0 3 * * *", timeZone: "Europe/Berlin", lastRun: "2026-01-01T02:00:00Z" },
+    cron: "0 3 * * *",
+    timeZone: "Europe/Berlin",
+    lastRun: "2026-01-01T02:00:00Z",
     ...(nextRun !== undefined && { nextRun }),
   });
 });

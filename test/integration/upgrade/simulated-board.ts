@@ -22,7 +22,11 @@ export interface BoardContext {
 const limitMs = { program: 80_000, system: 270_000 };
 const restartMs = { program: 3_000, system: 40_000 };
 const newFault: HealthRow = {
-  ...{ part: "names", reason: "NamesDown", message: "no name is resolved", remedy: "", condition: "Degraded" },
+  part: "names",
+  reason: "NamesDown",
+  message: "no name is resolved",
+  remedy: "",
+  condition: "Degraded",
   since: "1970-01-01T00:00:00Z",
 };
 
@@ -119,13 +123,16 @@ export class SimulatedBoard {
     const own = this.#flaw === "findsNoSlots" ? none : { slots: this.#slots(), compatible: "pi-4" };
     this.#dueMs = 0;
     this.#orders = new FollowedOrders({
-      ...{ architecture: this.architecture, bootId: `boot-${this.boots}`, log: silentLogger },
+      architecture: this.architecture,
+      bootId: `boot-${this.boots}`,
+      log: silentLogger,
       slots: { program: none, system: none, [this.target]: own },
       slice: () => this.slice,
       dataPaths: () =>
         this.unsharedPath === undefined ? [] : [{ path: this.unsharedPath, user: "a pod", isReadOnly: false }],
       condition: () => ({
-        ...{ reachesFleet: this.isInStep, uptimeMs: this.#fleet.nowMs - this.#upAtMs },
+        reachesFleet: this.isInStep,
+        uptimeMs: this.#fleet.nowMs - this.#upAtMs,
         hasEngine: this.#flaw !== "hasNoEngine",
         faults: this.#flaw === "hasFault" ? [newFault] : [],
         pods: [{ uid: "1", name: "default/web", isReady: this.#flaw !== "losesPod" }],

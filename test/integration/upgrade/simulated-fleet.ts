@@ -178,7 +178,9 @@ export class SimulatedFleet {
     const state = {
       nodes: this.#nodes,
       voters: all.map(([node, isCaughtUp]) => ({ node, isCaughtUp, isLeader: node === this.leader })),
-      ...{ policy: () => this.#policy, zones: () => () => 0, timeMs: this.isClockTrusted ? this.nowMs : undefined },
+      policy: () => this.#policy,
+      zones: () => () => 0,
+      timeMs: this.isClockTrusted ? this.nowMs : undefined,
     };
     const plan = planRestarts(this, state, this.#stopwatches, this.nowMs);
     ({ upgrades: this.upgrades, reboots: this.reboots } = plan);

@@ -345,7 +345,9 @@ describe("boards check for themselves", () => {
 
   it("a board takes a change of its keys only if one of them has signed it, and never an earlier one", async () => {
     const fleet = new SimulatedFleet(1, 0);
-    const [board, second, third] = [fleet.board("v1"), newKey(), newKey()];
+    const board = fleet.board("v1");
+    const second = newKey();
+    const third = newKey();
     const announce = async (...changes: ReturnType<typeof keyChange>[]) => {
       fleet.trust = { ...fleet.trust, spec: { changes } };
       await fleet.run(10);

@@ -161,7 +161,13 @@ export class CopyFleet {
     };
     const { copying, moveTo, promoteTo, isDeleted = false } = this.asked;
     return {
-      ...{ copying, moveTo, promoteTo, isDeleted, board: this.source, plan: this.plan, settings: this.#settings },
+      copying,
+      moveTo,
+      promoteTo,
+      isDeleted,
+      board: this.source,
+      plan: this.plan,
+      settings: this.#settings,
       volume: volumeName,
       claim: "data",
       boards: new Map(this.boards.map(boardOf)),

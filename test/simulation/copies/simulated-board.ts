@@ -77,7 +77,11 @@ export class SimulatedBoard {
       after: (delayMs, action) => clock.after(delayMs, () => boot === this.#boot && action()),
     };
     this.copies = await BoardCopies.open({
-      ...{ node: this.name, clock: ownClock, log: silentLogger, reports, onChange: () => {} },
+      node: this.name,
+      clock: ownClock,
+      log: silentLogger,
+      reports,
+      onChange: () => {},
       files: this.#files(boot),
       copier: this.#copier(boot, ownClock),
       dial: (keeper) => this.#step(boot, () => this.#dial(keeper)),

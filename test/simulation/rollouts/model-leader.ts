@@ -64,7 +64,11 @@ export class ModelLeader {
     for (const [name, node] of nodes) this.#away.note(name, node, nowMs);
     const gate = { ...gateOf(status, terms), closedFor };
     const plan = planDaemonSet({
-      ...{ set, pods, nowMs, nodes: Array.from(nodes.values()), awayMs: this.#away.awayMs(nowMs) },
+      set,
+      pods,
+      nowMs,
+      nodes: Array.from(nodes.values()),
+      awayMs: this.#away.awayMs(nowMs),
       failedPodsWaitMs: new Map(),
       staging: { gate, templateOf: (version) => find(version)?.template() },
     });
@@ -89,7 +93,10 @@ export class ModelLeader {
     }
     const needed = new Set([...pods.map(versionOfPod), ...gate.versions]);
     const { create = [], remove } = planRevisions({
-      ...{ workload: set, hash: templateHash(set), hashLabel, owned: stored.revisions },
+      workload: set,
+      hash: templateHash(set),
+      hashLabel,
+      owned: stored.revisions,
       isInUse: (revision) => needed.has(versionOfPod(revision)),
       isTaken: () => false,
     });

@@ -28,7 +28,9 @@ const windows = Array.from({ length: 20 }, (_, index) => `${clockText(index * 12
 const isInHours = ({ zone }: ModelBoard, atMs: number) => ((atMs - startMs + zone(atMs)) / minuteMs) % 12 < 8;
 
 const policy = rolloutPolicyResource.schema.parse({
-  ...{ apiVersion: "bramble.io/v1", kind: "RolloutPolicy", metadata: { name: "careful" } },
+  apiVersion: "bramble.io/v1",
+  kind: "RolloutPolicy",
+  metadata: { name: "careful" },
   spec: {
     stages: [
       { name: "canary", nodeSelector: { matchLabels: { ring: "canary" } }, waitSeconds: 90 },
@@ -136,7 +138,8 @@ class ModelFleet {
     this.#nowMs += tickMs;
     for (const board of this.#boards) {
       const { name } = board;
-      const [node, pod] = [nodes.get(name), pods.get(name)];
+      const node = nodes.get(name);
+      const pod = pods.get(name);
       const isLinked = board.awayTicks === 0;
       board.awayTicks = Math.max(0, board.awayTicks - 1);
       if (node !== undefined && isNodeReady(node) !== isLinked)

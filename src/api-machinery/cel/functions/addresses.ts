@@ -117,7 +117,8 @@ function parseAddress(text: string): CelAddress | undefined {
   if (!/^[0-9a-f:]+$/iu.test(text) || !URL.canParse(`http://[${text}]`)) return undefined;
   const [head = "", tail] = text.split("::");
   const groupsOf = (part: string) => (part === "" ? [] : part.split(":"));
-  const [before, after] = [groupsOf(head), groupsOf(tail ?? "")];
+  const before = groupsOf(head);
+  const after = groupsOf(tail ?? "");
   const missing = Array.from({ length: 8 - before.length - after.length }, () => "0");
   const groups = [...before, ...missing, ...after];
   return new CelAddress(

@@ -75,13 +75,18 @@ export type MutatingAdmissionPolicy = z.infer<typeof policySchema>;
 
 export const mutatingAdmissionPolicyResource: Resource<MutatingAdmissionPolicy> =
   defineResource<MutatingAdmissionPolicy>({
-    ...{ group, version: "v1", kind: "MutatingAdmissionPolicy", plural: "mutatingadmissionpolicies" },
+    group,
+    version: "v1",
+    kind: "MutatingAdmissionPolicy",
+    plural: "mutatingadmissionpolicies",
     namespaced: false,
     schema: policySchema,
     columns: [
       nameColumn,
       {
-        ...{ name: "Mutations", type: "integer", description: "The number of changes." },
+        name: "Mutations",
+        type: "integer",
+        description: "The number of changes.",
         cell: ({ spec }) => spec.mutations?.length ?? 0,
       },
       paramKindColumn,
@@ -130,7 +135,10 @@ export type MutatingAdmissionPolicyBinding = z.infer<typeof bindingSchema>;
 
 export const mutatingAdmissionPolicyBindingResource: Resource<MutatingAdmissionPolicyBinding> =
   defineResource<MutatingAdmissionPolicyBinding>({
-    ...{ group, version: "v1", kind: "MutatingAdmissionPolicyBinding", plural: "mutatingadmissionpolicybindings" },
+    group,
+    version: "v1",
+    kind: "MutatingAdmissionPolicyBinding",
+    plural: "mutatingadmissionpolicybindings",
     namespaced: false,
     schema: bindingSchema,
     columns: [nameColumn, policyNameColumn, paramRefColumn, ageColumn],

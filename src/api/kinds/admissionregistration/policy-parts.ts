@@ -53,18 +53,21 @@ export const paramRefSchema = atomic(
 type ParamRef = z.infer<typeof paramRefSchema>;
 
 export const paramKindColumn: Column<{ readonly spec: { readonly paramKind?: ParamKind } }> = {
-  ...{ name: "ParamKind", description: "The kind of the policy's parameters." },
+  name: "ParamKind",
+  description: "The kind of the policy's parameters.",
   cell: ({ spec: { paramKind } }) =>
     paramKind === undefined ? "<unset>" : `${paramKind.apiVersion}/${paramKind.kind}`,
 };
 
 export const policyNameColumn: Column<{ readonly spec: { readonly policyName: string } }> = {
-  ...{ name: "PolicyName", description: "The policy." },
+  name: "PolicyName",
+  description: "The policy.",
   cell: ({ spec }) => spec.policyName,
 };
 
 export const paramRefColumn: Column<{ readonly spec: { readonly paramRef?: ParamRef } }> = {
-  ...{ name: "ParamRef", description: "The objects that the policy sees as `params`." },
+  name: "ParamRef",
+  description: "The objects that the policy sees as `params`.",
   cell: ({ spec: { paramRef } }) => {
     if (paramRef === undefined) return "<unset>";
     const { namespace = "*", name } = paramRef;

@@ -107,14 +107,19 @@ export type ValidatingAdmissionPolicy = z.infer<typeof policySchema>;
 
 export const validatingAdmissionPolicyResource: Resource<ValidatingAdmissionPolicy> =
   defineResource<ValidatingAdmissionPolicy>({
-    ...{ group, version: "v1", kind: "ValidatingAdmissionPolicy", plural: "validatingadmissionpolicies" },
+    group,
+    version: "v1",
+    kind: "ValidatingAdmissionPolicy",
+    plural: "validatingadmissionpolicies",
     categories: ["api-extensions"],
     namespaced: false,
     schema: policySchema,
     columns: [
       nameColumn,
       {
-        ...{ name: "Validations", type: "integer", description: "The number of expressions that must hold." },
+        name: "Validations",
+        type: "integer",
+        description: "The number of expressions that must hold.",
         cell: ({ spec }) => spec.validations?.length ?? 0,
       },
       paramKindColumn,
@@ -173,7 +178,10 @@ export type ValidatingAdmissionPolicyBinding = z.infer<typeof bindingSchema>;
 
 export const validatingAdmissionPolicyBindingResource: Resource<ValidatingAdmissionPolicyBinding> =
   defineResource<ValidatingAdmissionPolicyBinding>({
-    ...{ group, version: "v1", kind: "ValidatingAdmissionPolicyBinding", plural: "validatingadmissionpolicybindings" },
+    group,
+    version: "v1",
+    kind: "ValidatingAdmissionPolicyBinding",
+    plural: "validatingadmissionpolicybindings",
     categories: ["api-extensions"],
     namespaced: false,
     schema: bindingSchema,

@@ -10,16 +10,25 @@ const rule = { operations: ["CREATE"], apiGroups: [""], apiVersions: ["v1"], res
 const service = { namespace: "default", name: "hook" };
 
 const webhook = (more: object = {}) => ({
-  ...{ name: "pods.policy.example.com", clientConfig: { service }, rules: [rule] },
-  ...{ sideEffects: "None", admissionReviewVersions: ["v1"], ...more },
+  name: "pods.policy.example.com",
+  clientConfig: { service },
+  rules: [rule],
+  sideEffects: "None",
+  admissionReviewVersions: ["v1"],
+  ...more,
 });
 const errors = (...webhooks: object[]) => createErrors(validating, { metadata, webhooks });
 
 describe("a webhook configuration", () => {
   it("gets Kubernetes' defaults", () => {
     expect(created(mutating, { metadata, webhooks: [webhook()] }).webhooks[0]).toMatchObject({
-      ...{ failurePolicy: "Fail", matchPolicy: "Equivalent", timeoutSeconds: 10, reinvocationPolicy: "Never" },
-      ...{ namespaceSelector: {}, objectSelector: {}, rules: [{ scope: "*" }] },
+      failurePolicy: "Fail",
+      matchPolicy: "Equivalent",
+      timeoutSeconds: 10,
+      reinvocationPolicy: "Never",
+      namespaceSelector: {},
+      objectSelector: {},
+      rules: [{ scope: "*" }],
       clientConfig: { service: { port: 443 } },
     });
   });

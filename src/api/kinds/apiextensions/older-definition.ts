@@ -70,7 +70,9 @@ function todaysSpec(spec: OlderSpec): CustomResourceDefinitionSpec {
   const { group, names, scope, conversion, version: name } = spec;
   const { versions = name === undefined ? [] : [{ name, served: true, storage: true }] } = spec;
   return {
-    ...{ group, names, scope },
+    group,
+    names,
+    scope,
     versions: versions.map((version: OlderVersion) => todaysVersion(version, spec)),
     conversion: todaysConversion(conversion),
   };
@@ -118,13 +120,13 @@ function olderSpec({ group, names, scope, versions, conversion }: CustomResource
   const [first] = older;
   const isShared = (field: "schema" | "subresources" | "additionalPrinterColumns") =>
     older.every((version) => sameJson(version[field], first?.[field]));
-  const [schema, subresources, columns] = [
-    isShared("schema"),
-    isShared("subresources"),
-    isShared("additionalPrinterColumns"),
-  ];
+  const schema = isShared("schema");
+  const subresources = isShared("subresources");
+  const columns = isShared("additionalPrinterColumns");
   return {
-    ...{ group, names, scope },
+    group,
+    names,
+    scope,
     ...(first && { version: first.name }),
     ...(schema && first?.schema && { validation: first.schema }),
     ...(subresources && first?.subresources && { subresources: first.subresources }),
@@ -150,7 +152,10 @@ const schema = define(`${prefix}.CustomResourceDefinition`, "Makes a kind known 
 export const olderDefinitionResource: Resource = defineVersion<z.infer<typeof schema>, CustomResourceDefinition>(
   customResourceDefinitionResource,
   {
-    ...{ version: "v1beta1", schema, deprecated: { since: 16, removed: 22 }, isHidden: true },
+    version: "v1beta1",
+    schema,
+    deprecated: { since: 16, removed: 22 },
+    isHidden: true,
     toStored: ({ spec, ...same }) => ({ ...same, apiVersion: "apiextensions.k8s.io/v1", spec: todaysSpec(spec) }),
     fromStored: ({ spec, ...same }) => ({ ...same, apiVersion, spec: olderSpec(spec) }),
   },

@@ -33,7 +33,12 @@ export type SelfSubjectReview = z.infer<ReturnType<typeof schemaOf>>;
 function review(version: string): Resource<SelfSubjectReview> {
   const schema = schemaOf(version);
   return defineReview<SelfSubjectReview>({
-    ...{ group, version, kind: "SelfSubjectReview", plural, namespaced: false, schema },
+    group,
+    version,
+    kind: "SelfSubjectReview",
+    plural,
+    namespaced: false,
+    schema,
   });
 }
 

@@ -42,7 +42,11 @@ export function scaleOf(access: ScaleAccess<ApiObject>, object: ApiObject): Scal
 
 /** For its table alone: scales have no collection. */
 export const scaleResource: Resource<Scale> = defineResource<Scale>({
-  ...{ group: "autoscaling", version: "v1", kind: "Scale", plural: "scales", namespaced: true },
+  group: "autoscaling",
+  version: "v1",
+  kind: "Scale",
+  plural: "scales",
+  namespaced: true,
   schema: scaleSchema,
   columns: [
     nameColumn,

@@ -111,7 +111,8 @@ export function validateSubmittedJobSpec(spec: JobSpec, path: string): Cause[] {
 
 /** How many numbers `1,3-5` names. Undefined unless they increase, and stay below `end`. */
 function countIndexes(text: string, end: number): number | undefined {
-  let [count, previous] = [0, -1];
+  let count = 0;
+  let previous = -1;
   for (const range of text.split(",")) {
     const [first = Number.NaN, last = first] = range.split("-").map(Number);
     if (!(previous < first && first <= last && last < end)) return undefined;

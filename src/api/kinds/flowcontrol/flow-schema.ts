@@ -36,7 +36,9 @@ const ruleSchema = define(`${prefix}.PolicyRulesWithSubjects`, "Requests, by the
   resourceRules: z
     .array(
       define(`${prefix}.ResourcePolicyRule`, "Requests for objects.", {
-        ...{ verbs: names, apiGroups: names, resources: names },
+        verbs: names,
+        apiGroups: names,
+        resources: names,
         clusterScope: flag,
         namespaces: setOf(z.string()).optional(),
       }),

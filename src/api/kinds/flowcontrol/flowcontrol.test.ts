@@ -13,7 +13,10 @@ describe("a FlowSchema", () => {
     const spec = { priorityLevelConfiguration, distinguisherMethod: { type: "ByUser" } };
     expect(created(schema, { metadata, spec }).spec).toEqual({ ...spec, matchingPrecedence: 1000 });
     expect(cells(schema, { metadata, spec }, 0)).toMatchObject({
-      ...{ PriorityLevel: "batch", MatchingPrecedence: 1000, DistinguisherMethod: "ByUser", MissingPL: "?" },
+      PriorityLevel: "batch",
+      MatchingPrecedence: 1000,
+      DistinguisherMethod: "ByUser",
+      MissingPL: "?",
     });
   });
 
@@ -34,7 +37,8 @@ describe("a PriorityLevelConfiguration", () => {
   it("gets the limits that Kubernetes gives it", () => {
     const spec = { type: "Limited", limited: { limitResponse: { type: "Queue" } } };
     expect(created(level, { metadata, spec }).spec.limited).toEqual({
-      ...{ nominalConcurrencyShares: 30, lendablePercent: 0 },
+      nominalConcurrencyShares: 30,
+      lendablePercent: 0,
       limitResponse: { type: "Queue", queuing: { queues: 64, handSize: 8, queueLengthLimit: 50 } },
     });
     expect(cells(level, { metadata, spec }, 0)).toMatchObject({ NominalConcurrencyShares: "30", Queues: "64" });

@@ -95,7 +95,11 @@ function ingressVersion(
     },
   );
   return defineVersion<z.infer<typeof schema>, Ingress>(ingressResource, {
-    ...{ group, version: "v1beta1", schema, deprecated, isHidden: true },
+    group,
+    version: "v1beta1",
+    schema,
+    deprecated,
+    isHidden: true,
     toStored: ({ spec: { backend, rules, ...spec }, ...same }) => ({
       ...same,
       apiVersion: "networking.k8s.io/v1",

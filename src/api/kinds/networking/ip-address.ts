@@ -25,7 +25,11 @@ const ipAddressSchema = define(`${prefix}.IPAddress`, "Says which object has an 
 type IpAddress = z.infer<typeof ipAddressSchema>;
 
 export const ipAddressResource: Resource<IpAddress> = defineResource<IpAddress>({
-  ...{ group: "networking.k8s.io", version: "v1", kind: "IPAddress", plural: "ipaddresses", namespaced: false },
+  group: "networking.k8s.io",
+  version: "v1",
+  kind: "IPAddress",
+  plural: "ipaddresses",
+  namespaced: false,
   shortNames: ["ip"],
   schema: ipAddressSchema,
   nameRule: (name) => (isIpAddress(name) ? undefined : "must be a valid IP address"),

@@ -24,7 +24,11 @@ const serviceCidrSchema = define(`${prefix}.ServiceCIDR`, "A range of addresses 
 type ServiceCidr = z.infer<typeof serviceCidrSchema>;
 
 export const serviceCidrResource: Resource<ServiceCidr> = defineResource<ServiceCidr>({
-  ...{ group: "networking.k8s.io", version: "v1", kind: "ServiceCIDR", plural: "servicecidrs", namespaced: false },
+  group: "networking.k8s.io",
+  version: "v1",
+  kind: "ServiceCIDR",
+  plural: "servicecidrs",
+  namespaced: false,
   schema: serviceCidrSchema,
   columns: [
     nameColumn,

@@ -41,12 +41,18 @@ const flagColumn = (
   description: string,
   cell: (spec: CsiDriver["spec"]) => boolean,
 ): Column<CsiDriver> => ({
-  ...{ name, type: "boolean", description },
+  name,
+  type: "boolean",
+  description,
   cell: ({ spec }) => cell(spec),
 });
 
 export const csiDriverResource: Resource<CsiDriver> = defineResource<CsiDriver>({
-  ...{ group: "storage.k8s.io", version: "v1", kind: "CSIDriver", plural: "csidrivers", namespaced: false },
+  group: "storage.k8s.io",
+  version: "v1",
+  kind: "CSIDriver",
+  plural: "csidrivers",
+  namespaced: false,
   schema: csiDriverSchema,
   nameRule: driverName,
   columns: [

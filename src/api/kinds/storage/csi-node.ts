@@ -29,7 +29,11 @@ const csiNodeSchema = define(`${prefix}.CSINode`, "The drivers of volumes on one
 type CsiNode = z.infer<typeof csiNodeSchema>;
 
 export const csiNodeResource: Resource<CsiNode> = defineResource<CsiNode>({
-  ...{ group: "storage.k8s.io", version: "v1", kind: "CSINode", plural: "csinodes", namespaced: false },
+  group: "storage.k8s.io",
+  version: "v1",
+  kind: "CSINode",
+  plural: "csinodes",
+  namespaced: false,
   schema: csiNodeSchema,
   columns: [
     nameColumn,

@@ -27,13 +27,11 @@ const capacitySchema = define(
 type CsiStorageCapacity = z.infer<typeof capacitySchema>;
 
 export const csiStorageCapacityResource: Resource<CsiStorageCapacity> = defineResource<CsiStorageCapacity>({
-  ...{
-    group: "storage.k8s.io",
-    version: "v1",
-    kind: "CSIStorageCapacity",
-    plural: "csistoragecapacities",
-    namespaced: true,
-  },
+  group: "storage.k8s.io",
+  version: "v1",
+  kind: "CSIStorageCapacity",
+  plural: "csistoragecapacities",
+  namespaced: true,
   schema: capacitySchema,
   columns: [
     nameColumn,

@@ -41,13 +41,11 @@ const attachmentSchema = define(`${prefix}.VolumeAttachment`, "Asks a driver to 
 type VolumeAttachment = z.infer<typeof attachmentSchema>;
 
 export const volumeAttachmentResource: Resource<VolumeAttachment> = defineResource<VolumeAttachment>({
-  ...{
-    group: "storage.k8s.io",
-    version: "v1",
-    kind: "VolumeAttachment",
-    plural: "volumeattachments",
-    namespaced: false,
-  },
+  group: "storage.k8s.io",
+  version: "v1",
+  kind: "VolumeAttachment",
+  plural: "volumeattachments",
+  namespaced: false,
   schema: attachmentSchema,
   columns: [
     nameColumn,

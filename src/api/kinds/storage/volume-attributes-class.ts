@@ -21,7 +21,10 @@ const attributesClassSchema = define(
 type VolumeAttributesClass = z.infer<typeof attributesClassSchema>;
 
 export const volumeAttributesClassResource: Resource<VolumeAttributesClass> = defineResource<VolumeAttributesClass>({
-  ...{ group: "storage.k8s.io", version: "v1", kind: "VolumeAttributesClass", plural: "volumeattributesclasses" },
+  group: "storage.k8s.io",
+  version: "v1",
+  kind: "VolumeAttributesClass",
+  plural: "volumeattributesclasses",
   shortNames: ["vac"],
   namespaced: false,
   schema: attributesClassSchema,

@@ -31,7 +31,8 @@ export function validateVolumeContent(
     );
   }
   if (csi !== undefined) {
-    const [secret, at] = [csi.nodePublishSecretRef, `${path}.csi.nodePublishSecretRef.name`];
+    const secret = csi.nodePublishSecretRef;
+    const at = `${path}.csi.nodePublishSecretRef.name`;
     causes.push(
       ...validateText(csi.driver, driverName, `${path}.csi.driver`),
       ...validateText(secret?.name, dnsSubdomain, at),

@@ -20,7 +20,9 @@ export function nextTime(schedule: CronSchedule, timeZone: TimeZone, afterMs: nu
   while (atMs < afterMs + horizonMs) {
     // Its UTC fields are those of the zone.
     const local = new Date(atMs + timeZone(atMs));
-    const [year, month, day] = [local.getUTCFullYear(), local.getUTCMonth(), local.getUTCDate()];
+    const year = local.getUTCFullYear();
+    const month = local.getUTCMonth();
+    const day = local.getUTCDate();
     const minute = local.getUTCMinutes();
     if (!schedule.months.has(month + 1)) atMs = startOfDay(timeZone, Date.UTC(year, month + 1, 1), atMs);
     else if (!isDay(schedule, local)) atMs = startOfDay(timeZone, Date.UTC(year, month, day + 1), atMs);
@@ -32,7 +34,8 @@ export function nextTime(schedule: CronSchedule, timeZone: TimeZone, afterMs: nu
 }
 
 function isDay({ days, weekdays, isAnyDay, isAnyWeekday }: CronMoments, local: Date): boolean {
-  const [byDay, byWeekday] = [days.has(local.getUTCDate()), weekdays.has(local.getUTCDay())];
+  const byDay = days.has(local.getUTCDate());
+  const byWeekday = weekdays.has(local.getUTCDay());
   return isAnyDay || isAnyWeekday ? byDay && byWeekday : byDay || byWeekday;
 }
 

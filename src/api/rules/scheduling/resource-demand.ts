@@ -47,7 +47,8 @@ function computeDemand(spec: ResourceSpec): Demand {
 export const demandOfAll: (pods: readonly Pod[]) => Demand = memoize(sumOfDemands);
 
 function sumOfDemands(pods: readonly Pod[]): Demand {
-  let [cpuMilli, memoryBytes] = [0, 0];
+  let cpuMilli = 0;
+  let memoryBytes = 0;
   const others = new Map<string, number>();
   for (const pod of pods) {
     const demand = podDemand(pod);

@@ -67,7 +67,8 @@ describe("a mutating policy", () => {
     await policy(
       "owners",
       {
-        ...{ paramKind: { apiVersion: "v1", kind: "ConfigMap" }, variables },
+        paramKind: { apiVersion: "v1", kind: "ConfigMap" },
+        variables,
         mutations: [
           label("first", '"1"'),
           patch(`[JSONPatch{op: "add", path: "/metadata/labels/" + ${key}, value: variables.owner.replace("@", ".")}]`),

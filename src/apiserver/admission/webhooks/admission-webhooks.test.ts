@@ -42,7 +42,11 @@ function webhook(path: string, more: object = {}) {
   return {
     name: `${path.replaceAll("/", "")}.hooks.example.com`,
     clientConfig: { url: `https://hooks.example.com${path}`, caBundle: extension.caBundle },
-    ...{ sideEffects: "None", admissionReviewVersions: ["v1"], rules: [onMaps], timeoutSeconds: 5, ...more },
+    sideEffects: "None",
+    admissionReviewVersions: ["v1"],
+    rules: [onMaps],
+    timeoutSeconds: 5,
+    ...more,
   };
 }
 
@@ -77,10 +81,14 @@ describe("a validating webhook", () => {
     expect(patched).toMatchObject({ status: 400 });
     expect(asked).toHaveLength(3);
     expect(asked[2]?.request).toMatchObject({
-      ...{ operation: "UPDATE", name: "a", namespace: "default", dryRun: false },
+      operation: "UPDATE",
+      name: "a",
+      namespace: "default",
+      dryRun: false,
       kind: { group: "", version: "v1", kind: "ConfigMap" },
       resource: { group: "", version: "v1", resource: "configmaps" },
-      ...{ object: { data: { bad: "yes" } }, oldObject: { data: { bad: "no" } } },
+      object: { data: { bad: "yes" } },
+      oldObject: { data: { bad: "no" } },
       userInfo: { username: "admin", groups: ["system:masters"] },
       options: { kind: "UpdateOptions" },
     });
@@ -142,14 +150,17 @@ describe("a validating webhook", () => {
       spec,
     });
     expect(asked.at(-1)?.request).toMatchObject({
-      ...{ kind: { group: "apps", version: "v1" }, requestKind: { group: "extensions", version: "v1beta1" } },
+      kind: { group: "apps", version: "v1" },
+      requestKind: { group: "extensions", version: "v1beta1" },
       object: { apiVersion: "apps/v1" },
     });
     const deployment = "/apis/apps/v1/namespaces/default/deployments/a";
     await fleet.send("PUT", `${deployment}/scale`, { metadata: { name: "a" }, spec: { replicas: 3 } });
     expect(asked.at(-1)?.request).toMatchObject({
-      ...{ subResource: "scale", kind: { group: "autoscaling", version: "v1", kind: "Scale" } },
-      ...{ object: { spec: { replicas: 3 } }, oldObject: { spec: { replicas: 1 } } },
+      subResource: "scale",
+      kind: { group: "autoscaling", version: "v1", kind: "Scale" },
+      object: { spec: { replicas: 3 } },
+      oldObject: { spec: { replicas: 1 } },
     });
     await fleet.send("DELETE", deployment);
     const { request } = asked.at(-1) ?? {};
@@ -172,8 +183,12 @@ describe("a validating webhook", () => {
     };
     await connect("command=date&stdout=true");
     expect(asked[0]?.request).toMatchObject({
-      ...{ operation: "CONNECT", subResource: "exec", name: "web", namespace: "default" },
-      ...{ kind: { group: "", version: "v1", kind: "PodExecOptions" }, options: null },
+      operation: "CONNECT",
+      subResource: "exec",
+      name: "web",
+      namespace: "default",
+      kind: { group: "", version: "v1", kind: "PodExecOptions" },
+      options: null,
       object: { kind: "PodExecOptions", apiVersion: "v1", command: ["date"], stdout: true },
     });
     await expect(connect("command=sh&command=-c")).rejects.toThrow(
@@ -320,7 +335,8 @@ describe("a mutating webhook", () => {
 
   it("changes nothing but the status of a status, and keeps an object's identity", async () => {
     answers.set("/status", () => ({
-      ...{ allowed: true, patchType },
+      allowed: true,
+      patchType,
       patch: patchOf(
         add("/metadata/uid", "x"),
         add("/metadata/namespace", "other"),

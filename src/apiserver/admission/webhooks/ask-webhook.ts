@@ -54,11 +54,14 @@ export async function reviewRequest(
     requestKind: request.formOf(from).kind,
     requestResource: { group: from.group, version: from.version, resource: from.plural },
     requestSubResource: subresource,
-    ...{ name, namespace, operation },
+    name,
+    namespace,
+    operation,
     userInfo: request.userInfo,
     object: await shown(object),
     oldObject: await shown(oldObject),
-    ...{ dryRun, options },
+    dryRun,
+    options,
   };
 }
 

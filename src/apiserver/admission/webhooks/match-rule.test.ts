@@ -7,7 +7,10 @@ import { findResource } from "../../../api/resources.ts";
 import { type AskedResource, matchedVersion, ruleMatches } from "./match-rule.ts";
 
 const pods = {
-  ...{ operations: ["CREATE"], apiGroups: [""], apiVersions: ["v1"], resources: ["pods"] },
+  operations: ["CREATE"],
+  apiGroups: [""],
+  apiVersions: ["v1"],
+  resources: ["pods"],
   scope: "*" as const,
 };
 const createPod: AskedResource = { operation: "CREATE", resource: podResource, subresource: "" };

@@ -90,7 +90,8 @@ const bindingForm: ReviewedForm = {
 const evictionForm: ReviewedForm = {
   kind: kindAt("eviction"),
   show: ({ metadata: { name, namespace } }) => ({
-    ...{ kind: "Eviction", apiVersion: "policy/v1" },
+    kind: "Eviction",
+    apiVersion: "policy/v1",
     metadata: { name, namespace },
   }),
   adopt() {

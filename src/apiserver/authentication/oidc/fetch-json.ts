@@ -40,8 +40,11 @@ async function getDocument(
   const headers = { accept: "application/json" };
   try {
     return await caller.call(provider, {
-      ...{ method: "GET", path: `${pathname}${search}`, headers },
-      ...{ timeoutMs, answerBytesMax },
+      method: "GET",
+      path: `${pathname}${search}`,
+      headers,
+      timeoutMs,
+      answerBytesMax,
     });
   } catch (thrown) {
     if (!(thrown instanceof ExtensionError)) throw thrown;

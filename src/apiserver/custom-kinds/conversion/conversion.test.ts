@@ -46,7 +46,9 @@ const fleet = await TestApi.open(1, undefined, undefined, { extensionTransport: 
 afterAll(() => webhook.close());
 
 const versionOf = (name: string, storage: boolean, properties: object) => ({
-  ...{ name, served: true, storage },
+  name,
+  served: true,
+  storage,
   subresources: { status: {} },
   schema: {
     openAPIV3Schema: {

@@ -12,8 +12,10 @@ it("asks no webhook about objects of the same version, however early releases wr
   const definition = parseOrRefuse(customResourceDefinitionResource, {
     metadata: { name: "dogs.example.com" },
     spec: {
-      ...{ group: "example.com", scope: "Namespaced", names: { plural: "dogs", kind: "Dog" } },
-      ...{ versions: [{ name: "v1", served: true, storage: true, schema }] },
+      group: "example.com",
+      scope: "Namespaced",
+      names: { plural: "dogs", kind: "Dog" },
+      versions: [{ name: "v1", served: true, storage: true, schema }],
       conversion: { strategy: "Webhook", webhook },
     },
     status: { conditions: [{ type: "Established", status: "True" }] },

@@ -24,7 +24,9 @@ const listMsMax = 10_000;
 
 const nodesSchema = z.object({ items: z.array(z.object({ metadata: z.object({ name: z.string() }) })) });
 const readSchema = z.object({
-  ...{ node: z.string().max(253), run: z.string().max(64), pod: z.string().max(253) },
+  node: z.string().max(253),
+  run: z.string().max(64),
+  pod: z.string().max(253),
   timestamps: z.stringbool().default(false),
   tailLines: z.coerce.number().int().nonnegative().optional(),
   sinceMs: z.coerce.number().optional(),

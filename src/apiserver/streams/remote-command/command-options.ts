@@ -20,7 +20,9 @@ export function parseCommandOptions(query: URLSearchParams): CommandOptions {
     return value;
   };
   const tty = flag("tty");
-  const [stdin, stdout, stderr] = [flag("stdin"), flag("stdout"), flag("stderr")];
+  const stdin = flag("stdin");
+  const stdout = flag("stdout");
+  const stderr = flag("stderr");
   if (!stdin && !stdout && !stderr)
     throw ApiError.badRequest("you must specify at least 1 of stdin, stdout, stderr: ask for one in the query");
   return { container: query.get("container") ?? "", stdin, stdout, stderr: stderr && !tty, tty };

@@ -117,7 +117,8 @@ describe("header blocks", () => {
   });
 
   it("build upon more of the past than deflate remembers", () => {
-    const [packer, unpacker] = [new HeaderPacker(), new HeaderUnpacker()];
+    const packer = new HeaderPacker();
+    const unpacker = new HeaderUnpacker();
     for (let count = 0; count < 40; count += 1) {
       const block = new Map([
         ["name", String(count).repeat(2000)],
@@ -128,7 +129,8 @@ describe("header blocks", () => {
   });
 
   it("stand on the dictionary that the specification gives", () => {
-    let [low, high] = [1, 0];
+    let low = 1;
+    let high = 0;
     for (const byte of spdyDictionary) {
       low = (low + byte) % 65_521;
       high = (high + low) % 65_521;

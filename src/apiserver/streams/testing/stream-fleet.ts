@@ -38,7 +38,12 @@ export class StreamFleet {
     if (created.status !== 201) throw new Error(JSON.stringify(created.body));
     const running = { running: { startedAt: "2026-01-01T00:00:00Z" } };
     const containerStatuses = containers.map((each) => ({
-      ...{ name: each, image, imageID: "", ready: true, restartCount: 0, containerID: `docker://${each}` },
+      name: each,
+      image,
+      imageID: "",
+      ready: true,
+      restartCount: 0,
+      containerID: `docker://${each}`,
       state: running,
     }));
     const ready = { type: "Ready", status: "True" };

@@ -19,7 +19,8 @@ import { SimulatedBoards } from "./testing/simulated-boards.ts";
 
 const schedulePath = "/apis/bramble.io/v1/backupschedules/nightly";
 const claimsPath = "/api/v1/namespaces/default/persistentvolumeclaims";
-const [minuteMs, dayMs] = [60_000, 86_400_000];
+const minuteMs = 60_000;
+const dayMs = 86_400_000;
 let api: TestApi;
 let boards: SimulatedBoards;
 let ending: AbortController;
@@ -118,7 +119,12 @@ beforeEach(async () => {
   const environment = { clock, random: seededRandom(1), log: silentLogger };
   const context = { ...environment, client, informers: new SharedInformers(client, environment) };
   const ports = {
-    ...{ boards, node: "b1", fleet: "home", authority: "ca", timeZones: runtimeTimeZone, keepAside },
+    boards,
+    node: "b1",
+    fleet: "home",
+    authority: "ca",
+    timeZones: runtimeTimeZone,
+    keepAside,
     timeMs: () => (isClockSet ? clock.nowMs() : undefined),
     takeState: async () => ({ parts: [], keys: undefined }),
   };

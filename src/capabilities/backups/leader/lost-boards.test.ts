@@ -4,7 +4,11 @@ import { type NewFleet, planLostBoards } from "./lost-boards.ts";
 import { namespaceObjects } from "./namespace-objects.ts";
 
 const objectOf = (kind: string, name: string, rest: object = {}, metadata: object = {}): Loose => ({
-  ...{ apiVersion: "v1", kind, metadata: { name, namespace: "shop", ...metadata }, spec: {}, status: {} },
+  apiVersion: "v1",
+  kind,
+  metadata: { name, namespace: "shop", ...metadata },
+  spec: {},
+  status: {},
   ...rest,
 });
 const ownedBy = (kind: string) => ({ ownerReferences: [{ kind, name: "x", uid: "x", controller: true }] });
@@ -38,7 +42,11 @@ const objects = {
 const fleet: NewFleet = {
   backup: { id: "0000000a", timeMs: 0, fleet: "home", authority: "ca", schedule: "nightly", claims: [] },
   backups: [],
-  ...{ node: "new", repository: "/mnt/new", allowSystemDisk: false, keptBoards: ["kept"], isCopy: false },
+  node: "new",
+  repository: "/mnt/new",
+  allowSystemDisk: false,
+  keptBoards: ["kept"],
+  isCopy: false,
 };
 
 it("frees what lost boards had, and leaves kept boards alone", () => {

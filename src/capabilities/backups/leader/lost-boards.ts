@@ -124,13 +124,17 @@ function restoredSchedule(schedule: BackupSchedule, fleet: NewFleet): BackupSche
   const board = isOnDisk ? node : undefined;
   const allowSystemDisk = isOnDisk && fleet.allowSystemDisk ? true : undefined;
   const { generation: observedGeneration } = schedule.metadata;
-  const [time, message] = [formatTime(backup.timeMs), `the fleet was restored from the backup ${backup.id}`];
+  const time = formatTime(backup.timeMs);
+  const message = `the fleet was restored from the backup ${backup.id}`;
   return {
     ...schedule,
     spec: { ...spec, repository, board, allowSystemDisk },
     status: {
-      ...{ observedGeneration, request: schedule.metadata.annotations?.[backupNowAnnotation] },
-      ...{ repository: placeOfRepository({ repository, board }), lastBackup: backup.id, lastBackupTime: time },
+      observedGeneration,
+      request: schedule.metadata.annotations?.[backupNowAnnotation],
+      repository: placeOfRepository({ repository, board }),
+      lastBackup: backup.id,
+      lastBackupTime: time,
       ...listsOf(new Map(backup.claims.map(({ claim, bytes }) => [claim, { time, bytes }]))),
       conditions: [{ type: backedUpCondition, status: "True", reason: "Restored", message, lastTransitionTime: time }],
     },

@@ -13,10 +13,12 @@ import {
 } from "../contract/backup-schedule.ts";
 
 /** Of `BackedUp`: a backup was made, but some claims are not in it, or old backups were not removed. */
-export const [claimsFailedReason, notPrunedReason] = ["ClaimsFailed", "NotPruned"];
+export const claimsFailedReason = "ClaimsFailed";
+export const notPrunedReason = "NotPruned";
 
 /** Of claims: they were left out on purpose. */
-export const [restoringReason, byHandReason] = ["Restoring", "CreatedByHand"];
+export const restoringReason = "Restoring";
+export const byHandReason = "CreatedByHand";
 
 /** `rest` is what the last run has left undone. */
 export type Scope = "all" | "rest";
@@ -26,7 +28,9 @@ export interface Failures {
   readonly lastMs: number;
 }
 
-const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000];
+const minuteMs = 60_000;
+const hourMs = 3_600_000;
+const dayMs = 86_400_000;
 
 /** Undefined if nothing is due. `failures`: the failed runs in a row, since the last change that might mend them. */
 export function planRun(

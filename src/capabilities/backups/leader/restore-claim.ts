@@ -52,7 +52,8 @@ async function restore(
       "BackupMissing",
       `${what}; to use the claim without that data, remove its annotation ${copyingAnnotation}`,
     );
-  const [board, path] = [metadata.labels?.[boardLabel], spec.local?.path];
+  const board = metadata.labels?.[boardLabel];
+  const path = spec.local?.path;
   if (board === undefined || path === undefined)
     throw missing("its volume was created by hand, and cannot be restored");
   const schedule = await client.find(backupScheduleResource, { name: order.schedule }, signal);

@@ -22,7 +22,8 @@ const missingRetryMs = 600_000;
 
 export function claimRestoreController(context: ControllerContext, ports: RestorePorts): Controller {
   const { client, informers } = context;
-  const [claims, volumes] = [informers.for(persistentVolumeClaimResource), informers.for(persistentVolumeResource)];
+  const claims = informers.for(persistentVolumeClaimResource);
+  const volumes = informers.for(persistentVolumeResource);
   const recorder = new EventRecorder(client, eventResource, "backup-controller", context);
   const restores = new Cancellations();
 

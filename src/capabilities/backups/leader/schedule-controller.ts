@@ -36,7 +36,8 @@ const earliestMs = Date.UTC(2020, 0, 1);
 export function backupScheduleController(context: ControllerContext, ports: BackupPorts): Controller {
   const { client, informers, clock } = context;
   const schedules = informers.for(backupScheduleResource);
-  const [claims, volumes] = [informers.for(persistentVolumeClaimResource), informers.for(persistentVolumeResource)];
+  const claims = informers.for(persistentVolumeClaimResource);
+  const volumes = informers.for(persistentVolumeResource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
   const recorder = new EventRecorder(client, eventResource, "backup-controller", context);

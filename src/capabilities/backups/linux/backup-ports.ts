@@ -13,11 +13,21 @@ export function backupPorts(board: Board, { replicated, keyring }: VoterState, b
   const { node, fleet, ports, podCidr, serviceCidr } = board.identity;
   const { caPem } = board.credentials.current;
   const options = {
-    ...{ store: replicated, fleet, caPem, podCidr, ...(serviceCidr !== undefined && { serviceCidr }) },
-    ...{ apiPort: ports.api, version: bramble.version, clock: board.environment.clock },
+    store: replicated,
+    fleet,
+    caPem,
+    podCidr,
+    ...(serviceCidr !== undefined && { serviceCidr }),
+    apiPort: ports.api,
+    version: bramble.version,
+    clock: board.environment.clock,
   };
   return {
-    ...{ boards, keepAside, node, fleet, authority: certificateSha256(caPem).slice(0, 16) },
+    boards,
+    keepAside,
+    node,
+    fleet,
+    authority: certificateSha256(caPem).slice(0, 16),
     timeMs: () => board.time.scheduleMs,
     timeZones: boardTimeZones(),
     takeState: async () => ({ parts: await writeSnapshot(options), keys: keyring.text }),

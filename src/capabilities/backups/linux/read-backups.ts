@@ -13,7 +13,8 @@ import type { JobPorts } from "../leader/ports.ts";
 import { RepositorySession } from "../leader/repository-session.ts";
 
 /** The command waits 30 s for an answer. */
-const [listMsMax, answerMsMax] = [20_000, 28_000];
+const listMsMax = 20_000;
+const answerMsMax = 28_000;
 
 /** Throws `ApiError`, like the next. */
 export function listBackups(client: ApiClient, ports: JobPorts, body: unknown) {

@@ -86,7 +86,8 @@ async function renewSecret(
   const secret = decodeObject(decryptValue(key, stored.value, { find }), stored.modRevision) as Secret;
   const given = Object.entries(credentials).map(([name, text]) => [name, Buffer.from(text).toString("base64")]);
   const renewed: Secret = { ...secret, data: { ...secret.data, ...Object.fromEntries(given) } };
-  const [value, primary] = [encodeObject(renewed), find(await readPrimary(reader))];
+  const value = encodeObject(renewed);
+  const primary = find(await readPrimary(reader));
   return [{ type: "put", key, value: primary === undefined ? value : encryptValue(key, value, primary) }];
 }
 

@@ -9,8 +9,15 @@ export function bytesOf(value: Value, text = value.text()): number {
 }
 
 const secondsOfUnit: Readonly<Record<string, number>> = {
-  ...{ ns: 1e-9, us: 1e-6, µs: 1e-6, ms: 1e-3 },
-  ...{ s: 1, m: 60, h: 3_600, d: 86_400, w: 604_800 },
+  ns: 1e-9,
+  us: 1e-6,
+  µs: 1e-6,
+  ms: 1e-3,
+  s: 1,
+  m: 60,
+  h: 3_600,
+  d: 86_400,
+  w: 604_800,
 };
 
 /** Of `1m30s`, rounded up. */

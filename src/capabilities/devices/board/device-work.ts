@@ -129,7 +129,8 @@ export class DeviceWork {
     const uid = pod.metadata.uid ?? "";
     const given = devicesOfContainer(container).map((name) => [name, this.#current(pod, name)] as const);
     const directory = join(this.#options.podsDirectory, uid, "devices");
-    const [devices, groups] = [[] as DeviceGrant["devices"][number][], new Set<string>()];
+    const devices = [] as DeviceGrant["devices"][number][];
+    const groups = new Set<string>();
     for (const file of given.flatMap(([, files]) => files)) {
       const copy = await this.#files.copy(file, directory).catch((thrown: unknown) => {
         this.#options.log.warn("cannot copy a device file, passing its group instead", { error: messageOf(thrown) });

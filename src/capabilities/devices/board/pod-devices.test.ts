@@ -8,7 +8,9 @@ import { SimulatedDevices } from "./testing/simulated-devices.ts";
 const resource = "devices.bramble.io/zigbee";
 const model = { vendor: "10C4", product: "ea60" };
 const deviceObject = (spec: object = {}) => ({
-  ...{ apiVersion: "bramble.io/v1", kind: "Device", metadata: { name: "zigbee" } },
+  apiVersion: "bramble.io/v1",
+  kind: "Device",
+  metadata: { name: "zigbee" },
   spec: { usb: { ...model, serial: "A" }, ...spec },
 });
 const asking = (name: string, metadata: object = {}, spec: object = {}) => {
@@ -125,7 +127,8 @@ describe("a board with Devices", () => {
 
   it("leaves a container alone that resets its stick at its start, and restarts it after a later replugging", async () => {
     await startWithStick();
-    const [first, reports] = [containerOf("web")?.id, bench.board.voter.nodes.length];
+    const first = containerOf("web")?.id;
+    const reports = bench.board.voter.nodes.length;
     const replug = async () => {
       sticks.unplug("1");
       await pass(3_000);

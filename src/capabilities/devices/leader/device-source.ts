@@ -9,7 +9,9 @@ import { type Device, deviceResource } from "../contract/device.ts";
 
 const deviceForBoards = memoize(
   ({ apiVersion, kind, metadata: { name }, spec }: Device): SliceObject => ({
-    ...{ apiVersion, kind, spec },
+    apiVersion,
+    kind,
+    spec,
     metadata: { name, resourceVersion: contentVersion(spec) },
   }),
 );

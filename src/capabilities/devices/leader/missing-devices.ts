@@ -13,6 +13,9 @@ export function missingDevice({ metadata: { name }, spec, status }: Device): Tro
     title: `The device ${name} is missing`,
     advice: `The cause: ${condition.message}. Plug it in, or delete the Device if it is gone for good. See what is plugged in: ${command}`,
     ...(spec.nodeName !== undefined && { node: spec.nodeName }),
-    ...{ command, kind: "Device", name, since: condition.lastTransitionTime },
+    command,
+    kind: "Device",
+    name,
+    since: condition.lastTransitionTime,
   };
 }

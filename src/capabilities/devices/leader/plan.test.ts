@@ -11,14 +11,18 @@ const now = "2026-01-01T00:00:00Z";
 
 const device = (usb: object = { serial: "A" }) =>
   deviceResource.schema.parse({
-    ...{ apiVersion: "bramble.io/v1", kind: "Device", metadata: { name: "zigbee" } },
+    apiVersion: "bramble.io/v1",
+    kind: "Device",
+    metadata: { name: "zigbee" },
     spec: { usb: { vendor: "10c4", product: "ea60", ...usb } },
   });
 
 /** A board is its name and words: `a has`, `b away has`, `c cordoned`. */
 const board = (words: string, annotations: object = {}) =>
   nodeSchema.parse({
-    ...{ apiVersion: "v1", kind: "Node", metadata: { name: words[0], annotations } },
+    apiVersion: "v1",
+    kind: "Node",
+    metadata: { name: words[0], annotations },
     spec: { unschedulable: words.includes("cordoned") },
     status: {
       allocatable: { pods: "110", ...(words.includes("has") && amounts) },
@@ -28,13 +32,16 @@ const board = (words: string, annotations: object = {}) =>
 
 const pod = (name: string, spec: object = {}) =>
   podSchema.parse({
-    ...{ apiVersion: "v1", kind: "Pod", metadata: { name, namespace: "default" } },
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name, namespace: "default" },
     spec: { nodeName: "a", containers: [{ name: "main", image: "app", resources: { requests: amounts } }], ...spec },
   });
 
 function moves(boards: readonly string[], pods = [pod("web")], named = device()): readonly string[] {
   return planMoves(named, {
-    ...{ nodes: boards.map((words) => board(words)), pods },
+    nodes: boards.map((words) => board(words)),
+    pods,
     podsOn: (node) => pods.filter(({ spec }) => spec.nodeName === node),
     isReplacedFreely: ({ metadata }) => metadata.name !== "bare",
   }).map(({ pod, to }) => `${pod.metadata.name} to ${to}`);

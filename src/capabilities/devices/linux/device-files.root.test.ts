@@ -94,7 +94,8 @@ it("lists each device once, without hubs, disks, consoles and ports that do not 
     "video /dev/video0 video0,video1",
   ]);
   expect(found.find(({ path }) => path === "/dev/ttyUSB0")).toMatchObject({
-    ...{ description: hostileName, links: ["/dev/serial/by-id/usb-stick"] },
+    description: hostileName,
+    links: ["/dev/serial/by-id/usb-stick"],
     usb: { vendor: "10c4", product: "ea60", serial: "0001", port: "0000:01:00.0/1.2", interface: "00" },
   });
   const plain = { vendor: "1a86", product: "55d4", port: "0000:01:00.0/1.3", interface: "0a" };

@@ -53,7 +53,8 @@ async function deviceFile(root: string, path: string): Promise<DeviceFile | unde
   const found = await stat(join(root, real), { bigint: true }).catch(() => undefined);
   if (found === undefined || !(found.isCharacterDevice() || found.isBlockDevice())) return undefined;
   const { rdev, ino, birthtimeNs, gid } = found;
-  const [major, minor] = [(rdev >> 8n) & 0xfffn, (rdev & 0xffn) | ((rdev >> 12n) & 0xfff00n)];
+  const major = (rdev >> 8n) & 0xfffn;
+  const minor = (rdev & 0xffn) | ((rdev >> 12n) & 0xfff00n);
   const number = `${found.isBlockDevice() ? "b" : "c"} ${major} ${minor}`;
   return { path: real, number, instance: `${ino}.${birthtimeNs}`, group: Number(gid) };
 }

@@ -23,7 +23,8 @@ const types: readonly (readonly [type: string, path: RegExp])[] = [
 ];
 const linkFolders = ["/dev/serial/by-id", "/dev/serial/by-path", "/dev/v4l/by-id", "/dev/v4l/by-path"];
 /** Of interfaces: the raw device would be a way to a disk, or to all devices behind a hub. */
-const [storageClass, hubClass] = ["08", "09"];
+const storageClass = "08";
+const hubClass = "09";
 
 const byNumbers = new Intl.Collator("en", { numeric: true }).compare;
 
@@ -77,10 +78,8 @@ async function isUseless(type: string, directory: string): Promise<boolean> {
 
 async function describe(directory: string): Promise<{ readonly description: string; readonly usb?: Usb }> {
   const parts = directory.split("/");
-  const [bus, device] = [
-    parts.findIndex((part) => /^usb\d+$/.test(part)),
-    parts.findLastIndex((part) => usbDeviceName.test(part)),
-  ];
+  const bus = parts.findIndex((part) => /^usb\d+$/.test(part));
+  const device = parts.findLastIndex((part) => usbDeviceName.test(part));
   if (bus < 0 || device < bus) {
     const driver = await readlink(join(directory, "device/driver")).catch(() => "");
     const name = (await attribute(directory, "name")) ?? (await attribute(dirname(directory), "id"));
@@ -97,7 +96,9 @@ async function describe(directory: string): Promise<{ readonly description: stri
   return {
     description: maker !== undefined && model?.startsWith(maker) ? model : [maker, model].filter(Boolean).join(" "),
     usb: {
-      ...{ vendor, product, port },
+      vendor,
+      product,
+      port,
       ...(serial !== undefined && { serial }),
       ...(number !== undefined && { interface: Number(number).toString(16).padStart(2, "0") }),
     },

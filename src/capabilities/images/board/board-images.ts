@@ -78,7 +78,8 @@ export class BoardImages {
     const isWanted = (digest: string) => builds.some((build) => build.digest === digest);
     for (const [digest, copying] of this.#copying) if (!isWanted(digest)) copying.abort(new Error("no longer kept"));
     for (const digest of this.#failures.keys()) if (!isWanted(digest)) this.#failures.delete(digest);
-    const [whole, blobs] = [[] as string[], new Set<string>()];
+    const whole = [] as string[];
+    const blobs = new Set<string>();
     for (const build of builds) {
       const { digests, isWhole } = await examineCopy(this.#board, build);
       for (const digest of digests) {
@@ -108,7 +109,10 @@ export class BoardImages {
       const isInEngine = builds.some((build) => inEngine.has(build));
       const waitMs = remainingMs(
         {
-          ...{ isWhole, isCopy, isUploaded: uses.uploaded.has(digest), idleMs: uses.idleMs(digest) },
+          isWhole,
+          isCopy,
+          isUploaded: uses.uploaded.has(digest),
+          idleMs: uses.idleMs(digest),
           isUnknown: catalogue.get(digest) === undefined,
           isNeeded: this.#keptBlobs.has(digest) || uses.isHeld(digest),
           isAwaited: !isCopy && !isInEngine,

@@ -104,7 +104,9 @@ function imageRows(loaded: readonly LoadedImage[], nodes: readonly Node[]): read
     const build = fullImageName(withDigest(image, digest));
     const copies = findCondition(each.status.conditions, copiedCondition)?.message ?? "";
     rows.set(image, {
-      ...{ image: shortImageName(image), digest, sizeBytes: storedBytes(each) },
+      image: shortImageName(image),
+      digest,
+      sizeBytes: storedBytes(each),
       inEngines: nodes.filter((node) => imagesOfNode(node).has(build)).map(({ metadata }) => metadata.name),
       loaded: { architectures: platforms.map(({ architecture }) => architecture), keptOn: holdersOf(each), copies },
     });

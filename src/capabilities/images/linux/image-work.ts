@@ -70,7 +70,12 @@ export class ImageWork {
     const view = () => factsOf(desired.slice.value);
     const freeBuffers = bufferCollector();
     const images = await BoardImages.open({
-      ...{ node, directory, clock, view, architecture: facts.arch, log: context.log.with({ room: "images" }) },
+      node,
+      directory,
+      clock,
+      view,
+      architecture: facts.arch,
+      log: context.log.with({ room: "images" }),
       engine: await openImageStore(socketPath),
       emptyTrash: async (bytes) => void (await context.directories.makeSpace(dirname(directory), bytes)),
       neighbours: meshNeighbours(() => work.#server?.address),
@@ -196,7 +201,8 @@ function readSlice({ objects, view }: BoardSlice, { node, board }: BoardPartCont
       (object) => (object.kind === "Node" && object.metadata.name !== node && boardSchema.safeParse(object).data) || [],
     )
     .map(({ metadata, spec, status }) => {
-      const [ours, theirs] = [labels?.[siteLabel], metadata.labels?.[siteLabel]];
+      const ours = labels?.[siteLabel];
+      const theirs = metadata.labels?.[siteLabel];
       const isOnLan = status.addresses.some(({ address }) =>
         lans.some(({ prefix }) => includesAddress(prefix, address)),
       );

@@ -109,7 +109,10 @@ async function send(images: readonly ArchiveImage[], upload: ImageUpload, scratc
   const { server, user } = await administratorTransport(files);
   using client = new UploadClient(board, () => openUploadLink({ ...user, server: `https://${server}` }, board));
   const sending = sendImage(images, {
-    ...{ ...upload, client, scratch, unpackWith },
+    ...upload,
+    client,
+    scratch,
+    unpackWith,
     known: new Map(known.flatMap(({ layers }) => layers.map((layer) => [layer.diffID, layer]))),
     onProgress: ({ what, doing, bytes, totalBytes }) => onProgress(`${what}: ${doing}`, bytes, totalBytes),
   });

@@ -127,7 +127,8 @@ export class RegistryEndpoint {
     const { host } = this.#place;
     const { who } = this.optionsFor(signal);
     const start = new URL(`${this.#scheme ?? "https:"}//${host}/v2/${this.#place.path}/${path}`);
-    let [response, url] = [first, start];
+    let response = first;
+    let url = start;
     for (let count = 0; [301, 302, 303, 307, 308].includes(response.statusCode ?? 0); count += 1) {
       discard(response);
       const next = URL.parse(response.headers.location ?? "", url.href);

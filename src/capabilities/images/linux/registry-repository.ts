@@ -67,10 +67,8 @@ async function resolve(endpoint: RegistryEndpoint, version: string, signal: Abor
   const request = { path: `manifests/${version}`, headers: { accept }, signal };
   const isDigest = digestPattern.test(version);
   const { headers } = (await endpoint.request({ ...request, method: "HEAD" })).resume();
-  const [digest, size] = [
-    isDigest ? version : String(headers["docker-content-digest"]),
-    Number(headers["content-length"]),
-  ];
+  const digest = isDigest ? version : String(headers["docker-content-digest"]);
+  const size = Number(headers["content-length"]);
   if (digestPattern.test(digest) && size > 0) return { digest, size };
   const response = await endpoint.request({ ...request, method: "GET" });
   const found = blobOf(await textOf(response, endpoint.optionsFor(signal), documentBytesMax));

@@ -211,7 +211,8 @@ function renderRouting(directory: string, plan: ProxyPlan): string {
     set("path", "path,url_dec,regsub(//+,/,g),url_enc", "{ var(txn.path) -m sub %2F%2F }"),
     "  http-request deny deny_status 400 if { var(txn.path) -m sub %2F. %00 } { var(txn.path),concat(,,%2F) -m sub %2F..%2F %2F.%2F %00 }\n",
     ...hostKinds.flatMap((kind) => {
-      const [isExact, isPrefix] = [hasPath(plan.exact, kind), hasPath(plan.prefixes, kind)];
+      const isExact = hasPath(plan.exact, kind);
+      const isPrefix = hasPath(plan.prefixes, kind);
       const isPattern = plan.patterns.keys().some((key) => kindOf(key.slice(1).replaceAll("\\", "")) === kind);
       const isNamed = isExact || isPattern || isPrefix || hasPath(plan.defaults, kind);
       return [

@@ -15,7 +15,9 @@ export async function startIngress(context: BoardPartContext): Promise<RunningPa
   const { node, address, serviceCidr } = board.identity;
   const view = new IngressView({ node, address });
   const proxy = await IngressProxy.open({
-    ...{ clock: context.clock, health: context.health, log: context.log.with({ room: "ingress" }) },
+    clock: context.clock,
+    health: context.health,
+    log: context.log.with({ room: "ingress" }),
     directory: ingressDirectory,
     nameServer: `${serviceRangeOf(serviceCidr).dnsAddress}:53`,
     httpPort: board.ingressPorts.http || undefined,

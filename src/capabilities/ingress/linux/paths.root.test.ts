@@ -38,8 +38,11 @@ const rows = table
   .split("\n")
   .map((line) => line.split(/\s+/))
   .map(([type = "", paths = "", request = "", expected = ""], index) => ({
-    ...{ host: `t${index}.example.org`, type, paths: paths.split(/,(?==?\/)/) },
-    ...{ request, expected },
+    host: `t${index}.example.org`,
+    type,
+    paths: paths.split(/,(?==?\/)/),
+    request,
+    expected,
   }));
 
 let proxy: ProxyUnderTest;

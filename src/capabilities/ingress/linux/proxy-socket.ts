@@ -18,7 +18,8 @@ export async function changeServers(socket: string, commands: readonly string[],
   for (const [pool, servers] of expected) {
     for (const [index, server] of servers.entries()) {
       const name = `${pool}/${slotName(index)}`;
-      const [found, wanted] = [serving.get(name), server && addressOf(server)];
+      const found = serving.get(name);
+      const wanted = server && addressOf(server);
       if (found !== wanted) throw new Error(`${name} is ${found ?? "unused"} and should be ${wanted ?? "unused"}`);
     }
   }

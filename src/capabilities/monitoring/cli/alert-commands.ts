@@ -96,7 +96,9 @@ async function addReceiver(
   const { name = type, topic, interval, severity, about, namespace: namespaces, board: nodes } = flags;
   const match = { severity, about, namespaces, nodes };
   const spec = {
-    ...{ type, topic, intervalSeconds: interval && interval / 1000 },
+    type,
+    topic,
+    intervalSeconds: interval && interval / 1000,
     ...(Object.values(match).some((value) => value !== undefined) && { match }),
   };
   const receiver = await writeDestination(

@@ -67,7 +67,9 @@ export async function writeDestination<T extends ApiObject>(
   });
   const secretWith = (ownerReferences: readonly object[]) =>
     parseOrRefuse(secretResource, {
-      ...{ apiVersion: "v1", kind: "Secret", stringData },
+      apiVersion: "v1",
+      kind: "Secret",
+      stringData,
       metadata: { name: secretName, namespace: destinationNamespace, ownerReferences },
     });
   // First, so that the leader never tries the new address without its credentials.

@@ -31,7 +31,10 @@ export function outletTrouble({
       severity: "warning",
       title: isReceiver ? `Alerts do not reach the receiver ${name}` : `Topics do not reach the broker ${name}`,
       advice: `The cause: ${condition.message}. ${words}: ${command}`,
-      ...{ command, kind, name, since: condition.lastTransitionTime },
+      command,
+      kind,
+      name,
+      since: condition.lastTransitionTime,
     },
   ];
 }

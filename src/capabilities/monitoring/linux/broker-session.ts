@@ -57,8 +57,15 @@ class Session implements BrokerSession {
     });
     this.#socket.on("error", (error) => this.#fail(error));
     this.#client = new MqttClient(() => this.#socket, {
-      ...{ clientId, protocolVersion: version, clean: true, keepalive: keepAliveSeconds, reschedulePings: false },
-      ...{ reconnectPeriod: 0, queueQoSZero: false, resubscribe: false, timerVariant: createPingTimer(systemClock) },
+      clientId,
+      protocolVersion: version,
+      clean: true,
+      keepalive: keepAliveSeconds,
+      reschedulePings: false,
+      reconnectPeriod: 0,
+      queueQoSZero: false,
+      resubscribe: false,
+      timerVariant: createPingTimer(systemClock),
       // MQTT 3.1.1 has no password without a user.
       ...((username ?? password) !== undefined && { username: username ?? "bramble" }),
       ...(password !== undefined && { password }),
@@ -107,7 +114,8 @@ class Session implements BrokerSession {
   async retainedTopics(filters: readonly string[]): Promise<readonly string[]> {
     const topics: string[] = [];
     const { promise, resolve } = Promise.withResolvers<void>();
-    const [limit, quiet] = [setTimeout(resolve, retainedMsMax), setTimeout(resolve, quietMs)];
+    const limit = setTimeout(resolve, retainedMsMax);
+    const quiet = setTimeout(resolve, quietMs);
     const take = (topic: string, _: Buffer, { retain }: { readonly retain: boolean }) => {
       if (!retain) return;
       if (topics.length < retainedTopicsMax) topics.push(topic);

@@ -17,7 +17,10 @@ function request(
   return new Promise<WebAnswer>((resolve, reject) => {
     const sent = (isSecure ? httpsRequest : httpRequest)({
       ...place,
-      ...{ method, signal, path: pathname + search, agent: false },
+      method,
+      signal,
+      path: pathname + search,
+      agent: false,
       headers: { host, "user-agent": "bramble", ...headers, ...authorization(destination) },
     });
     sent.on("error", reject).once("response", (response) => {

@@ -20,10 +20,8 @@ export function renderUplinkTable({ link, lans, meshPort, controlPorts }: Uplink
     [...new Set([...lans, "0.0.0.0", "169.254.0.0/16", "224.0.0.0/3"])]
       .map((range) => `ip ${field} != ${range}`)
       .join(" ");
-  const [inward, outward] = [
-    `iifname ${JSON.stringify(link)} ${near("saddr")}`,
-    `oifname ${JSON.stringify(link)} ${near("daddr")}`,
-  ];
+  const inward = `iifname ${JSON.stringify(link)} ${near("saddr")}`;
+  const outward = `oifname ${JSON.stringify(link)} ${near("daddr")}`;
   const ports = `{ ${[...new Set(controlPorts)].join(", ")} }`;
   const chain = (hook: string, rules: readonly string[]) =>
     `\tchain ${hook} {\n\t\ttype filter hook ${hook} priority 100; policy accept;\n${rules.map((rule) => `\t\t${rule}\n`).join("")}\t}\n`;

@@ -43,7 +43,8 @@ export async function startUplink(context: BoardPartContext): Promise<RunningPar
   const isOwnHome = board.identity.voterId !== undefined && board.identity.sharedBroker === undefined;
   let use = withBytes(await readUse(path), noBytes, clock.nowMs());
   let payload: Record<keyof PayloadBytes, number> = { ...noPayload };
-  let [unsavedBytes, dueAtMs] = [0, 0];
+  let unsavedBytes = 0;
+  let dueAtMs = 0;
   let applied: string | undefined;
   let problem: string | undefined;
 

@@ -42,12 +42,10 @@ export async function startBoardNames(context: BoardPartContext): Promise<Runnin
   };
   apply(state, dnsAddress, names, found);
   const started = await startNames({
-    ...{
-      ...context,
-      prefixes: [board.identity.podCidr, cidr],
-      address: dnsAddress,
-      log: context.log.with({ room: "names" }),
-    },
+    ...context,
+    prefixes: [board.identity.podCidr, cidr],
+    address: dnsAddress,
+    log: context.log.with({ room: "names" }),
     onServer(listener) {
       found.dnsRoute.send({ address: dnsAddress, listener });
       found.areNamesSettled.send(true);

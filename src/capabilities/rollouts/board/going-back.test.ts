@@ -16,8 +16,10 @@ const onTrial = { trial: { deadlineSeconds: 300 } };
 const deleted = { deletionTimestamp: "2023-11-14T22:13:20Z", deletionGracePeriodSeconds: 1 };
 const withRate = { env: [{ name: "RATE", valueFrom: { configMapKeyRef: { name: "settings", key: "rate" } } }] };
 const settings = (rate: string) => ({
-  ...{ apiVersion: "v1", kind: "ConfigMap" },
-  ...{ metadata: { name: "settings", namespace: "default" }, data: { rate } },
+  apiVersion: "v1",
+  kind: "ConfigMap",
+  metadata: { name: "settings", namespace: "default" },
+  data: { rate },
 });
 
 let bench: RolloutBench;
@@ -207,8 +209,10 @@ describe("a stand-in", () => {
     const { board } = bench;
     const service = makeService("sensor");
     const policy = {
-      ...{ apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy" },
-      ...{ metadata: { name: "closed", namespace: "default" }, spec: { podSelector: {}, policyTypes: ["Ingress"] } },
+      apiVersion: "networking.k8s.io/v1",
+      kind: "NetworkPolicy",
+      metadata: { name: "closed", namespace: "default" },
+      spec: { podSelector: {}, policyTypes: ["Ingress"] },
     };
     board.store.keepFleet({ upserts: [apiObject.parse(service)], removes: [] });
     await board.store.writeFleet();

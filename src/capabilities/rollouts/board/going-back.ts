@@ -36,7 +36,8 @@ export interface GoingBackOptions extends Pick<PartContext, "health"> {
 }
 
 const checkMs = 3 * pulseMs;
-const [logLinesMax, logBytesMax] = [10, 2_048];
+const logLinesMax = 10;
+const logBytesMax = 2_048;
 
 export class GoingBack {
   readonly #context: AgentContext;
@@ -169,7 +170,8 @@ export class GoingBack {
 
   async #decide(before: Sets): Promise<Sets> {
     const nowMs = this.#context.clock.monotonicMs();
-    const [earlier, sinceMs] = [this.#sinceMs, new Map<string, number>()];
+    const earlier = this.#sinceMs;
+    const sinceMs = new Map<string, number>();
     this.#sinceMs = sinceMs;
     const lastedMs = (state: string, holds = true) => {
       if (holds) sinceMs.set(state, earlier.get(state) ?? nowMs);
@@ -184,7 +186,9 @@ export class GoingBack {
       const courses = new Map(pods.map((pod) => [pod, this.#courses.courseOf(pod, standing.hasStandIn)]));
       const { verdict } = standing;
       const facts: SetFacts = {
-        ...{ good: good.pod, pods, link },
+        good: good.pod,
+        pods,
+        link,
         vacantMs: lastedMs(`vacant ${name}`, pods.length === 0),
         backMs: lastedMs(`back ${name}`, verdict !== undefined && !this.#options.isOnBoard(verdict.uid)),
         courseOf: (pod) => courses.get(pod) ?? this.#courses.courseOf(pod, false),

@@ -39,7 +39,9 @@ export function podToKeep({ apiVersion, kind, metadata, spec }: Pod): Pod {
   // The claim of an ephemeral volume is deleted with its pod.
   const volumes = spec.volumes?.map((volume) => (volume.ephemeral ? { name: volume.name, emptyDir: {} } : volume));
   return {
-    ...{ apiVersion, kind, status: {} },
+    apiVersion,
+    kind,
+    status: {},
     metadata: { name, namespace, uid, labels, annotations, ownerReferences, creationTimestamp },
     spec: { ...kept, ...(volumes && { volumes }) },
   };

@@ -43,7 +43,8 @@ describe("an announced version", () => {
     expect(voter.nodes.at(-1)).toMatchObject({
       metadata: { annotations: { "bramble.io/time-zone": "Europe/Berlin" } },
     });
-    const [before, finish] = [bench.containers(), holdDownload()];
+    const before = bench.containers();
+    const finish = holdDownload();
     announce("2");
     await answers("2", "Fetching");
     finish();

@@ -82,7 +82,8 @@ export class NextVersions {
     }
     let againMs = Number.POSITIVE_INFINITY;
     for (const [uid, pod] of pods) {
-      const [next, nextPod] = [nextVersionOf(pod), nextPodOf(pod)];
+      const next = nextVersionOf(pod);
+      const nextPod = nextPodOf(pod);
       if (next === undefined || nextPod === undefined || isTerminating(pod) || isPodFinished(pod)) continue;
       againMs = Math.min(againMs, this.#answer(uid, next, nextPod));
     }
@@ -113,7 +114,8 @@ export class NextVersions {
   #answer(uid: string, next: NextVersion, nextPod: Pod): number {
     const onChange = () => this.#options.onAnswer(uid);
     const announced = this.#announced.get(uid) ?? {
-      ...{ next, waits: {} },
+      next,
+      waits: {},
       images: new ImagesAhead(this.#context, next.version, onChange),
     };
     this.#announced.set(uid, announced);

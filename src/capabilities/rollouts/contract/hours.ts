@@ -35,7 +35,8 @@ export function parseWindow(text: string): Window | string {
   if (dayText === undefined && from === undefined) return form;
   const days = parseDays(dayText ?? "mon-sun");
   if (days === undefined) return "must name days as Mon, Tue, Wed, Thu, Fri, Sat and Sun";
-  const [fromMinute, toMinute] = [minuteOf(from ?? "0:00"), minuteOf(to ?? "24:00")];
+  const fromMinute = minuteOf(from ?? "0:00");
+  const toMinute = minuteOf(to ?? "24:00");
   if (fromMinute === undefined || toMinute === undefined || fromMinute === dayMinutes)
     return "must have times from 00:00 to 24:00";
   if (fromMinute === toMinute) return "never comes, because it ends when it begins; a whole day is 00:00-24:00";

@@ -10,8 +10,11 @@ import { baseNameOf, type Values, variantOfLabel } from "../contract/values/vari
 
 const texts = z.record(z.string(), z.string()).optional();
 const metadata = z.object({
-  ...{ name: z.string(), namespace: z.string(), resourceVersion: z.string().optional() },
-  ...{ labels: texts, annotations: texts },
+  name: z.string(),
+  namespace: z.string(),
+  resourceVersion: z.string().optional(),
+  labels: texts,
+  annotations: texts,
 });
 const valuesSchema = z.object({ metadata, data: texts, binaryData: texts });
 const forbidden = 403;

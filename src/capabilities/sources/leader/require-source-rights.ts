@@ -33,19 +33,29 @@ function needsOf({ spec: { serviceAccountName, git, folder } }: ManifestSource, 
   const core = { group: "", namespace };
   const needs: Need[] = [
     {
-      ...{ ...core, verb: "impersonate", resource: "serviceaccounts", name: serviceAccountName },
+      ...core,
+      verb: "impersonate",
+      resource: "serviceaccounts",
+      name: serviceAccountName,
       why: "the source acts as its ServiceAccount",
     },
   ];
   if (git?.secretName !== undefined)
     needs.push({
-      ...{ ...core, verb: "get", resource: "secrets", name: git.secretName },
+      ...core,
+      verb: "get",
+      resource: "secrets",
+      name: git.secretName,
       why: "the source sends its Secret to the repository",
     });
   // Outside any namespace: the administrator of one has no right to the boards' files.
   if (folder !== undefined)
     needs.push({
-      ...{ group: "bramble.io", namespace: "", verb: "get", resource: "folders", name: folder },
+      group: "bramble.io",
+      namespace: "",
+      verb: "get",
+      resource: "folders",
+      name: folder,
       why: "the source reads files of the leader",
     });
   return needs;

@@ -48,7 +48,9 @@ export class SourceObjects {
   ): Promise<{ readonly object: PlainObject; readonly warnings: readonly string[] }> {
     const pinned = live !== undefined && isWorkload(live) && { resourceVersion: await this.#takeOver(path, live) };
     const reply = await this.#request({
-      ...{ method: "PATCH", path, contentType: "application/apply-patch+yaml" },
+      method: "PATCH",
+      path,
+      contentType: "application/apply-patch+yaml",
       query: { fieldManager: sourceManager, fieldValidation: "Strict", force: "true" },
       body: { ...configuration, metadata: { ...configuration.metadata, ...pinned } },
     });
@@ -67,7 +69,9 @@ export class SourceObjects {
     const managedFields = managersAfterTakeOver(live);
     if (managedFields === undefined) return resourceVersion;
     const reply = await this.#request({
-      ...{ method: "PATCH", path, contentType: "application/merge-patch+json" },
+      method: "PATCH",
+      path,
+      contentType: "application/merge-patch+json",
       query: { fieldManager: sourceManager },
       body: { metadata: { resourceVersion, managedFields } },
     });

@@ -12,6 +12,9 @@ export function sourceTrouble({ kind, metadata: { namespace, name }, status }: M
     severity: "warning",
     title: `The manifests of the source ${namespace}/${name} ${what}`,
     advice: condition.message ?? "",
-    ...{ kind, namespace, name, since: condition.lastTransitionTime },
+    kind,
+    namespace,
+    name,
+    since: condition.lastTransitionTime,
   };
 }

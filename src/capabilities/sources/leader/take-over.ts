@@ -72,7 +72,8 @@ function without(fields: Fields, removed: Fields): Fields {
 /** A leaf that gets fields below it stays owned itself, which `.` says. */
 function union(one: Fields, other: Fields): Fields {
   const merged = Object.keys(other).map((key) => {
-    const [first, second] = [below(one, key), below(other, key)];
+    const first = below(one, key);
+    const second = below(other, key);
     const losesLeaf = Object.hasOwn(one, key) && isEmpty(first) !== isEmpty(second);
     return [key, { ...(losesLeaf && { ".": {} }), ...union(first, second) }];
   });

@@ -79,7 +79,8 @@ class LazyFiles {
   /** Throws `SourceError`. */
   async complete(convert: (files: ProjectFiles) => Converted): Promise<Converted> {
     for (let round = 0; round < roundsMax; round += 1) {
-      const [missedEntries, missedContents] = [new Set<string>(), new Set<string>()];
+      const missedEntries = new Set<string>();
+      const missedContents = new Set<string>();
       const entry = (path: string) => {
         if (!isWithin(root, path)) throw new Error(`it is outside ${this.#tree.name}`);
         if (!this.#entries.has(path)) missedEntries.add(path);

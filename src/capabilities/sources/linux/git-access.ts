@@ -27,7 +27,8 @@ export function gitAccess({ git, secret }: RepositoryRequest, directory: string)
     }
   };
   if (!isHttps(git.url)) {
-    const [key, hosts] = [textOf("ssh-privatekey"), textOf("known_hosts")];
+    const key = textOf("ssh-privatekey");
+    const hosts = textOf("known_hosts");
     if (key === undefined) throw fault("lacks the key ssh-privatekey: add the private key, without a passphrase");
     if (hosts === undefined) throw fault("lacks the key known_hosts: add what `ssh-keyscan` prints for the server");
     const { command, files } = isolatedSsh(key, hosts, directory);
@@ -37,7 +38,9 @@ export function gitAccess({ git, secret }: RepositoryRequest, directory: string)
       files,
     };
   }
-  const [user = "git", password, ca] = [textOf("username"), textOf("token") ?? textOf("password"), textOf("ca.crt")];
+  const user = textOf("username") ?? "git";
+  const password = textOf("token") ?? textOf("password");
+  const ca = textOf("ca.crt");
   if (git.secretName !== undefined && password === undefined && ca === undefined)
     throw fault("has nothing for HTTPS: give it the key token, password or ca.crt");
   if (/\p{Cc}/u.test(`${user}${password}`)) throw fault("has several lines in its user, token or password: keep one");

@@ -63,7 +63,8 @@ export class GitSession {
   /** What the branch or tag points to now. This is all that an unchanged repository is asked. */
   async tip(): Promise<string> {
     const { git } = this.#request;
-    const [ref, noun] = [refOf(git), git.tag === undefined ? "branch" : "tag"];
+    const ref = refOf(git);
+    const noun = git.tag === undefined ? "branch" : "tag";
     const listed = await this.#text([
       "ls-remote",
       git.tag === undefined ? "--heads" : "--tags",

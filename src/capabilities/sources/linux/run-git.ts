@@ -47,7 +47,8 @@ export function runGit(args: readonly string[], run: GitRun): Promise<GitResult>
     const options = { ...gitUser, cwd: directory, detached: true, env: environmentOf(run) };
     const child = spawn("prlimit", [...resourceLimits, "git", ...args], options);
     const output: Buffer[] = [];
-    let [bytes, stderr] = [0, ""];
+    let bytes = 0;
+    let stderr = "";
     let ending: GitResult | undefined;
     const end = () => endGroup(child);
     const giveUp = (type: "late" | "tooLarge") => {
@@ -84,8 +85,13 @@ function environmentOf({ directory, access }: GitRun): NodeJS.ProcessEnv {
   const settings = Object.entries({ ...config, ...access.config });
   return {
     ...Object.fromEntries(proxyVariables.map((name) => [name, process.env[name]])),
-    ...{ PATH: searchPath(), HOME: directory, GIT_DIR: `${directory}/repository`, LC_ALL: "C" },
-    ...{ GIT_CONFIG_NOSYSTEM: "1", GIT_CONFIG_GLOBAL: "/dev/null", GIT_TERMINAL_PROMPT: "0" },
+    PATH: searchPath(),
+    HOME: directory,
+    GIT_DIR: `${directory}/repository`,
+    LC_ALL: "C",
+    GIT_CONFIG_NOSYSTEM: "1",
+    GIT_CONFIG_GLOBAL: "/dev/null",
+    GIT_TERMINAL_PROMPT: "0",
     GIT_CONFIG_COUNT: String(settings.length),
     ...Object.fromEntries(
       settings.flatMap(([key, value], index) => [

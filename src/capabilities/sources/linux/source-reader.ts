@@ -40,7 +40,8 @@ export function sourceReader({ directory, uid, namespace, board, clock }: Source
   };
 
   async function settledFolder(folder: string, first: FolderContent, signal: AbortSignal): Promise<FolderContent> {
-    for (let [content, tries] = [first, 0]; tries < settleTriesMax; tries += 1) {
+    let content = first;
+    for (let tries = 0; tries < settleTriesMax; tries += 1) {
       await delay(clock, settleMs, signal);
       const next = await readFolder(folder, board, namespace);
       if (next.digest === content.digest) return next;

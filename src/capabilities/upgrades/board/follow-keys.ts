@@ -8,7 +8,8 @@ import { isSignedBy, parsePublicKey, parseSignature } from "./minisign.ts";
 export function followKeys(kept: KeyList | undefined, { changes }: TrustOrder): KeyList | undefined {
   if (kept === undefined) return readKeyList(changes.at(-1)?.list ?? "");
   return changes.reduce((current, { list, signature: text = "" }) => {
-    const [next, signature] = [readKeyList(list), parseSignature(text)];
+    const next = readKeyList(list);
+    const signature = parseSignature(text);
     if (next === undefined || signature === undefined || next.serial <= current.serial) return current;
     return current.keys.some((key) => isSignedBy(Buffer.from(list), signature, parsePublicKey(key))) ? next : current;
   }, kept);

@@ -80,7 +80,8 @@ export class FollowedOrders {
       await writeKeys(next);
       log.info("the keys for releases have changed", { keys: next.keys });
     }
-    const [keys, listed] = [next?.keys ?? [], readKeyList(trust?.changes.at(-1)?.list ?? "")?.keys];
+    const keys = next?.keys ?? [];
+    const listed = readKeyList(trust?.changes.at(-1)?.list ?? "")?.keys;
     return { keys, faults: listed === undefined || areSameKeys(keys, listed) ? [] : [keysDiffer] };
   }
 

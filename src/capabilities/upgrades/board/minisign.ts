@@ -28,8 +28,11 @@ export interface Signature {
   readonly ofComment: Buffer;
 }
 
-const [untrusted, trusted] = ["untrusted comment: ", "trusted comment: "];
-const [publicKeyBytes, secretKeyBytes, signatureBytes] = [42, 158, 74];
+const untrusted = "untrusted comment: ";
+const trusted = "trusted comment: ";
+const publicKeyBytes = 42;
+const secretKeyBytes = 158;
+const signatureBytes = 74;
 /** What stands before a raw Ed25519 key in DER (RFC 8410). */
 const publicDer = Buffer.from("302a300506032b6570032100", "hex");
 const secretDer = Buffer.from("302e020100300506032b657004220420", "hex");
@@ -63,7 +66,8 @@ export function generateKey(): {
   readonly publicFile: string;
   readonly secretFile: string;
 } {
-  const [id, seed] = [randomBytes(8), randomBytes(32)];
+  const id = randomBytes(8);
+  const seed = randomBytes(32);
   const { publicKey, key } = secretKeyOf(id, seed);
   // Without a password, the salt, its two limits and the checksum are zero.
   const secret = Buffer.concat([Buffer.from("Ed\0\0B2"), Buffer.alloc(48), id, seed, rawKeyOf(key), Buffer.alloc(32)]);
@@ -90,7 +94,8 @@ export function signContent(content: Uint8Array, { publicKey, key }: SecretKey, 
 /** Undefined if the text is not a complete signature. */
 export function parseSignature(text: string): Signature | undefined {
   const [first = "", comment = "", second = ""] = linesOf(text);
-  const [bytes, ofComment] = [Buffer.from(first, "base64"), Buffer.from(second, "base64")];
+  const bytes = Buffer.from(first, "base64");
+  const ofComment = Buffer.from(second, "base64");
   const algorithm = bytes.toString("latin1", 0, 2);
   const isComplete = bytes.length === signatureBytes && ofComment.length === 64 && comment.startsWith(trusted);
   if (!isComplete || (algorithm !== "Ed" && algorithm !== "ED")) return undefined;

@@ -41,7 +41,8 @@ export async function startUpgrade(session: FleetSession, release: OpenedRelease
   await session.requirePolicy(policy);
   const list = release.verify(await fleetKeys(session, nodes));
   requireValid(list, io.nowMs());
-  const [{ version }, target] = [list, targetOf(list, flags)];
+  const { version } = list;
+  const target = targetOf(list, flags);
   const spec = { version, target, list: release.list, signature: release.signature, policy, skip };
   const { phase, message = "", boards = [] } = (await askBoards(session, spec)).status;
   io.out(`Release ${version}, for the boards' ${target}:\n\n${boardTable(boards, "PLAN", planOf)}\n`);

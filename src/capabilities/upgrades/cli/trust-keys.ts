@@ -22,7 +22,8 @@ export async function trustKeys(paths: readonly string[], flags: TrustFlags, act
   if (paths.length > keysMax) throw new UsageError(`a fleet trusts at most ${keysMax} keys: give fewer`);
   const given = new Map<string, string>();
   for (const { text, id } of await Promise.all(paths.map(actions.readPublicKey))) given.set(text, id);
-  const [keys, ids] = [[...given.keys()], [...given.values()].join(", ")];
+  const keys = [...given.keys()];
+  const ids = [...given.values()].join(", ");
   if (flags.local) {
     await actions.keepKeys(flags.dataDir, keys);
     return io.out(`This board now installs releases that are signed by ${ids}, and no others.\n`);

@@ -138,7 +138,8 @@ export const formerTemplates = {
     if (before !== undefined && sameJson(spec, templateSpecOf(before))) return undefined;
     const { spec: own } = object as Workload;
     const template = { ...own?.template, spec: { ...spec, enableServiceLinks: true } };
-    return { ...object, ...{ spec: { ...own, template } } };
+    const completed = { ...object, spec: { ...own, template } };
+    return completed;
   },
 } as const;
 

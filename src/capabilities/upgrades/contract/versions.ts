@@ -11,7 +11,8 @@ export function isVersion(text: string): boolean {
 
 /** Negative if `one` is older than `other`, positive if it is newer. Text that is no version is older than every version. */
 export function compareVersions(one: string, other: string): number {
-  const [ones, others] = [numbersOf(one), numbersOf(other)];
+  const ones = numbersOf(one);
+  const others = numbersOf(other);
   const place = [0, 1, 2, 3].find((index) => ones[index] !== others[index]);
   return place === undefined ? 0 : Math.sign((ones[place] ?? -1) - (others[place] ?? -1));
 }

@@ -4,16 +4,25 @@ import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { type Steering, steeringPatch } from "../contract/steering.ts";
 
-const [collection, name] = ["/apis/bramble.io/v1/upgrades", "fleet"];
+const collection = "/apis/bramble.io/v1/upgrades";
+const name = "fleet";
 export const steerAction = { verb: "patch", group: "bramble.io", resource: "upgrades", name };
 
-const [text, flag, names] = [z.string().optional(), z.boolean().optional(), z.array(z.string()).optional()];
+const text = z.string().optional();
+const flag = z.boolean().optional();
+const names = z.array(z.string()).optional();
 const boardSchema = z.object({ name: z.string(), state: z.string(), stage: text, from: text, message: text });
 const upgradeSchema = z.object({
   metadata: z.object({ name: z.string(), uid: text }),
   spec: z.object({
-    ...{ version: z.string(), target: z.string(), policy: text, attempt: z.number().default(0) },
-    ...{ paused: flag, back: flag, skip: names, approved: names },
+    version: z.string(),
+    target: z.string(),
+    policy: text,
+    attempt: z.number().default(0),
+    paused: flag,
+    back: flag,
+    skip: names,
+    approved: names,
   }),
   status: z.object({ phase: text, message: text, approval: text, boards: z.array(boardSchema).default([]) }),
 });

@@ -38,7 +38,8 @@ function upgradeOrder(upgrade: Upgrade, board: string): SliceObject | undefined 
   const { step, order = 0 } = boardsOf(upgrade).get(board) ?? {};
   if (step === undefined) return undefined;
   const { target, version, list, signature, files = [] } = spec;
-  const [id, isBack] = [orderId(metadata.uid, order), status.back ?? false];
+  const id = orderId(metadata.uid, order);
+  const isBack = status.back ?? false;
   const round = `${metadata.uid}/${status.attempt}${isBack ? "/back" : ""}`;
   const blobs = files.map(({ name, layer }) => ({ name, digest: layer.digest }));
   const given: UpgradeOrder = { id, round, step, isBack, target, version, list, signature, blobs };

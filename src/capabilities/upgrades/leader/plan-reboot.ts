@@ -64,7 +64,8 @@ function listed(reboot: Reboot, fleet: FleetState): readonly RebootBoard[] {
   return [...fleet.nodes.values()]
     .sort((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1))
     .flatMap((node): RebootBoard[] => {
-      const [{ name }, bootID] = [node.metadata, bootOf(node)];
+      const { name } = node.metadata;
+      const bootID = bootOf(node);
       const before = known.get(name);
       if (before?.state === "Rebooting" || before?.state === "Missing") return [before];
       if (!choosesBoard(reboot, node)) return [];
@@ -84,7 +85,8 @@ function observe(before: RebootBoard, node: Node, fleet: FleetState, { stateMs }
     state: next,
     ...(message && { message }),
   });
-  const [presence, hasRebooted] = [presenceOf(node), bootOf(node) !== bootID];
+  const presence = presenceOf(node);
+  const hasRebooted = bootOf(node) !== bootID;
   const own = upgradeReportOf(node).reboot;
   const obstacle = whyTakesNoOrders(node) ?? (own?.bootID === bootID ? own?.obstacle : undefined);
   if (!hasRebooted && obstacle !== undefined) return now("Failed", obstacle);

@@ -52,13 +52,11 @@ export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeF
     checksOf(begun, boards, fleet, facts) ?? courseOf(begun, boards, fleet, facts);
   return {
     status: {
-      ...{
-        observedGeneration,
-        attempt: spec.attempt,
-        ...(spec.back && { back: true }),
-        stages: [...stages],
-        ...course,
-      },
+      observedGeneration,
+      attempt: spec.attempt,
+      ...(spec.back && { back: true }),
+      stages: [...stages],
+      ...course,
       boards: boards.map((board) => withStep(board, steps?.get(board.name), upgrade)),
     },
     handOverTo,

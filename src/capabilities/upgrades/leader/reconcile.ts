@@ -59,7 +59,9 @@ export function upgradeController(context: ControllerContext, ports: UpgradePort
     const fleet = {
       nodes: new Map(Array.from(nodes.cache.values(), (node) => [node.metadata.name, node])),
       policy: (name: string) => policies.cache.get(name),
-      ...{ voters: ports.voters(), timeMs: ports.timeMs(), zones: ports.timeZones },
+      voters: ports.voters(),
+      timeMs: ports.timeMs(),
+      zones: ports.timeZones,
     };
     const plan = planRestarts(before, fleet, stopwatches, clock.monotonicMs());
     for (const [at, upgrade] of before.upgrades.entries())

@@ -14,7 +14,9 @@ export function releaseImages(upgrade: Upgrade | undefined): readonly LoadedImag
     const image = releaseImageOf({ digest });
     const platforms = [{ architecture, layers: [layer] }];
     return {
-      ...{ apiVersion: "bramble.io/v1", kind: "LoadedImage", metadata: { name: loadedImageName(image) } },
+      apiVersion: "bramble.io/v1",
+      kind: "LoadedImage",
+      metadata: { name: loadedImageName(image) },
       spec: { image, digest, size, platforms, copies: defaultCopies, receivedBy },
       status: {},
     };

@@ -70,7 +70,8 @@ function conditionOf({ desired, membership, health, reporter }: BoardPartContext
     hasEngine: reporter.node.reported !== undefined && !rows.some(({ condition }) => condition === "Ready"),
     faults: rows,
     pods: Array.from(desired.slice.value.view.pods, ([uid, pod]) => ({
-      ...{ uid, name: `${pod.metadata.namespace}/${pod.metadata.name}` },
+      uid,
+      name: `${pod.metadata.namespace}/${pod.metadata.name}`,
       isReady: isPodReady(pod) || pod.status.phase === "Succeeded",
     })),
     uptimeMs: process.uptime() * 1_000,

@@ -37,7 +37,8 @@ async function copyFile(root: string, path: string, claim: string, records: File
   if ((await readlink(record).catch(() => "")) === digestOf(bytes)) return;
   await using folder = await openSubPath(claim, dirname(path));
   const named = (name: string) => `${placeOf(folder)}/${name}`;
-  const [target, incoming] = [named(basename(path)), named(".bramble-incoming")];
+  const target = named(basename(path));
+  const incoming = named(".bramble-incoming");
   await rm(incoming, { force: true });
   {
     await using file = await open(incoming, "wx");

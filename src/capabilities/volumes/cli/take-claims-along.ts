@@ -119,7 +119,8 @@ async function chooseBoard(
   const nodes = await list(session, nodeResource);
   const source = nodes.find(({ metadata }) => metadata.name === from);
   if (source === undefined || !isReady(source)) return { cause: "offline", why: `${from} is not connected` };
-  const [volumes, classes] = [await list(session, persistentVolumeResource), await list(session, storageClassResource)];
+  const volumes = await list(session, persistentVolumeResource);
+  const classes = await list(session, storageClassResource);
   const [first = [], ...others] = claims.map(({ volume }) => {
     const storageClass = storageClassNamed(volume.spec.storageClassName ?? "", classes);
     return suitedBoards({ volume, storageClass, pods, nodes, volumes });

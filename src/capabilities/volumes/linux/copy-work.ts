@@ -96,10 +96,15 @@ export class CopyWork {
 
   #open(): Promise<BoardCopies> {
     const { node, board, clock, log, desired, found } = this.#context;
-    const [agent, own] = [found.pods.value, desired.slice.value.view.node(node)];
+    const agent = found.pods.value;
+    const own = desired.slice.value.view.node(node);
     assert(agent !== undefined, "the pods start before the copies");
     return BoardCopies.open({
-      ...{ node, clock, log: log.with({ room: "copies" }), holdStill: agent.holdStill, isUsed: agent.isVolumeUsed },
+      node,
+      clock,
+      log: log.with({ room: "copies" }),
+      holdStill: agent.holdStill,
+      isUsed: agent.isVolumeUsed,
       copier: new BlockCopier(clock, join(board.directory.path, "copy-scratch"), (path, bytes) =>
         this.#context.directories.makeSpace(path, bytes),
       ),
@@ -113,7 +118,8 @@ export class CopyWork {
 
   #volumes(): readonly PlannedVolume[] {
     return this.#context.desired.slice.value.view.persistentVolumes.flatMap((volume) => {
-      const [plan, directory] = [copyPlanOf(volume), ownDirectory(volume, this.#volumesDirectory)];
+      const plan = copyPlanOf(volume);
+      const directory = ownDirectory(volume, this.#volumesDirectory);
       if (plan === undefined || directory === undefined) return [];
       const { name, labels, annotations, deletionTimestamp } = volume.metadata;
       const claim = { namespace: volume.spec.claimRef?.namespace ?? "", name: volume.spec.claimRef?.name ?? "" };
@@ -141,7 +147,8 @@ export class CopyWork {
 
   async #dial(name: string, signal: AbortSignal): Promise<CopyLink> {
     const { node, board } = this.#context;
-    const [address, localAddress] = [this.#addressOf(name), this.#addressOf(node)];
+    const address = this.#addressOf(name);
+    const localAddress = this.#addressOf(node);
     if (address === undefined || localAddress === undefined) throw new Error("it has no address there");
     return dialBoard({ name, address }, { localAddress, credentials: board.credentials.current }, signal);
   }

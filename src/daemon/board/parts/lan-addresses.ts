@@ -81,7 +81,12 @@ class LanAddresses {
       const lan = await createLanAnswers();
       this.#advertisements ??= await openAdvertisements((from, holds) => this.#holder?.hear(from, holds));
       return await AddressHolder.open({
-        ...{ node, lan, advertisements: this.#advertisements, clock, log, health },
+        node,
+        lan,
+        advertisements: this.#advertisements,
+        clock,
+        log,
+        health,
         onHeld: (address) => this.#held(address),
         onTaken: (address, by) => this.#taken(address, by),
       });

@@ -25,7 +25,9 @@ export async function startBoardNetwork(context: BoardPartContext): Promise<Runn
   const { address, ports, podCidr, serviceCidr } = board.identity;
   const keepaliveSeconds = board.telemetry.metered ? meteredKeepaliveSeconds : usualKeepaliveSeconds;
   const network = await startNetwork({
-    ...{ ...context, keepaliveSeconds, log: context.log.with({ room: "network" }) },
+    ...context,
+    keepaliveSeconds,
+    log: context.log.with({ room: "network" }),
     podCidrFleet: podCidr,
     serviceCidr: serviceRangeOf(serviceCidr).cidr,
     dataDir: board.directory.path,

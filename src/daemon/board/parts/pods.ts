@@ -56,30 +56,47 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
   );
   const socketPath = engineSocketPath(process.env);
   const logs = new PodLogs({
-    ...{ ...context, runtime: await openRuntime(socketPath), budget: context.upkeep.keptLogs },
-    ...{ linkDirectory: systemLogDirectory, findKeptDirectory: () => keptLogsDirectory(socketPath) },
+    ...context,
+    runtime: await openRuntime(socketPath),
+    budget: context.upkeep.keptLogs,
+    linkDirectory: systemLogDirectory,
+    findKeptDirectory: () => keptLogsDirectory(socketPath),
   });
-  const [hardware, keptLogs] = [hardwareReader(clock), () => logs.keptDirectory()];
-  const [images, uplink] = [found.images.value, found.uplink.value];
+  const hardware = hardwareReader(clock);
+  const keptLogs = () => logs.keptDirectory();
+  const images = found.images.value;
+  const uplink = found.uplink.value;
   assert(images !== undefined && uplink !== undefined, "images and the uplink start before the pods");
   const carrier = countingCarrier(context);
   let backupJobs: Promise<BackupJobServer> | undefined;
   const agent = await startAgent(
     { ...context, log: log.with({ room: "agent" }) },
     {
-      ...{ dataDir, cloneRepository, directoryUse, mounts: boardMounts, archiver: tarArchiver },
-      ...{ nameResolution: found.nameResolution, unreachable: found.unreachable },
+      dataDir,
+      cloneRepository,
+      directoryUse,
+      mounts: boardMounts,
+      archiver: tarArchiver,
+      nameResolution: found.nameResolution,
+      unreachable: found.unreachable,
       directories: context.directories,
       runtime: logs.runtime,
       dropKeptLogs: () => logs.dropKept(),
       network: networkAfterNames(context),
-      ...{ fetchImage: images.fetch, dropCachedBlobs: images.dropCache },
+      fetchImage: images.fetch,
+      dropCachedBlobs: images.dropCache,
       downloadTelemetry: downloadTelemetry(board, carrier),
       deviceFiles,
       streams: {
         devices: async () => JSON.stringify({ devices: await (await deviceFiles()).scan() }),
-        ...{ carrier, dialler: podDialler(clock), meter: boardMeter, metrics, hardware, keptLogs },
-        ...{ receiveImage: images.receive, uplink: async () => JSON.stringify(await uplink.current()) },
+        carrier,
+        dialler: podDialler(clock),
+        meter: boardMeter,
+        metrics,
+        hardware,
+        keptLogs,
+        receiveImage: images.receive,
+        uplink: async () => JSON.stringify(await uplink.current()),
         serveBackup: async (stream, signal) => {
           backupJobs ??= import("../../../capabilities/backups/linux/serve-backup-job.ts").then(({ openBackupJobs }) =>
             openBackupJobs(context),
@@ -173,7 +190,9 @@ function startMeasuring(context: BoardPartContext, carrier: Carrier, gauge: Boar
   if (intervalMs === 0) return;
   const mesh = meshGauge({ traffic: async () => (await found.network.value?.traffic().catch(() => [])) ?? [] });
   const volumes = new VolumeGauge({
-    ...{ clock: context.clock, diskSpace: readLocalDiskSpace, directoryUse },
+    clock: context.clock,
+    diskSpace: readLocalDiskSpace,
+    directoryUse,
     volumesDirectory: join(board.directory.path, "volumes"),
     volumes: () => context.desired.slice.value.view.persistentVolumes.filter(({ status }) => status.phase === "Bound"),
   });

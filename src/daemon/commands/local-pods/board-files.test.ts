@@ -38,7 +38,8 @@ it("reads the pods of a slice that the agent has open, and leaves no copy behind
 });
 
 it("takes a board for one of the fleet only if the kubeconfig is of its own fleet, or none was named", async () => {
-  const [dataDir, other] = [join(root, "own"), join(root, "other")];
+  const dataDir = join(root, "own");
+  const other = join(root, "other");
   const ports = { api: 6443, mqtt: 8883, wireguard: 51820, telemetry: 8884 };
   for (const directory of [dataDir, other])
     await initFleet({

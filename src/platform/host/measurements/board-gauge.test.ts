@@ -53,7 +53,8 @@ describe("a board's gauge", () => {
 
   it("does not wait for a disk that is slow to tell its wear", async () => {
     const { dev } = statSync(root, { bigint: true });
-    const [major, minor] = [(dev >> 8n) & 0xfffn, (dev & 0xffn) | ((dev >> 12n) & 0xfff00n)];
+    const major = (dev >> 8n) & 0xfffn;
+    const minor = (dev & 0xffn) | ((dev >> 12n) & 0xfff00n);
     mkdirSync(join(root, "sys/dev/block"), { recursive: true });
     symlinkSync("../../devices/usb/block/sda/sda2", join(root, `sys/dev/block/${major}:${minor}`));
     const answer = JSON.stringify({ endurance_used: { current_percent: 7 } });

@@ -75,7 +75,8 @@ function lifeGauge(dataDir: string, root: string): () => number | undefined {
 async function readLifeUsed(dataDir: string, root: string): Promise<number | undefined> {
   const { dev } = await stat(dataDir, { bigint: true });
   // As the kernel packs them for programs, see makedev(3).
-  const [major, minor] = [(dev >> 8n) & 0xfffn, (dev & 0xffn) | ((dev >> 12n) & 0xfff00n)];
+  const major = (dev >> 8n) & 0xfffn;
+  const minor = (dev & 0xffn) | ((dev >> 12n) & 0xfff00n);
   const disk = diskOfLink(await readlink(join(root, `sys/dev/block/${major}:${minor}`)));
   if (disk === undefined) return undefined;
   if (disk.startsWith("mmcblk"))

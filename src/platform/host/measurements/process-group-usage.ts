@@ -49,7 +49,8 @@ async function readCounters(groups: string, groupOf: GroupOf): Promise<Counters 
     const group = groupOf(controller);
     return group === undefined ? "" : text(join(groups, controller, group, file));
   };
-  const [accounted, unified] = [groupOf("cpuacct"), groupOf("")];
+  const accounted = groupOf("cpuacct");
+  const unified = groupOf("");
   if (accounted !== undefined)
     return {
       cpuNs: numberOf(await read("cpuacct", "cpuacct.usage")),

@@ -24,15 +24,19 @@ export async function readHardware(): Promise<BoardHardware> {
     disks: (blocks ?? [])
       .filter(({ type, size, name }) => type === "disk" && size > 0 && !/^(z?ram|mmcblk\d+boot)/.test(name))
       .map(({ name, model, physical, protocol, size }) => ({
-        ...{ name, model: words(model, protocol || physical), sizeBytes: Number(size) },
+        name,
+        model: words(model, protocol || physical),
+        sizeBytes: Number(size),
         mounts: (blocks ?? []).filter((part) => part.mount && isPartOf(part.name, name)).map(({ mount }) => mount),
       })),
     usb: (devices ?? [])
       .filter(({ id }) => !String(id).startsWith(rootHubVendor))
       .map(({ id, vendor, manufacturer, name }) => ({ id: String(id), name: words(vendor || manufacturer, name) })),
     wifi: (connections ?? []).map(({ networkInterface, ssid, signalLevel, frequency }) => ({
-      ...{ interface: networkInterface, network: words(ssid) },
-      ...{ signalDbm: signalLevel ?? undefined, megahertz: frequency || undefined },
+      interface: networkInterface,
+      network: words(ssid),
+      signalDbm: signalLevel ?? undefined,
+      megahertz: frequency || undefined,
     })),
     notes: await missingPrograms(),
   };

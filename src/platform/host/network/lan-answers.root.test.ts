@@ -8,7 +8,9 @@ import { createLanAnswers } from "./lan-answers.ts";
 import { createLinkCommands } from "./link-commands.ts";
 import { removeNetwork } from "./start-network.ts";
 
-const [first, second, service] = ["10.99.0.1", "10.99.0.2", "10.99.0.240"];
+const first = "10.99.0.1";
+const second = "10.99.0.2";
+const service = "10.99.0.240";
 let one: BareBoard;
 let other: BareBoard;
 
@@ -40,7 +42,11 @@ it("answers for an address until it is released, or the network removed", async 
   expect(await ask()).toBeUndefined();
   await answers.hold([service]);
   await removeNetwork({
-    ...{ run: one.run, dataDir: one.directory, listenPort: 51820, clock: systemClock, log: silentLogger },
+    run: one.run,
+    dataDir: one.directory,
+    listenPort: 51820,
+    clock: systemClock,
+    log: silentLogger,
   });
   expect(await createLinkCommands(one.run).addressesOf(lanAddressLink)).toBeUndefined();
 });

@@ -22,7 +22,8 @@ export function outwardAddresses(interfaces: Interfaces): { readonly link: strin
 export function lanLinks(interfaces: ReturnType<typeof networkInterfaces>): { name: string; prefix: Prefix }[] {
   return outwardAddresses(interfaces).flatMap(({ link, address }) => {
     const { cidr } = interfaces[link]?.find((each) => each.address === address) ?? {};
-    const [base, bits] = [parseAddress(address), Number(cidr?.split("/")[1])];
+    const base = parseAddress(address);
+    const bits = Number(cidr?.split("/")[1]);
     if (base === undefined || !(bits > 0 && bits < 32)) return [];
     return [{ name: link, prefix: { base: base - (base % 2 ** (32 - bits)), bits } }];
   });

@@ -32,7 +32,8 @@ describe("what the kernel says again to another machine", () => {
   let there: ReturnType<typeof startOn>;
   let here: ReturnType<typeof startOn>;
   beforeEach(async () => {
-    const [a, b] = [await startBareBoard(), await startBareBoard()];
+    const a = await startBareBoard();
+    const b = await startBareBoard();
     boards = [a, b];
     await cable(a, "10.1.0.1/24", b, "10.1.0.2/24");
     there = startOn(b, "-e", listener);

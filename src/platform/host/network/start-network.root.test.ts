@@ -82,11 +82,13 @@ const ping = (pid: number, address: string) => inSandbox(pid)(["busybox", "ping"
 describe("the board's network", () => {
   it("joins pods across boards with their own addresses, and follows a board that moves", async () => {
     const [one, two] = await twoBoards();
-    const [n1, n2] = [await startOn(one, "b1"), await startOn(two, "b2")];
+    const n1 = await startOn(one, "b1");
+    const n2 = await startOn(two, "b2");
     const nodes = [nodeOf(1, n1), nodeOf(2, n2)];
     for (const network of [n1, n2]) network.update(nodes);
 
-    const [p1, p2] = [await one.sandbox(), await two.sandbox()];
+    const p1 = await one.sandbox();
+    const p2 = await two.sandbox();
     await n1.podNetwork.attach({ uid: "11111111-0000", sandboxPid: p1, address: "10.42.1.7", hostPorts: [] });
     await n2.podNetwork.attach({ uid: "22222222-0000", sandboxPid: p2, address: "10.42.2.9", hostPorts: [] });
     await eventually(() => ping(p1, "10.42.2.9"));

@@ -58,7 +58,8 @@ async function settled(from: RigVoter, to: RigVoter, heard: readonly string[]): 
 describe("on a shared broker", () => {
   it("nobody speaks in a voter's name, and no board speaks as a voter", async () => {
     const open = await openRig();
-    const [one, two] = [await open.voter("b1"), await open.voter("b2")];
+    const one = await open.voter("b1");
+    const two = await open.voter("b2");
     const heard = listen(one);
     await settled(two, one, heard);
     const own = await openClient(open, await open.fleet.board("b9"), "any");
@@ -85,7 +86,8 @@ describe("on a shared broker", () => {
 
   it("a board hears neither consensus nor what other boards are told, and cannot tell them anything", async () => {
     const open = await openRig();
-    const [one, two] = [await open.voter("b1"), await open.voter("b2")];
+    const one = await open.voter("b1");
+    const two = await open.voter("b2");
     const heard = listen(one);
     const board = await open.agent("b3");
     const told: string[] = [];
@@ -106,7 +108,8 @@ describe("on a shared broker", () => {
 
   it("what was retained for consensus is never heard", async () => {
     const open = await openRig();
-    const [one, two] = [await open.voter("b1"), await open.voter("b2")];
+    const one = await open.voter("b1");
+    const two = await open.voter("b2");
     const heard = listen(one);
     await settled(two, one, heard);
     const raft = sharedVoterTopic("home", "raft", one.voter.id, two.voter.id);
@@ -132,7 +135,8 @@ describe("on a shared broker", () => {
 
   it("a client id that somebody else takes is not one of ours: links stand", async () => {
     const open = await openRig();
-    const [one, two] = [await open.voter("b1"), await open.voter("b2")];
+    const one = await open.voter("b1");
+    const two = await open.voter("b2");
     const heard = listen(one);
     await settled(two, one, heard);
     const presence: string[] = [];
@@ -148,7 +152,8 @@ describe("on a shared broker", () => {
 
   it("a board whose connection dies is missed, and one that was told of a dead voter finds a living one", async () => {
     const open = await openRig();
-    const [one, two] = [await open.voter("b1"), await open.voter("b2")];
+    const one = await open.voter("b1");
+    const two = await open.voter("b2");
     const board = await openClient(open, await open.fleet.board("b7"), "b7");
     board.say(hereTopic("home", "b7", "board"), JSON.stringify({ home: one.voter.id }), true);
     await eventually("it is here", () => one.boards.connected.has("b7"));
@@ -163,7 +168,8 @@ describe("on a shared broker", () => {
 
   it("a broker that is killed and comes back finds everybody again", async () => {
     const open = await openRig();
-    const [one, two] = [await open.voter("b1"), await open.voter("b2")];
+    const one = await open.voter("b1");
+    const two = await open.voter("b2");
     const heard = listen(one);
     const reported: string[] = [];
     one.boards.onMessage((node, kind) => reported.push(`${node} ${kind}`));

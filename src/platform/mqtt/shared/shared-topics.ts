@@ -24,7 +24,8 @@ const suffixPattern = /^[0-9a-f]{8}$/;
 
 /** `bramble/<fleet>/v1/<channel>/<to>/<from>/<to's suffix>/<from's suffix>`; a voter id is a node and a suffix. */
 export function sharedVoterTopic(fleet: string, channel: VoterChannel, to: VoterId, from: VoterId): string {
-  const [one, other] = [splitId(to), splitId(from)];
+  const one = splitId(to);
+  const other = splitId(from);
   return `${root(fleet)}/${channel}/${nodeUser(one.node)}/${nodeUser(other.node)}/${one.disk}/${other.disk}`;
 }
 

@@ -114,7 +114,8 @@ describe("CONNECT of MQTT 5", () => {
   it("that asks for a session is let in, and told that it ends with the connection", async () => {
     const properties = { sessionExpiryInterval: 3_600 };
     expect(await new RawClient().connect({ clean: false, properties })).toMatchObject({
-      ...{ reasonCode: 0, sessionPresent: false },
+      reasonCode: 0,
+      sessionPresent: false,
       properties: { sessionExpiryInterval: 0 },
     });
   });

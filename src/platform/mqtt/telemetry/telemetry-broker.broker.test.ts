@@ -114,11 +114,9 @@ describe("a reader that speaks MQTT 5", () => {
 
   it("is told why it is cut off: its token has ended, it has published, or the voter stops", async () => {
     const { broker, clock, good } = await startBroker();
-    const [bob, loud, ada] = [
-      read(broker, { ...five, password: "token-of-bob" }),
-      read(broker, five),
-      read(broker, five),
-    ];
+    const bob = read(broker, { ...five, password: "token-of-bob" });
+    const loud = read(broker, five);
+    const ada = read(broker, five);
     for (const reader of [bob, loud, ada]) await connected(reader);
     loud.client.publish(`${root}/fleet`, "lies", {}, () => {});
     await closed(loud);

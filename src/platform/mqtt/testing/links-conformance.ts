@@ -41,9 +41,11 @@ export function describeLinks(broker: string, openRig: () => Promise<LinksRig>):
 
     it("voters hear each other under the names in their certificates, across a restart", async () => {
       const rig = await open();
-      const [one, two] = [await rig.voter("b1"), await rig.voter("b2")];
+      const one = await rig.voter("b1");
+      const two = await rig.voter("b2");
       for (const { transport } of [one, two]) transport.setMembers([one.member, two.member]);
-      const [oneHeard, twoHeard] = [listen(one), listen(two)];
+      const oneHeard = listen(one);
+      const twoHeard = listen(two);
       await eventually("each heard the other", () => {
         one.transport.send(two.voter.id, "raft", bytes("vote"));
         two.transport.send(one.voter.id, "call", bytes("write"));
@@ -65,7 +67,8 @@ export function describeLinks(broker: string, openRig: () => Promise<LinksRig>):
 
     it("a whole snapshot travels in one message", async () => {
       const rig = await open();
-      const [one, two] = [await rig.voter("b1"), await rig.voter("b2")];
+      const one = await rig.voter("b1");
+      const two = await rig.voter("b2");
       for (const { transport } of [one, two]) transport.setMembers([one.member, two.member]);
       const heard = listen(two);
       await eventually("the link is up", () => {

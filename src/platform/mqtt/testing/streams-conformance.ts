@@ -201,7 +201,8 @@ export function describeStreams(broker: string, openRig: () => Promise<LinksRig>
     it("leave room for slices, votes and each other while some are not read and some talk without end", async () => {
       await open("b1", "b2");
       const { link } = await rig.board("b9");
-      const [home, other] = [await rig.homeOf("b9"), await rig.otherThan("b9")];
+      const home = await rig.homeOf("b9");
+      const other = await rig.otherThan("b9");
       const tap = { ...request, pod: "tap" };
       const frozen = await Promise.all([home, other].map(({ streams }) => streams.open("b9", tap, signal)));
       const endless = await Promise.all([home, other].map(({ streams }) => streams.open("b9", tap, signal)));

@@ -28,7 +28,8 @@ export class SimulatedBoards implements BoardStreams {
 
   async open(node: string): Promise<BoardStream> {
     if (this.away.has(node)) throw new BoardStreamError("Unavailable", "away");
-    const [outcome, closed] = [Promise.withResolvers<JobOutcome>(), Promise.withResolvers<{ type: "closed" }>()];
+    const outcome = Promise.withResolvers<JobOutcome>();
+    const closed = Promise.withResolvers<{ type: "closed" }>();
     return {
       write: async (channel, bytes) => {
         if (channel === 0)
@@ -37,7 +38,10 @@ export class SimulatedBoards implements BoardStreams {
       async *read(channel) {
         if (channel === 1) yield jobLine(await outcome.promise);
       },
-      ...{ finish() {}, resize() {}, ended: closed.promise, close: () => closed.resolve({ type: "closed" }) },
+      finish() {},
+      resize() {},
+      ended: closed.promise,
+      close: () => closed.resolve({ type: "closed" }),
     };
   }
 

@@ -5,7 +5,8 @@ import type { SnapshotLabels } from "../../contract/backup-jobs.ts";
 import type { Restic } from "./restic.ts";
 import { parentOptions, takeSnapshot } from "./take-snapshot.ts";
 
-const [stateName, keysName] = ["fleet.snapshot", "fleet.snapshot.keys"];
+const stateName = "fleet.snapshot";
+const keysName = "fleet.snapshot.keys";
 
 /** Returns the ID of the snapshot. Throws `BackupError`. */
 export async function saveState(

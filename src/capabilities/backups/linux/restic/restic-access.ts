@@ -33,7 +33,8 @@ export function resticAccess({ address, credentials }: Repository, directory: st
       sshLog,
     };
   }
-  const [ca, caFile] = [credentials["ca.crt"], join(directory, "ca.crt")];
+  const ca = credentials["ca.crt"];
+  const caFile = join(directory, "ca.crt");
   return {
     options: ca === undefined ? [] : ["--cacert", caFile],
     environment: {

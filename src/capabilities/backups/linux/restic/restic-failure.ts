@@ -19,7 +19,8 @@ export interface ResticEnd {
 
 /** `backup` has written a snapshot that lacks some files. */
 export const incompleteStatus = 3;
-const [lockedStatus, wrongPasswordStatus] = [11, 12];
+const lockedStatus = 11;
+const wrongPasswordStatus = 12;
 
 const shortRetriesMax = 3;
 const fullPattern = /no space left|insufficient storage|quota ?exceeded|XMinioStorageFull|storage cap exceeded/i;
@@ -54,7 +55,8 @@ export function resticFailure(end: ResticEnd, repository: Repository, scratch: s
   const find = (pattern: RegExp) => lines.find((line) => pattern.test(line));
   const quote = (line: string | undefined) => quoted(line, repository);
   const at = `the repository ${repository.place}`;
-  const [full, denied] = [find(fullPattern), find(deniedPattern)];
+  const full = find(fullPattern);
+  const denied = find(deniedPattern);
   if (status === wrongPasswordStatus || find(/wrong password/))
     return new BackupError("WrongPassword", `the password does not open ${at}: use the one that it was created with`);
   if (status === lockedStatus || find(/already locked/))

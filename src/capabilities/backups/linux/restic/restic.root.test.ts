@@ -18,7 +18,8 @@ import { saveVolume, saveVolumes } from "./save-volume.ts";
 import { serveRepository } from "./serve-repository.ts";
 
 const home = mkdtempSync(join(tmpdir(), "bramble-restic-test-"));
-const [disk, opened] = [join(home, "disk"), new AsyncDisposableStack()];
+const disk = join(home, "disk");
+const opened = new AsyncDisposableStack();
 const path = join(disk, "backups");
 const labels = { host: "home", timeMs: Date.UTC(2026, 0, 1), tags: ["test"] };
 const free: HoldStill = (lastPass) => lastPass();
@@ -27,7 +28,9 @@ const sh = (script: string, cwd = home) => execFileSync("sh", ["-ec", script], {
 let servedAt = "";
 
 const repositoryAt = (address: string, credentials: Repository["credentials"] = {}): Repository => ({
-  ...{ address, place: "shed:/backups", allowSystemDisk: false },
+  address,
+  place: "shed:/backups",
+  allowSystemDisk: false,
   credentials: { password: "s3cret $(x) 'y'", ...credentials },
 });
 const open = async (repository: Repository) =>

@@ -121,7 +121,8 @@ export class Restic implements AsyncDisposable {
       stdio: ["ignore", "pipe", "pipe"],
     });
     const output: Buffer[] = [];
-    let [stderr, isLate] = ["", false];
+    let stderr = "";
+    let isLate = false;
     let killing: NodeJS.Timeout | undefined;
     const end = () => {
       if (killing !== undefined) return;
@@ -159,10 +160,16 @@ export class Restic implements AsyncDisposable {
     const isServer = !this.repository.address.startsWith("rest:");
     return {
       ...(isServer && Object.fromEntries(proxyVariables.map((name) => [name, process.env[name]]))),
-      ...{ PATH: searchPath(), LC_ALL: "C", TZ: "UTC", HOME: scratch, TMPDIR: scratch },
-      ...{ RESTIC_CACHE_DIR: this.#cache, RESTIC_PACK_SIZE: "8" },
+      PATH: searchPath(),
+      LC_ALL: "C",
+      TZ: "UTC",
+      HOME: scratch,
+      TMPDIR: scratch,
+      RESTIC_CACHE_DIR: this.#cache,
+      RESTIC_PACK_SIZE: "8",
       // Go's collector would let the heap double, and each processor gets buffers for compression.
-      ...{ GOGC: "20", GOMAXPROCS: "2" },
+      GOGC: "20",
+      GOMAXPROCS: "2",
       ...this.#access.environment,
     };
   }

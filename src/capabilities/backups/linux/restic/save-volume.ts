@@ -192,7 +192,8 @@ async function openGate(gate: string, restic: Promise<unknown>) {
  * file whose time has changed since then may change again unseen: `mark` makes restic read it in any case.
  */
 async function watchChanges(directory: string, scratch: string) {
-  const [reference, since] = [join(scratch, `since-${randomUUID()}`), new Date(Date.now() - marginMs)];
+  const reference = join(scratch, `since-${randomUUID()}`);
+  const since = new Date(Date.now() - marginMs);
   await writeFile(reference, "");
   await utimes(reference, since, since);
   await runLongCommand(["sync", "--file-system", directory]);

@@ -82,7 +82,8 @@ async function send(path: string, request: IncomingMessage, response: ServerResp
   await using file = await open(path);
   const { size } = await file.stat();
   const [isPart, from = "0", to = ""] = /^bytes=(\d+)-(\d*)$/.exec(request.headers.range ?? "") ?? [];
-  const [start, end] = [Number(from), Math.min(to === "" ? size : Number(to), size - 1)];
+  const start = Number(from);
+  const end = Math.min(to === "" ? size : Number(to), size - 1);
   if (start > end) return size === 0 ? 200 : 416;
   const range = isPart !== undefined && { "content-range": `bytes ${start}-${end}/${size}` };
   response.writeHead(range ? 206 : 200, { "content-length": end - start + 1, ...range });

@@ -48,6 +48,7 @@ export async function takeSnapshot(
     .split("\n")
     .findLast((each) => each.includes('"message_type":"summary"'));
   const summary = summarySchema.parse(JSON.parse(line ?? "{}"));
-  const [files, bytes] = [summary.total_files_processed, summary.total_bytes_processed];
+  const files = summary.total_files_processed;
+  const bytes = summary.total_bytes_processed;
   return { snapshot: shortId(summary.snapshot_id), files, bytes, isComplete: status === 0 };
 }

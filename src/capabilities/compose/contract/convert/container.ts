@@ -53,7 +53,8 @@ function literal(text: string): string {
 }
 
 function commandOf(service: Value, conversion: Conversion): Fields {
-  const [entrypoint, command] = [service.get("entrypoint"), service.get("command")];
+  const entrypoint = service.get("entrypoint");
+  const command = service.get("command");
   const [program, args] = [entrypoint, command].map((words) =>
     filled(words?.items().map((word) => literal(word.text()))),
   );
@@ -135,7 +136,8 @@ function resourcesOf(service: Value, pod: DraftPod, conversion: Conversion): Fie
     [service.get("deploy", "resources", section, key), older ? service.get(older) : undefined].find(Boolean);
   const bytes = (value: Value | undefined) => Math.max(0, value === undefined ? 0 : bytesOf(value));
   const milli = (value: Value | undefined) => Math.max(0, Math.ceil((value?.number() ?? 0) * 1_000));
-  const [memoryMax, cpuMax] = [bytes(read("limits", "memory", "mem_limit")), milli(read("limits", "cpus", "cpus"))];
+  const memoryMax = bytes(read("limits", "memory", "mem_limit"));
+  const cpuMax = milli(read("limits", "cpus", "cpus"));
   const memory = Math.min(
     bytes(read("reservations", "memory", "mem_reservation")),
     memoryMax || Number.POSITIVE_INFINITY,

@@ -29,7 +29,9 @@ healthcheck: {test: curl localhost, interval: 5s, retries: 9}`),
     terminationGracePeriodSeconds: 90,
   });
   expect(template("a").spec.containers[0]).toMatchObject({
-    ...{ command: ["sh", "-c"], args: ["echo $$(date) $$$"], env: [{ name: "A", value: "$$(B)" }] },
+    command: ["sh", "-c"],
+    args: ["echo $$(date) $$$"],
+    env: [{ name: "A", value: "$$(B)" }],
     securityContext: { runAsUser: 1000, runAsGroup: 20, capabilities: { add: ["NET_ADMIN"] } },
     resources: {
       limits: { memory: "1536Mi", cpu: "500m", "devices.bramble.io/home-a-ttyusb0": 1 },
@@ -112,7 +114,9 @@ services:
 
   const files = {
     "compose.yaml": service("volumes: [./a.conf:/a.conf:ro, ./site:/site:ro, ./app/config:/config, ./app/data:/data]"),
-    ...{ "a.conf": "a", "site/css/b.css": "b", "app/config/c.yaml": "c" },
+    "a.conf": "a",
+    "site/css/b.css": "b",
+    "app/config/c.yaml": "c",
   };
 
   it("is used in place on a board", () => {

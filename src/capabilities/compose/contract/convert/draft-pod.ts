@@ -36,7 +36,8 @@ export class DraftPod {
   }
 
   get replicas(): number {
-    const [scale, replicas] = [this.main.get("scale"), this.main.get("deploy", "replicas")];
+    const scale = this.main.get("scale");
+    const replicas = this.main.get("deploy", "replicas");
     return (replicas ?? scale)?.count() ?? 1;
   }
 

@@ -25,7 +25,8 @@ export function smallFolder(
   { project: { reader } }: Conversion,
 ): ProjectFile[] | undefined {
   const found: string[] = [];
-  let [entries, bytes] = [0, 0];
+  let entries = 0;
+  let bytes = 0;
   const folders = [""];
   for (const below of folders) {
     for (const name of reader
@@ -124,7 +125,8 @@ export function grantedFile(
       ),
     );
   }
-  const [file, variable] = [declared.get("file"), declared.get("environment")];
+  const file = declared.get("file");
+  const variable = declared.get("environment");
   const text = variable === undefined ? declared.get("content")?.text() : variables(variable.text());
   if (file === undefined && text === undefined)
     throw (

@@ -74,7 +74,10 @@ export function publishPorts(
     const group = groups.get(type);
     if (group === undefined) continue;
     const entries = group.map(({ target, published: port = target, protocol }) => ({
-      ...{ name: `${(protocol ?? "tcp").toLowerCase()}-${port}`, port, targetPort: target, protocol },
+      name: `${(protocol ?? "tcp").toLowerCase()}-${port}`,
+      port,
+      targetPort: target,
+      protocol,
     }));
     const isOwn = type === "LoadBalancer";
     addService(pod, isOwn ? "-ports" : "-any-ports", conversion, {
@@ -104,7 +107,8 @@ function hostPorts(ports: readonly Port[], local: readonly Port[], conversion: C
   const taken = new Map<string, Fields>();
   for (const port of [...ports, ...local]) {
     const { value, target, published = target, protocol, address } = port;
-    const [key, isLocal] = [`${target} ${protocol}`, local.includes(port)];
+    const key = `${target} ${protocol}`;
+    const isLocal = local.includes(port);
     if (!taken.has(key))
       taken.set(key, { containerPort: target, hostPort: published, hostIP: isLocal ? "127.0.0.1" : address, protocol });
     else if (!isLocal)

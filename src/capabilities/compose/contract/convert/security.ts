@@ -8,8 +8,17 @@ import type { DraftPod } from "./draft-pod.ts";
 
 /** Groups with the same number on every Debian system, so on the boards whose devices they give access to. */
 const fixedGroups: Readonly<Record<string, number>> = {
-  ...{ root: 0, tty: 5, disk: 6, lp: 7, dialout: 20, cdrom: 24 },
-  ...{ audio: 29, "www-data": 33, video: 44, plugdev: 46, users: 100 },
+  root: 0,
+  tty: 5,
+  disk: 6,
+  lp: 7,
+  dialout: 20,
+  cdrom: 24,
+  audio: 29,
+  "www-data": 33,
+  video: 44,
+  plugdev: 46,
+  users: 100,
 };
 
 export function containerSecurity(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {

@@ -27,7 +27,9 @@ describe("variables", () => {
       "compose.yaml": service(
         "env_file: [one.env, two.env, {path: no.env, required: false}]\nenvironment: [A=$V, V, UNSET]",
       ),
-      ...{ ".env": "V=file", "one.env": "A=1\nB=1\nC=$V", "two.env": "B=2" },
+      ".env": "V=file",
+      "one.env": "A=1\nB=1\nC=$V",
+      "two.env": "B=2",
     };
     const environment = (name: string) => (name === "V" ? "shell" : undefined);
     expect(servicesOf(files, { environment }).a.environment).toEqual({
@@ -75,7 +77,11 @@ services:
       "services: {a: {command: two, environment: {B: 2}, ports: ['80:80', 81], volumes: [/log:/log], dns: !reset [], cap_add: !override [B]}}",
   });
   expect(services.a).toMatchObject({
-    ...{ image: "own", restart: "always", command: ["two"], environment: { A: "1", B: "2" }, cap_add: ["B"] },
+    image: "own",
+    restart: "always",
+    command: ["two"],
+    environment: { A: "1", B: "2" },
+    cap_add: ["B"],
     ports: [{ target: 80 }, { target: 81 }],
     volumes: [{ source: "/srv/home/base/data" }, { source: "/log" }],
   });

@@ -37,7 +37,8 @@ const classicSchema = z
 
 /** Throws `UsageError`. */
 export async function readImages(archive: Archive): Promise<readonly ArchiveImage[]> {
-  const [index, classic] = [archive.file("index.json"), archive.file("manifest.json")];
+  const index = archive.file("index.json");
+  const classic = archive.file("manifest.json");
   if (index === undefined && classic === undefined) {
     throw new UsageError(
       `${archive.name} has neither manifest.json nor index.json: it is cut short, or no image. Save one with docker save; docker export writes only files`,

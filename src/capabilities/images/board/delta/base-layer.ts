@@ -37,7 +37,8 @@ export class BaseLayer {
   async pieces(names: readonly number[]): Promise<Buffer> {
     const recordBytes = hashBytes + 2;
     const answer = Buffer.allocUnsafe(names.length * piecesHeadBytes + piecesMax * recordBytes);
-    let [at, total] = [0, 0];
+    let at = 0;
+    let total = 0;
     for (const name of names) {
       const number = this.#byName.get(name);
       const head = answer.subarray(at, at + piecesHeadBytes).fill(0);
@@ -63,7 +64,8 @@ export class BaseLayer {
     const params = { [constants.ZSTD_d_windowLogMax]: windowLog };
     const reader = new ByteReader(through(difference, createZstdDecompress({ params })));
     await using base = await open(this.#path);
-    let [written, last] = [0, -1];
+    let written = 0;
+    let last = -1;
     while (!(await reader.hasEnded())) {
       const { type, first, second, third } = decodeInstruction(await collect(reader.take(instructionBytes)));
       if (type === instruction.file) last += first;
@@ -81,7 +83,8 @@ export class BaseLayer {
   }
 
   #file(number: number): FileRange {
-    const [start, size] = [this.#starts[number], this.#sizes[number]];
+    const start = this.#starts[number];
+    const size = this.#sizes[number];
     if (start === undefined || size === undefined) throw damaged();
     return { path: this.#path, start, size };
   }

@@ -65,14 +65,16 @@ export async function makeDifference(layer: FileRange, base: BaseHolder): Promis
 }
 
 async function matchPieces(content: FileRange, start: number, listed: Buffer, matches: Match[]): Promise<void> {
-  const [file, bits] = [listed.readUInt32BE(0), listed.readUInt8(4)];
+  const file = listed.readUInt32BE(0);
+  const bits = listed.readUInt8(4);
   const offsets = new Map<number, number>();
   for (let at = piecesHeadBytes, offset = 0; at < listed.length; at += hashBytes + 2) {
     offsets.set(listed.readUIntBE(at, hashBytes), offset);
     offset += listed.readUInt16BE(at + hashBytes);
   }
   if (offsets.size === 0) return;
-  let [at, last] = [start, undefined as (Match & { from: number }) | undefined];
+  let at = start;
+  let last = undefined as (Match & { from: number }) | undefined;
   for await (const { hash, size } of piecesOf(readRange(content), bits)) {
     const from = offsets.get(hash);
     if (from === undefined) last = undefined;
@@ -87,7 +89,8 @@ async function matchPieces(content: FileRange, start: number, listed: Buffer, ma
 
 async function* instructionsFor(layer: FileRange, matches: readonly Match[]): AsyncGenerator<Buffer, void, undefined> {
   await using handle = await open(layer.path);
-  let [at, lastFile] = [0, -1];
+  let at = 0;
+  let lastFile = -1;
   for (const match of [...matches, undefined]) {
     for (const end = match?.start ?? layer.size; at < end; ) {
       const bytes = Buffer.allocUnsafe(Math.min(literalBytesMax, end - at));

@@ -32,7 +32,8 @@ export async function* piecesOf(
   chunks: AsyncIterable<Uint8Array>,
   bits: number,
 ): AsyncGenerator<Piece, void, undefined> {
-  const [sizeMin, sizeMax] = [2 ** (bits - 2), 2 ** (bits + 2)];
+  const sizeMin = 2 ** (bits - 2);
+  const sizeMax = 2 ** (bits + 2);
   const mask = -1 << (32 - bits);
   const pieceOf = (bytes: Uint8Array) => ({
     hash: hash("sha256", bytes, "buffer").readUIntBE(0, hashBytes),

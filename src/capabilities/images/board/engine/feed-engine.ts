@@ -27,7 +27,8 @@ export interface PlatformImage {
 /** Fewer bytes are not worth a request of their own. */
 const batchBytesMin = 8 * 2 ** 20;
 /** For a layer that has not begun, and for one whose download pauses. */
-const [firstCheckMs, checkMs] = [50, 250];
+const firstCheckMs = 50;
+const checkMs = 250;
 
 export async function removeUnfinished(engine: ImageStore): Promise<void> {
   for (const name of await engine.names()) if (isUnfinished(name)) await engine.untag(name);
@@ -132,7 +133,9 @@ function layerFile(
   async function* content(): Chunks {
     const arrived = Promise.resolve(arrival).then(() => true);
     arrived.catch(() => {});
-    let [at, cuts, isWhole] = [0, 0, false];
+    let at = 0;
+    let cuts = 0;
+    let isWhole = false;
     while (!isWhole) {
       isWhole = await Promise.race([
         arrived,

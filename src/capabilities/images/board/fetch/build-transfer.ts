@@ -138,7 +138,8 @@ export class BuildTransfer implements Tally, Disposable {
   }
 
   #complete(blob: Blob): Promise<void> {
-    const [board, signal] = [this.#board, this.#signal];
+    const board = this.#board;
+    const signal = this.#signal;
     return board.store.complete(
       blob,
       (spool) => new BlobTransfer(board, spool, this.#options.origin, this, signal).run(),

@@ -27,7 +27,8 @@ export class BlobServer implements BlobService {
     const peer = this.#entitled(address, question);
     if (peer === undefined) return undefined;
     // In this order: a blob that has ceased to arrive by the time of the second is whole, or is not offered.
-    const [state, isArriving] = [site.hear(peer, digest, isClaim), store.isArriving(digest)];
+    const state = site.hear(peer, digest, isClaim);
+    const isArriving = store.isArriving(digest);
     const { bytes, isWhole } = await store.held(digest);
     return isWhole || isArriving ? { bytes, state, isBusy: this.#readers >= readersEnough } : undefined;
   }

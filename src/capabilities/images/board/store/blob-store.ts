@@ -95,7 +95,8 @@ export class BlobStore {
 
   /** From the byte `from` on. Follows a blob that arrives, and ends early when that stops. */
   async *read(digest: string, from: number, signal: AbortSignal): Chunks {
-    const [path, spool] = [this.pathOf(digest), this.#spools.get(digest)];
+    const path = this.pathOf(digest);
+    const spool = this.#spools.get(digest);
     // It may get its final name at any moment.
     const file = (spool && (await unlessMissing(open(`${path}.part`, reading)))) ?? (await open(path, reading));
     try {

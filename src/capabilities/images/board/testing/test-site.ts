@@ -22,7 +22,9 @@ import { lineOf } from "../upload/upload-link.ts";
 import { listen } from "./test-registry.ts";
 
 export const plainNetwork: EngineNetwork = {
-  ...{ mirrors: [], insecure: ["127.0.0.0/8"], certificates: "/nonexistent" },
+  mirrors: [],
+  insecure: ["127.0.0.0/8"],
+  certificates: "/nonexistent",
   proxies: { http: "", https: "", exceptions: "" },
 };
 
@@ -98,19 +100,26 @@ export class TestSite implements AsyncDisposable {
       this.#port = Number((await listen(claim)).split(":")[1]);
       this.#stack.defer(() => void claim.close());
     }
-    const [name, address] = [`b${this.boards.length + 1}`, `127.0.77.${this.boards.length + 1}`];
+    const name = `b${this.boards.length + 1}`;
+    const address = `127.0.77.${this.boards.length + 1}`;
     const place = directory ?? (await mkdtemp(join(tmpdir(), "image-blobs-")));
     this.#stack.defer(() => rm(place, { recursive: true, force: true, maxRetries: 3 }));
     const engine = new TestEngine();
     const peers = () =>
       this.boards.filter((each) => each !== board).map((each) => ({ ...each, isOnSite: each.site === board.site }));
     const images = await BoardImages.open({
-      ...{ node: name, directory: place, engine, architecture: ownArchitecture, clock: this.#clock, log: silentLogger },
+      node: name,
+      directory: place,
+      engine,
+      architecture: ownArchitecture,
+      clock: this.#clock,
+      log: silentLogger,
       neighbours: meshNeighbours(() => address, this.#port),
       openRepository: async (reference, credentials) =>
         registryRepository(reference, credentials, this.settings, this.network),
       view: () => ({ peers: peers(), shares: board.shares, settings: this.settings }),
-      ...{ onMoved: () => {}, onChange: () => {} },
+      onMoved: () => {},
+      onChange: () => {},
     });
     const board: TestBoard = {
       name,
@@ -151,7 +160,8 @@ export function pull(
 /** A client whose connection breaks after `bytesMax`. */
 export function clientOf({ name, images }: TestBoard, bytesMax = Number.POSITIVE_INFINITY): UploadClient {
   return new UploadClient(name, async () => {
-    const [up, down] = [new PassThrough(), new PassThrough()];
+    const up = new PassThrough();
+    const down = new PassThrough();
     let bytes = 0;
     images.receive({ input: up, write: async (answer) => void down.write(answer) }, new AbortController().signal).then(
       () => down.end(),

@@ -136,7 +136,8 @@ class UploadSession implements AsyncDisposable {
 
   async #rebuild({ diffID, size, bytes }: Request<"difference">): Promise<Blob> {
     const { store, onMoved } = this.#board;
-    const [base, hash] = [this.#requireBase(), newHash()];
+    const base = this.#requireBase();
+    const hash = newHash();
     const difference = this.#reader.take(bytes);
     async function* hashed() {
       for await (const chunk of base.apply(difference, size)) {

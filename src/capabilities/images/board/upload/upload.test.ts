@@ -42,7 +42,12 @@ async function load(
   const platforms = former?.platforms ?? [];
   using client = clientOf(to, bytesMax);
   const sent = await sendImage(images, {
-    ...{ client, scratch, unpackWith, former: platforms, holders: [board.name], onProgress: () => {} },
+    client,
+    scratch,
+    unpackWith,
+    former: platforms,
+    holders: [board.name],
+    onProgress: () => {},
     known: new Map(platforms.flatMap(({ layers }) => layers.map((layer) => [layer.diffID, layer]))),
     onWarning: (text) => warnings.push(text),
   });
@@ -102,7 +107,8 @@ it("any difference gives the new layer byte for byte", async () => {
     return { bytes, range: { path: join(scratch, name), start: 0, size: bytes.length } };
   };
   const property = fc.asyncProperty(files, files, async (before, after) => {
-    const [old, next] = [await saved("old", before), await saved("new", after)];
+    const old = await saved("old", before);
+    const next = await saved("new", after);
     const layer = new BaseLayer(old.range.path);
     const difference = await makeDifference(next.range, {
       files: () => layer.index(readRange(old.range)),

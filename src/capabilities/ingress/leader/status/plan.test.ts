@@ -92,7 +92,8 @@ it("an Ingress is told of what it names and what is not there", () => {
 it("an Ingress of a class that does not exist is told so, unless its controller may need none", () => {
   const named = (name: string) =>
     anIngress(name, { rules: [] }, { annotations: { "kubernetes.io/ingress.class": name } });
-  const [unknown, older] = [anIngress("a", { ingressClassName: "traefik", rules: [] }), named("Traefik")];
+  const unknown = anIngress("a", { ingressClassName: "traefik", rules: [] });
+  const older = named("Traefik");
   const message = expect.stringMatching(
     /there is no IngressClass traefik: name one of bramble, nginx .*also-serves=traefik$/i,
   );

@@ -105,7 +105,11 @@ export class ProxyUnderTest implements AsyncDisposable {
   async restart(): Promise<void> {
     await this.proxy?.stop();
     this.proxy = await IngressProxy.open({
-      ...{ directory: this.directory, address: this.address, ipv6Address: "::1", httpPort: 80, httpsPort: 443 },
+      directory: this.directory,
+      address: this.address,
+      ipv6Address: "::1",
+      httpPort: 80,
+      httpsPort: 443,
       nameServer: this.names,
       ...partContext(systemClock),
       onState: (state) => this.states.push(state),

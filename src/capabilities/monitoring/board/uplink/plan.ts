@@ -56,8 +56,12 @@ export function withBytes({ month, bytes }: UplinkUse, more: UplinkBytes, nowMs:
   return {
     month: isOther || month === "" ? now : month,
     bytes: {
-      ...{ images: sum("images"), fleet: sum("fleet"), telemetry: sum("telemetry") },
-      ...{ logs: sum("logs"), pods: sum("pods"), other: sum("other") },
+      images: sum("images"),
+      fleet: sum("fleet"),
+      telemetry: sum("telemetry"),
+      logs: sum("logs"),
+      pods: sum("pods"),
+      other: sum("other"),
     },
   };
 }

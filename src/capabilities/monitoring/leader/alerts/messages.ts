@@ -15,7 +15,10 @@ const alertmanagerKeepsMs = 7 * 24 * 60 * 60_000;
 export function jsonMessage(fleet: string, batch: Batch): string {
   const { status, alerts } = batch;
   return JSON.stringify({
-    ...{ fleet, status, title: titleOf(batch), message: textOf(batch) },
+    fleet,
+    status,
+    title: titleOf(batch),
+    message: textOf(batch),
     alerts: alerts.map(({ isSent: _, ...alert }) => alert),
   });
 }

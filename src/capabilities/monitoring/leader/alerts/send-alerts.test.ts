@@ -76,8 +76,15 @@ async function open(spec: object = {}) {
     listener(problems, {
       nodes: ["shed", "hall"].map((name) => makeNode(name, { spec: { unschedulable: name === state.cordoned } })),
       presence: (node) => ({ state: node === state.away ? "offline" : "online" }),
-      ...{ metrics: () => undefined, isVoter: () => false, nowMs: clock.nowMs() },
-      ...{ pods: [], applications: state.applications, services: [], volumes: [], claims: [], outlets: [] },
+      metrics: () => undefined,
+      isVoter: () => false,
+      nowMs: clock.nowMs(),
+      pods: [],
+      applications: state.applications,
+      services: [],
+      volumes: [],
+      claims: [],
+      outlets: [],
       sources: [],
     });
   const carrier: Carrier = {
@@ -117,7 +124,13 @@ async function open(spec: object = {}) {
   await elect();
   const receiver = () => client.get(alertReceiverResource, type.metadata);
   return {
-    ...{ fleet, client, heard, state, origin, elect, receiver },
+    fleet,
+    client,
+    heard,
+    state,
+    origin,
+    elect,
+    receiver,
     patch: (patch: object) => client.mergePatch(alertReceiverResource, type.metadata, patch),
     messages: () => heard.map(({ body }) => JSON.parse(body)),
     failure: async () => (await receiver()).status.conditions?.find(({ status }) => status === "False")?.message,
@@ -291,16 +304,19 @@ describe("an alert", () => {
       created: "",
     };
     state.applications.push({
-      ...{
-        namespace: "shop",
-        resource: "deployments",
-        kind: "Deployment",
-        name: "web",
-        rollout,
-        canUndo: false,
-        conditions: [],
-      },
-      ...{ verdict: { state: "Down" }, offline: ["shed"], running: 0, untilMs: undefined, pods: [], podLabels: {} },
+      namespace: "shop",
+      resource: "deployments",
+      kind: "Deployment",
+      name: "web",
+      rollout,
+      canUndo: false,
+      conditions: [],
+      verdict: { state: "Down" },
+      offline: ["shed"],
+      running: 0,
+      untilMs: undefined,
+      pods: [],
+      podLabels: {},
     });
     set(offline("shed"), offline("hall"), ["unscheduled.shop.deployments.web", crash("web-0")[1]]);
     await pass(20, 5);

@@ -135,8 +135,12 @@ class AlertSender {
   async #test(receiver: AlertReceiver, id: string): Promise<number> {
     const { clock } = this.#context;
     const alert = {
-      ...{ id: `test-${oneLine(id, 40).replace(/\W/g, "")}`, problem: "test", severity: "warning" as const },
-      ...{ title: "This is a test", advice: "Alerts of this fleet reach you.", startsAt: formatTime(clock.nowMs()) },
+      id: `test-${oneLine(id, 40).replace(/\W/g, "")}`,
+      problem: "test",
+      severity: "warning" as const,
+      title: "This is a test",
+      advice: "Alerts of this fleet reach you.",
+      startsAt: formatTime(clock.nowMs()),
     };
     let failure = await deliver(this.#context, receiver, { status: "firing", alerts: [alert] }, this.#job.signal);
     if (failure === undefined && receiver.spec.type === "alertmanager") {

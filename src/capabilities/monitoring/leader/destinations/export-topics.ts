@@ -34,7 +34,8 @@ export async function exportTopics(context: DestinationContext, job: Job): Promi
   const { clock, random } = context;
   let failures = 0;
   while (!job.signal.aborted) {
-    const [beganMs, settings] = [clock.monotonicMs(), settingsOf(context, job)];
+    const beganMs = clock.monotonicMs();
+    const settings = settingsOf(context, job);
     const isSame = () => !job.signal.aborted && sameJson(settings, settingsOf(context, job));
     const cause =
       typeof settings === "string" ? settings : await publish(context, job, settings, isSame).catch(messageOf);

@@ -34,8 +34,12 @@ export function findDestination(
   url.username = "";
   url.password = "";
   return {
-    ...{ url: url.href, address: serviceAddress(url.hostname, services), username, password },
-    ...{ token: textIn(secret, "token")?.trim(), caPem: textIn(secret, "ca.crt") },
+    url: url.href,
+    address: serviceAddress(url.hostname, services),
+    username,
+    password,
+    token: textIn(secret, "token")?.trim(),
+    caPem: textIn(secret, "ca.crt"),
   };
 }
 

@@ -57,11 +57,9 @@ async function runJob<T extends Destined>(
   signal: AbortSignal,
 ): Promise<void> {
   const { informers, client } = options;
-  const [own, secrets, services] = [
-    informers.for(resource),
-    informers.for(secretResource),
-    informers.for(serviceResource),
-  ];
+  const own = informers.for(resource);
+  const secrets = informers.for(secretResource);
+  const services = informers.for(serviceResource);
   const [work, carrier] = await Promise.all([load(), options.openCarrier()]);
   const bell = new Bell();
   const current = () => own.cache.get(first.metadata.name) ?? first;

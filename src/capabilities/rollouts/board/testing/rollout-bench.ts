@@ -60,7 +60,8 @@ export async function rolloutBench() {
     download: Promise.resolve(),
     pulls: [] as { readonly image: string; readonly signal: AbortSignal }[],
   };
-  let [isConnected, isOff] = [false, false];
+  let isConnected = false;
+  let isOff = false;
   const losePower = () => {
     isOff = true;
     engine.losePower();
@@ -132,7 +133,12 @@ export async function rolloutBench() {
   await step(0);
   await eventually("the board reports", () => board.voter.nodes.length > 0);
   return {
-    ...{ ...bench, world, apps, images, until, losePower },
+    ...bench,
+    world,
+    apps,
+    images,
+    until,
+    losePower,
     runs: (tag: string) => until(`sensor:${tag} runs`, () => images().join() === `sensor:${tag}`),
     async pass(durationMs: number): Promise<void> {
       for (let leftMs = durationMs; leftMs > 0; leftMs -= 4_000) await step(Math.min(4_000, leftMs));

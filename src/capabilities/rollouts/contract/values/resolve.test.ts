@@ -35,10 +35,8 @@ describe("resolveValues", () => {
   });
 
   it("lets the variant that was changed last give way in a tie, unless the values agree or a narrower one decides", () => {
-    const [hall, ground] = [
-      variant(9, "room=hall", { data: { a: "1", b: "same" } }),
-      variant(10, "floor=0", { data: { a: "2", b: "same" } }),
-    ];
+    const hall = variant(9, "room=hall", { data: { a: "1", b: "same" } });
+    const ground = variant(10, "floor=0", { data: { a: "2", b: "same" } });
     expect(contentOf(resolved(ground, hall)).data).toEqual({ a: "1", b: "same" });
     expect(resolved(ground, hall).ties).toEqual([{ key: "a", kept: hall, ignored: ground }]);
     expect(resolved(ground, hall, variant(11, "kubernetes.io/hostname=b1", { data: { a: "3" } })).ties).toEqual([]);

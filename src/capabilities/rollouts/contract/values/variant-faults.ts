@@ -64,7 +64,8 @@ function withoutBase(variant: Values, base: Values | undefined): string {
 function tieMessage(ties: readonly (Tie & { readonly board: string })[]): string {
   const pairOf = ({ kept, ignored }: Tie) => `${kept.metadata.name} and ${ignored.metadata.name}`;
   const [[pair, same] = ["", []]] = Array.from(Map.groupBy(ties, pairOf)).sort(([a], [b]) => (a < b ? -1 : 1));
-  const [keys, boards] = [listed(same.map(({ key }) => key)), listed(same.map(({ board }) => board))];
+  const keys = listed(same.map(({ key }) => key));
+  const boards = listed(same.map(({ board }) => board));
   return `the variants ${pair} give ${keys} different values on ${boards}; ${same[0]?.kept.metadata.name} applies, and no pod there is restarted for its values: remove the key from one of them, narrow a selector, or set the key for the board itself`;
 }
 

@@ -39,8 +39,13 @@ export function noticePod({ board, target }: Notice, name: string): Pod {
 export function noticeStatus({ spec, status }: Pod, message: string): Pod["status"] {
   const state = { waiting: { reason: "ImagePullBackOff", message } };
   const containerStatuses = spec.containers.map(({ name, image = "" }) => ({
-    ...{ name, image, imageID: "", state, lastState: {} },
-    ...{ ready: false, restartCount: 0 },
+    name,
+    image,
+    imageID: "",
+    state,
+    lastState: {},
+    ready: false,
+    restartCount: 0,
   }));
   return { ...status, containerStatuses };
 }

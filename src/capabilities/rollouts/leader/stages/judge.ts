@@ -37,7 +37,10 @@ export class RolloutJudge {
       .membersFor(version, status.good)
       .map((member) => (member.isMissing && !admitted.has(member.name) ? { ...member, isMissing: false } : member));
     return planRollout({
-      ...{ status, terms, members, layout: view.layout },
+      status,
+      terms,
+      members,
+      layout: view.layout,
       revision: view.revisions.find((revision) => revision.version === version)?.number,
       times: this.#times.observe(version, members, moment),
       closedFor: ({ node }) => closedFor(node),

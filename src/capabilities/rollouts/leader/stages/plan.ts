@@ -89,8 +89,13 @@ function newFailures(snapshot: RolloutSnapshot, returnsTo: (member: string) => s
     const cause = known.has(member.name) ? undefined : causeOf(member, snapshot);
     if (cause === undefined) return [];
     const failure = {
-      ...{ version, revision, member: member.name, node: member.node?.metadata.name },
-      ...{ cause: oneLine(cause.words, causeLengthMax), log: cause.log, returnsTo: returnsTo(member.name) },
+      version,
+      revision,
+      member: member.name,
+      node: member.node?.metadata.name,
+      cause: oneLine(cause.words, causeLengthMax),
+      log: cause.log,
+      returnsTo: returnsTo(member.name),
     };
     return { failure, member, container: cause.container };
   });

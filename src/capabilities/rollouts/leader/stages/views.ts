@@ -36,7 +36,8 @@ export function daemonSetView(set: DaemonSet, kept: readonly ControllerRevision[
   };
   const membersFor = (version: string, good: string | undefined) => {
     const byBoard = Map.groupBy(pods, boardOfPod);
-    const [tried, fallback] = [setOf(version), setOf(good)];
+    const tried = setOf(version);
+    const fallback = setOf(good);
     const nodes = Array.from(holdings.nodes.values()).sort((one, other) =>
       one.metadata.name < other.metadata.name ? -1 : 1,
     );
@@ -163,7 +164,10 @@ function replicaSetRevision(object: ReplicaSet): Revision {
   const { template } = object.spec;
   const { [templateHashLabel]: _, ...labels } = template.metadata.labels ?? {};
   return {
-    ...{ version: templateVersion(template), number: Number(revisionOf(object)), resource: replicaSetResource, object },
+    version: templateVersion(template),
+    number: Number(revisionOf(object)),
+    resource: replicaSetResource,
+    object,
     template: () => ({ ...template, metadata: { ...template.metadata, labels } }),
   };
 }

@@ -68,7 +68,8 @@ function markMistakes(name: string, base: string, selector: string): Cause[] {
 
 /** Also judges deletions, and changes after which the object is no longer a variant. */
 export const guardVariants: ValidatingStep = (context, request) => {
-  const [before, after] = [asVariant(request.oldObject), asVariant(request.object)];
+  const before = asVariant(request.oldObject);
+  const after = asVariant(request.object);
   if (before === undefined && after === undefined) return undefined;
   const effectOf = (variant?: Values) => variant && [marksOf(variant), variant.data, variant.binaryData];
   return sameJson(effectOf(before), effectOf(after)) ? undefined : judge(context, request, before, after);

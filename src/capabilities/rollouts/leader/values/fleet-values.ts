@@ -36,7 +36,8 @@ export class FleetValues {
 
   /** `informers` must not run yet. */
   constructor(informers: SharedInformers) {
-    const [configMaps, secrets] = [informers.for(configMapResource), informers.for(secretResource)];
+    const configMaps = informers.for(configMapResource);
+    const secrets = informers.for(secretResource);
     const indexed = <I extends typeof configMaps | typeof secrets>(informer: I) => ({
       informer,
       byBoard: informer.cache.indexBy(byBaseAndBoard),

@@ -4,7 +4,13 @@ import { refusalOf } from "./plan.ts";
 
 const nobody = { dropped: [], former: [], passedOver: [], behind: [] };
 const plan: CopyPlan = {
-  ...{ source: "b", epoch: 2, round: 0, keepers: ["c"], intervalMs: 10_000, mayBeEmpty: false, wasCopied: true },
+  source: "b",
+  epoch: 2,
+  round: 0,
+  keepers: ["c"],
+  intervalMs: 10_000,
+  mayBeEmpty: false,
+  wasCopied: true,
   ...nobody,
 };
 

@@ -283,7 +283,9 @@ export class VolumeDuty {
     const isOver = this.#isInStep && copy === undefined && !(volume && hasDuty(volume.plan, this.#context.node));
     const report = {
       ...(this.#aside !== undefined && { cleared }),
-      ...{ problem, took: this.#took, copy: this.#frozen ?? this.#copyReport(volume?.plan) },
+      problem,
+      took: this.#took,
+      copy: this.#frozen ?? this.#copyReport(volume?.plan),
       ...(copy !== undefined && { isKept: true }),
       ...(this.#aside?.length && { aside: [...this.#aside] }),
       ...this.#presence,

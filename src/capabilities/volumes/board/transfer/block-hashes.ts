@@ -32,7 +32,9 @@ export function changedRuns(before: Buffer, now: Buffer): readonly Run[] {
   for (let block = 0; block * hashBytes < Math.max(before.length, now.length); block += 1) {
     const current = hashAt(now, block);
     if (current === hashAt(before, block)) continue;
-    const [at, isHole, last] = [block * blockBytes, current === zeroHash, runs.at(-1)];
+    const at = block * blockBytes;
+    const isHole = current === zeroHash;
+    const last = runs.at(-1);
     if (last?.isHole === isHole && last.at + last.length === at) last.length += blockBytes;
     else runs.push({ at, length: blockBytes, isHole });
   }

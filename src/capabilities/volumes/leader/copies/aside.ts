@@ -60,7 +60,10 @@ function asideObjects(
         finalizers: [localVolumeFinalizer],
       },
       spec: {
-        ...{ capacity, accessModes, volumeMode, persistentVolumeReclaimPolicy },
+        capacity,
+        accessModes,
+        volumeMode,
+        persistentVolumeReclaimPolicy,
         claimRef: { apiVersion: "v1", kind: "PersistentVolumeClaim", ...claimRef },
         local: { path: asideName(spec.local?.path ?? metadata.name, former) },
         nodeAffinity: affinityTo(former.board),

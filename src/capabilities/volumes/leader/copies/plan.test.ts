@@ -57,7 +57,8 @@ function nodeOf([name, { report, logs, awayMs, disk = "30Gi", labels = {}, annot
     metadata: { labels, annotations: { [copyReportsAnnotation]: reports, ...annotations } },
     ...(spec && { spec }),
     status: {
-      ...{ capacity: { "ephemeral-storage": disk }, allocatable: { "ephemeral-storage": disk } },
+      capacity: { "ephemeral-storage": disk },
+      allocatable: { "ephemeral-storage": disk },
       ...(awayMs !== undefined && { conditions: [{ type: "Ready", status: "Unknown" }] }),
     },
   });
@@ -248,7 +249,8 @@ describe("after the loss of its board, a claim with promote-after", () => {
   });
 
   it("takes the youngest copy, whatever the clocks have shown", () => {
-    const [b, c] = [holds({ round: 1, ageMs: 90_000, time: 9 }), holds({ round: 1, ageMs: 70_000, time: 1 })];
+    const b = holds({ round: 1, ageMs: 90_000, time: 9 });
+    const c = holds({ round: 1, ageMs: 70_000, time: 1 });
     const plan = { keepers: ["b", "c"], stage: "choosing", round: 1 } as const;
     const boards = { ...scene.boards, b, c };
     expect(decide({ ...scene, plan, boards })).toMatchObject({ source: "c", epoch: 2, takeover: { from: "a" } });

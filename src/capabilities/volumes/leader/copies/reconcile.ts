@@ -171,7 +171,9 @@ export function volumeCopiesController(context: ControllerContext): Controller {
       : {};
     const patch = {
       metadata: {
-        ...{ uid, resourceVersion, labels: { [boardLabel]: plan.source } },
+        uid,
+        resourceVersion,
+        labels: { [boardLabel]: plan.source },
         annotations: { [copyPlanAnnotation]: text, ...requests },
         finalizers: [...finalizers.filter((other) => other !== copiesFinalizer), ...(needs ? [copiesFinalizer] : [])],
       },

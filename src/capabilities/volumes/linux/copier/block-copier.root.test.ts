@@ -61,7 +61,9 @@ it("a hold does not wait for the link, and is repeated for a large file that has
   await run(`${noise(3e6, "large")}; sleep 0.02`);
   await copy();
   await run("echo 1 >small");
-  let [holds, isHeld, writesWhileHeld] = [0, false, 0];
+  let holds = 0;
+  let isHeld = false;
+  let writesWhileHeld = 0;
   const { sentBytes } = await copy({
     through: (link) => ({
       ...link,

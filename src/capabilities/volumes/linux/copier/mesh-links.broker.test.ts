@@ -5,7 +5,8 @@ import type { TlsCredentials } from "../../../../platform/mqtt/tls-credentials.t
 import { dialBoard, listenForCopies } from "./mesh-links.ts";
 
 it("links only boards of the fleet, each under the name in its certificate", async () => {
-  const [fleet, other] = [await TestFleet.create(), await TestFleet.create()];
+  const fleet = await TestFleet.create();
+  const other = await TestFleet.create();
   using listener = await listenForCopies(
     address,
     await fleet.board("b2"),

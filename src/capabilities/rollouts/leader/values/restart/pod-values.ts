@@ -57,7 +57,8 @@ export function podValues(values: FleetValues, sha256: (text: string) => string)
   const digestOfEntry = memoize(({ value }: Entry) => sha256(value));
   const known = new WeakMap<Pod, { readonly inputs: readonly (Values | undefined)[]; readonly result: PodValues }>();
   return (pod) => {
-    const [namespace, board] = [pod.metadata.namespace ?? "", pod.spec.nodeName ?? ""];
+    const namespace = pod.metadata.namespace ?? "";
+    const board = pod.spec.nodeName ?? "";
     const baseOf = ({ kind, name }: Use) => {
       const stored = values.stored(kind, namespace, name);
       return stored === undefined || values.isWithheld(board, stored) ? undefined : stored;

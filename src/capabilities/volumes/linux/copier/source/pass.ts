@@ -22,7 +22,8 @@ export interface PassResult extends Listed {
 
 export async function runPass(source: Source, before: readonly string[], options: PassOptions): Promise<PassResult> {
   const { clock, root } = source;
-  const [time, startMs] = [clock.nowMs(), clock.monotonicMs()];
+  const time = clock.nowMs();
+  const startMs = clock.monotonicMs();
   const fresh: string[] = [];
   const listed = await listVolume(root, source.scratchDirectory, options.signal, async (page) => {
     fresh.push(await source.pages.keep(page));
@@ -49,7 +50,8 @@ async function sendDifference(
   pages: ListingPages,
   sender: EntrySender,
 ): Promise<readonly string[]> {
-  const [inBefore, inFresh] = [new Set(before), new Set(fresh)];
+  const inBefore = new Set(before);
+  const inFresh = new Set(fresh);
   const oldEntries = pages.entries(before.filter((digest) => !inFresh.has(digest)));
   let old = (await oldEntries.next()).value;
   const removeUpTo = async (entry?: Entry) => {

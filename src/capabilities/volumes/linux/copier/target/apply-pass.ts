@@ -93,7 +93,8 @@ class Entries implements AsyncDisposable {
 
   /** If the staged entry is missing, it was moved before the power cut. */
   async moveIn({ name, path }: MessageOf<"staged">): Promise<void> {
-    const [staged, at] = [join(this.#place.journal, String(name)), await this.#reach(path)];
+    const staged = join(this.#place.journal, String(name));
+    const at = await this.#reach(path);
     await this.#siblings.start(() =>
       rename(staged, at).catch(async (thrown: unknown) => {
         if (!hasErrorCode(thrown, "EISDIR")) return unlessMissing(thrown);

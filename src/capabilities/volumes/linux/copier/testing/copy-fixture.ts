@@ -40,7 +40,8 @@ export function copyFixture({ clock = systemClock, from, to }: FixtureOptions = 
   // Debian 13's /tmp is a tmpfs, whose times the copier does not trust.
   const directory = mkdtempSync("/var/tmp/bramble-copy-");
   onTestFinished(async () => void (await runCommand(["rm", "-rf", directory])));
-  const [volume, place] = [join(from ?? directory, "volume"), join(to ?? directory, "place")];
+  const volume = join(from ?? directory, "volume");
+  const place = join(to ?? directory, "place");
   mkdirSync(volume);
   const copier = new BlockCopier(clock, join(directory, "scratch"));
   const files = join(place, "files");
