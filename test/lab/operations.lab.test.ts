@@ -1,4 +1,5 @@
 /** What people do to the voters of a real fleet, and what voters do by themselves when their disks fail them. */
+import { randomUUID } from "node:crypto";
 import {
   cpSync,
   existsSync,
@@ -88,6 +89,23 @@ function damageLog(board: string): void {
   writeFileSync(join(directory, segment), bytes);
 }
 
+/** Puts a backup of b3 back that lacks one acknowledged write. Returns its name, and the term after it. */
+async function loseWriteOnB3(): Promise<{ readonly written: string; readonly term: number }> {
+  const backup = `${dataOf("b3")}-backup`;
+  const written = `after-backup-${randomUUID()}`;
+  await lab.kill("b3");
+  cpSync(dataOf("b3"), backup, { recursive: true });
+  await lab.start("b3");
+  await write(written);
+  const { term } = await voters();
+  await waitUntil("b3 holds everything", 30_000, async () => (await voterOn("b3"))?.lag === 0);
+  await lab.kill("b3");
+  rmSync(dataOf("b3"), { recursive: true });
+  renameSync(backup, dataOf("b3"));
+  await lab.start("b3");
+  return { written, term };
+}
+
 describe("the voters of a fleet", () => {
   it("are listed, with who leads, and lead when asked to", async () => {
     const { fleet, voters: all } = await voters();
@@ -144,18 +162,21 @@ describe("the voters of a fleet", () => {
 
   it("take one back on whose disk an old backup was put, as it has forgotten what it acknowledged", async () => {
     const former = (await voterOn("b3"))?.id ?? "";
-    const backup = `${dataOf("b3")}-backup`;
-    await lab.kill("b3");
-    cpSync(dataOf("b3"), backup, { recursive: true });
-    await lab.start("b3");
-    await write("after-backup");
-    await waitUntil("b3 holds everything", 30_000, async () => (await voterOn("b3"))?.lag === 0);
-    await lab.kill("b3");
-    rmSync(dataOf("b3"), { recursive: true });
-    renameSync(backup, dataOf("b3"));
-    await lab.start("b3");
+    const isReplaced = async () => (await voterOn("b3"))?.id !== former;
+    // Only the leader that got the acknowledgement can notice its loss. After an election the voter just catches up.
+    await waitUntil("a leader stays while the backup is put back", 300_000, async () => {
+      const { written, term } = await loseWriteOnB3();
+      await waitUntil("b3 is replaced, or another leader is elected", 60_000, async () => {
+        const hasEnded = async () => (await isReplaced()) || (await voters()).term > term;
+        return hasEnded().catch(() => false);
+      });
+      await waitUntil(`b3 has ${written} again`, 60_000, async () => {
+        const { items } = await list("b3").catch(() => ({ items: [] }));
+        return items.some(({ metadata }) => metadata.name === written);
+      });
+      return isReplaced();
+    });
     await returned("b3", former);
-    expect((await list("b3")).items.map(({ metadata }) => metadata.name)).toContain("after-backup");
   });
 
   it("lose one that is taken out, which goes on as a board and is a voter again when asked", async () => {
