@@ -21,7 +21,9 @@ import type { VoterQuestions } from "./link/voter-questions.ts";
 import type { AddressBook } from "./pod/address-book.ts";
 import type { Problem } from "./pod/container-status.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
-import type { Archiver, CloneRepository, Mounts, PodNetwork, Runtime } from "./ports.ts";
+import type { Archiver, CloneRepository, Mounts } from "./ports/files.ts";
+import type { PodNetwork } from "./ports/network.ts";
+import type { Runtime } from "./ports/runtime.ts";
 import type { SliceView } from "./slice/slice-view.ts";
 import type { PodTokens } from "./tokens/pod-tokens.ts";
 

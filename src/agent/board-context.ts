@@ -13,7 +13,7 @@ import { FleetHolder } from "./link/fleet-holder.ts";
 import { FleetSession } from "./link/fleet-session.ts";
 import { SliceHolder } from "./link/slice-holder.ts";
 import type { NodeReporterOptions } from "./node/node-reporter.ts";
-import type { KeptStore, SliceStore } from "./ports.ts";
+import type { KeptStore, SliceStore } from "./ports/slice-store.ts";
 import { viewSlice } from "./slice/slice-view.ts";
 
 export interface BoardContext<Link extends AgentLink = AgentLink> extends Environment, BoardDescription {

@@ -5,7 +5,7 @@ import { isConditionTrue } from "../api/meta/condition.ts";
 import { VirtualClock } from "../lib/testing/virtual-clock.ts";
 import { pauseImage } from "./pause-image/pause-name.ts";
 import { label } from "./pod/observed-pod.ts";
-import type { RuntimeContainer } from "./ports.ts";
+import type { RuntimeContainer } from "./ports/runtime.ts";
 import { SimulatedRuntime } from "./testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "./testing/test-board.ts";
 

@@ -7,7 +7,7 @@ import type { PodCondition } from "../api/kinds/pod-status.ts";
 import { eventually } from "../lib/testing/eventually.ts";
 import type { VirtualClock } from "../lib/testing/virtual-clock.ts";
 import { label } from "./pod/observed-pod.ts";
-import type { ContainerChange } from "./ports.ts";
+import type { ContainerChange } from "./ports/runtime.ts";
 import { type AgentBench, agentBench } from "./testing/agent-bench.ts";
 import type { SimulatedRuntime } from "./testing/simulated-runtime.ts";
 import { nodeObject, podObject, type TestBoard } from "./testing/test-board.ts";

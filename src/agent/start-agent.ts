@@ -28,17 +28,11 @@ import type { NameResolution } from "./pod/pod-files.ts";
 import { podLinksPart } from "./pod/pod-links-part.ts";
 import { podsWithFiles } from "./pod/pods-with-files.ts";
 import { PolicyPublisher } from "./policies/policy-publisher.ts";
-import type {
-  Archiver,
-  BoardCapacity,
-  CloneRepository,
-  DiskSpace,
-  DiskUse,
-  ManifestSource,
-  Mounts,
-  PodNetwork,
-  Runtime,
-} from "./ports.ts";
+import type { Archiver, CloneRepository, Mounts } from "./ports/files.ts";
+import type { BoardCapacity, DiskSpace, DiskUse } from "./ports/machine.ts";
+import type { ManifestSource } from "./ports/manifests.ts";
+import type { PodNetwork } from "./ports/network.ts";
+import type { Runtime } from "./ports/runtime.ts";
 import { pressurePart } from "./pressure/relieve-pressure.ts";
 import { ServicePublisher } from "./services/service-publisher.ts";
 import { MirrorPods } from "./static-pods/mirror-pods.ts";

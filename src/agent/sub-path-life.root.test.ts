@@ -5,7 +5,8 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { eventually } from "../lib/testing/eventually.ts";
 import { VirtualClock } from "../lib/testing/virtual-clock.ts";
 import { boardMounts } from "../platform/host/volumes/board-mounts.ts";
-import type { Mounts, RuntimeMount } from "./ports.ts";
+import type { Mounts } from "./ports/files.ts";
+import type { RuntimeMount } from "./ports/runtime.ts";
 import { SimulatedRuntime } from "./testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "./testing/test-board.ts";
 

@@ -16,7 +16,7 @@ import { type Shortage, shortages } from "../../api/rules/scheduling/shortages.t
 import { isDeviceResource } from "../../capabilities/devices/contract/pod-devices.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { appArmorOf } from "../pod/container-security.ts";
-import type { BoardFacts } from "../ports.ts";
+import type { BoardFacts } from "../ports/machine.ts";
 
 /** Why a pod is refused: `OutOfcpu` and `Node didn't have enough resource: cpu, requested: 500, …`. */
 export interface Refusal {

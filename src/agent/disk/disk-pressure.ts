@@ -1,7 +1,7 @@
 /**
  * Decides when a disk of the board is too full, and when it has enough space again. Uses a kubelet's thresholds. Pure.
  */
-import type { DiskSpace } from "../ports.ts";
+import type { DiskSpace } from "../ports/machine.ts";
 
 export interface Marks {
   /** The disk is too full if less than this is free. */

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { silentLogger } from "../../lib/logger.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
-import type { StoredImage } from "../ports.ts";
+import type { StoredImage } from "../ports/runtime.ts";
 import { ImageHistory } from "./image-history.ts";
 import { removable } from "./watch-disk-space.ts";
 

@@ -9,7 +9,7 @@ import { readBuildTag } from "../../api/rules/images/image-name.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
-import type { Runtime, StoredImage } from "../ports.ts";
+import type { Runtime, StoredImage } from "../ports/runtime.ts";
 
 /** Times of 0 are unknown. */
 const entrySchema = z.object({ isPulled: z.boolean(), arrivedAtMs: z.number(), usedAtMs: z.number() });

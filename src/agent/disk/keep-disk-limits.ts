@@ -5,7 +5,8 @@ import type { Part } from "../../lib/parts/part-loop.ts";
 import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import type { Eviction } from "../pod/eviction.ts";
 import { label, observePods } from "../pod/observed-pod.ts";
-import type { DiskUse, Runtime } from "../ports.ts";
+import type { DiskUse } from "../ports/machine.ts";
+import type { Runtime } from "../ports/runtime.ts";
 import { diskExcess, emptyDirsOnDisk, limitedParts } from "./disk-limits.ts";
 
 const checkMs = 30_000;

@@ -4,7 +4,7 @@ import { eventually } from "../../lib/testing/eventually.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import { label } from "../pod/observed-pod.ts";
-import type { StoredImage } from "../ports.ts";
+import type { StoredImage } from "../ports/runtime.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "../testing/test-board.ts";
 import { diskSpacePart, removable } from "./watch-disk-space.ts";

@@ -7,7 +7,8 @@ import type { Part } from "../../lib/parts/part-loop.ts";
 import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import { label } from "../pod/observed-pod.ts";
-import type { DiskSpace, Runtime, StoredImage } from "../ports.ts";
+import type { DiskSpace } from "../ports/machine.ts";
+import type { Runtime, StoredImage } from "../ports/runtime.ts";
 import { dataMarks, diskPressure, type Marks, needsSpace } from "./disk-pressure.ts";
 
 const checkMs = 60_000;

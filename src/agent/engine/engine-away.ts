@@ -1,5 +1,5 @@
 /** For the parts that need the engine. */
-import { RuntimeUnavailableError } from "../ports.ts";
+import { RuntimeUnavailableError } from "../ports/runtime.ts";
 
 /** Removing images, or counting the files of all pods, takes minutes on a card. */
 export const slowDiskMs = 1_800_000;

@@ -8,7 +8,7 @@ import { type Fault, FaultError } from "../../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
 import { ensurePauseImage } from "../pause-image/pause-image.ts";
 import { label } from "../pod/observed-pod.ts";
-import type { ContainerChange, Runtime, RuntimeContainer } from "../ports.ts";
+import type { ContainerChange, Runtime, RuntimeContainer } from "../ports/runtime.ts";
 
 const pingEveryMs = 8 * pulseMs;
 /** An engine answers a ping without taking a lock, also while it starts a hundred containers. */

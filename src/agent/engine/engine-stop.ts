@@ -5,7 +5,7 @@
 import type { Clock } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
 import { settledWithin } from "../pod/leave-services.ts";
-import type { Runtime } from "../ports.ts";
+import type { Runtime } from "../ports/runtime.ts";
 
 /**
  * An engine that has crashed or hangs does not answer before it is started again, which waits until its pods have ended:

@@ -7,7 +7,7 @@ import { type FleetHeld, type SliceObject, sliceKey } from "../../protocol/board
 import { arcStart, FleetDigest, placeOf } from "../../protocol/fleet-digest.ts";
 import type { FleetChange, FleetMessage, FleetQuestion, RingRange } from "../../protocol/fleet-part.ts";
 import { policyPeerKind } from "../../protocol/policy-peer.ts";
-import type { FleetStore } from "../ports.ts";
+import type { FleetStore } from "../ports/slice-store.ts";
 
 /** They change often, and are useless to a board that starts without a link. */
 const kindsInMemory = ["EndpointSlice", policyPeerKind];

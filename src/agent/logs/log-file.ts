@@ -3,7 +3,7 @@
  * objects, and Podman's have the text format of the Container Runtime Interface.
  */
 import { createReadStream } from "node:fs";
-import type { RuntimeLogOptions } from "../ports.ts";
+import type { RuntimeLogOptions } from "../ports/runtime.ts";
 
 /** Longer than any entry, also with every byte escaped. */
 const entryLengthMax = 128 * 1024;

@@ -2,7 +2,7 @@
 import type { PodOwner } from "../../api/rules/pod-owner.ts";
 import { type BoardRun, unknownOwner } from "../../protocol/log-runs.ts";
 import { label } from "../pod/observed-pod.ts";
-import type { RuntimeContainer } from "../ports.ts";
+import type { RuntimeContainer } from "../ports/runtime.ts";
 
 export interface LoggedContainer extends BoardRun {
   readonly id: string;

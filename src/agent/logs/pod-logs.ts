@@ -9,7 +9,7 @@ import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-l
 import { Semaphore } from "../../lib/semaphore.ts";
 import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import { label } from "../pod/observed-pod.ts";
-import type { Runtime } from "../ports.ts";
+import type { Runtime } from "../ports/runtime.ts";
 import { makeDirectories } from "../volumes/make-path.ts";
 import { keepFile, keptFiles, keptPath, withSizes } from "./kept-files.ts";
 import { linkLog, removeDeadLinks, removeIfEmpty, unlinkLog } from "./log-links.ts";

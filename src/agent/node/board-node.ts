@@ -5,7 +5,7 @@ import { healthConditions } from "../../api/rules/board-health.ts";
 import { thresholdOf, type UpkeepSettings } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import type { HealthRow } from "../../lib/parts/fault.ts";
 import { addressCount } from "../pod/address-book.ts";
-import type { BoardFacts } from "../ports.ts";
+import type { BoardFacts } from "../ports/machine.ts";
 
 const podsMax = 110;
 

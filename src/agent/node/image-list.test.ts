@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { silentLogger } from "../../lib/logger.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
-import type { StoredImage } from "../ports.ts";
+import type { StoredImage } from "../ports/runtime.ts";
 import { ImageList, type NodeImages, nodeImages } from "./image-list.ts";
 
 const stored = (sizeBytes: number, ...names: string[]): StoredImage => ({

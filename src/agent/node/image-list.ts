@@ -4,7 +4,7 @@ import { fullImageName, isUnfinished, readBuildTag, withDigest } from "../../api
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
-import type { Runtime, StoredImage } from "../ports.ts";
+import type { Runtime, StoredImage } from "../ports/runtime.ts";
 
 export type NodeImages = NonNullable<NodeStatus["images"]>;
 

@@ -1,6 +1,6 @@
 /** Builds the sandbox image, so that no registry is needed: one layer with one program. */
 import { createHash } from "node:crypto";
-import type { Runtime } from "../ports.ts";
+import type { Runtime } from "../ports/runtime.ts";
 import { pauseImage } from "./pause-name.ts";
 import { type PauseArchitecture, pauseArchitectures, pauseProgram } from "./pause-program.ts";
 

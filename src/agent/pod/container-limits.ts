@@ -4,7 +4,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { qosClassOf, sidecarsOf } from "../../api/kinds/pod-state.ts";
 import { quantityMilliValue, quantityValue } from "../../api/meta/quantity.ts";
 import { ownValue } from "../../lib/own-value.ts";
-import type { RuntimeContainerSpec } from "../ports.ts";
+import type { RuntimeContainerSpec } from "../ports/runtime.ts";
 
 type ResourceList = Readonly<Record<string, string>>;
 

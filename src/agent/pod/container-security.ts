@@ -6,7 +6,7 @@ import { dottedSysctl } from "../../api/kinds/pod-sysctls.ts";
 import { appArmorAnnotation } from "../../api/kinds/security-context.ts";
 import { userAnnotation } from "../../capabilities/compose/contract/annotations.ts";
 import { ownValue } from "../../lib/own-value.ts";
-import type { RuntimeContainerSpec } from "../ports.ts";
+import type { RuntimeContainerSpec } from "../ports/runtime.ts";
 import { configError } from "./step-error.ts";
 
 /** Throws `StepError` if the container would run as root although `runAsNonRoot` forbids it. */

@@ -5,7 +5,7 @@ import { runtimeHandlerAnnotation } from "../../api/kinds/node/runtime-class.ts"
 import type { Pod } from "../../api/kinds/pod.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
-import type { RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "../ports.ts";
+import type { RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "../ports/runtime.ts";
 import { containerLimits, cpuSharesMin, limitsText, sandboxOomScoreAdjust } from "./container-limits.ts";
 import { containerSecurity, podSysctls, userOf } from "./container-security.ts";
 import { expand } from "./expand.ts";

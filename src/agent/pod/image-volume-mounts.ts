@@ -14,7 +14,7 @@ import {
 } from "../../capabilities/compose/contract/image-volumes.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import type { AgentContext } from "../agent-context.ts";
-import type { EngineImage, RuntimeMount } from "../ports.ts";
+import type { EngineImage, RuntimeMount } from "../ports/runtime.ts";
 import { fillVolume } from "../volumes/fill-volume.ts";
 import { makeDirectory } from "../volumes/make-path.ts";
 import { isThere } from "../volumes/own-directory.ts";

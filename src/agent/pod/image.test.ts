@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { containerSchema } from "../../api/kinds/container.ts";
 import { buildTag } from "../../api/rules/images/image-name.ts";
-import { FetchError, type FetchFailure } from "../../capabilities/images/board/ports.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
-import { InvalidImageNameError } from "../ports.ts";
+import { FetchError, type FetchFailure } from "../ports/images.ts";
+import { InvalidImageNameError } from "../ports/runtime.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { ensureImage } from "./image.ts";
 

@@ -1,16 +1,11 @@
 /** Gets a container's image according to its pull policy. */
 import type { Container } from "../../api/kinds/container.ts";
 import { buildTag, isImageName, splitImageName, withDigest } from "../../api/rules/images/image-name.ts";
-import {
-  type Credentials,
-  FetchError,
-  type FetchedImage,
-  ImageRefusedError,
-} from "../../capabilities/images/board/ports.ts";
 import type { ImageBuild } from "../../capabilities/images/contract/image-build.ts";
 import { byteText } from "../../lib/byte-text.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { type EngineImage, InvalidImageNameError, type Runtime } from "../ports.ts";
+import { type Credentials, FetchError, type FetchedImage, ImageRefusedError } from "../ports/images.ts";
+import { type EngineImage, InvalidImageNameError, type Runtime } from "../ports/runtime.ts";
 import { isOutOfSpace, pullFailure } from "./pull-failure.ts";
 import { StepError } from "./step-error.ts";
 

@@ -1,7 +1,7 @@
 /** The state of a pod in the engine, read from the labels that the agent has put on its containers. */
 import type { Pod } from "../../api/kinds/pod.ts";
 import { podOwner } from "../../api/rules/pod-owner.ts";
-import type { RuntimeContainer } from "../ports.ts";
+import type { RuntimeContainer } from "../ports/runtime.ts";
 
 /** These labels are the agent's only record of what it has started. A restarted agent reads the state from them. */
 export const label = {

@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from "vitest";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
-import type { ContainerChange } from "../ports.ts";
+import type { ContainerChange } from "../ports/runtime.ts";
 import { plainContainer } from "../testing/plain-container.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { label } from "./observed-pod.ts";

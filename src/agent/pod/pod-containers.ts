@@ -2,7 +2,7 @@
  * A pod's containers as the engine last showed them. The engine's events name those that have changed, and only these
  * are inspected again.
  */
-import type { ContainerChange, Runtime, RuntimeContainer } from "../ports.ts";
+import type { ContainerChange, Runtime, RuntimeContainer } from "../ports/runtime.ts";
 import { label } from "./observed-pod.ts";
 
 export class PodContainers {

@@ -8,7 +8,7 @@ import { asksVoter, buildInSlice } from "../../capabilities/images/board/choose-
 import type { ImageRequest } from "../../capabilities/images/board/ports.ts";
 import { type ImageBuild, takesAnyArchitecture } from "../../capabilities/images/contract/image-build.ts";
 import type { AgentContext } from "../agent-context.ts";
-import type { EngineImage } from "../ports.ts";
+import type { EngineImage } from "../ports/runtime.ts";
 import type { ImageSource } from "../volumes/image-volume.ts";
 import { imageHolderSpec } from "./container-spec.ts";
 import { ensureImage, findBuild, type LocalImage } from "./image.ts";

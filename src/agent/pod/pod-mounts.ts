@@ -9,7 +9,7 @@ import type { CopyOrigins } from "../../capabilities/volumes/board/copied-volume
 import { boundVolume, findDevice, isDevice } from "../../capabilities/volumes/board/persistent-volume.ts";
 import { wasCreated } from "../../capabilities/volumes/contract/volume-creation.ts";
 import type { AgentContext } from "../agent-context.ts";
-import type { RuntimeDevice, RuntimeMount } from "../ports.ts";
+import type { RuntimeDevice, RuntimeMount } from "../ports/runtime.ts";
 import { imageMount } from "../volumes/image-volume.ts";
 import { ownDirectory } from "../volumes/own-directory.ts";
 import { prepareVolume, type VolumeContext } from "../volumes/prepare-volume.ts";

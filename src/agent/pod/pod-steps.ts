@@ -13,7 +13,7 @@ import { hostPathDeviceWarnings } from "../../capabilities/devices/contract/host
 import { messageOf } from "../../lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { ensurePauseImage } from "../pause-image/pause-image.ts";
-import { type Runtime, type RuntimeContainerSpec, RuntimeUnavailableError } from "../ports.ts";
+import { type Runtime, type RuntimeContainerSpec, RuntimeUnavailableError } from "../ports/runtime.ts";
 import { makeDirectories } from "../volumes/make-path.ts";
 import { prepareVolume } from "../volumes/prepare-volume.ts";
 import { removePlaces } from "../volumes/sub-path.ts";

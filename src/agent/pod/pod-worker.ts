@@ -8,7 +8,7 @@ import { assert } from "../../lib/assert.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Refusal } from "../admission/plan.ts";
 import type { AgentContext } from "../agent-context.ts";
-import { type ContainerChange, RuntimeUnavailableError } from "../ports.ts";
+import { type ContainerChange, RuntimeUnavailableError } from "../ports/runtime.ts";
 import { PodProbes } from "../probes/pod-probes.ts";
 import { runProbeAction } from "../probes/probe-action.ts";
 import { containerLimits } from "./container-limits.ts";

@@ -1,7 +1,7 @@
 /** Finds the credentials for an image's registry in a pod's pull Secrets. Pure. */
 import { z } from "zod";
 import type { Secret } from "../../api/kinds/secret.ts";
-import type { RegistryCredential } from "../../capabilities/images/board/ports.ts";
+import type { RegistryCredential } from "../ports/images.ts";
 
 const entries = z.record(
   z.string(),

@@ -1,7 +1,7 @@
 /** Explains why an image could not be pulled: the registry's own words, and what a person can do. Pure. */
 import { splitImageName } from "../../api/rules/images/image-name.ts";
-import { FetchError } from "../../capabilities/images/board/ports.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { FetchError } from "../ports/images.ts";
 
 const noBuild = /no matching manifest|no match for platform|does not match the specified platform/i;
 const missing = /manifest unknown|manifest for .* not found|name unknown|failed to resolve .*: not found/i;

@@ -8,7 +8,7 @@ import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { containersOf } from "../../api/kinds/pod-state.ts";
 import type { AgentContext } from "../agent-context.ts";
-import type { Runtime, RuntimeMount } from "../ports.ts";
+import type { Runtime, RuntimeMount } from "../ports/runtime.ts";
 import { makeDirectory, makeFile } from "../volumes/make-path.ts";
 import type { ObservedPod, PodContainer } from "./observed-pod.ts";
 

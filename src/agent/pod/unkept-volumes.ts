@@ -5,7 +5,7 @@ import {
   imageVolumesAnnotation,
   uncoveredPaths,
 } from "../../capabilities/compose/contract/image-volumes.ts";
-import type { Runtime } from "../ports.ts";
+import type { Runtime } from "../ports/runtime.ts";
 import { latest, type ObservedPod } from "./observed-pod.ts";
 
 export class UnkeptVolumes {

@@ -6,7 +6,7 @@ import {
   evictionSignals,
   thresholdOf,
 } from "../../api/rules/node-pressure/upkeep-settings.ts";
-import type { BoardCapacity, DiskSpace } from "../ports.ts";
+import type { BoardCapacity, DiskSpace } from "../ports/machine.ts";
 
 /** What the board has left; parts that it does not report are undefined. */
 export interface Capacities extends Partial<BoardCapacity> {

@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import type { Container } from "../../api/kinds/container.ts";
 import type { LifecycleHandler, Probe } from "../../api/kinds/probe.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { type Runtime, RuntimeUnavailableError } from "../ports.ts";
+import { type Runtime, RuntimeUnavailableError } from "../ports/runtime.ts";
 import type { ProbeOutcome } from "./probe-loop.ts";
 
 export type ProbeAction = Pick<LifecycleHandler, "exec" | "httpGet" | "tcpSocket"> & Pick<Partial<Probe>, "grpc">;

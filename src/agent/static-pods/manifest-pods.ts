@@ -6,7 +6,7 @@ import { parseObject } from "../../api/parse-object.ts";
 import { referencesOf } from "../../api/pod-references.ts";
 import { type Cause, causesText } from "../../api/validation/cause.ts";
 import { canonicalJson } from "../../lib/canonical-json.ts";
-import type { ManifestSource } from "../ports.ts";
+import type { ManifestSource } from "../ports/manifests.ts";
 
 const configAnnotation = "kubernetes.io/config";
 const nameLengthMax = 253;

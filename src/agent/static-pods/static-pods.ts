@@ -8,7 +8,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Part } from "../../lib/parts/part-loop.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import type { Manifest, ManifestSource } from "../ports.ts";
+import type { Manifest, ManifestSource } from "../ports/manifests.ts";
 import { type ChosenPods, choosePods, type ManifestWithPods } from "./choose-pods.ts";
 import { type KeptManifests, readKeptManifests, writeKeptManifests } from "./kept-manifests.ts";
 import { manifestPods } from "./manifest-pods.ts";

@@ -7,7 +7,7 @@ import { runPart } from "../../lib/parts/part-loop.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { partContext } from "../../lib/testing/part-context.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
-import type { ManifestSource } from "../ports.ts";
+import type { ManifestSource } from "../ports/manifests.ts";
 import { readKeptManifests } from "./kept-manifests.ts";
 import { StaticPods } from "./static-pods.ts";
 

@@ -3,7 +3,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
-import type { PodConnection } from "../ports.ts";
+import type { PodConnection } from "../ports/network.ts";
 import { findPod, observe } from "./find-pod.ts";
 import type { StreamContext } from "./stream-context.ts";
 import { StreamRefusal } from "./stream-refusal.ts";

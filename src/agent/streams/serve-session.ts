@@ -5,7 +5,7 @@
 import { messageOf } from "../../lib/errors.ts";
 import type { StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
-import type { RuntimeSession } from "../ports.ts";
+import type { RuntimeSession } from "../ports/runtime.ts";
 import { findPod, findRunning, observe } from "./find-pod.ts";
 import type { StreamContext } from "./stream-context.ts";
 

@@ -3,7 +3,7 @@ import { eventually } from "../../lib/testing/eventually.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import type { StreamRequest } from "../../protocol/board-stream.ts";
 import { label } from "../pod/observed-pod.ts";
-import type { PodDialler } from "../ports.ts";
+import type { PodDialler } from "../ports/network.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import {
   execRequest as exec,

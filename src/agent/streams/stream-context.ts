@@ -5,7 +5,8 @@ import type { PausedContainers } from "../../capabilities/volumes/board/paused-c
 import type { VolumeCopies } from "../../capabilities/volumes/board/volume-copies.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { BoardStream } from "../../protocol/board-stream.ts";
-import type { PodDialler, Runtime } from "../ports.ts";
+import type { PodDialler } from "../ports/network.ts";
+import type { Runtime } from "../ports/runtime.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import type { UsageMeter } from "../usage/usage-meter.ts";
 

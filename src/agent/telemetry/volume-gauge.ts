@@ -3,7 +3,7 @@ import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import { quantityValue } from "../../api/meta/quantity.ts";
 import { type Clock, endsWithin } from "../../lib/clock.ts";
 import type { VolumeUse } from "../../protocol/telemetry/carriers.ts";
-import type { DiskSpace, DiskUse } from "../ports.ts";
+import type { DiskSpace, DiskUse } from "../ports/machine.ts";
 import { ownDirectory } from "../volumes/own-directory.ts";
 
 export interface VolumeGaugeOptions {

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { ensurePauseImage } from "../pause-image/pause-image.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
-import type { ContainerChange, Runtime, RuntimeContainerSpec, RuntimeSession } from "../ports.ts";
+import type { ContainerChange, Runtime, RuntimeContainerSpec, RuntimeSession } from "../ports/runtime.ts";
 import { plainContainer } from "./plain-container.ts";
 
 export const conformanceImage = "busybox:test";

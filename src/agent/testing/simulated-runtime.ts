@@ -3,10 +3,9 @@
  * process.
  */
 import type { Clock } from "../../lib/clock.ts";
+import type { DiskSpace, DiskUse, UsageReading } from "../ports/machine.ts";
 import {
   type ContainerChange,
-  type DiskSpace,
-  type DiskUse,
   type Runtime,
   type RuntimeContainer,
   type RuntimeContainerSpec,
@@ -14,8 +13,7 @@ import {
   type RuntimeSessionOptions,
   RuntimeUnavailableError,
   type StoredImage,
-  type UsageReading,
-} from "../ports.ts";
+} from "../ports/runtime.ts";
 import { SimulatedLog, SimulatedSession } from "./simulated-output.ts";
 
 interface Simulated {

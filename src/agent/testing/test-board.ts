@@ -15,7 +15,11 @@ import type { SliceObject } from "../../protocol/board-link.ts";
 import { sliceKey } from "../../protocol/board-link.ts";
 import type { FleetChange } from "../../protocol/fleet-part.ts";
 import type { NameResolution } from "../pod/pod-files.ts";
-import type { BoardFacts, Mounts, NfsShare, PodNetwork, Runtime, SliceStore } from "../ports.ts";
+import type { Mounts, NfsShare } from "../ports/files.ts";
+import type { BoardFacts } from "../ports/machine.ts";
+import type { PodNetwork } from "../ports/network.ts";
+import type { Runtime } from "../ports/runtime.ts";
+import type { SliceStore } from "../ports/slice-store.ts";
 import { startTestAgent, type TestAgent, type TestAgentOptions } from "./start-test-agent.ts";
 import { TestVoter } from "./test-voter.ts";
 

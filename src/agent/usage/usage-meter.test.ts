@@ -1,7 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
-import type { RuntimeContainer, UsageReading } from "../ports.ts";
+import type { UsageReading } from "../ports/machine.ts";
+import type { RuntimeContainer } from "../ports/runtime.ts";
 import { UsageMeter } from "./usage-meter.ts";
 
 /** An engine with a pod of one container, whose counters rise with time as `rate` says. */

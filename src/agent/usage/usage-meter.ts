@@ -5,7 +5,8 @@
 import { type Clock, delay } from "../../lib/clock.ts";
 import type { BoardUsage, Usage } from "../../protocol/board-usage.ts";
 import { label, observePods } from "../pod/observed-pod.ts";
-import type { BoardMeter, Runtime, UsageReading } from "../ports.ts";
+import type { BoardMeter, UsageReading } from "../ports/machine.ts";
+import type { Runtime } from "../ports/runtime.ts";
 
 const windowMs = 1_000;
 const keptMs = 10_000;

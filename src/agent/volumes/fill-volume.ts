@@ -4,7 +4,8 @@ import { chmod, chown, link, lstat, open, readdir, rename, rm, rmdir } from "nod
 import { dirname, join } from "node:path";
 import { hasErrorCode, messageOf } from "../../lib/errors.ts";
 import { KeyedMutex } from "../../lib/keyed-mutex.ts";
-import { type Archiver, NoSuchPathError } from "../ports.ts";
+import type { Archiver } from "../ports/files.ts";
+import { NoSuchPathError } from "../ports/runtime.ts";
 import { makeDirectory } from "./make-path.ts";
 import { besides, incomingPrefix, isThere } from "./own-directory.ts";
 import { failedMount } from "./volume-files.ts";

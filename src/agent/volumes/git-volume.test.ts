@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
-import type { CloneRepository } from "../ports.ts";
+import type { CloneRepository } from "../ports/files.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "../testing/test-board.ts";
 

@@ -2,7 +2,7 @@
 import type { Stats } from "node:fs";
 import { stat } from "node:fs/promises";
 import { messageOf } from "../../lib/errors.ts";
-import type { Mounts } from "../ports.ts";
+import type { Mounts } from "../ports/files.ts";
 import { makeDirectory, makeFile } from "./make-path.ts";
 import { failedMount } from "./volume-files.ts";
 

@@ -6,7 +6,8 @@ import { lstat, readFile, rename, rm, rmdir, writeFile } from "node:fs/promises"
 import { basename, dirname, join } from "node:path";
 import type { Volume } from "../../api/kinds/volume.ts";
 import { configError } from "../pod/step-error.ts";
-import type { Archiver, RuntimeMount } from "../ports.ts";
+import type { Archiver } from "../ports/files.ts";
+import type { RuntimeMount } from "../ports/runtime.ts";
 import { makeDirectory } from "./make-path.ts";
 import { subPathNames } from "./open-sub-path.ts";
 import { isThere } from "./own-directory.ts";

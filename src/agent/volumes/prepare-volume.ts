@@ -12,7 +12,7 @@ import {
   preparePersistentVolume,
 } from "../../capabilities/volumes/board/persistent-volume.ts";
 import type { PodPlace } from "../pod/downward-api.ts";
-import type { CloneRepository } from "../ports.ts";
+import type { CloneRepository } from "../ports/files.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import type { PodTokens } from "../tokens/pod-tokens.ts";
 import { prepareGitVolume } from "./git-volume.ts";

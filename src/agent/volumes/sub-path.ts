@@ -8,7 +8,7 @@ import { type FileHandle, lstat, mkdir, open, readdir, rmdir, unlink } from "nod
 import { dirname, join } from "node:path";
 import { messageOf } from "../../lib/errors.ts";
 import { configError, StepError } from "../pod/step-error.ts";
-import type { Mounts } from "../ports.ts";
+import type { Mounts } from "../ports/files.ts";
 import { makeDirectories } from "./make-path.ts";
 import { openSubPath, subPathNames } from "./open-sub-path.ts";
 

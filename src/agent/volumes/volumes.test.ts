@@ -6,7 +6,7 @@ import { podSchema } from "../../api/kinds/pod.ts";
 import { boardDiskCalls } from "../../platform/host/volumes/board-disk-calls.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
 import { sliceKey } from "../../protocol/board-link.ts";
-import type { CloneRepository } from "../ports.ts";
+import type { CloneRepository } from "../ports/files.ts";
 import { viewSlice } from "../slice/slice-view.ts";
 import { podObject, TestMounts } from "../testing/test-board.ts";
 import { type ImageSource, imageMount } from "./image-volume.ts";

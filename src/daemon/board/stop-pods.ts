@@ -1,5 +1,5 @@
 import { label } from "../../agent/pod/observed-pod.ts";
-import type { Runtime } from "../../agent/ports.ts";
+import type { Runtime } from "../../agent/ports/runtime.ts";
 
 /** Without an agent: each container gets the grace period of its pod, and no hook runs. */
 export async function stopPods(runtime: Runtime): Promise<void> {

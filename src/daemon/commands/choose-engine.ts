@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { systemLogDirectory } from "../../agent/logs/log-links.ts";
 import { label } from "../../agent/pod/observed-pod.ts";
-import { type Runtime, RuntimeUnavailableError } from "../../agent/ports.ts";
+import { type Runtime, RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
 import type { EngineChoice } from "../../cli/cli-actions.ts";
 import { engines } from "../../lib/engines.ts";
 import { UsageError } from "../../lib/errors.ts";

@@ -2,7 +2,7 @@
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { podsWithFiles } from "../../agent/pod/pods-with-files.ts";
-import type { Mounts } from "../../agent/ports.ts";
+import type { Mounts } from "../../agent/ports/files.ts";
 import { removePlaces } from "../../agent/volumes/sub-path.ts";
 
 /** Containers that stay use them. */

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { removeDeadLinks, removeIfEmpty, systemLogDirectory } from "../../agent/logs/log-links.ts";
 import { pauseImage } from "../../agent/pause-image/pause-name.ts";
 import { label } from "../../agent/pod/observed-pod.ts";
-import { RuntimeUnavailableError } from "../../agent/ports.ts";
+import { RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
 import { ingressDirectory } from "../../capabilities/ingress/linux/ingress-part.ts";
 import { removeIngressProxy } from "../../capabilities/ingress/linux/ingress-proxy.ts";
 import { removeNames } from "../../capabilities/names/linux/start-names.ts";

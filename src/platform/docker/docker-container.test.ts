@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { RuntimeContainerSpec, RuntimeMount } from "../../agent/ports.ts";
+import type { RuntimeContainerSpec, RuntimeMount } from "../../agent/ports/runtime.ts";
 import { plainContainer } from "../../agent/testing/plain-container.ts";
 import { parseInspected, toCreateOptions } from "./docker-container.ts";
 

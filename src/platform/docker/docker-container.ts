@@ -1,7 +1,7 @@
 /** Translates between the agent's containers and the Engine API's. */
 import type { ContainerCreateOptions, MountSettings } from "dockerode";
 import { z } from "zod";
-import type { RuntimeContainer, RuntimeContainerSpec, RuntimeMount } from "../../agent/ports.ts";
+import type { RuntimeContainer, RuntimeContainerSpec, RuntimeMount } from "../../agent/ports/runtime.ts";
 
 /**
  * Kept short: a container that talks too much must not wear out an SD card. JSON is the engine's only format that log

@@ -1,4 +1,4 @@
-import { RuntimeUnavailableError } from "../../agent/ports.ts";
+import { RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
 import { engines } from "../../lib/engines.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { engineAt } from "./engine-socket.ts";

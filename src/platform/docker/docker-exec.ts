@@ -1,7 +1,7 @@
 /** Commands in containers that nobody watches, such as probes and hooks. */
 import { addAbortSignal } from "node:stream";
 import type { Exec } from "dockerode";
-import { RuntimeUnavailableError } from "../../agent/ports.ts";
+import { RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
 import { demultiplex } from "./demultiplex.ts";
 import { statusOf } from "./docker-errors.ts";
 import { endExec } from "./docker-session.ts";

@@ -1,7 +1,7 @@
 /** The images in the engine's store: finds, lists and removes them. */
 import type Dockerode from "dockerode";
 import { z } from "zod";
-import { type EngineImage, InvalidImageNameError, type StoredImage } from "../../agent/ports.ts";
+import { type EngineImage, InvalidImageNameError, type StoredImage } from "../../agent/ports/runtime.ts";
 import { statusOf, translateError, unlessStatus } from "./docker-errors.ts";
 import { type EngineInfo, usesContainerdStore } from "./engine-traits.ts";
 

@@ -4,15 +4,15 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
+import type { UsageReading } from "../../agent/ports/machine.ts";
 import type {
   ContainerChange,
   Runtime,
   RuntimeContainer,
   RuntimeContainerSpec,
   RuntimeLogOptions,
-  UsageReading,
-} from "../../agent/ports.ts";
-import { NoSuchPathError } from "../../agent/ports.ts";
+} from "../../agent/ports/runtime.ts";
+import { NoSuchPathError } from "../../agent/ports/runtime.ts";
 import { readDiskSpace } from "../host/measurements/disk-space.ts";
 import { groupUsage } from "../host/measurements/process-group-usage.ts";
 import { type EngineAbilities, parseInspected, toCreateOptions, toLimits } from "./docker-container.ts";

@@ -4,7 +4,7 @@ import { Duplex } from "node:stream";
 import { setTimeout as pause } from "node:timers/promises";
 import type Dockerode from "dockerode";
 import type { Exec } from "dockerode";
-import type { RuntimeSession, RuntimeSessionOptions } from "../../agent/ports.ts";
+import type { RuntimeSession, RuntimeSessionOptions } from "../../agent/ports/runtime.ts";
 import { assert } from "../../lib/assert.ts";
 import { doublingMs } from "../../lib/backoff.ts";
 import { demultiplex, type EngineFrame } from "./demultiplex.ts";

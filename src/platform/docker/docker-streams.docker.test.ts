@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { afterEach, describe, expect, it } from "vitest";
-import type { RuntimeContainerSpec, RuntimeLogOptions, RuntimeSession } from "../../agent/ports.ts";
+import type { RuntimeContainerSpec, RuntimeLogOptions, RuntimeSession } from "../../agent/ports/runtime.ts";
 import { plainContainer } from "../../agent/testing/plain-container.ts";
 import { conformanceImage } from "../../agent/testing/runtime-conformance.ts";
 import { eventually } from "../../lib/testing/eventually.ts";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { InvalidImageNameError, type Runtime } from "../../agent/ports.ts";
+import { InvalidImageNameError, type Runtime } from "../../agent/ports/runtime.ts";
 import { plainContainer } from "../../agent/testing/plain-container.ts";
 import { dockerRuntime } from "./docker-runtime.ts";
 import { imageDirectory } from "./engine-disk.ts";

@@ -1,5 +1,5 @@
 /** The `Runtime` port on either engine. The code for Podman loads only where Podman is the engine. */
-import type { Runtime } from "../../agent/ports.ts";
+import type { Runtime } from "../../agent/ports/runtime.ts";
 import { dockerRuntime } from "./docker-runtime.ts";
 import { engineAt } from "./engine-socket.ts";
 

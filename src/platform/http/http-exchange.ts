@@ -2,7 +2,8 @@
 import { type ClientRequest, type IncomingMessage, request as plainRequest } from "node:http";
 import { type RequestOptions, request as secureRequest } from "node:https";
 import type { Writable } from "node:stream";
-import { type Chunks, FetchError, trickleBytes } from "../../capabilities/images/board/ports.ts";
+import { FetchError } from "../../agent/ports/images.ts";
+import { type Chunks, trickleBytes } from "../../capabilities/images/board/ports.ts";
 import { deadline } from "../../lib/clock.ts";
 import { messageOf, tellingError } from "../../lib/errors.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";

@@ -7,7 +7,7 @@
  */
 import { rm } from "node:fs/promises";
 import type { Level } from "level";
-import type { SliceStore } from "../../agent/ports.ts";
+import type { SliceStore } from "../../agent/ports/slice-store.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";

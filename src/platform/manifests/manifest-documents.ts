@@ -1,5 +1,5 @@
 /** Reads the documents of a manifest, in the encodings and formats that kubectl and editors use. */
-import type { Manifest } from "../../agent/ports.ts";
+import type { Manifest } from "../../agent/ports/manifests.ts";
 import { parseYaml } from "../../api-machinery/yaml/yaml-document.ts";
 import { yamlValue } from "../../api-machinery/yaml/yaml-value.ts";
 import { messageOf } from "../../lib/errors.ts";

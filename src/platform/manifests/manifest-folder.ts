@@ -1,7 +1,7 @@
 /** A folder with manifests of static pods. */
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { Manifest, ManifestSource } from "../../agent/ports.ts";
+import type { Manifest, ManifestSource } from "../../agent/ports/manifests.ts";
 import { messageOf } from "../../lib/errors.ts";
 
 const intervalMs = 5_000;

@@ -1,5 +1,5 @@
 /** A manifest of static pods on a web server. */
-import type { Manifest, ManifestSource } from "../../agent/ports.ts";
+import type { Manifest, ManifestSource } from "../../agent/ports/manifests.ts";
 import { messageOf } from "../../lib/errors.ts";
 
 /** As a kubelet does. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { RuntimeContainerSpec } from "../../agent/ports.ts";
+import type { RuntimeContainerSpec } from "../../agent/ports/runtime.ts";
 import { plainContainer } from "../../agent/testing/plain-container.ts";
 import { parsePodmanContainer, toSpecGenerator } from "./podman-container.ts";
 

@@ -5,7 +5,7 @@
 import { constants } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { z } from "zod";
-import type { RuntimeContainer, RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "../../agent/ports.ts";
+import type { RuntimeContainer, RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "../../agent/ports/runtime.ts";
 import {
   type EngineAbilities,
   logFileBytesMax,

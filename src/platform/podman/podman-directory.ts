@@ -6,7 +6,7 @@ import { lstat, readdir, readlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type Dockerode from "dockerode";
 import { z } from "zod";
-import { NoSuchPathError } from "../../agent/ports.ts";
+import { NoSuchPathError } from "../../agent/ports/runtime.ts";
 import { hasErrorCode } from "../../lib/errors.ts";
 import { dial } from "../docker/dial.ts";
 import { asking } from "../docker/docker-errors.ts";

@@ -5,7 +5,7 @@
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { readLog } from "../../agent/logs/log-file.ts";
-import type { RuntimeLogOptions } from "../../agent/ports.ts";
+import type { RuntimeLogOptions } from "../../agent/ports/runtime.ts";
 import { hasErrorCode } from "../../lib/errors.ts";
 
 const pollMs = 100;

@@ -7,7 +7,7 @@ import { label, latest, type ObservedPod, type PodContainer } from "../../../age
 import { isOver } from "../../../agent/pod/progress.ts";
 import { policyOf } from "../../../agent/pod/restart.ts";
 import { StepError } from "../../../agent/pod/step-error.ts";
-import type { Runtime, RuntimeContainer, RuntimeDevice } from "../../../agent/ports.ts";
+import type { Runtime, RuntimeContainer, RuntimeDevice } from "../../../agent/ports/runtime.ts";
 import type { Container } from "../../../api/kinds/container.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { messageOf } from "../../../lib/errors.ts";

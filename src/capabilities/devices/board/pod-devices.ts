@@ -1,7 +1,7 @@
 /** What pod workers ask about Devices. The code behind it is loaded when the board gets its first Device, or a pod asks for one. */
 
 import type { ObservedPod } from "../../../agent/pod/observed-pod.ts";
-import type { RuntimeContainerSpec } from "../../../agent/ports.ts";
+import type { RuntimeContainerSpec } from "../../../agent/ports/runtime.ts";
 import type { Container } from "../../../api/kinds/container.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { memoize } from "../../../lib/memoize.ts";

@@ -1,10 +1,11 @@
 /** What all of a board's work with images shares. */
 
+import type { Credentials } from "../../../agent/ports/images.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import type { Logger } from "../../../lib/logger.ts";
 import type { ImageSettings } from "../contract/image-settings.ts";
 import type { Pace } from "./pace.ts";
-import type { Credentials, ImageStore, Neighbours, Peer, Repository } from "./ports.ts";
+import type { ImageStore, Neighbours, Peer, Repository } from "./ports.ts";
 import type { Site } from "./site/site.ts";
 import type { BlobStore } from "./store/blob-store.ts";
 import type { BlobUses } from "./store/blob-uses.ts";

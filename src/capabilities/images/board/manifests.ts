@@ -1,8 +1,9 @@
 /** Reads and writes the documents of the OCI Image Format, and Docker's older ones of the same shape. Pure. */
 import { z } from "zod";
+import { FetchError } from "../../../agent/ports/images.ts";
 import { digestSchema, runnableOn } from "../contract/image-build.ts";
 import { imageBytesMax } from "../contract/image-upload.ts";
-import { type Blob, FetchError } from "./ports.ts";
+import type { Blob } from "./ports.ts";
 
 export const mediaTypes = {
   index: "application/vnd.oci.image.index.v1+json",

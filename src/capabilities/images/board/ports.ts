@@ -1,4 +1,5 @@
 /** The interfaces through which a board moves images: registries, other boards, and its engine. */
+import { type Credentials, FetchError, type FetchedImage, type FetchFailure } from "../../../agent/ports/images.ts";
 import type { ImageBuild } from "../contract/image-build.ts";
 
 /** A layer, a configuration, a manifest or an index, named by its content. */
@@ -12,35 +13,6 @@ export interface Blob {
 
 /** Chunks of bytes. A chunk may be overwritten as soon as the next one is asked for. */
 export type Chunks = AsyncIterable<Uint8Array>;
-
-/** Login data for a registry. */
-export interface RegistryCredential {
-  readonly username: string;
-  readonly password: string;
-}
-
-/** The credentials for an image's registry, in the order in which they are tried. */
-export type Credentials = (reference: string) => readonly RegistryCredential[];
-
-export type FetchFailure =
-  /** The other side does not answer, or has stopped in between. */
-  | "unreachable"
-  /** The registry has no such tag or digest. */
-  | "missing"
-  /** The engine's own pull may get further. */
-  | "unsupported"
-  /** It would not. */
-  | "final";
-
-export class FetchError extends Error {
-  override readonly name = "FetchError";
-  readonly failure: FetchFailure;
-
-  constructor(failure: FetchFailure, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.failure = failure;
-  }
-}
 
 export function isFailure(thrown: unknown, failure: FetchFailure): thrown is FetchError {
   return thrown instanceof FetchError && thrown.failure === failure;
@@ -95,11 +67,6 @@ export interface BlobService {
   doubt(address: string, question: BlobQuestion): Promise<void>;
 }
 
-/** The engine has read an archive, and cannot make an image of it although its disk has room. */
-export class ImageRefusedError extends Error {
-  override readonly name = "ImageRefusedError";
-}
-
 /** The image store of the board's engine. */
 export interface ImageStore {
   /** The names of all images. */
@@ -151,14 +118,6 @@ export interface ImageRequest {
   readonly makeSpace: (bytes: number) => Promise<void>;
   /** Called when a download begins, and with each chunk. */
   readonly onProgress: (progress: FetchProgress) => void;
-}
-
-export interface FetchedImage {
-  /** The `buildTag` under which the engine has it. */
-  readonly tag: string;
-  readonly digest: string;
-  /** By the name of each source. */
-  readonly bytesFrom: ReadonlyMap<string, number>;
 }
 
 /** Throws `FetchError`, or the error of a disk or of the engine. */

@@ -6,11 +6,11 @@ import { Agent as SecureAgent } from "node:https";
 import { join } from "node:path";
 import { createSecureContext, rootCertificates } from "node:tls";
 import { z } from "zod";
+import { FetchError } from "../../../agent/ports/images.ts";
 import { includesAddress, parseNetwork } from "../../../lib/ipv4.ts";
 import { textOfBytes } from "../../../lib/text-of-bytes.ts";
 import { loadDockerode } from "../../../platform/docker/load-dockerode.ts";
 import { findListeners } from "../../../platform/host/frozen-process.ts";
-import { FetchError } from "../board/ports.ts";
 
 export interface EngineNetwork {
   /** Of Docker Hub. */

@@ -8,17 +8,11 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { z } from "zod";
+import { FetchError } from "../../../agent/ports/images.ts";
 import { hasErrorCode } from "../../../lib/errors.ts";
 import { exchange, textOf, writeChunk } from "../../../platform/http/http-exchange.ts";
 import { readSocket } from "../../../platform/http/read-socket.ts";
-import {
-  type BlobQuestion,
-  type BlobService,
-  type Chunks,
-  FetchError,
-  type Neighbours,
-  type Peer,
-} from "../board/ports.ts";
+import type { BlobQuestion, BlobService, Chunks, Neighbours, Peer } from "../board/ports.ts";
 
 export const blobPort = 10_060;
 

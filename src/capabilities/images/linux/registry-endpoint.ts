@@ -1,8 +1,8 @@
 /** One repository at one registry or mirror, by the OCI Distribution Specification: signs in, and follows redirects. */
 import type { Agent, IncomingMessage } from "node:http";
 import { z } from "zod";
+import { FetchError, type RegistryCredential } from "../../../agent/ports/images.ts";
 import { type Exchange, exchange, textOf } from "../../../platform/http/http-exchange.ts";
-import { FetchError, type RegistryCredential } from "../board/ports.ts";
 import { agentFor, type EngineNetwork, isInsecure } from "./engine-network.ts";
 
 export interface EndpointPlace {

@@ -1,9 +1,11 @@
 /** The `Repository` port: a repository at the fleet's mirrors, the engine's, and its own registry, in this order. */
+
+import { type Credentials, FetchError } from "../../../agent/ports/images.ts";
 import { digestPattern, splitImageName } from "../../../api/rules/images/image-name.ts";
 import { bodyOf, textOf } from "../../../platform/http/http-exchange.ts";
 import { blobOf } from "../board/bytes.ts";
 import { documentBytesMax, mediaTypes } from "../board/manifests.ts";
-import { type Blob, type Chunks, type Credentials, FetchError, isFailure, type Repository } from "../board/ports.ts";
+import { type Blob, type Chunks, isFailure, type Repository } from "../board/ports.ts";
 import type { ImageSettings } from "../contract/image-settings.ts";
 import type { EngineNetwork } from "./engine-network.ts";
 import { RegistryEndpoint } from "./registry-endpoint.ts";

@@ -1,7 +1,7 @@
 /** A board's share of rollouts. Its code is loaded when the board first has a pod with one of their annotations. */
 
 import type { AgentContext } from "../../../agent/agent-context.ts";
-import type { KeptStore } from "../../../agent/ports.ts";
+import type { KeptStore } from "../../../agent/ports/slice-store.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
 import { GoingBack, type GoingBackOptions } from "./going-back.ts";
 import { KeptSets } from "./kept-sets.ts";

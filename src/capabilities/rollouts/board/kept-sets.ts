@@ -1,6 +1,6 @@
 /** The last good pods of DaemonSets and the board's decisions about them, in memory and on the board's disk. */
 
-import type { KeptStore } from "../../../agent/ports.ts";
+import type { KeptStore } from "../../../agent/ports/slice-store.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
 import { type GoodPod, goodPodSchema, versionOf } from "./good-pod.ts";

@@ -5,7 +5,7 @@
 
 import type { AgentContext } from "../../../agent/agent-context.ts";
 import { label, observePod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
-import type { RuntimeContainer } from "../../../agent/ports.ts";
+import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { containersOf } from "../../../api/kinds/pod-state.ts";
 import type { Volume } from "../../../api/kinds/volume.ts";

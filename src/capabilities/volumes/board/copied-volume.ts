@@ -1,6 +1,6 @@
 /** Volumes that begin as a copy of another one of the same board. */
 import { dirname } from "node:path";
-import type { Archiver } from "../../../agent/ports.ts";
+import type { Archiver } from "../../../agent/ports/files.ts";
 import { makeDirectory } from "../../../agent/volumes/make-path.ts";
 import { besides, incomingPrefix, isThere } from "../../../agent/volumes/own-directory.ts";
 import { failedMount } from "../../../agent/volumes/volume-files.ts";

@@ -5,7 +5,7 @@
 
 import { realpath, stat } from "node:fs/promises";
 import { StepError } from "../../../agent/pod/step-error.ts";
-import type { Mounts } from "../../../agent/ports.ts";
+import type { Mounts } from "../../../agent/ports/files.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
 import { prepareHostPath, requireAnswer } from "../../../agent/volumes/host-path.ts";
 import { ownDirectory } from "../../../agent/volumes/own-directory.ts";

@@ -4,7 +4,7 @@
  */
 
 import { dirname, join } from "node:path";
-import type { Archiver } from "../../../agent/ports.ts";
+import type { Archiver } from "../../../agent/ports/files.ts";
 import { StreamRefusal } from "../../../agent/streams/stream-refusal.ts";
 import { makeDirectories, makeDirectory } from "../../../agent/volumes/make-path.ts";
 import {

@@ -4,7 +4,7 @@
  */
 import { rename, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import type { DiskSpace } from "../../../agent/ports.ts";
+import type { DiskSpace } from "../../../agent/ports/machine.ts";
 import type { DiskCalls } from "../../../agent/volumes/disk-calls.ts";
 import { makeDirectories, makeDirectory } from "../../../agent/volumes/make-path.ts";
 import {

@@ -3,7 +3,8 @@
 import { join } from "node:path";
 import { systemLogDirectory } from "../../../agent/logs/log-links.ts";
 import { PodLogs } from "../../../agent/logs/pod-logs.ts";
-import type { ManifestSource, PodNetwork } from "../../../agent/ports.ts";
+import type { ManifestSource } from "../../../agent/ports/manifests.ts";
+import type { PodNetwork } from "../../../agent/ports/network.ts";
 import { startAgent } from "../../../agent/start-agent.ts";
 import type { BoardGauge } from "../../../agent/telemetry/ports.ts";
 import { MeasurementSender } from "../../../agent/telemetry/send-measurements.ts";

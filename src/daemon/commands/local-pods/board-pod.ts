@@ -2,7 +2,7 @@
 import { latest, type ObservedPod, observePod, observePods } from "../../../agent/pod/observed-pod.ts";
 import { hasFailed, isOver } from "../../../agent/pod/progress.ts";
 import { policyOf, restartAtMs, restarts } from "../../../agent/pod/restart.ts";
-import type { RuntimeContainer } from "../../../agent/ports.ts";
+import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
 import { type Pod, podSchema } from "../../../api/kinds/pod.ts";
 import { containersOf, isTerminating, sidecarsOf } from "../../../api/kinds/pod-state.ts";
 import type { LocalPod } from "../../../cli/local/local-pods.ts";

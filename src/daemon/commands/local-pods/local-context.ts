@@ -1,6 +1,6 @@
 /** What the local commands use of a board, and their questions to its engine, each with a timeout. */
 import { label, observePod } from "../../../agent/pod/observed-pod.ts";
-import type { Runtime } from "../../../agent/ports.ts";
+import type { Runtime } from "../../../agent/ports/runtime.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { DeadlineError, withDeadline } from "../../../apiserver/storage/with-deadline.ts";
 import type { Clock } from "../../../lib/clock.ts";

@@ -1,6 +1,6 @@
 /** The memory and the processes that a board has left, from the kernel's own counters. */
 import { join } from "node:path";
-import type { BoardCapacity } from "../../../agent/ports.ts";
+import type { BoardCapacity } from "../../../agent/ports/machine.ts";
 import { kernelText } from "./kernel-text.ts";
 
 const bytesPerKibibyte = 1024;

@@ -1,5 +1,5 @@
 /** How much of the board's processors and memory is in use, from the kernel's own counters. */
-import type { BoardMeter, UsageReading } from "../../../agent/ports.ts";
+import type { BoardMeter, UsageReading } from "../../../agent/ports/machine.ts";
 import { kernelText } from "./kernel-text.ts";
 
 /** `USER_HZ`, which is 100 on every Linux that programs see. */

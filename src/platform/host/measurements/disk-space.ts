@@ -1,5 +1,5 @@
 import { readFile, stat, statfs } from "node:fs/promises";
-import type { DiskSpace } from "../../../agent/ports.ts";
+import type { DiskSpace } from "../../../agent/ports/machine.ts";
 import { isBelow, isServed, parseMountTable } from "../volumes/mount-table.ts";
 
 /** Of the file system that holds `path`, as far as programs other than root's may fill it. */

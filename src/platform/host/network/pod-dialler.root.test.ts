@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
-import type { PodConnection } from "../../../agent/ports.ts";
+import type { PodConnection } from "../../../agent/ports/network.ts";
 import { VirtualClock } from "../../../lib/testing/virtual-clock.ts";
 import { type BareBoard, startBareBoard } from "../testing/bare-board.ts";
 import { podDialler } from "./pod-dialler.ts";

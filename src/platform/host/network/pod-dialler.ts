@@ -7,7 +7,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect, Socket } from "node:net";
 import { z } from "zod";
-import type { PodConnection, PodDialler } from "../../../agent/ports.ts";
+import type { PodConnection, PodDialler } from "../../../agent/ports/network.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { diallerCommand } from "./dialler-program.ts";
 

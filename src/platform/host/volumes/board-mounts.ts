@@ -3,7 +3,7 @@ import { fstat as fstatCallback } from "node:fs";
 import { lstat, mkdir, readFile, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
-import type { Mounts } from "../../../agent/ports.ts";
+import type { Mounts } from "../../../agent/ports/files.ts";
 import { OperationalError } from "../../../lib/errors.ts";
 import { runInShell } from "../command-shell.ts";
 import { CommandError, runCommand } from "../run-command.ts";

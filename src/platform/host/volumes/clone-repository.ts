@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { chown, lstat, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { CloneRepository } from "../../../agent/ports.ts";
+import type { CloneRepository } from "../../../agent/ports/files.ts";
 import { OperationalError, UsageError } from "../../../lib/errors.ts";
 import { endGroup } from "../end-group.ts";
 import { underUsualUmask } from "./usual-umask.ts";

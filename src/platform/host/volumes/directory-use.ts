@@ -1,7 +1,7 @@
 /** What the files below a directory take of its disk, by du(1). */
 import { readdir, readFile, realpath } from "node:fs/promises";
 import { join } from "node:path";
-import type { DiskUse } from "../../../agent/ports.ts";
+import type { DiskUse } from "../../../agent/ports/machine.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import { CommandError, runCommand, runLongCommand } from "../run-command.ts";
 import { isBelow, mountsBelow, parseMountTable } from "./mount-table.ts";

@@ -1,5 +1,5 @@
 /** Names a directory of an NFS server for mount.nfs(8), and explains why it could not be mounted. */
-import type { NfsShare } from "../../../agent/ports.ts";
+import type { NfsShare } from "../../../agent/ports/files.ts";
 import { OperationalError } from "../../../lib/errors.ts";
 import type { CommandError } from "../run-command.ts";
 

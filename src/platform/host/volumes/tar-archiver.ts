@@ -1,7 +1,7 @@
 /** Packs and unpacks directories with GNU tar. */
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import type { Readable, Writable } from "node:stream";
-import type { Archiver } from "../../../agent/ports.ts";
+import type { Archiver } from "../../../agent/ports/files.ts";
 import { messageOf, OperationalError } from "../../../lib/errors.ts";
 import { searchPath } from "../run-command.ts";
 import { underUsualUmask } from "./usual-umask.ts";

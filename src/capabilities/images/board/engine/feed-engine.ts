@@ -7,13 +7,15 @@
  *
  * The image gets its real names when it is on the disk. One that a power cut has damaged is known by its name, and removed.
  */
+
+import { ImageRefusedError } from "../../../../agent/ports/images.ts";
 import { isUnfinished, shortDigest, unfinishedRepository } from "../../../../api/rules/images/image-name.ts";
 import { delay } from "../../../../lib/clock.ts";
 import { untilAborted } from "../../../../lib/until-aborted.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import { blobOf, hexOf } from "../bytes.ts";
 import { type ImageConfig, indexText, type Manifest, manifestText, mediaTypes } from "../manifests.ts";
-import { type Blob, type Chunks, ImageRefusedError, type ImageStore } from "../ports.ts";
+import type { Blob, Chunks, ImageStore } from "../ports.ts";
 import { endMark, type TarFile, textFile, writeTar } from "./write-tar.ts";
 
 /** The image for one platform. */

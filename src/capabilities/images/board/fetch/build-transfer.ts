@@ -1,7 +1,9 @@
 /** Brings the blobs of one build to this board, and counts what has come from where. */
+
+import { FetchError } from "../../../../agent/ports/images.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import { documentBytesMax } from "../manifests.ts";
-import { type Blob, FetchError, type FetchProgress } from "../ports.ts";
+import type { Blob, FetchProgress } from "../ports.ts";
 import { BlobTransfer, type Origin, type Tally } from "./blob-transfer.ts";
 
 export interface BuildTransferOptions {

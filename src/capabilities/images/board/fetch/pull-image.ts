@@ -1,5 +1,6 @@
 /** Gets the image that a pod needs into the engine. */
 
+import { FetchError, type FetchedImage, ImageRefusedError } from "../../../../agent/ports/images.ts";
 import { buildTag, fullImageName, shortImageName, splitImageName } from "../../../../api/rules/images/image-name.ts";
 import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
 import { untilAborted } from "../../../../lib/until-aborted.ts";
@@ -7,15 +8,7 @@ import { anyArchitectureAnnotation } from "../../contract/image-build.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import { feedEngine, layersPresent, type PlatformImage, removeUnfinished } from "../engine/feed-engine.ts";
 import { architecturesOf, chooseFor, noBuildFor, parseConfig, parseManifest } from "../manifests.ts";
-import {
-  type Blob,
-  FetchError,
-  type FetchedImage,
-  type FetchProgress,
-  ImageRefusedError,
-  type ImageRequest,
-  isFailure,
-} from "../ports.ts";
+import { type Blob, type FetchProgress, type ImageRequest, isFailure } from "../ports.ts";
 import { accessKey } from "../store/access.ts";
 import type { Origin } from "./blob-transfer.ts";
 import { BuildTransfer } from "./build-transfer.ts";

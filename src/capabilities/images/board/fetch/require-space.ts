@@ -1,7 +1,9 @@
 /** Looks at the disks before a download begins. */
+
+import { FetchError } from "../../../../agent/ports/images.ts";
 import { byteText } from "../../../../lib/byte-text.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
-import { type Blob, FetchError } from "../ports.ts";
+import type { Blob } from "../ports.ts";
 
 /** Manifests do not say how large layers are when they are unpacked: mostly about so many times. */
 const usualGrowth = 3;

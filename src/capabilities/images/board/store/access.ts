@@ -3,7 +3,7 @@
  * without showing them, and its proof is worth nothing from another address.
  */
 import { createHmac, pbkdf2 } from "node:crypto";
-import type { RegistryCredential } from "../ports.ts";
+import type { RegistryCredential } from "../../../../agent/ports/images.ts";
 
 /** Makes it slow to guess a password from a proof. */
 const rounds = 50_000;

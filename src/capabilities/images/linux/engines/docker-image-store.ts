@@ -2,7 +2,8 @@
 import { type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
 import { z } from "zod";
-import { RuntimeUnavailableError } from "../../../../agent/ports.ts";
+import { ImageRefusedError } from "../../../../agent/ports/images.ts";
+import { RuntimeUnavailableError } from "../../../../agent/ports/runtime.ts";
 import { inParallel } from "../../../../lib/in-parallel.ts";
 import { asking, translateError, unlessStatus } from "../../../../platform/docker/docker-errors.ts";
 import { finishProgress } from "../../../../platform/docker/docker-progress.ts";
@@ -12,7 +13,7 @@ import { loadDockerode } from "../../../../platform/docker/load-dockerode.ts";
 import { readDiskSpace } from "../../../../platform/host/measurements/disk-space.ts";
 import { runLongCommand } from "../../../../platform/host/run-command.ts";
 import { writeChunk } from "../../../../platform/http/http-exchange.ts";
-import { type Chunks, ImageRefusedError, type ImageStore } from "../../board/ports.ts";
+import type { Chunks, ImageStore } from "../../board/ports.ts";
 
 const listedSchema = z.array(z.object({ Id: z.string(), RepoTags: z.array(z.string()).catch([]) }));
 const layersSchema = z.object({ RootFS: z.object({ Layers: z.array(z.string()).catch([]) }) });

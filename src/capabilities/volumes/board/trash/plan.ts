@@ -1,6 +1,6 @@
 /** Decides what leaves the trash, and in which order. Pure. */
 import { z } from "zod";
-import type { DiskSpace } from "../../../../agent/ports.ts";
+import type { DiskSpace } from "../../../../agent/ports/machine.ts";
 import { isSpare, trashedSchema } from "../../contract/volume-report.ts";
 
 /** The file beside a directory in the trash. */

@@ -5,7 +5,7 @@
 import { randomBytes } from "node:crypto";
 import { readFile, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { DiskSpace } from "../../../../agent/ports.ts";
+import type { DiskSpace } from "../../../../agent/ports/machine.ts";
 import type { DiskCalls } from "../../../../agent/volumes/disk-calls.ts";
 import { makeDirectories } from "../../../../agent/volumes/make-path.ts";
 import { isThere, namesIn, trashName } from "../../../../agent/volumes/own-directory.ts";

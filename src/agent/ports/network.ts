@@ -1,0 +1,46 @@
+/** The network of pods, as the agent uses it. */
+import type { HostPort } from "../../api/kinds/host-ports.ts";
+
+/** Connects pods to the network; implemented with the board's bridge and WireGuard mesh. */
+export interface PodNetwork {
+  /**
+   * Gives the sandbox whose first process is `sandboxPid` an `eth0` with `address` (`10.42.1.7`), and leads host ports
+   * to it, once its NetworkPolicies apply. Idempotent. Resolves with the ports that the board keeps for itself.
+   */
+  attach(pod: {
+    readonly uid: string;
+    readonly sandboxPid: number;
+    readonly address: string;
+    readonly hostPorts: readonly HostPort[];
+  }): Promise<readonly number[]>;
+  /** False if the pod's link is gone, down or off the bridge. Cheap enough for a probe. */
+  isAttached(podUid: string): boolean;
+  /** Removes what `attach` made. Does nothing if it is gone already. */
+  detach(podUid: string): Promise<void>;
+}
+
+/** A TCP connection. */
+export interface PodConnection {
+  /** The data from the other side; ends when that side has no more. */
+  readonly input: AsyncIterable<Uint8Array>;
+  /** Resolves when more can be written. Rejects when the connection is closed. */
+  write(bytes: Uint8Array): Promise<void>;
+  endOutput(): void;
+  close(): void;
+}
+
+/**
+ * Connects to a port in a pod from within the pod's network namespace, so that servers on its loopback are reachable,
+ * too.
+ */
+export interface PodDialler {
+  /**
+   * Tries 127.0.0.1, ::1 and the pod's own address in the network namespace of the sandbox; `undefined` stands for that
+   * of the board. Rejects with the first refusal.
+   */
+  dial(
+    sandbox: { readonly id: string; readonly pid: number } | undefined,
+    target: { readonly address: string | undefined; readonly port: number },
+    signal: AbortSignal,
+  ): Promise<PodConnection>;
+}
