@@ -3,7 +3,9 @@ import type { WithoutEffect } from "../src/api/effects/fields-without-effect.ts"
 import { fieldsWithoutEffect } from "../src/api/effects/fields-without-effect.ts";
 import { kindEffect } from "../src/api/effects/kind-effects.ts";
 import { type AnyResource, apiVersionOfResource, qualifiedPlural } from "../src/api/resource.ts";
-import { resources } from "../src/api/resources.ts";
+import { builtInKinds } from "../src/daemon/lists/kinds.ts";
+
+const { resources } = builtInKinds;
 
 /** `docs/kinds.md`. */
 export function kindsDocument(): string {

@@ -6,6 +6,7 @@ import { ApiClient } from "../../src/client/api-client.ts";
 import type { Environment } from "../../src/client/controller.ts";
 import { SharedInformers } from "../../src/client/shared-informers.ts";
 import { makeControllers, runControllers } from "../../src/controllers/start-controllers.ts";
+import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
 import { schedulerController } from "../../src/scheduler/scheduler.ts";
 
 const identity = { user: "system:bramble-controller", groups: ["system:masters"] };
@@ -28,6 +29,7 @@ export class LeaderWork {
     const client = new ApiClient(this.#apiServer.asTransport(identity, term));
     const context = { ...this.#environment, client, informers: new SharedInformers(client, this.#environment) };
     const controllers = makeControllers(context, {
+      kinds: builtInKinds,
       presence: { state: () => "present", isSilent: () => false, onChange: () => () => {} },
       podCidr: "10.42.0.0/16",
       caPem: this.#caPem,

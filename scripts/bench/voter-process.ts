@@ -7,6 +7,7 @@ import { AgentTo } from "../../src/apiserver/extensions/testing/agent-to.ts";
 import { createHttpListener } from "../../src/apiserver/http/http-listener.ts";
 import { serveHttp } from "../../src/apiserver/http/serve-http.ts";
 import { unusedServices } from "../../src/apiserver/testing/unused-services.ts";
+import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
 import { parseEndpoint } from "../../src/lib/endpoint.ts";
 import { messageOf } from "../../src/lib/errors.ts";
 import { HttpsExtensionTransport } from "../../src/platform/host/clients/extension-transport.ts";
@@ -50,6 +51,7 @@ async function open(message: unknown): Promise<void> {
   const { store } = voter;
   const events = new EventStore(systemClock, secureRandom);
   const apiServer = createApiServer({
+    kinds: builtInKinds,
     store,
     events,
     clock: systemClock,

@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { globSync, lstatSync, readFileSync, realpathSync } from "node:fs";
 import { join } from "node:path";
-import { isVersion } from "../../src/capabilities/upgrades/contract/versions.ts";
+import { isVersion } from "../../src/api/release-version.ts";
 
 /** What goes into a build. */
 const sources = ["package.json", "package-lock.json", "config", "packaging", "scripts", "src"];

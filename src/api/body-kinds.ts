@@ -5,7 +5,7 @@ import { scaleSchema } from "./kinds/autoscaling/scale.ts";
 import { evictionSchema } from "./kinds/policy/eviction.ts";
 import { deleteOptionsSchema } from "./meta/delete-options.ts";
 import { apiVersionOf } from "./meta/type-meta.ts";
-import { findResourceOfKind } from "./resources.ts";
+import { kubernetesKinds } from "./resources.ts";
 
 export interface BodyKind {
   readonly group: string;
@@ -29,5 +29,5 @@ const schemas = new Map(
 export function findBodySchema(apiVersion: string, kind: string): z.ZodType | undefined {
   // DeleteOptions are of the version of the deleted object.
   if (kind === "DeleteOptions") return deleteOptionsSchema;
-  return findResourceOfKind(apiVersion, kind)?.schema ?? schemas.get(`${apiVersion}/${kind}`);
+  return kubernetesKinds.findKind(apiVersion, kind)?.schema ?? schemas.get(`${apiVersion}/${kind}`);
 }

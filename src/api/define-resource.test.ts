@@ -1,9 +1,11 @@
 import { describe, expect, it } from "vitest";
+import { builtInKinds } from "../daemon/lists/kinds.ts";
 import { daemonSetResource } from "./kinds/apps/daemon-set.ts";
 import { nodeResource } from "./kinds/node.ts";
 import { podResource } from "./kinds/pod.ts";
 import { parseOrRefuse } from "./parse-object.ts";
-import { findResource, findResourceOfKind, groupVersions, resources } from "./resources.ts";
+
+const { resources } = builtInKinds;
 
 const template = { metadata: { labels: { app: "web" } }, spec: { containers: [{ name: "a", image: "b:1" }] } };
 const daemonSet = (meta: object = {}, rest: object = {}) =>
@@ -77,12 +79,12 @@ describe("selectableFields", () => {
 describe("resources", () => {
   it("are found by path and by kind", () => {
     for (const resource of resources) {
-      expect(findResource(resource.group, resource.version, resource.plural)).toBe(resource);
+      expect(builtInKinds.find(resource.group, resource.version, resource.plural)).toBe(resource);
       const apiVersion = resource.group === "" ? resource.version : `${resource.group}/${resource.version}`;
-      expect(findResourceOfKind(apiVersion, resource.kind)).toBe(resource);
+      expect(builtInKinds.findKind(apiVersion, resource.kind)).toBe(resource);
     }
-    expect(findResource("", "v1", "constructor")).toBeUndefined();
-    expect(groupVersions.slice(0, 2)).toEqual([
+    expect(builtInKinds.find("", "v1", "constructor")).toBeUndefined();
+    expect(builtInKinds.groupVersions.slice(0, 2)).toEqual([
       { group: "", version: "v1" },
       { group: "apps", version: "v1" },
     ]);

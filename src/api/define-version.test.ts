@@ -1,10 +1,12 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { builtInKinds } from "../daemon/lists/kinds.ts";
 import { sameJson } from "../lib/same-json.ts";
 import { unwrap } from "./meta/schema-walk.ts";
 import { apiVersionOfResource } from "./resource.ts";
-import { resources } from "./resources.ts";
 import { objectOf } from "./testing/arbitrary-object.ts";
+
+const { resources } = builtInKinds;
 
 const versions = resources.flatMap((resource) =>
   resource.conversion === undefined ? [] : [{ resource, ...resource.conversion }],

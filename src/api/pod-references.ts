@@ -1,9 +1,14 @@
 /** The objects that a pod refers to, which its board must have. */
 
-import { withNextPod } from "../capabilities/rollouts/contract/next-version.ts";
+import { z } from "zod";
 import type { Pod } from "./kinds/pod.ts";
 import { containersOf } from "./kinds/pod-state.ts";
+import { jsonAnnotation } from "./meta/json-annotation.ts";
 import { claimOfVolume } from "./pod-claims.ts";
+
+/** JSON that announces the pod which will replace this one. Its board pulls the images early, with these Secrets. */
+export const nextVersionAnnotation = "bramble.io/next-version";
+const nextPullsSchema = z.object({ pullSecrets: z.array(z.string()) });
 
 export type ReferencedKind = "ConfigMap" | "Secret" | "PersistentVolumeClaim";
 
@@ -40,6 +45,8 @@ export function referencesOf(pod: Pod): readonly Reference[] {
       add("Secret", secretRef?.name);
     }
   }
-  for (const { spec } of withNextPod(pod)) for (const { name } of spec.imagePullSecrets ?? []) add("Secret", name);
+  for (const { name } of pod.spec.imagePullSecrets ?? []) add("Secret", name);
+  for (const name of jsonAnnotation(pod, nextVersionAnnotation, nextPullsSchema)?.pullSecrets ?? [])
+    add("Secret", name);
   return Array.from(found.values());
 }

@@ -1,17 +1,6 @@
-/** Every kind that the API serves, in the order in which discovery lists them, and how to find one. */
+/** Kubernetes' kinds, in the order in which discovery lists them. */
 
-import { backupScheduleResource } from "../capabilities/backups/contract/backup-schedule.ts";
-import { deviceResource } from "../capabilities/devices/contract/device.ts";
-import { imagePinResource } from "../capabilities/images/contract/image-pin.ts";
-import { loadedImageResource } from "../capabilities/images/contract/loaded-image.ts";
-import { alertReceiverResource } from "../capabilities/monitoring/contract/alert-receiver.ts";
-import { telemetryExportResource } from "../capabilities/monitoring/contract/telemetry-export.ts";
-import { rolloutPolicyResource } from "../capabilities/rollouts/contract/rollout-policy.ts";
-import { rolloutStateResource } from "../capabilities/rollouts/contract/rollout-state.ts";
-import { manifestSourceResource } from "../capabilities/sources/contract/manifest-source.ts";
-import { rebootResource } from "../capabilities/upgrades/contract/reboot.ts";
-import { releaseTrustResource } from "../capabilities/upgrades/contract/release-trust.ts";
-import { upgradeResource } from "../capabilities/upgrades/contract/upgrade.ts";
+import { KindTable } from "./kind-table.ts";
 import {
   mutatingAdmissionPolicyBindingResource,
   mutatingAdmissionPolicyResource,
@@ -94,10 +83,10 @@ import { csiStorageCapacityResource } from "./kinds/storage/csi-storage-capacity
 import { storageClassResource } from "./kinds/storage/storage-class.ts";
 import { volumeAttachmentResource } from "./kinds/storage/volume-attachment.ts";
 import { volumeAttributesClassResource } from "./kinds/storage/volume-attributes-class.ts";
-import { type AnyResource, apiVersionOfResource } from "./resource.ts";
+import type { AnyResource } from "./resource.ts";
 
 /** Groups in the order in which short names are looked up: core first. */
-export const resources: readonly AnyResource[] = [
+const currentVersions: readonly AnyResource[] = [
   bindingResource,
   componentStatusResource,
   configMapResource,
@@ -170,46 +159,11 @@ export const resources: readonly AnyResource[] = [
   olderEndpointSliceResource,
   flowSchemaResource,
   priorityLevelConfigurationResource,
-  alertReceiverResource,
-  backupScheduleResource,
-  deviceResource,
-  imagePinResource,
-  loadedImageResource,
-  manifestSourceResource,
-  rebootResource,
-  releaseTrustResource,
-  rolloutPolicyResource,
-  rolloutStateResource,
-  telemetryExportResource,
-  upgradeResource,
-  ...olderVersions,
 ];
 
-/** Each kind whose objects are kept, once, in the version that they are kept in. */
-export const storedResources: readonly AnyResource[] = resources.filter(
-  ({ conversion, backing }) => conversion === undefined && (backing === "store" || backing === "events"),
-);
-
-const byPath = new Map(resources.map((resource) => [`${apiVersionOfResource(resource)}/${resource.plural}`, resource]));
-const byKind = new Map(resources.map((resource) => [`${apiVersionOfResource(resource)}/${resource.kind}`, resource]));
-
-/** The resource that a request's path names. */
-export function findResource(group: string, version: string, plural: string): AnyResource | undefined {
-  return byPath.get(`${apiVersionOfResource({ group, version })}/${plural}`);
+/** Kubernetes' kinds and the given ones. Those come before the older versions, which discovery lists last. */
+export function kubernetesKindsWith(added: readonly AnyResource[]): KindTable {
+  return new KindTable([...currentVersions, ...added, ...olderVersions]);
 }
 
-/** The resource of an object's own `apiVersion` and `kind`. */
-export function findResourceOfKind(apiVersion: string, kind: string): AnyResource | undefined {
-  return byKind.get(`${apiVersion}/${kind}`);
-}
-
-export interface GroupVersion {
-  /** Empty for the core group. */
-  readonly group: string;
-  readonly version: string;
-}
-
-/** Every group and version that is served, in order. */
-export const groupVersions: readonly GroupVersion[] = [
-  ...new Map(resources.map(({ group, version }) => [`${group}/${version}`, { group, version }])).values(),
-];
+export const kubernetesKinds: KindTable = kubernetesKindsWith([]);

@@ -8,14 +8,16 @@ import { define, int32Value, mergeList, requiredText, text } from "../api/meta/s
 import { typeMeta } from "../api/meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../api/printing.ts";
 import type { Resource } from "../api/resource.ts";
-import { resources } from "../api/resources.ts";
 import { cells, created, createErrors, updateErrors } from "../api/testing/kind-under-test.ts";
 import { invalid } from "../api/validation/cause.ts";
 import { immutable } from "../api/validation/object-meta.ts";
 import { buildOpenApiDocument } from "../api-machinery/openapi/build-document.ts";
 import { applyStrategicMergePatch } from "../api-machinery/patch/strategic-merge-patch.ts";
+import { builtInKinds } from "../daemon/lists/kinds.ts";
 import { discover } from "./routing/discovery.ts";
 import { servedGroups } from "./routing/served-groups.ts";
+
+const { resources } = builtInKinds;
 
 // Steps 1 to 5: the schema.
 const shape = {

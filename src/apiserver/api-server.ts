@@ -1,6 +1,7 @@
 /** The API server without its wire: every request of every room of a voter passes here, HTTPS or not. */
 import { ApiError } from "../api/api-error.ts";
 import type { ApiReply, ApiRequest, ApiTransport, ApiWatchEvent, Identity } from "../api/exchange.ts";
+import type { KindTable } from "../api/kind-table.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import type { AnyResource } from "../api/resource.ts";
 import { defaultServiceCidr } from "../api/services/service-range.ts";
@@ -78,6 +79,8 @@ export interface ApiServer {
 
 export interface ApiServerOptions {
   readonly store: ReplicatedStore;
+  /** The built-in kinds. */
+  readonly kinds: KindTable;
   /** Kept apart from all other objects; unless given, this server has its own that no other voter knows. */
   readonly events?: EventStore;
   /** Opens streams to the boards, for their resource usage. */
@@ -106,12 +109,13 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const fleet = createObjectStore(store, clock, prepareShared);
   const extensions = new Extensions(fleet, options.extensionTransport);
   const access = createAccess({ store, objects: fleet, extensions, audit: options.audit, clock, log });
-  const kinds = new ServedKinds(fleet);
+  const kinds = new ServedKinds(fleet, options.kinds);
   const converter = new VersionConverter(extensions, newUid);
   const context: ServerContext = {
     measured: new MeasuredKinds(store, fleet, options),
     objects: fleet,
     fleet,
+    builtInKinds: options.kinds,
     members: () => store.members,
     access,
     extensions,
@@ -141,7 +145,11 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   };
 
   const signFrontProxy = options.signFrontProxy ?? (() => Promise.reject(new Error("this server has no certificate")));
-  const aggregator = new Aggregator(new AggregatedApis(fleet), extensions, keepFrontProxy(signFrontProxy, clock));
+  const aggregator = new Aggregator(
+    new AggregatedApis(fleet, options.kinds),
+    extensions,
+    keepFrontProxy(signFrontProxy, clock),
+  );
   const dispatching = { kinds, apis: aggregator.apis, contextOf };
   const server: ApiServer = {
     access,

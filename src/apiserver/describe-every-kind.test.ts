@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { type AnyResource, apiVersionOfResource, qualifiedPlural } from "../api/resource.ts";
-import { storedResources } from "../api/resources.ts";
 import { minimalObjects } from "../api/testing/minimal-objects.ts";
 import { collectionPath } from "../client/resource-path.ts";
+import { builtInKinds } from "../daemon/lists/kinds.ts";
 import { createKeyAndCsr } from "../platform/pki/board-key.ts";
 import { Kubectl, kubectls } from "./streams/testing/run-kubectl.ts";
 import { TestHttps } from "./testing/test-https.ts";
@@ -65,7 +65,7 @@ async function bodyOf(resource: AnyResource): Promise<Body> {
 }
 
 const bodies = new Map<AnyResource, Body>();
-for (const resource of storedResources) {
+for (const resource of builtInKinds.stored) {
   const body = await bodyOf(resource);
   bodies.set(resource, body);
   const path = collectionPath(resource, resource.namespaced ? "default" : undefined);
@@ -78,7 +78,7 @@ const youngKinds = new Set(["IPAddress", "ServiceCIDR", "VolumeAttributesClass"]
 
 describe.each(kubectls)("kubectl %s describes", (version, program) => {
   const asksForBeta = /^v1\.(2[7-9]|3[0-3])\./.test(version);
-  const resources = storedResources.filter(({ kind }) => !(asksForBeta && youngKinds.has(kind)));
+  const resources = builtInKinds.stored.filter(({ kind }) => !(asksForBeta && youngKinds.has(kind)));
   it.each(resources.map((resource) => [qualifiedPlural(resource), resource] as const))(
     "%s",
     async (plural, resource) => {

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import type { ApiRequest } from "../api/exchange.ts";
+import { builtInKinds } from "../daemon/lists/kinds.ts";
 import { silentLogger } from "../lib/logger.ts";
 import { seededRandom } from "../lib/random.ts";
 import { type TrioVoter, VoterTrio } from "../replication/testing/voter-trio.ts";
@@ -13,7 +14,14 @@ const path = "/api/v1/namespaces/default/configmaps";
 function serverOf(trio: VoterTrio, { store }: TrioVoter): ApiServer {
   if (store === undefined) throw new Error("the voter runs");
   const { clock } = trio;
-  return createApiServer({ store, clock, random: seededRandom(1), log: silentLogger, newUid: randomUUID });
+  return createApiServer({
+    kinds: builtInKinds,
+    store,
+    clock,
+    random: seededRandom(1),
+    log: silentLogger,
+    newUid: randomUUID,
+  });
 }
 
 async function settled<T>(trio: VoterTrio, promise: Promise<T>): Promise<T> {

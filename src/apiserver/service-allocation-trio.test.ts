@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { describe, expect, it } from "vitest";
+import { builtInKinds } from "../daemon/lists/kinds.ts";
 import { silentLogger } from "../lib/logger.ts";
 import { seededRandom } from "../lib/random.ts";
 import { type TrioVoter, VoterTrio } from "../replication/testing/voter-trio.ts";
@@ -14,7 +15,14 @@ const sameSeed = 1;
 function serverOf(trio: VoterTrio, { store }: TrioVoter): ApiServer {
   if (store === undefined) throw new Error("the voter runs");
   const { clock } = trio;
-  return createApiServer({ store, clock, random: seededRandom(sameSeed), log: silentLogger, newUid: randomUUID });
+  return createApiServer({
+    kinds: builtInKinds,
+    store,
+    clock,
+    random: seededRandom(sameSeed),
+    log: silentLogger,
+    newUid: randomUUID,
+  });
 }
 
 async function settled<T>(trio: VoterTrio, promise: Promise<T>): Promise<T> {

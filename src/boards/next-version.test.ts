@@ -1,9 +1,9 @@
 /** What a voter does for a pod on which a next version is announced. */
 import { expect, it } from "vitest";
 import { podSchema } from "../api/kinds/pod.ts";
-import { referencesOf } from "../api/pod-references.ts";
+import { nextVersionAnnotation, referencesOf } from "../api/pod-references.ts";
 import { pinKeysOf } from "../capabilities/images/contract/image-pins.ts";
-import { nextVersionAnnotation, readinessCondition } from "../capabilities/rollouts/contract/next-version.ts";
+import { readinessCondition } from "../capabilities/rollouts/contract/next-version.ts";
 import { planPodStatusReport } from "./reports/plan.ts";
 
 function podOf(version: string, annotations: object = {}, status: object = {}) {

@@ -5,6 +5,7 @@ import { selfSigned, TestExtension } from "../apiserver/extensions/testing/test-
 import { administrator, type Loose, TestApi } from "../apiserver/testing/test-api.ts";
 import { ApiClient } from "../client/api-client.ts";
 import { SharedInformers } from "../client/shared-informers.ts";
+import { builtInKinds } from "../daemon/lists/kinds.ts";
 import { silentLogger } from "../lib/logger.ts";
 import { seededRandom } from "../lib/random.ts";
 import { eventually } from "../lib/testing/eventually.ts";
@@ -76,7 +77,7 @@ const context = { ...environment, client, informers: new SharedInformers(client,
 const end = new AbortController();
 const running = runControllers(
   context,
-  [namespaceController(context), garbageCollectorController(context)],
+  [namespaceController(context, builtInKinds), garbageCollectorController(context, builtInKinds)],
   end.signal,
 );
 afterAll(async () => {

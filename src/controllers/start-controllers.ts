@@ -1,5 +1,6 @@
 /** Creates the leader's controllers and runs them on shared informers. */
 
+import type { KindTable } from "../api/kind-table.ts";
 import type { Secret } from "../api/kinds/secret.ts";
 import { runtimeTimeZone, type TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { defaultServiceRange, type ServiceRange } from "../api/services/service-range.ts";
@@ -54,6 +55,7 @@ import { ttlAfterFinishedController } from "./ttl-after-finished/reconcile.ts";
 
 /** Facts that the controllers need and that no API object holds. */
 export interface FleetFacts {
+  readonly kinds: KindTable;
   readonly presence: PresenceSource;
   /** `10.42.0.0/16` */
   readonly podCidr: string;
@@ -104,14 +106,14 @@ export function makeControllers(context: ControllerContext, facts: FleetFacts): 
     deviceController(context),
     podGcController(context),
     disruptionController(context),
-    garbageCollectorController(context),
-    namespaceController(context),
+    garbageCollectorController(context, facts.kinds),
+    namespaceController(context, facts.kinds),
     customResourceDefinitionController(context),
-    apiServiceController(context, caPem),
+    apiServiceController(context, caPem, facts.kinds),
     clusterRoleAggregationController(context),
     serviceAccountController(context, caPem),
     tokenSecretController(context, caPem),
-    resourceQuotaController(context),
+    resourceQuotaController(context, facts.kinds),
     kubernetesServiceController(context, apiServers, serviceRange.apiAddress),
     clusterDnsController(context, serviceRange.dnsAddress),
     endpointSliceController(context),

@@ -27,6 +27,7 @@ import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-comm
 import type { ApiClient } from "../../src/client/api-client.ts";
 import { SharedInformers } from "../../src/client/shared-informers.ts";
 import { makeControllers, runControllers } from "../../src/controllers/start-controllers.ts";
+import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
 import { silentLogger as log } from "../../src/lib/logger.ts";
 import { eventually } from "../../src/lib/testing/eventually.ts";
 import { FleetDirectory } from "../../src/platform/host/fleet-directory.ts";
@@ -125,6 +126,7 @@ it("today's controllers restart no pod and start no rollout, nor does applying t
     const environment = { clock, random, log };
     const context = { ...environment, client, informers: new SharedInformers(client, environment) };
     const controllers = makeControllers(context, {
+      kinds: builtInKinds,
       presence: { state: () => "present", isSilent: () => false, onChange: () => () => {} },
       podCidr: "10.42.0.0/16",
       caPem: readFileSync(join(b1, "pki/ca.crt"), "utf8"),

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
 import { configMapResource } from "../../src/api/kinds/config-map.ts";
 import { secretResource } from "../../src/api/kinds/secret.ts";
-import { storedResources } from "../../src/api/resources.ts";
 import type { ApiClient } from "../../src/client/api-client.ts";
 import { restoreFleet } from "../../src/daemon/commands/restore.ts";
+import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
 import { silentLogger as log } from "../../src/lib/logger.ts";
 import { eventually } from "../../src/lib/testing/eventually.ts";
 import { FleetDirectory } from "../../src/platform/host/fleet-directory.ts";
@@ -22,7 +22,7 @@ const shop = { namespace: "shop" };
 async function expectEverything(client: ApiClient, stored: readonly string[]): Promise<void> {
   const lampPath = "/apis/example.org/v1/namespaces/shop/lamps/kitchen";
   const found = ["example.org/lamps/shop/kitchen"];
-  for (const resource of storedResources) {
+  for (const resource of builtInKinds.stored) {
     for (const { metadata } of (await client.list(resource)).items) {
       const { namespace, name } = metadata;
       const group = resource.group === "" ? "core" : resource.group;

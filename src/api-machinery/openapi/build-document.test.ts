@@ -1,7 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { resources } from "../../api/resources.ts";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { buildOpenApiDocument } from "./build-document.ts";
 import type { GroupVersionKind, OpenApiSchema } from "./definitions.ts";
+
+const { resources } = builtInKinds;
 
 const document = buildOpenApiDocument(resources);
 const definition = (name: string): OpenApiSchema => {

@@ -1,10 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { apiVersionOfResource } from "../../api/resource.ts";
-import { resources } from "../../api/resources.ts";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { answeredFields } from "./answered-fields.ts";
 import { buildOpenApiDocument } from "./build-document.ts";
 import { buildOpenApiV3 } from "./build-v3.ts";
+
+const { resources } = builtInKinds;
 
 const operation = z.looseObject({ parameters: z.array(z.unknown()).optional() });
 const documentSchema = z.looseObject({

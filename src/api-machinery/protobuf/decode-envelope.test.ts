@@ -6,11 +6,13 @@ import { bodyKinds, findBodySchema } from "../../api/body-kinds.ts";
 import { deleteOptionsSchema } from "../../api/meta/delete-options.ts";
 import { fieldsOf, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
 import { parseBody } from "../../api/parse-object.ts";
-import { resources } from "../../api/resources.ts";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { decodeKubernetesProtobuf } from "./decode-envelope.ts";
 import { decodeMessage } from "./decode-message.ts";
 import { fieldNumbers } from "./field-numbers.ts";
 import { MalformedProtobufError } from "./wire-reader.ts";
+
+const { resources } = builtInKinds;
 
 /** What kubectl 1.32 sends for its commands, in base64. */
 const captures = Object.entries(

@@ -2,11 +2,13 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { fieldsOf, unwrap } from "../meta/schema-walk.ts";
 import { type AnyResource, qualifiedPlural } from "../resource.ts";
-import { resources, storedResources } from "../resources.ts";
 import { fieldsWithoutEffect } from "./fields-without-effect.ts";
 import { kindEffect } from "./kind-effects.ts";
+
+const { resources } = builtInKinds;
 
 const source = join(import.meta.dirname, "../..");
 
@@ -45,7 +47,7 @@ function fieldsWithin(kinds: readonly AnyResource[]): ReadonlyMap<string, readon
 }
 
 const hasEffect = (resource: AnyResource) => kindEffect(resource) !== undefined;
-const accepted = fieldsWithin(storedResources.filter(hasEffect));
+const accepted = fieldsWithin(builtInKinds.stored.filter(hasEffect));
 
 /** Fields for clients alone, fields that parsing itself gives their effect, and fields that Kubernetes ignores, too. */
 const readByNobody = [
@@ -113,7 +115,7 @@ describe("effects of fields", () => {
   });
 
   it("are denied of no field that does not exist", () => {
-    const existing = fieldsWithin(storedResources);
+    const existing = fieldsWithin(builtInKinds.stored);
     const unknown = Object.entries(fieldsWithoutEffect).flatMap(([definition, fields]) =>
       Object.keys(fields)
         .filter((field) => existing.get(definition)?.includes(field) !== true)

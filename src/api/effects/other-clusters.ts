@@ -2,8 +2,8 @@
 import { ownValue } from "../../lib/own-value.ts";
 import { isConfigMap, isService } from "../kinds/kind-guards.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
-import { fleetNamesMap } from "../rules/fleet-names.ts";
 import { requestAnnotations, sharingAnnotations } from "../services/balancer-annotations.ts";
+import { fleetNamesMap } from "../services/cluster-dns.ts";
 
 const range =
   "the fleet has one range of addresses, under the key addresses of the ConfigMap kube-system/load-balancer";

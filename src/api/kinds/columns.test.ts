@@ -1,14 +1,16 @@
 import { describe, expect, it } from "vitest";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
 import { parseOrRefuse } from "../parse-object.ts";
 import type { Resource } from "../resource.ts";
-import { resources } from "../resources.ts";
 import { daemonSetResource } from "./apps/daemon-set.ts";
 import { eventResource } from "./event.ts";
 import { nodeResource } from "./node.ts";
 import { persistentVolumeResource } from "./persistent-volume.ts";
 import { podResource } from "./pod.ts";
 import { storageClassResource } from "./storage/storage-class.ts";
+
+const { resources } = builtInKinds;
 
 const nowMs = Date.parse("2026-01-01T00:05:03Z");
 const metadata = { name: "web", namespace: "default", creationTimestamp: "2026-01-01T00:00:00Z" };

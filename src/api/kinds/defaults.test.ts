@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
 import { parseOrRefuse } from "../parse-object.ts";
-import { findResourceOfKind } from "../resources.ts";
 
 /** What creation makes of a body, and what is wrong with it. */
 function created(apiVersion: string, kind: string, body: object) {
-  const resource = findResourceOfKind(apiVersion, kind);
+  const resource = builtInKinds.findKind(apiVersion, kind);
   if (resource === undefined) throw new Error(`no ${kind}`);
   const object: ApiObject = resource.prepareForCreate(parseOrRefuse(resource, body));
   expect(resource.validate(object)).toEqual([]);

@@ -1,11 +1,13 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { parseOrRefuse } from "../parse-object.ts";
 import { apiVersionOfResource } from "../resource.ts";
-import { resources } from "../resources.ts";
 import { objectOf } from "../testing/arbitrary-object.ts";
 import { created } from "../testing/kind-under-test.ts";
 import { minimalObjects } from "../testing/minimal-objects.ts";
+
+const { resources } = builtInKinds;
 
 const nowMs = Date.parse("2026-01-01T00:05:03Z");
 

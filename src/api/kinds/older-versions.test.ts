@@ -1,8 +1,10 @@
 /** Manifests as older books print them, and the objects of today that they become. */
 import { describe, expect, it } from "vitest";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { parseOrRefuse } from "../parse-object.ts";
-import { resources } from "../resources.ts";
 import { createErrors, kindUnderTest } from "../testing/kind-under-test.ts";
+
+const { resources } = builtInKinds;
 
 const metadata = { name: "kubia", namespace: "default" };
 const labels = { app: "kubia" };

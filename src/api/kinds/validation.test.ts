@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { parseObject } from "../parse-object.ts";
 import type { AnyResource } from "../resource.ts";
-import { findResourceOfKind } from "../resources.ts";
 
 function resourceOf(apiVersion: string, kind: string): AnyResource {
-  const resource = findResourceOfKind(apiVersion, kind);
+  const resource = builtInKinds.findKind(apiVersion, kind);
   if (resource === undefined) throw new Error(`no ${kind}`);
   return resource;
 }

@@ -3,8 +3,6 @@ import { ownValue } from "../../lib/own-value.ts";
 import { clusterDomain } from "../services/cluster-dns.ts";
 import { isIpAddress } from "../validation/network.ts";
 
-export const fleetNamesMap = { namespace: "kube-system", name: "fleet-names" } as const;
-
 export interface FleetNames {
   /** Addresses by name. A name that begins with `*.` stands for that domain and all names in it. */
   readonly hosts: ReadonlyMap<string, readonly string[]>;

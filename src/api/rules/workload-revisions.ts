@@ -1,7 +1,6 @@
 /** The earlier revisions of a Deployment, DaemonSet or StatefulSet, each with the patch that restores it. */
 import { z } from "zod";
-import { failureAnnotation } from "../../capabilities/rollouts/contract/annotations.ts";
-import { changeCauseKey, revisionKey, templateHashLabel } from "./deployment/names.ts";
+import { changeCauseKey, failureAnnotation, revisionKey, templateHashLabel } from "./deployment/names.ts";
 
 export interface WorkloadRevision {
   readonly revision: number;

@@ -1,11 +1,12 @@
 /** Parses, validates and shows objects of a kind, as a client sees them. */
+
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
 import { parseObject, parseOrRefuse } from "../parse-object.ts";
 import type { AnyResource } from "../resource.ts";
-import { findResourceOfKind } from "../resources.ts";
 
 export function kindUnderTest(apiVersion: string, kind: string): AnyResource {
-  const resource = findResourceOfKind(apiVersion, kind);
+  const resource = builtInKinds.findKind(apiVersion, kind);
   if (resource === undefined) throw new Error(`no ${kind} of ${apiVersion} is served`);
   return resource;
 }

@@ -1,5 +1,6 @@
 /** The input and output of admission steps. */
 import type { Identity } from "../../api/exchange.ts";
+import type { KindTable } from "../../api/kind-table.ts";
 import { isPod } from "../../api/kinds/kind-guards.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
@@ -19,6 +20,7 @@ import type { WebhookAnswers } from "./webhooks/admission-review.ts";
 export interface AdmissionContext {
   /** The store of all kinds but events. */
   readonly fleet: ObjectStore;
+  readonly builtInKinds: KindTable;
   /** The voters. */
   readonly members: () => readonly Member[];
   /** Authentication and authorization. */

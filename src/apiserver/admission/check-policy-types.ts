@@ -1,8 +1,9 @@
 /** Writes into a new ValidatingAdmissionPolicy which of its expressions do not fit the kinds that it is about. */
+
+import type { KindTable } from "../../api/kind-table.ts";
 import type { ValidatingAdmissionPolicy } from "../../api/kinds/admissionregistration/validating-admission-policy.ts";
 import { isValidatingPolicy } from "../../api/kinds/kind-guards.ts";
 import type { AnyResource } from "../../api/resource.ts";
-import { resources } from "../../api/resources.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { MutatingStep } from "./admission.ts";
 
@@ -11,16 +12,16 @@ type Spec = ValidatingAdmissionPolicy["spec"];
 /** As many as Kubernetes checks. */
 const kindsMax = 10;
 
-export const checkPolicyTypes: MutatingStep = async (_, { subresource, object, oldObject }) => {
+export const checkPolicyTypes: MutatingStep = async ({ builtInKinds }, { subresource, object, oldObject }) => {
   if (subresource !== undefined || !isValidatingPolicy(object)) return object;
   if (oldObject !== undefined && isValidatingPolicy(oldObject) && sameJson(oldObject.spec, object.spec)) return object;
-  const expressionWarnings = await warningsOf(object.spec);
+  const expressionWarnings = await warningsOf(object.spec, builtInKinds);
   const typeChecking = expressionWarnings.length === 0 ? {} : { expressionWarnings };
   return { ...object, status: { ...object.status, observedGeneration: object.metadata.generation, typeChecking } };
 };
 
-async function warningsOf({ matchConstraints, validations = [] }: Spec) {
-  const kinds = kindsOf(matchConstraints);
+async function warningsOf({ matchConstraints, validations = [] }: Spec, builtInKinds: KindTable) {
+  const kinds = kindsOf(matchConstraints, builtInKinds);
   if (kinds.length === 0) return [];
   const { typeCheckFor } = await import("../../api-machinery/cel/type-check.ts");
   const { policyVariables } = await import("../../api-machinery/cel/request-expressions.ts");
@@ -36,7 +37,7 @@ async function warningsOf({ matchConstraints, validations = [] }: Spec) {
 }
 
 /** Built-in kinds that the rules name; those of a wildcard are not checked. */
-function kindsOf(match: Spec["matchConstraints"]): readonly AnyResource[] {
+function kindsOf(match: Spec["matchConstraints"], { resources }: KindTable): readonly AnyResource[] {
   const rules = match?.resourceRules ?? [];
   const isNamed = ({ group, version, plural }: AnyResource) =>
     rules.some(

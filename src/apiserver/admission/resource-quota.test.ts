@@ -4,6 +4,7 @@ import { ApiClient } from "../../client/api-client.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
 import { resourceQuotaController } from "../../controllers/resource-quota/reconcile.ts";
 import { runControllers } from "../../controllers/start-controllers.ts";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
@@ -27,7 +28,7 @@ async function withController(run: () => Promise<void>): Promise<void> {
   const client = new ApiClient(test.api.asTransport(administrator));
   const environment = { clock: test.clock, random: seededRandom(3), log: silentLogger };
   const context = { ...environment, client, informers: new SharedInformers(client, environment) };
-  const running = runControllers(context, [resourceQuotaController(context)], ending.signal);
+  const running = runControllers(context, [resourceQuotaController(context, builtInKinds)], ending.signal);
   try {
     await run();
   } finally {
@@ -101,6 +102,7 @@ describe("a ResourceQuota", () => {
       const random = seededRandom(4);
       const voters = [1, 2, 3].map(() =>
         createApiServer({
+          kinds: builtInKinds,
           store,
           clock,
           random,

@@ -1,7 +1,8 @@
 /** Finds the APIServices whose requests go to an extension, in this voter's own state. */
+
+import type { KindTable } from "../../api/kind-table.ts";
 import { type ApiService, apiServiceResource } from "../../api/kinds/apiregistration/api-service.ts";
 import { isApiService } from "../../api/kinds/kind-guards.ts";
-import { groupVersions } from "../../api/resources.ts";
 import { collectionPrefix, objectKey } from "../storage/object-key.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 
@@ -17,7 +18,6 @@ export interface AggregatedApi {
   readonly resourceVersion: string;
 }
 
-const own = new Set(groupVersions.map(({ group, version }) => `${version}.${group}`));
 const pageItems = 500;
 
 /** The API that a path belongs to, as the name of its APIService: `/apis/example.com/v1/…` is of `v1.example.com`. */
@@ -28,15 +28,18 @@ function apiNameOf(path: string): string | undefined {
 
 export class AggregatedApis {
   readonly #objects: ObjectStore;
+  /** The names of the APIs that this server serves itself. */
+  readonly #own: ReadonlySet<string>;
 
-  constructor(objects: ObjectStore) {
+  constructor(objects: ObjectStore, { groupVersions }: KindTable) {
     this.#objects = objects;
+    this.#own = new Set(groupVersions.map(({ group, version }) => `${version}.${group}`));
   }
 
   /** Undefined for an API that this server serves itself. An APIService takes nothing from the server's own kinds. */
   async at(path: string): Promise<AggregatedApi | undefined> {
     const name = apiNameOf(path);
-    if (name === undefined || own.has(name)) return undefined;
+    if (name === undefined || this.#own.has(name)) return undefined;
     const found = await this.#objects.get(objectKey(apiServiceResource, { name }));
     return found && aggregatedApi(found.object);
   }
@@ -48,7 +51,7 @@ export class AggregatedApis {
     const { items } = await reader.range({ prefix, limit: pageItems });
     return items
       .flatMap(({ key, modRevision, value }) => aggregatedApi(shared.at(key, modRevision, value)) ?? [])
-      .filter(({ name }) => !own.has(name))
+      .filter(({ name }) => !this.#own.has(name))
       .sort(
         (a, b) =>
           b.spec.groupPriorityMinimum - a.spec.groupPriorityMinimum || b.spec.versionPriority - a.spec.versionPriority,

@@ -5,10 +5,10 @@
  * step. The `Resource` made from one version of a definition is cached.
  */
 import { servedResources } from "../../api/custom/custom-resources.ts";
+import type { KindTable } from "../../api/kind-table.ts";
 import { customResourceDefinitionResource } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
 import { isDefinition } from "../../api/kinds/kind-guards.ts";
 import type { AnyResource } from "../../api/resource.ts";
-import { findResource, resources } from "../../api/resources.ts";
 import type { KeyValue, Revision, StoreKey } from "../../store/types.ts";
 import type { ResourcePath } from "../routing/route.ts";
 import { collectionPrefix, objectKey } from "../storage/object-key.ts";
@@ -22,11 +22,14 @@ interface Made {
 const pageItems = 100;
 
 export class ServedKinds {
+  readonly builtIn: KindTable;
   readonly #objects: ObjectStore;
   readonly #made = new Map<StoreKey, Made>();
-  #all: readonly AnyResource[] = resources;
+  #all: readonly AnyResource[];
 
-  constructor(objects: ObjectStore) {
+  constructor(objects: ObjectStore, builtIn: KindTable) {
+    this.builtIn = builtIn;
+    this.#all = builtIn.resources;
     this.#objects = objects;
   }
 
@@ -35,7 +38,7 @@ export class ServedKinds {
    * of all namespaces can be listed.
    */
   async findAt({ group, version, plural, namespace, name }: ResourcePath): Promise<AnyResource | undefined> {
-    const resource = findResource(group, version, plural) ?? (await this.#findCustom(group, version, plural));
+    const resource = this.builtIn.find(group, version, plural) ?? (await this.#findCustom(group, version, plural));
     if (resource === undefined) return undefined;
     const isInPlace = resource.namespaced ? namespace !== undefined || name === undefined : namespace === undefined;
     return isInPlace ? resource : undefined;
@@ -52,6 +55,7 @@ export class ServedKinds {
   /** The same list as before unless a definition has changed. */
   async all(): Promise<readonly AnyResource[]> {
     const custom = await this.#custom();
+    const { resources } = this.builtIn;
     const known = this.#all.slice(resources.length);
     const isSame = custom.length === known.length && custom.every((resource, index) => resource === known[index]);
     if (!isSame) this.#all = [...resources, ...custom];

@@ -1,6 +1,8 @@
 import { expect, it } from "vitest";
-import { resources } from "../../api/resources.ts";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { aggregatedDiscovery } from "./aggregated-discovery.ts";
+
+const { resources } = builtInKinds;
 
 it("a version that an extension has taken over is listed once, as the extension serves it", () => {
   const taken = { group: "batch", version: "v1", resources: [] };

@@ -1,6 +1,7 @@
 /** The discovery documents that every version of kubectl reads. */
+
+import type { GroupVersion } from "../../api/kind-table.ts";
 import { type AnyResource, apiVersionOfResource } from "../../api/resource.ts";
-import type { GroupVersion } from "../../api/resources.ts";
 import { type Subresource, subresourceEntry } from "../../api/subresources.ts";
 import { preferredVersion } from "./old-kubectl.ts";
 import type { Route } from "./route.ts";

@@ -1,8 +1,10 @@
 import { expect, it } from "vitest";
-import { resources } from "../../api/resources.ts";
 import { kindUnderTest } from "../../api/testing/kind-under-test.ts";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { discover } from "./discovery.ts";
 import { deprecationFor } from "./old-kubectl.ts";
+
+const { resources } = builtInKinds;
 
 function preferred(group: string, userAgent?: string): unknown {
   const document = discover({ type: "group", group }, resources, userAgent);

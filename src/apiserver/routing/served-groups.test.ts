@@ -1,8 +1,10 @@
 import { expect, it } from "vitest";
 import { podResource } from "../../api/kinds/pod.ts";
-import { resources } from "../../api/resources.ts";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { discover } from "./discovery.ts";
 import { servedGroups } from "./served-groups.ts";
+
+const { resources } = builtInKinds;
 
 const deployments = { name: "deployments", singularName: "deployment", namespaced: true, kind: "Deployment" };
 

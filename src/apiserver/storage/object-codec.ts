@@ -5,7 +5,7 @@
  */
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../api/resource.ts";
-import { findResourceOfKind } from "../../api/resources.ts";
+import { kubernetesKinds } from "../../api/resources.ts";
 import {
   entryOfText,
   fieldsText,
@@ -26,9 +26,9 @@ export function decodeObject(value: string, revision: Revision): ApiObject {
   return object;
 }
 
-/** `object` in any version of its kind. */
+/** `object` in any version of its kind. Of the built-in kinds, only Kubernetes' have several versions. */
 export function encodeObject(object: ApiObject): string {
-  const stored = findResourceOfKind(object.apiVersion, object.kind)?.conversion?.toStored(object) ?? object;
+  const stored = kubernetesKinds.findKind(object.apiVersion, object.kind)?.conversion?.toStored(object) ?? object;
   const { kind, apiVersion, metadata, ...rest } = stored;
   const { resourceVersion: _, managedFields, ...lasting } = metadata;
   const head = `{"kind":${JSON.stringify(kind)},"apiVersion":${JSON.stringify(apiVersion)},"metadata":${JSON.stringify(lasting)}`;

@@ -1,5 +1,6 @@
 /** What admission webhooks see of a connection: the options that the client gives, as Kubernetes names them. */
-import { findResource } from "../../api/resources.ts";
+
+import { kubernetesKinds } from "../../api/resources.ts";
 import type { Connection } from "../api-server.ts";
 import type { StreamPlace } from "./stream-place.ts";
 
@@ -45,7 +46,7 @@ function connection(
   { namespace, name }: { readonly namespace: string; readonly name: string },
   options: { readonly kind: string },
 ): Connection | undefined {
-  const resource = findResource("", "v1", plural);
+  const resource = kubernetesKinds.find("", "v1", plural);
   if (resource === undefined) return undefined;
   const place = { resource, subresource, name, namespace: namespace === "" ? undefined : namespace };
   return { ...place, options: { apiVersion: "v1", ...options } };

@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { SingleVoterStore } from "../../../test/support/single-voter-store.ts";
 import type { ApiReply, ApiRequest, ApiWatchEvent } from "../../api/exchange.ts";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
@@ -52,7 +53,17 @@ export class TestApi {
     const events = new EventStore(clock, random);
     const log = silentLogger;
     const options = { ...(audit && { audit }), ...(boards && { boards }), ...extensions };
-    const api = createApiServer({ store, events, clock, random, log, newUid: randomUUID, prepareShared, ...options });
+    const api = createApiServer({
+      kinds: builtInKinds,
+      store,
+      events,
+      clock,
+      random,
+      log,
+      newUid: randomUUID,
+      prepareShared,
+      ...options,
+    });
     await ensureServiceAccountKey(store);
     await ensureBootstrapObjects(api.asTransport(administrator));
     return new TestApi(api, store, clock);

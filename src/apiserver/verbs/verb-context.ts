@@ -2,45 +2,20 @@
 import type { DuplicateField, Identity } from "../../api/exchange.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../api/resource.ts";
-import type { Clock } from "../../lib/clock.ts";
-import type { KeyedMutex } from "../../lib/keyed-mutex.ts";
-import type { Random } from "../../lib/random.ts";
-import type { Member } from "../../replication/ports.ts";
-import type { AdmissionRequest, Webhooks } from "../admission/admission.ts";
-import type { DefaultPriority } from "../admission/default-priority.ts";
-import type { ServiceHoldings } from "../admission/service-holdings.ts";
+import type { AdmissionContext, AdmissionRequest } from "../admission/admission.ts";
 import type { WebhookAnswers } from "../admission/webhooks/admission-review.ts";
-import type { Access } from "../authorization/create-access.ts";
 import type { Extensions } from "../extensions/extensions.ts";
 import { dryRunOption } from "../routing/query-options.ts";
 import type { ObjectStore, WriteOptions } from "../storage/object-store.ts";
 import type { MeasuredKinds } from "../usage/measured-kinds.ts";
 
-export interface ServerContext {
+export interface ServerContext extends AdmissionContext {
   /** The store of the request's kind. */
   readonly objects: ObjectStore;
-  /** The store of all kinds but events, with the namespaces. */
-  readonly fleet: ObjectStore;
-  /** The voters. */
-  readonly members: () => readonly Member[];
   /** Kinds that are measured for each request. */
   readonly measured: MeasuredKinds;
-  /** Authentication and authorization. */
-  readonly access: Access;
   /** Calls webhooks and aggregated APIs. */
   readonly extensions: Extensions;
-  readonly clock: Clock;
-  readonly random: Random;
-  /** A UUID that was never given before. */
-  readonly newUid: () => string;
-  /** Runs writes that would conflict one after another. */
-  readonly turns: KeyedMutex;
-  /** Which addresses and ports Services have. */
-  readonly holdings: ServiceHoldings;
-  readonly defaultPriority: DefaultPriority;
-  /** The range of the Services' addresses, `10.43.0.0/16`. */
-  readonly serviceCidr: string;
-  readonly webhooks: Webhooks;
 }
 
 export interface VerbRequest {

@@ -6,6 +6,7 @@ import { ApiClient } from "../../client/api-client.ts";
 import type { Environment } from "../../client/controller.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
 import { makeControllers, runControllers } from "../../controllers/start-controllers.ts";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { schedulerController } from "../../scheduler/scheduler.ts";
@@ -79,6 +80,7 @@ export class SmallFleet {
     const context = { ...environment, client, informers: new SharedInformers(client, environment) };
     const apiServers = { current: () => ({ addresses: ["10.99.0.1"], port: 6443 }), onChange: () => {} };
     const facts = {
+      kinds: builtInKinds,
       presence,
       podCidr: "10.42.0.0/16",
       caPem: "the CA of a fleet under test\n",

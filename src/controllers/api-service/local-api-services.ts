@@ -1,8 +1,9 @@
 /** Plans the APIServices of the APIs that the API server itself serves, which tools list to see what a cluster offers. */
+
+import type { KindTable } from "../../api/kind-table.ts";
 import type { CustomResourceDefinition } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
 import type { ApiService } from "../../api/kinds/apiregistration/api-service.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
-import { resources } from "../../api/resources.ts";
 
 /** Marks the fleet's own: `onstart` for built-in kinds, `true` for those of definitions. */
 const managedLabel = "kube-aggregator.kubernetes.io/automanaged";
@@ -37,18 +38,17 @@ const customPriorities = { groupPriorityMinimum: 1_000, versionPriority: 100 };
  */
 const unlisted = new Set(["apiregistration.k8s.io", "metrics.k8s.io"]);
 
-const builtIn: readonly ApiService[] = Array.from(
-  new Map(
-    resources
-      .filter(({ group, isHidden }) => !isHidden && !unlisted.has(group))
-      .map(({ group, version }) => [`${version}.${group}`, { group, version }]),
-  ).values(),
-  ({ group, version }) =>
-    localApiService(group, version, "onstart", {
-      groupPriorityMinimum: groupPriorities[group] ?? otherGroupPriority,
-      versionPriority: version.includes("alpha") ? 1 : version.includes("beta") ? 9 : 15,
-    }),
-);
+/** Has one entry for each kind, so it repeats APIs. */
+function builtInApiServices({ resources }: KindTable): readonly ApiService[] {
+  return resources
+    .filter(({ group, isHidden }) => !isHidden && !unlisted.has(group))
+    .map(({ group, version }) =>
+      localApiService(group, version, "onstart", {
+        groupPriorityMinimum: groupPriorities[group] ?? otherGroupPriority,
+        versionPriority: version.includes("alpha") ? 1 : version.includes("beta") ? 9 : 15,
+      }),
+    );
+}
 
 export interface LocalPlan {
   readonly create: readonly ApiService[];
@@ -59,13 +59,14 @@ export interface LocalPlan {
 export function planLocalApiServices(
   existing: ReadonlyMap<string, ApiService>,
   definitions: Iterable<CustomResourceDefinition>,
+  kinds: KindTable,
 ): LocalPlan {
   const custom = Array.from(definitions)
     .filter(({ metadata, status }) => !metadata.deletionTimestamp && isConditionTrue(status.conditions, "Established"))
     .flatMap(({ spec: { group, versions } }) =>
       versions.filter(({ served }) => served).map(({ name }) => localApiService(group, name, "true", customPriorities)),
     );
-  const wanted = new Map([...builtIn, ...custom].map((each) => [each.metadata.name, each]));
+  const wanted = new Map([...builtInApiServices(kinds), ...custom].map((each) => [each.metadata.name, each]));
   return {
     create: wanted
       .values()

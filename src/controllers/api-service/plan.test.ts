@@ -4,6 +4,7 @@ import { type ApiService, apiServiceResource } from "../../api/kinds/apiregistra
 import { endpointsResource } from "../../api/kinds/endpoints.ts";
 import { serviceResource } from "../../api/kinds/service.ts";
 import { parseOrRefuse } from "../../api/parse-object.ts";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { planLocalApiServices } from "./local-api-services.ts";
 import { judgeApiService } from "./plan.ts";
 
@@ -48,7 +49,7 @@ it("the fleet's own APIs are listed by their names, without reading the schemas 
         throw new Error("schemas are long, and there may be hundreds");
       },
     });
-  const names = planLocalApiServices(new Map(), [definition]).create.map(({ metadata }) => metadata.name);
+  const names = planLocalApiServices(new Map(), [definition], builtInKinds).create.map(({ metadata }) => metadata.name);
   expect(names).toContain("v1.apps");
   expect(names.filter((name) => name.endsWith("example.com"))).toEqual(["v1.example.com"]);
 });
@@ -64,14 +65,16 @@ describe("an API of an extension", () => {
       'endpoints for service/zoo in "default" have no addresses with port name "api"',
     ],
   ])("cannot be used: %s", (reason, service, found, message) => {
-    expect(judgeApiService(apiService("example.com"), { service, endpoints: found })).toEqual({
+    expect(judgeApiService(apiService("example.com"), { service, endpoints: found }, builtInKinds)).toEqual({
       type: "decided",
       condition: { type: "Available", status: "False", reason, message },
     });
   });
 
   it("is not asked for what the API server serves itself", () => {
-    expect(judgeApiService(apiService("apps"), { service: undefined, endpoints: undefined })).toMatchObject({
+    expect(
+      judgeApiService(apiService("apps"), { service: undefined, endpoints: undefined }, builtInKinds),
+    ).toMatchObject({
       condition: { status: "True", reason: "Local" },
     });
   });

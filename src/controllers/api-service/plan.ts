@@ -1,4 +1,6 @@
 /** Judges whether an aggregated API can be used, with Kubernetes' reasons and messages. */
+
+import type { KindTable } from "../../api/kind-table.ts";
 import {
   type ApiService,
   type ApiServiceCondition,
@@ -7,7 +9,6 @@ import {
 import type { Endpoints } from "../../api/kinds/endpoints.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import { findCondition } from "../../api/meta/condition.ts";
-import { groupVersions } from "../../api/resources.ts";
 
 export interface ExtensionFacts {
   readonly service: Service | undefined;
@@ -22,10 +23,14 @@ export type Judgement =
 const kind = { type: "Available" } as const;
 
 /** Pure. */
-export function judgeApiService({ spec }: ApiService, { service, endpoints }: ExtensionFacts): Judgement {
+export function judgeApiService(
+  { spec }: ApiService,
+  { service, endpoints }: ExtensionFacts,
+  kinds: KindTable,
+): Judgement {
   const { service: reference, group = "", version = "" } = spec;
   if (reference === undefined) return { type: "decided", condition: localCondition };
-  const isOwn = groupVersions.some((own) => own.group === group && own.version === version);
+  const isOwn = kinds.groupVersions.some((own) => own.group === group && own.version === version);
   if (isOwn) {
     const message = `the API server itself serves ${group}/${version}, and does not ask the Service`;
     return { type: "decided", condition: { ...kind, status: "True", reason: "Local", message } };

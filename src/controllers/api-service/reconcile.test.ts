@@ -4,6 +4,7 @@ import { TestExtension } from "../../apiserver/extensions/testing/test-extension
 import { administrator, type Loose, TestApi } from "../../apiserver/testing/test-api.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
@@ -26,7 +27,11 @@ const client = new ApiClient(fleet.api.asTransport(administrator));
 const environment = { clock: fleet.clock, random: seededRandom(1), log: silentLogger };
 const context = { ...environment, client, informers: new SharedInformers(client, environment) };
 const ending = new AbortController();
-void runControllers(context, [apiServiceController(context, "-----BEGIN CERTIFICATE-----\n")], ending.signal);
+void runControllers(
+  context,
+  [apiServiceController(context, "-----BEGIN CERTIFICATE-----\n", builtInKinds)],
+  ending.signal,
+);
 afterAll(async () => {
   ending.abort();
   await extension.close();

@@ -2,6 +2,8 @@
  * Keeps the APIServices: lists the APIs that the API server itself serves, and finds out whether those of extensions can be
  * used. Also publishes how extensions recognize the API server.
  */
+
+import type { KindTable } from "../../api/kind-table.ts";
 import { customResourceDefinitionResource } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
 import {
   type ApiService,
@@ -31,7 +33,7 @@ const writesMax = 16;
 /** As often as Kubernetes. One that has failed may be about to start. */
 const checkMs = { True: 30_000, False: 5_000, Unknown: 5_000 };
 
-export function apiServiceController(context: ControllerContext, caPem: string): Controller {
+export function apiServiceController(context: ControllerContext, caPem: string, builtInKinds: KindTable): Controller {
   const { client, informers, clock } = context;
   const apiServices = informers.for(apiServiceResource);
   const definitions = informers.for(customResourceDefinitionResource);
@@ -48,7 +50,7 @@ export function apiServiceController(context: ControllerContext, caPem: string):
     const { namespace = "", name = "" } = api.spec.service ?? {};
     const place = `${namespace}/${name}`;
     const facts = { service: services.cache.get(place), endpoints: endpoints.cache.get(place) };
-    const judgement = judgeApiService(api, facts);
+    const judgement = judgeApiService(api, facts, builtInKinds);
     const condition = judgement.type === "ask" ? await ask(api, signal) : judgement.condition;
     if (isNews(api, condition)) await report(api, condition, signal);
     return judgement.type === "ask" ? { kind: "after", delayMs: checkMs[condition.status] } : done;
@@ -76,7 +78,7 @@ export function apiServiceController(context: ControllerContext, caPem: string):
     else if (!sameJson(published.data, authentication.data))
       await client.update(configMapResource, { ...published, data: authentication.data }, signal);
     const known = new Map(Array.from(apiServices.cache.values(), (each) => [each.metadata.name, each]));
-    const { create, remove } = planLocalApiServices(known, definitions.cache.values());
+    const { create, remove } = planLocalApiServices(known, definitions.cache.values(), builtInKinds);
     await inParallel(create, writesMax, async (each) => void (await client.create(apiServiceResource, each, signal)));
     await inParallel(
       remove,

@@ -2,6 +2,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../apiserver/testing/test-api.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
@@ -27,7 +28,7 @@ async function server(): Promise<TestApi> {
   const context = { ...environment, client, informers: new SharedInformers(client, environment) };
   const end = new AbortController();
   ending.add(end);
-  const controllers = [customResourceDefinitionController(context), namespaceController(context)];
+  const controllers = [customResourceDefinitionController(context), namespaceController(context, builtInKinds)];
   void runControllers(context, controllers, end.signal);
   return api;
 }

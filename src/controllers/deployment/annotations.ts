@@ -1,10 +1,9 @@
 /** Annotations of ReplicaSets that a Deployment writes, with the names that `kubectl` and other tools read. */
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { revisionKey } from "../../api/rules/deployment/names.ts";
+import { failureAnnotation, revisionKey } from "../../api/rules/deployment/names.ts";
 import {
   approvedAnnotation,
-  failureAnnotation,
   pausedAnnotation,
   undoneAnnotation,
 } from "../../capabilities/rollouts/contract/annotations.ts";

@@ -1,12 +1,12 @@
 /** Owners and dependents among the objects of all kinds, as far as the informers show them. */
 import { mainResource } from "../../api/custom/custom-resources.ts";
+import type { KindTable } from "../../api/kind-table.ts";
 import {
   type CustomResourceDefinition,
   customResourceDefinitionResource,
 } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
 import type { ApiObject, OwnerReference } from "../../api/meta/object-meta.ts";
 import { type AnyResource, qualifiedPlural } from "../../api/resource.ts";
-import { findResourceOfKind, storedResources } from "../../api/resources.ts";
 import type { Change, Informer } from "../../client/informer.ts";
 import type { Index } from "../../client/object-cache.ts";
 import { objectKey } from "../../client/object-cache.ts";
@@ -41,14 +41,20 @@ export type OwnerPlace =
 /** Keeps only the metadata of objects. Events are left out: they have no owners or dependents, and there are many. */
 export class ObjectGraph {
   readonly #informers: SharedInformers;
+  readonly #kinds: KindTable;
   readonly #followed = new Map<string, Followed>();
   readonly #onChange: (resource: AnyResource, change: Change<ApiObject>) => void;
 
   /** `onChange` is called for every object of every kind, including kinds that are defined later. */
-  constructor(informers: SharedInformers, onChange: (resource: AnyResource, change: Change<ApiObject>) => void) {
+  constructor(
+    informers: SharedInformers,
+    kinds: KindTable,
+    onChange: (resource: AnyResource, change: Change<ApiObject>) => void,
+  ) {
     this.#informers = informers;
+    this.#kinds = kinds;
     this.#onChange = onChange;
-    for (const resource of storedResources)
+    for (const resource of kinds.stored)
       if (resource.kind !== "Event") this.#follow(resource, { informer: informers.forMetadata(resource) });
     informers.for(customResourceDefinitionResource).onChange(({ type, object }) => {
       if (type === "deleted") this.#forget(object);
@@ -120,7 +126,7 @@ export class ObjectGraph {
   }
 
   #resourceOf({ apiVersion, kind }: OwnerReference): AnyResource | undefined {
-    const served = findResourceOfKind(apiVersion, kind);
+    const served = this.#kinds.findKind(apiVersion, kind);
     const resource = served?.conversion?.stored ?? served;
     if (resource !== undefined) return this.#followed.get(qualifiedPlural(resource))?.resource;
     const [group] = apiVersion.split("/");

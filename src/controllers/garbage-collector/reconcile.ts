@@ -2,6 +2,8 @@
  * Deletes objects of any kind whose owners are gone, and removes the finalizers of owners once their dependents are
  * handled.
  */
+
+import type { KindTable } from "../../api/kind-table.ts";
 import { apiServiceResource } from "../../api/kinds/apiregistration/api-service.ts";
 import type { ApiObject, OwnerReference } from "../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../api/resource.ts";
@@ -22,9 +24,9 @@ const extensionsRenewMs = 5 * 60_000;
 /** An extension may name its kinds and still not list their objects. */
 const extensionsWaitMs = 30_000;
 
-export function garbageCollectorController(context: ControllerContext): Controller {
+export function garbageCollectorController(context: ControllerContext, builtInKinds: KindTable): Controller {
   const { client, informers, clock } = context;
-  const graph = new ObjectGraph(informers, (resource, change) => {
+  const graph = new ObjectGraph(informers, builtInKinds, (resource, change) => {
     for (const key of concerned(graph, resource, change)) controller.enqueue(key);
   });
 

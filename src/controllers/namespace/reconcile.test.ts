@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../apiserver/testing/test-api.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
@@ -14,7 +15,7 @@ it("empties a namespace of every kind, says what it waits for, and lets it go", 
   const environment = { clock: server.clock, random: seededRandom(1), log: silentLogger };
   const context = { ...environment, client, informers: new SharedInformers(client, environment) };
   const end = new AbortController();
-  const running = runControllers(context, [namespaceController(context)], end.signal);
+  const running = runControllers(context, [namespaceController(context, builtInKinds)], end.signal);
   const namespace = "/api/v1/namespaces/n";
   await server.send("POST", "/api/v1/namespaces", { metadata: { name: "n" } });
   const create = async (path: string, body: object) =>

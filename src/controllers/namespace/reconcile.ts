@@ -1,5 +1,6 @@
 /** Deletes the objects of namespaces that are being deleted, and then the namespaces themselves. */
 import { mainResource } from "../../api/custom/custom-resources.ts";
+import type { KindTable } from "../../api/kind-table.ts";
 import { customResourceDefinitionResource } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
 import { apiServiceResource } from "../../api/kinds/apiregistration/api-service.ts";
 import { type Namespace, namespaceResource } from "../../api/kinds/namespace.ts";
@@ -7,7 +8,6 @@ import { podResource } from "../../api/kinds/pod.ts";
 import { withCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { type AnyResource, qualifiedPlural } from "../../api/resource.ts";
-import { storedResources } from "../../api/resources.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, watch } from "../../client/define-controller.ts";
@@ -19,7 +19,7 @@ import { isEnding, namespaceFinalizer, planNamespace, type WaitingCondition } fr
 
 const writesMax = 16;
 
-export function namespaceController(context: ControllerContext): Controller {
+export function namespaceController(context: ControllerContext, builtInKinds: KindTable): Controller {
   const { client, informers } = context;
   const namespaces = informers.for(namespaceResource);
   const definitions = informers.for(customResourceDefinitionResource);
@@ -27,7 +27,7 @@ export function namespaceController(context: ControllerContext): Controller {
   /** One version of each kind lists the objects of all its versions. */
   const kinds = (): AnyResource[] => {
     const custom = Array.from(definitions.cache.values()).flatMap((each) => mainResource(each) ?? []);
-    return [...storedResources, ...custom].filter((resource) => resource.namespaced);
+    return [...builtInKinds.stored, ...custom].filter((resource) => resource.namespaced);
   };
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {

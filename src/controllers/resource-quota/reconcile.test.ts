@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
+import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
@@ -17,7 +18,7 @@ it("gives back what deleted objects took: of pods at once, of other kinds within
   const environment = { clock: server.clock, random: seededRandom(1), log: silentLogger };
   const context = { ...environment, client, informers: new SharedInformers(client, environment) };
   const end = new AbortController();
-  void runControllers(context, [resourceQuotaController(context)], end.signal);
+  void runControllers(context, [resourceQuotaController(context, builtInKinds)], end.signal);
   const used = async (name: string) => (await server.get(`${core}/resourcequotas/${name}`)).body.status.used;
 
   const quotas = { pods: { pods: "5" }, maps: { "count/configmaps": "5" } };

@@ -2,6 +2,8 @@
  * Recounts the usage of quotas. Admission adds new objects at once; this finds objects that were deleted, ended or
  * shrunk.
  */
+
+import type { KindTable } from "../../api/kind-table.ts";
 import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { podResource } from "../../api/kinds/pod.ts";
@@ -10,7 +12,6 @@ import { type ResourceQuota, resourceQuotaResource } from "../../api/kinds/resou
 import { serviceResource } from "../../api/kinds/service.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { Resource } from "../../api/resource.ts";
-import { storedResources } from "../../api/resources.ts";
 import { countedKinds, tallyQuota } from "../../api/rules/quota/tally.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
@@ -23,7 +24,7 @@ import { byNamespace } from "../indexes.ts";
 /** Interval of recounts for kinds without an informer. They only read, unless the usage has changed. */
 const recountMs = 15_000;
 
-export function resourceQuotaController(context: ControllerContext): Controller {
+export function resourceQuotaController(context: ControllerContext, builtInKinds: KindTable): Controller {
   const { client, informers } = context;
   const quotas = informers.for(resourceQuotaResource);
   const quotasByNamespace = quotas.cache.indexBy(byNamespace);
@@ -32,7 +33,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
     // Reads the quota before it counts: if admission adds to the quota after this read, the write below is a conflict.
     const quota = await client.find(resourceQuotaResource, parseObjectKey(key), signal);
     if (quota === undefined || quota.metadata.deletionTimestamp !== undefined) return done;
-    const kinds = countedKinds(quota, storedResources);
+    const kinds = countedKinds(quota, builtInKinds.stored);
     const namespace = quota.metadata.namespace ?? "";
     const content = await Promise.all(
       kinds.map(async (resource) => ({

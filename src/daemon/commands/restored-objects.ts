@@ -6,7 +6,6 @@ import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume
 import { podResource } from "../../api/kinds/pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { Resource } from "../../api/resource.ts";
-import { findResourceOfKind } from "../../api/resources.ts";
 import { decodeObject, encodeObject } from "../../apiserver/storage/object-codec.ts";
 import { collectionPrefix, objectKey } from "../../apiserver/storage/object-key.ts";
 import { backupScheduleResource } from "../../capabilities/backups/contract/backup-schedule.ts";
@@ -14,6 +13,7 @@ import { keptObjects, keptSchedule } from "../../capabilities/backups/leader/kep
 import type { RestoredObjects } from "../../capabilities/backups/leader/lost-boards.ts";
 import { assert } from "../../lib/assert.ts";
 import type { Mutation, StoreReader } from "../../store/types.ts";
+import { builtInKinds } from "../lists/kinds.ts";
 
 export async function readObjects(reader: StoreReader): Promise<RestoredObjects> {
   return {
@@ -47,7 +47,7 @@ async function readAll<T extends ApiObject>(reader: StoreReader, resource: Resou
 }
 
 function keyOf({ apiVersion, kind, metadata }: ApiObject): string {
-  const resource = findResourceOfKind(apiVersion, kind);
+  const resource = builtInKinds.findKind(apiVersion, kind);
   assert(resource !== undefined, "only built-in kinds are amended");
   return objectKey(resource, metadata);
 }

@@ -35,6 +35,7 @@ import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
 import type { BoardStreams } from "../../protocol/board-stream.ts";
 import type { ReplicatedStore, VoterOperations } from "../../replication/ports.ts";
 import { schedulerController } from "../../scheduler/scheduler.ts";
+import { builtInKinds } from "../lists/kinds.ts";
 import { handOver } from "../voter-only/hand-over.ts";
 import { clientSigner, handOverFleetKey, recordOwnKey } from "./fleet-key.ts";
 import { lastLines } from "./last-lines.ts";
@@ -105,6 +106,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
   };
   const controllers = [
     ...makeControllers(context, {
+      kinds: builtInKinds,
       timeZones: boardTimeZones(),
       presence,
       keptPorts: keptPortsOf(board.identity.ports),

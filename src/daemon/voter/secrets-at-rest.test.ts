@@ -16,6 +16,7 @@ import { systemClock } from "../../platform/host/system-clock.ts";
 import { LevelStateBackend } from "../../platform/level/level-state-backend.ts";
 import { openReplicatedStore } from "../../replication/open-replicated-store.ts";
 import type { VoterId } from "../../replication/ports.ts";
+import { builtInKinds } from "../lists/kinds.ts";
 
 const administrator = { user: "admin", groups: ["system:masters"] };
 const secretText = "correct horse battery staple";
@@ -40,7 +41,14 @@ it("hostile input 50: neither the data directory nor a snapshot holds a Secret's
     },
   });
   const store = new EncryptedStore(voter, new Keyring([newEncryptionKey()], async () => {}));
-  const api = createApiServer({ store, clock: systemClock, random: secureRandom, log, newUid: randomUUID });
+  const api = createApiServer({
+    kinds: builtInKinds,
+    store,
+    clock: systemClock,
+    random: secureRandom,
+    log,
+    newUid: randomUUID,
+  });
   const ask = (method: "GET" | "POST" | "PATCH", path: string, body?: object) =>
     api.request({ method, path, ...(body && { body, contentType: "application/merge-patch+json" }) }, administrator);
   await ensureBootstrapObjects(api.asTransport(administrator));

@@ -24,6 +24,7 @@ import type { BoardPki } from "../../platform/host/fleet-directory.ts";
 import { bramble } from "../../platform/host/release.ts";
 import { secureRandom } from "../../platform/host/secure-random.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
+import { builtInKinds } from "../lists/kinds.ts";
 import { BoardAgent } from "../voter-only/board-agent.ts";
 import { openStoredAuthority } from "./fleet-key.ts";
 import { hearVoters, type SilentSince } from "./heard-voters.ts";
@@ -77,6 +78,7 @@ export function createVoterApi(
   opened.defer(() => extensionTransport.close());
   const silentSince = hearVoters(store, transport, clock);
   const server = createApiServer({
+    kinds: builtInKinds,
     hearsVoter: (voterId) => silentSince(voterId) === undefined,
     extensionTransport,
     signFrontProxy: async () =>

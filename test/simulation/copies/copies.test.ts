@@ -1,7 +1,7 @@
 /** Power cuts, partitions, dead cards, moves and promotions at random: one writer, and no data deleted. */
 import { expect, it } from "vitest";
-import { movingTo } from "../../../src/api/volume-names.ts";
 import { asideName, type CopyPlan } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
+import { movingTo } from "../../../src/capabilities/volumes/contract/volume-names.ts";
 import { type Random, seededRandom } from "../../../src/lib/random.ts";
 import { repetitions } from "../../support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";

@@ -1,6 +1,6 @@
 /** The claims of one pod through power cuts, partitions, moves and promotions: one moment, and one board. */
 import { expect, it } from "vitest";
-import { movingTo } from "../../../src/api/volume-names.ts";
+import { movingTo } from "../../../src/capabilities/volumes/contract/volume-names.ts";
 import { type Random, seededRandom } from "../../../src/lib/random.ts";
 import { repetitions } from "../../support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";

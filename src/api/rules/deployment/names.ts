@@ -8,3 +8,6 @@ export const revisionKey = "deployment.kubernetes.io/revision";
 
 /** The description of a change, shown by `kubectl rollout history`. */
 export const changeCauseKey = "kubernetes.io/change-cause";
+
+/** On the ControllerRevision or ReplicaSet of a version that was undone: where and why it failed, then its log. */
+export const failureAnnotation = "bramble.io/failure";

@@ -3,7 +3,7 @@ import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import type { AnyResource } from "../../../api/resource.ts";
-import { findResource } from "../../../api/resources.ts";
+import { builtInKinds } from "../../../daemon/lists/kinds.ts";
 import { type AskedResource, matchedVersion, ruleMatches } from "./match-rule.ts";
 
 const pods = {
@@ -39,7 +39,7 @@ describe("a rule", () => {
   });
 
   it("names other versions of the same kind, unless only exact matches count", () => {
-    const old = findResource("extensions", "v1beta1", "deployments") as AnyResource;
+    const old = builtInKinds.find("extensions", "v1beta1", "deployments") as AnyResource;
     const asked = { ...createPod, resource: old };
     const rules = [{ ...pods, apiGroups: ["apps"], resources: ["deployments"] }];
     const versions: readonly AnyResource[] = [deploymentResource as AnyResource, old];

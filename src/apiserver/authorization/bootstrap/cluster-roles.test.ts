@@ -1,8 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { resources } from "../../../api/resources.ts";
+import { builtInKinds } from "../../../daemon/lists/kinds.ts";
 import { ruleAllows } from "../rbac/rule-allows.ts";
 import { attributesOf } from "../request-attributes.ts";
 import { defaultClusterRoles } from "./cluster-roles.ts";
+
+const { resources } = builtInKinds;
 
 /** Whether one of the roles that join `role` by themselves allows the request. */
 function allows(role: string, method: "GET" | "POST", path: string): boolean {

@@ -6,13 +6,14 @@ import {
   type PersistentVolumeClaim,
   persistentVolumeClaimResource,
 } from "../../../api/kinds/persistent-volume-claim.ts";
-import { boardLabel, copyingAnnotation, selectedNodeAnnotation } from "../../../api/volume-names.ts";
+import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { assign, readVolumeOf, requireReady } from "../../volumes/cli/copy-volume.ts";
 import { annotate, askEveryMs, insist, isReady, read, requireReadablePlan } from "../../volumes/cli/volume-requests.ts";
 import { podsOf, release, requireMovable, type VolumeFlags, withoutPodsOfAll } from "../../volumes/cli/without-pods.ts";
+import { selectedNodeAnnotation } from "../../volumes/contract/volume-names.ts";
 import {
   type RestoreRequest,
   restoredAnnotation,

@@ -5,6 +5,8 @@
  * A job carries the repository's credentials, so a board has them only while it works for a backup, and only in memory.
  */
 import { z } from "zod";
+import type { Node } from "../../../api/kinds/node.ts";
+import { runsReleaseBefore } from "../../../api/release-version.ts";
 import { jsonLines } from "../../../protocol/json-lines.ts";
 import { snapshotListSchema } from "./backup-catalogue.ts";
 
@@ -139,4 +141,9 @@ export async function readJobLine(channel: AsyncIterable<Uint8Array>): Promise<u
   let last: unknown;
   for await (const line of jsonLines(channel, jobLineBytesMax)) last = line;
   return last;
+}
+
+/** Whether the board is too old to save paths, or several claims together. */
+export function isBeforeGroupBackups(node: Node): boolean {
+  return runsReleaseBefore(node, "0.7.0");
 }

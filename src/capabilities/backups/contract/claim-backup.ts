@@ -5,7 +5,8 @@ import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
 import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
-import { asideOfAnnotation, boardLabel } from "../../../api/volume-names.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+import { asideOfAnnotation } from "../../volumes/contract/volume-names.ts";
 import type { BackedUpSource, BackupSchedule, BackupScheduleSpec } from "./backup-schedule.ts";
 import { type BoardPath, handMadePathsOf } from "./host-paths.ts";
 

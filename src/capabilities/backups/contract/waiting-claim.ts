@@ -1,6 +1,7 @@
 /** A claim of a backup as it is created again. */
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { copyingAnnotation, selectedNodeAnnotation } from "../../../api/volume-names.ts";
+import { copyingAnnotation } from "../../../api/volume-names.ts";
+import { selectedNodeAnnotation } from "../../volumes/contract/volume-names.ts";
 import { type RestoreRequest, restoredAnnotation, restoreFailureAnnotation, restoringText } from "./restoring.ts";
 
 /** It has no volume, so it gets one on the board of its first pod. That pod waits until the data is there. */

@@ -10,7 +10,6 @@ import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { type ObjectCache, objectKey } from "../../../client/object-cache.ts";
 import type { Clock } from "../../../lib/clock.ts";
-import { isBeforeGroupBackups } from "../../upgrades/contract/release-features.ts";
 import { copyEmptyAnnotation } from "../../volumes/contract/copy-settings.ts";
 import {
   type Backup,
@@ -24,7 +23,7 @@ import {
   stateTags,
   unreadableText,
 } from "../contract/backup-catalogue.ts";
-import { BackupError, type SnapshotLabels } from "../contract/backup-jobs.ts";
+import { BackupError, isBeforeGroupBackups, type SnapshotLabels } from "../contract/backup-jobs.ts";
 import {
   type BackedUpSource,
   type BackupSchedule,

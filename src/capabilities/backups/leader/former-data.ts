@@ -4,7 +4,7 @@
  */
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { parseTime } from "../../../api/meta/time.ts";
-import { startedEmptyAnnotation } from "../../../api/volume-names.ts";
+import { startedEmptyAnnotation } from "../../volumes/contract/volume-names.ts";
 import { type Backup, savedIn } from "../contract/backup-catalogue.ts";
 
 /** A claim that is created anew each day would otherwise keep every backup. */

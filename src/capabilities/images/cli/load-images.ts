@@ -10,12 +10,12 @@ import { ProgressBar } from "../../../cli/progress-bar.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { isBeforeLoadedImages } from "../../upgrades/contract/release-features.ts";
 import { runnableOn } from "../contract/image-build.ts";
 import { keptAnnotation, meteredAnnotation, sharesImages } from "../contract/image-settings.ts";
 import {
   copiedCondition,
   holdersOf,
+  isBeforeLoadedImages,
   type LoadedImage,
   loadedImageResource,
   storedBytes,

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { defineResource } from "../../../api/define-resource.ts";
+import type { Node } from "../../../api/kinds/node.ts";
 import { conditionSchema, findCondition } from "../../../api/meta/condition.ts";
 import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
 import {
@@ -13,6 +14,7 @@ import {
 } from "../../../api/meta/schema.ts";
 import { typeMeta } from "../../../api/meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../../api/printing.ts";
+import { runsReleaseBefore } from "../../../api/release-version.ts";
 import type { Resource } from "../../../api/resource.ts";
 import { fullImageName, isImageName, shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
 import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
@@ -140,4 +142,9 @@ function validateLoadedImage({ metadata, spec: { image, copies, size } }: Loaded
   if (copies < 1 || copies > copiesMax) causes.push(invalid("spec.copies", copies, `must be from 1 to ${copiesMax}`));
   if (size < 1) causes.push(invalid("spec.size", size, "must be greater than 0"));
   return causes;
+}
+
+/** Whether the board is too old to take loaded images. */
+export function isBeforeLoadedImages(node: Node): boolean {
+  return runsReleaseBefore(node, "0.5.0");
 }

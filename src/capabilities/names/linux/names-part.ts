@@ -1,5 +1,6 @@
 /** Name resolution on a board: its name server, the route to it, and the resolver settings of pods. */
-import { fleetNamesMap, readFleetNames } from "../../../api/rules/fleet-names.ts";
+import { readFleetNames } from "../../../api/rules/fleet-names.ts";
+import { fleetNamesMap } from "../../../api/services/cluster-dns.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
 import { type BoardPartContext, type RunningPart, startLoop, together } from "../../../daemon/board/board-part.ts";
 import { boardsOfSlice } from "../../../daemon/board/read-slice.ts";

@@ -4,13 +4,12 @@ import type { BoardSlice } from "../../../agent/desired-state.ts";
 import { type SliceView, viewSlice } from "../../../agent/slice/slice-view.ts";
 import { type Pod, podSchema } from "../../../api/kinds/pod.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
-import { referencesOf } from "../../../api/pod-references.ts";
+import { nextVersionAnnotation, referencesOf } from "../../../api/pod-references.ts";
 import { selectsPod } from "../../../api/rules/network-policy/pod-isolation.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { memoize } from "../../../lib/memoize.ts";
 import { apiObject, type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
-import { nextVersionAnnotation } from "../contract/next-version.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import { isStandIn } from "./stand-in-uid.ts";
 

@@ -15,8 +15,6 @@ export const undoneAnnotation = "bramble.io/undone";
 export const pausedAnnotation = "bramble.io/rollout-paused";
 /** A person's consent to a stage: the `status.approval` of the workload's RolloutState. */
 export const approvedAnnotation = "bramble.io/rollout-approved";
-/** On the ControllerRevision or ReplicaSet of a version that was undone: where and why it failed, then its log. */
-export const failureAnnotation = "bramble.io/failure";
 
 /** Reads an annotation that is `"true"` or `"false"`, in any case. Undefined for other texts. */
 export function flagOf({ metadata }: Annotated, key: string): boolean | undefined {

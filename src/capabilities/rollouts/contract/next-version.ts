@@ -8,11 +8,11 @@ import type { Node } from "../../../api/kinds/node.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import { jsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { nextVersionAnnotation } from "../../../api/pod-references.ts";
 import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import { memoize } from "../../../lib/memoize.ts";
 import { isOpen, type RolloutHours } from "./hours.ts";
 
-export const nextVersionAnnotation = "bramble.io/next-version";
 export const nextVersionCondition = "bramble.io/NextVersionReady";
 /** A board's time zone, such as `Europe/Berlin`. Boards of releases that do not answer announcements have none. */
 export const timeZoneAnnotation = "bramble.io/time-zone";

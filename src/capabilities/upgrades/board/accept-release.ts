@@ -1,7 +1,8 @@
 /** Whether a board accepts the release of an order. It relies on nothing in the order that is not signed. */
+
+import { compareVersions } from "../../../api/release-version.ts";
 import { type BoardModel, fileFor, type UpgradeOrder } from "../contract/orders.ts";
 import type { ReleaseFile } from "../contract/release-list.ts";
-import { compareVersions } from "../contract/versions.ts";
 import { parsePublicKey } from "./minisign.ts";
 import { verifyRelease } from "./verify-release.ts";
 

@@ -1,5 +1,6 @@
 /** Whether a release comes from the holder of a trusted key. Its expiry and its files' bytes are for the caller to check. */
 import { Buffer } from "node:buffer";
+import { isVersion } from "../../../api/release-version.ts";
 import {
   type ReleaseList,
   releaseList,
@@ -7,7 +8,6 @@ import {
   type SignedRelease,
   signatureName,
 } from "../contract/release-list.ts";
-import { isVersion } from "../contract/versions.ts";
 import { isSignedBy, type PublicKey, parseSignature } from "./minisign.ts";
 
 export type ReleaseRefusal = "Unsigned" | "UnknownKey" | "Changed" | "Malformed";

@@ -2,8 +2,8 @@
 import { z } from "zod";
 import type { Node } from "../../../api/kinds/node.ts";
 import { jsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { compareVersions, versionOfKubelet } from "../../../api/release-version.ts";
 import { memoize } from "../../../lib/memoize.ts";
-import { compareVersions, versionOfKubelet } from "./versions.ts";
 
 export const upgradeAnnotation = "bramble.io/upgrade";
 /** The first release with the part `upgrade`. */

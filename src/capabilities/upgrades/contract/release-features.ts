@@ -4,7 +4,6 @@
  */
 
 import { isClaim } from "../../../api/kinds/kind-guards.ts";
-import type { Node } from "../../../api/kinds/node.ts";
 import type { PodSpec } from "../../../api/kinds/pod-spec.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { sameJson } from "../../../lib/same-json.ts";
@@ -14,7 +13,6 @@ import { wantsRollout } from "../../rollouts/contract/annotations.ts";
 import { baseNameOf, restartAnnotation } from "../../rollouts/contract/values/variant.ts";
 import { copiedClassName, copiesAnnotation } from "../../volumes/contract/copy-settings.ts";
 import { trashTimeOf } from "../../volumes/contract/trash-time.ts";
-import { compareVersions, versionOfKubelet } from "./versions.ts";
 
 export interface Feature {
   /** The subject of a sentence, in the plural. */
@@ -30,31 +28,6 @@ const ofKind =
   (...kinds: readonly string[]) =>
   ({ apiVersion, kind }: ApiObject) =>
     apiVersion.startsWith("bramble.io/") && kinds.includes(kind);
-
-/** The boards that take no loaded image. */
-export function isBeforeLoadedImages(node: Node): boolean {
-  return isBefore(node, "0.5.0");
-}
-
-/** The boards that do not check their copies of volumes. */
-export function isBeforeVerifiedCopies(node: Node): boolean {
-  return isBefore(node, "0.7.0");
-}
-
-/** The boards that save claims only one by one, and no paths. */
-export function isBeforeGroupBackups(node: Node): boolean {
-  return isBefore(node, "0.7.0");
-}
-
-/** The boards that ignore the trash and its orders. */
-export function isBeforeTrash(node: Node): boolean {
-  return isBefore(node, "0.7.0");
-}
-
-function isBefore({ status }: Node, release: string): boolean {
-  const version = versionOfKubelet(status.nodeInfo.kubeletVersion);
-  return version !== undefined && compareVersions(version, release) < 0;
-}
 
 const features: readonly Feature[] = [
   { name: "alerts and exports", since: "0.5.0", isUsedBy: ofKind("AlertReceiver", "TelemetryExport") },

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { isVersion } from "../../../api/release-version.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { readLargeFile } from "../../../platform/host/large-files.ts";
 import { type SecretKey, signContent } from "../board/minisign.ts";
@@ -15,7 +16,6 @@ import {
   releaseListName,
   signatureName,
 } from "../contract/release-list.ts";
-import { isVersion } from "../contract/versions.ts";
 
 const checksumsName = "SHA256SUMS";
 const yearMs = 365 * 86_400_000;

@@ -7,13 +7,13 @@ import { chmod, open, readdir, readFile, readlink, rename, rm, stat, statfs, sym
 import { uptime } from "node:os";
 import { dirname, join } from "node:path";
 import { makeDirectories } from "../../../agent/volumes/make-path.ts";
+import { compareVersions, isVersion } from "../../../api/release-version.ts";
 import { assert } from "../../../lib/assert.ts";
 import { messageOf, OperationalError, TerminalError } from "../../../lib/errors.ts";
 import { runCommand } from "../../../platform/host/run-command.ts";
 import { syncDirectory, writeDurably } from "../../../platform/host/write-durably.ts";
 import type { Installed, Slots } from "../board/ports.ts";
 import type { ReleaseFile } from "../contract/release-list.ts";
-import { compareVersions, isVersion } from "../contract/versions.ts";
 import { requireListedFile } from "./listed-file.ts";
 
 export interface ProgramSlotsOptions {

@@ -15,9 +15,10 @@ import type { Pod } from "../../../api/kinds/pod.ts";
 import type { Volume } from "../../../api/kinds/volume.ts";
 import { foreignClaim, type PodClaim } from "../../../api/pod-claims.ts";
 import { notServedText, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { copyingAnnotation, copyOfAnnotation } from "../../../api/volume-names.ts";
+import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { whyWithheld } from "../contract/copy-plan.ts";
+import { copyOfAnnotation } from "../contract/volume-names.ts";
 import { type CopyOrigins, copyVolumeOnce } from "./copied-volume.ts";
 import type { VolumeDirectories } from "./volume-directories.ts";
 

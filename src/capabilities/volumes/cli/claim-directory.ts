@@ -21,7 +21,7 @@ import { defaultDataDir } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { isBeforeTrash } from "../../upgrades/contract/release-features.ts";
+import { isBeforeTrash } from "../contract/trash-time.ts";
 import type { VolumeOrigin } from "../contract/volume-origin.ts";
 import { beginWith, untilBegun } from "./begin-volume.ts";
 import { apartWarning } from "./claim-siblings.ts";

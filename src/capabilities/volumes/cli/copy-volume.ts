@@ -8,12 +8,13 @@ import {
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { affinityTo } from "../../../api/rules/volumes/volume-board.ts";
 import { notServedText, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel, copyingAnnotation, movingTo, selectedNodeAnnotation } from "../../../api/volume-names.ts";
+import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
 import type { CliActions, VolumeCopyRequest } from "../../../cli/cli-actions.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { copyPlanAnnotation, firstPlan } from "../contract/copy-plan.ts";
+import { movingTo, selectedNodeAnnotation } from "../contract/volume-names.ts";
 import type { BoundClaim } from "./claim-siblings.ts";
 import {
   annotate,

@@ -5,14 +5,14 @@
 
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { copyingAnnotation, moveToAnnotation, moveWithAnnotation, movingTo } from "../../../api/volume-names.ts";
+import { copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
-import { isBeforeVerifiedCopies } from "../../upgrades/contract/release-features.ts";
 import { copyPlanOf } from "../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../contract/copy-report.ts";
-import { forMove, isVerified } from "../contract/copy-verification.ts";
+import { forMove, isBeforeVerifiedCopies, isVerified } from "../contract/copy-verification.ts";
+import { moveToAnnotation, moveWithAnnotation, movingTo } from "../contract/volume-names.ts";
 import { type BoundClaim, namesOf, siblingsOf } from "./claim-siblings.ts";
 import { type Copy, claimCalled, moveAsArchives, requireReady, volumeOf } from "./copy-volume.ts";
 import { askEveryMs, insist, isReady, list, read, reportOn, request, requireReadablePlan } from "./volume-requests.ts";

@@ -5,7 +5,7 @@ import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume
 import { controllerOf } from "../../../api/meta/owner.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { shortDuration } from "../../../api/printing.ts";
-import { copyingAnnotation, promoteDamagedAnnotation, promoteToAnnotation } from "../../../api/volume-names.ts";
+import { copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { ClaimOverview } from "../../../protocol/telemetry/overview.ts";
@@ -13,6 +13,7 @@ import { copyPlanOf } from "../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport, showOneMoment, unreadableReportText } from "../contract/copy-report.ts";
 import { asideClaimsOf, remedyWithoutCopy } from "../contract/lost-data.ts";
 import { canRun, ranked } from "../contract/suited-boards.ts";
+import { promoteDamagedAnnotation, promoteToAnnotation } from "../contract/volume-names.ts";
 import { completeCopies, lackedText, readClaims } from "./claim-losses.ts";
 import { type BoundClaim, namesOf, type PlacedClaim, siblingsOf } from "./claim-siblings.ts";
 import { claimCalled, volumeOf } from "./copy-volume.ts";

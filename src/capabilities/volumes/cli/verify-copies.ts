@@ -1,13 +1,13 @@
 /** `bramble volume verify`: has each keeper compare its copy with the volume and repair it, and prints what they found. */
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { verifyAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { isBeforeVerifiedCopies } from "../../upgrades/contract/release-features.ts";
 import { copyPlanOf } from "../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../contract/copy-report.ts";
+import { isBeforeVerifiedCopies } from "../contract/copy-verification.ts";
+import { verifyAnnotation } from "../contract/volume-names.ts";
 import { type BoundClaim, siblingsOf } from "./claim-siblings.ts";
 import { claimCalled, requireReady, volumeOf } from "./copy-volume.ts";
 import { askEveryMs, insist, isReady, list, read, request, requireReadablePlan } from "./volume-requests.ts";

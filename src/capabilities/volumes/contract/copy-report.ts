@@ -1,9 +1,9 @@
 /** What a board tells of its part in each volume's plan. It stands on the Node, so it has only what changes seldom. */
 import { z } from "zod";
 import type { Node } from "../../../api/kinds/node.ts";
-import { copyReportsAnnotation } from "../../../api/volume-names.ts";
 import { jsonOf } from "../../../lib/json-of.ts";
 import { memoize } from "../../../lib/memoize.ts";
+import { copyReportsAnnotation } from "./volume-names.ts";
 
 const keptCopySchema = z.object({
   /** Of the source that has sent it. */

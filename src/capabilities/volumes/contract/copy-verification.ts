@@ -1,4 +1,7 @@
 /** Who asks a keeper to compare its copy with the volume (`docs/design/verified-copies.md`). */
+
+import type { Node } from "../../../api/kinds/node.ts";
+import { runsReleaseBefore } from "../../../api/release-version.ts";
 import type { CopyPlan } from "./copy-plan.ts";
 import type { KeptCopy } from "./copy-report.ts";
 
@@ -18,4 +21,9 @@ export function verificationRequests(plan: CopyPlan, byPerson: string | undefine
 /** The copy was compared with the volume, or made from nothing, since this request began; and it is sound now. */
 export function isVerified(copy: KeptCopy | undefined, request: string): boolean {
   return copy?.verified?.includes(request) === true && copy.damage === undefined;
+}
+
+/** Whether the board is too old to check its copies of volumes. */
+export function isBeforeVerifiedCopies(node: Node): boolean {
+  return runsReleaseBefore(node, "0.7.0");
 }

@@ -1,6 +1,8 @@
 /** How long a board keeps the directory of a volume in its trash. */
 
+import type { Node } from "../../../api/kinds/node.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { runsReleaseBefore } from "../../../api/release-version.ts";
 import { type Cause, invalid } from "../../../api/validation/cause.ts";
 import { durationMsOf } from "../../../lib/duration-text.ts";
 
@@ -33,4 +35,9 @@ export function trashTimeWarnings(claim: ApiObject): string[] {
 
 function msOf(text: string): number | undefined {
   return text === "0" ? 0 : durationMsOf(text);
+}
+
+/** Whether the board is too old to have a trash. */
+export function isBeforeTrash(node: Node): boolean {
+  return runsReleaseBefore(node, "0.7.0");
 }

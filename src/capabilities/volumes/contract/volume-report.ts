@@ -1,8 +1,8 @@
 /** What a board tells of the directories of its volumes. It stands on the Node, so it has only what changes seldom. */
 import { z } from "zod";
-import { volumeReportAnnotation } from "../../../api/volume-names.ts";
 import { jsonOf } from "../../../lib/json-of.ts";
 import { memoize } from "../../../lib/memoize.ts";
+import { volumeReportAnnotation } from "./volume-names.ts";
 import { volumeOriginSchema } from "./volume-origin.ts";
 
 /** A directory with users' data that is no volume. */

@@ -1,10 +1,10 @@
 /** Starts the board's work with copies of volumes when there is some: a plan in its slice, or a record on its disk. */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { copyReportsAnnotation } from "../../../api/volume-names.ts";
 import type { BoardPartContext, RunningPart } from "../../../daemon/board/board-part.ts";
 import { hasDuty } from "../board/copies/plan.ts";
 import { copyPlanOf } from "../contract/copy-plan.ts";
+import { copyReportsAnnotation } from "../contract/volume-names.ts";
 
 export async function startCopies(context: BoardPartContext): Promise<RunningPart> {
   const { node, board, desired, onError } = context;

@@ -1,12 +1,7 @@
 /** Connects the room `copies` to this board's slice, pods, disks and mesh. */
 import { join } from "node:path";
 import { ownDirectory } from "../../../agent/volumes/own-directory.ts";
-import {
-  boardLabel,
-  copyReportsAnnotation,
-  promoteDamagedAnnotation,
-  verifyAnnotation,
-} from "../../../api/volume-names.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
 import type { BoardPartContext } from "../../../daemon/board/board-part.ts";
 import { assert } from "../../../lib/assert.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
@@ -18,6 +13,7 @@ import type { PlannedVolume } from "../board/copies/ports.ts";
 import type { CopyLink } from "../board/transfer/ports.ts";
 import { copyPlanOf, hasUnreadablePlan } from "../contract/copy-plan.ts";
 import { copyReportsOf, copyReportsText } from "../contract/copy-report.ts";
+import { copyReportsAnnotation, promoteDamagedAnnotation, verifyAnnotation } from "../contract/volume-names.ts";
 import { BlockCopier } from "./copier/block-copier.ts";
 import { copyFiles } from "./copier/copy-files.ts";
 import { type CopyListener, copyPort, dialBoard, listenForCopies } from "./copier/mesh-links.ts";

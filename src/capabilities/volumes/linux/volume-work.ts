@@ -1,8 +1,9 @@
 /** Connects the care of the volumes' directories to this board's slice, Node and events. */
 import { BoardVolumes, type WantedVolumes } from "../../../agent/volumes/board-volumes.ts";
-import { discardAnnotation, volumeDisksAnnotation, volumeReportAnnotation } from "../../../api/volume-names.ts";
+import { discardAnnotation, volumeDisksAnnotation } from "../../../api/volume-names.ts";
 import type { BoardPartContext, RunningPart } from "../../../daemon/board/board-part.ts";
 import type { DirectoryChange } from "../board/volume-directories.ts";
+import { volumeReportAnnotation } from "../contract/volume-names.ts";
 import { directoryTitle, trashReasonText, volumeReportOf, volumeReportText } from "../contract/volume-report.ts";
 
 export function startVolumeWork(context: BoardPartContext): RunningPart {

@@ -1,7 +1,8 @@
 /** Starts the board's care of its volumes' directories when it has some: a volume in its slice, or their directory. */
 import { existsSync } from "node:fs";
-import { volumeDisksAnnotation, volumeReportAnnotation } from "../../../api/volume-names.ts";
+import { volumeDisksAnnotation } from "../../../api/volume-names.ts";
 import type { BoardPartContext, RunningPart } from "../../../daemon/board/board-part.ts";
+import { volumeReportAnnotation } from "../contract/volume-names.ts";
 
 export function startVolumes(context: BoardPartContext): RunningPart {
   const { node, directories, desired, onError } = context;

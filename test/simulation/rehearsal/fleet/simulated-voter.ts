@@ -26,6 +26,7 @@ import { replicaSetController } from "../../../../src/controllers/replica-set/re
 import { serviceAccountController } from "../../../../src/controllers/service-account/reconcile.ts";
 import { runControllers } from "../../../../src/controllers/start-controllers.ts";
 import { taintEvictionController } from "../../../../src/controllers/taint-eviction/reconcile.ts";
+import { builtInKinds } from "../../../../src/daemon/lists/kinds.ts";
 import type { Random } from "../../../../src/lib/random.ts";
 import { overviewPath } from "../../../../src/protocol/telemetry/overview.ts";
 import { schedulerController } from "../../../../src/scheduler/scheduler.ts";
@@ -47,7 +48,13 @@ export class SimulatedVoter {
     const { clock, random } = environment;
     const { signal } = new AbortController();
     const events = new EventStore(clock, random);
-    const server = createApiServer({ ...environment, store, events, newUid: () => newUid(random) });
+    const server = createApiServer({
+      kinds: builtInKinds,
+      ...environment,
+      store,
+      events,
+      newUid: () => newUid(random),
+    });
     const transport = thriftyApi(server.asTransport(administrator));
     const client = new ApiClient(transport);
     const handlers: Parameters<PresenceChannel["onMessage"]>[0][] = [];
@@ -106,8 +113,8 @@ export class SimulatedVoter {
       nodeLifecycleController(context, this.#presence),
       taintEvictionController(context),
       podGcController(context),
-      garbageCollectorController(context),
-      namespaceController(context),
+      garbageCollectorController(context, builtInKinds),
+      namespaceController(context, builtInKinds),
       serviceAccountController(context, "the CA of a rehearsal\n"),
       claimsController(context),
       volumesController(context),

@@ -3,10 +3,14 @@
 import type { Node } from "../../../../api/kinds/node.ts";
 import { isConditionTrue, withCondition } from "../../../../api/meta/condition.ts";
 import { shortDigest } from "../../../../api/rules/images/image-name.ts";
-import { isBeforeLoadedImages } from "../../../upgrades/contract/release-features.ts";
 import type { ImagePin } from "../../contract/image-pin.ts";
 import { keptAnnotation, meteredAnnotation, sharesAnnotation, sharesImages } from "../../contract/image-settings.ts";
-import { copiedCondition, type KeptBuild, type LoadedImage } from "../../contract/loaded-image.ts";
+import {
+  copiedCondition,
+  isBeforeLoadedImages,
+  type KeptBuild,
+  type LoadedImage,
+} from "../../contract/loaded-image.ts";
 
 export interface KeepingFacts {
   readonly nodes: readonly Node[];

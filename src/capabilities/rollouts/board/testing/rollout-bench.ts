@@ -5,8 +5,8 @@ import { label } from "../../../../agent/pod/observed-pod.ts";
 import { agentBench } from "../../../../agent/testing/agent-bench.ts";
 import { nodeObject, podObject } from "../../../../agent/testing/test-board.ts";
 import { type Pod, podSchema } from "../../../../api/kinds/pod.ts";
+import { nextVersionAnnotation } from "../../../../api/pod-references.ts";
 import { eventually } from "../../../../lib/testing/eventually.ts";
-import { nextVersionAnnotation } from "../../contract/next-version.ts";
 import { trialAnnotation } from "../../contract/trial.ts";
 
 export type RolloutBench = Awaited<ReturnType<typeof rolloutBench>>;

@@ -3,17 +3,13 @@ import type { Pod } from "../../../../api/kinds/pod.ts";
 import { withPodDefaults } from "../../../../api/kinds/pod-defaults.ts";
 import { isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../../../api/meta/condition.ts";
+import { nextVersionAnnotation } from "../../../../api/pod-references.ts";
 import { versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { imageUsesOf } from "../../../../api/rules/images/pod-images.ts";
 import type { BoardView } from "../../../../controllers/daemon-set/board-view.ts";
 import type { Target } from "../../../../controllers/daemon-set/targets.ts";
 import { memoize } from "../../../../lib/memoize.ts";
-import {
-  answersAnnouncements,
-  type NextVersion,
-  nextVersionAnnotation,
-  readinessOf,
-} from "../../contract/next-version.ts";
+import { answersAnnouncements, type NextVersion, readinessOf } from "../../contract/next-version.ts";
 import { trialAnnotation } from "../../contract/trial.ts";
 import type { TimedGate } from "../stages/gate.ts";
 

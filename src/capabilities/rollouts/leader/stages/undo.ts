@@ -1,7 +1,7 @@
 /** What going back writes: to the workload, and to the revision that has failed. Pure. */
 
-import { changeCauseKey } from "../../../../api/rules/deployment/names.ts";
-import { failureAnnotation, undoneAnnotation } from "../../contract/annotations.ts";
+import { changeCauseKey, failureAnnotation } from "../../../../api/rules/deployment/names.ts";
+import { undoneAnnotation } from "../../contract/annotations.ts";
 import { decisiveFailure, withLog } from "../../contract/failure-text.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { Revision, Workload } from "./workload.ts";

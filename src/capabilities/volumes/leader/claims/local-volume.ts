@@ -6,12 +6,12 @@ import type { StorageClass } from "../../../../api/kinds/storage/storage-class.t
 import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
 import {
   boardLabel,
-  copyOfAnnotation,
   localProvisioner,
   localVolumeFinalizer,
   provisionedByAnnotation,
 } from "../../../../api/volume-names.ts";
 import { ownValue } from "../../../../lib/own-value.ts";
+import { copyOfAnnotation } from "../../contract/volume-names.ts";
 
 /** Of a StorageClass: an existing directory on another disk of the boards, such as `/mnt/ssd/volumes`. */
 const diskParameter = "path";

@@ -19,15 +19,10 @@ import {
 } from "../../../../api/rules/volumes/matching-volume.ts";
 import { missingStorageClassMessage, storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import {
-  boardLabel,
-  localProvisioner,
-  localVolumeFinalizer,
-  selectedNodeAnnotation,
-  usedOnAnnotation,
-} from "../../../../api/volume-names.ts";
+import { boardLabel, localProvisioner, localVolumeFinalizer, usedOnAnnotation } from "../../../../api/volume-names.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import { boardsWithData, reclaimOf } from "../../contract/reclaiming.ts";
+import { selectedNodeAnnotation } from "../../contract/volume-names.ts";
 import { claimMetadataAnnotation, claimMetadataText } from "../../contract/volume-origin.ts";
 import { classMistake, localVolumeFor } from "./local-volume.ts";
 import { claimProtectionFinalizer, defaultClassAnnotation, volumeProtectionFinalizer } from "./names.ts";

@@ -7,7 +7,6 @@ import {
 } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
 import {
-  asideOfAnnotation,
   boardLabel,
   localProvisioner,
   localVolumeFinalizer,
@@ -16,6 +15,7 @@ import {
 import type { ApiClient } from "../../../../client/api-client.ts";
 import { isAlreadyExists } from "../../../../client/refusal.ts";
 import { asideName, type FormerBoard } from "../../contract/copy-plan.ts";
+import { asideOfAnnotation } from "../../contract/volume-names.ts";
 
 /** Leaves room for the board's name. */
 const claimNameLengthMax = 160;

@@ -1,8 +1,8 @@
 /** Moves and promotions, with what the keepers have found. The volume is on `a`, and `b` and `c` keep copies. */
 import { describe, expect, it } from "vitest";
-import { movingTo } from "../../../../api/volume-names.ts";
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import type { KeptCopy } from "../../contract/copy-report.ts";
+import { movingTo } from "../../contract/volume-names.ts";
 import { copyCondition } from "./condition.ts";
 import type { CopyBoard, CopyFacts } from "./facts.ts";
 import { planCopies } from "./plan.ts";

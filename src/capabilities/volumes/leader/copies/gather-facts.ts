@@ -10,20 +10,19 @@ import { controllerOf } from "../../../../api/meta/owner.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
 import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import {
-  boardLabel,
-  copyingAnnotation,
-  moveToAnnotation,
-  moveWithAnnotation,
-  promoteDamagedAnnotation,
-  promoteToAnnotation,
-} from "../../../../api/volume-names.ts";
+import { boardLabel, copyingAnnotation } from "../../../../api/volume-names.ts";
 import { siblingNames } from "../../contract/claim-groups.ts";
 import { copyPlanOf } from "../../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport } from "../../contract/copy-report.ts";
 import { type CopySettings, copySettingsOf, noCopies } from "../../contract/copy-settings.ts";
 import { asideClaimsOf } from "../../contract/lost-data.ts";
 import { canRun, isMetered, suitedBoards } from "../../contract/suited-boards.ts";
+import {
+  moveToAnnotation,
+  moveWithAnnotation,
+  promoteDamagedAnnotation,
+  promoteToAnnotation,
+} from "../../contract/volume-names.ts";
 import type { CopyBoard, CopyFacts } from "./facts.ts";
 
 export interface FleetObjects {

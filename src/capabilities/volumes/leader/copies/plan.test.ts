@@ -1,10 +1,10 @@
 /** Single decisions, from the fleet's objects. `test/simulation/copies` has whole stories. */
 import { describe, expect, it } from "vitest";
 import type { Node } from "../../../../api/kinds/node.ts";
-import { copyReportsAnnotation } from "../../../../api/volume-names.ts";
 import { makeClaim, makeNode, makePod, makeStorageClass, makeVolume } from "../../../../client/testing/objects.ts";
 import { type CopyPlan, copyPlanAnnotation } from "../../contract/copy-plan.ts";
 import { type CopyReport, copyReportsText } from "../../contract/copy-report.ts";
+import { copyReportsAnnotation } from "../../contract/volume-names.ts";
 import { copyCondition } from "./condition.ts";
 import { gatherFacts } from "./gather-facts.ts";
 import { planCopies } from "./plan.ts";

@@ -3,9 +3,9 @@
  * goes on. Each step is one write of the PersistentVolume, so that another leader can continue after any of them.
  */
 import { formatTime } from "../../../../api/meta/time.ts";
-import { movingTo } from "../../../../api/volume-names.ts";
 import { type CopyPlan, type FormerBoard, firstPlan, staleAfterMs } from "../../contract/copy-plan.ts";
 import { forMove, isVerified } from "../../contract/copy-verification.ts";
+import { movingTo } from "../../contract/volume-names.ts";
 import { damageOf, moveRefusal } from "./damage.ts";
 import { awayMsOf, type CopyFacts, holdersOf, isReady, isServing, reportOf, unreadableBoard } from "./facts.ts";
 import { claimNames, groupIntervalMs, hasPlan, isOneMoment, type Member, planGroup, siblingsKeptOn } from "./group.ts";

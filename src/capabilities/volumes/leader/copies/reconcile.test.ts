@@ -5,12 +5,13 @@ import { persistentVolumeResource } from "../../../../api/kinds/persistent-volum
 import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
 import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
-import { boardLabel, copyReportsAnnotation, localVolumeFinalizer } from "../../../../api/volume-names.ts";
+import { boardLabel, localVolumeFinalizer } from "../../../../api/volume-names.ts";
 import { informerSource } from "../../../../boards/slice/informer-source.ts";
 import { SmallFleet } from "../../../../boards/testing/small-fleet.ts";
 import { SharedInformers } from "../../../../client/shared-informers.ts";
 import { copyPlanAnnotation, whyWithheld } from "../../contract/copy-plan.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
+import { copyReportsAnnotation } from "../../contract/volume-names.ts";
 
 it("a plan that cannot be read stays, is reported on the claim, and still reaches the board with the copy", async () => {
   const fleet = await SmallFleet.start(["b1", "b2", "b3"]);

@@ -12,14 +12,7 @@ import { storageClassResource } from "../../../../api/kinds/storage/storage-clas
 import { findCondition, withCondition } from "../../../../api/meta/condition.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
 import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
-import {
-  asideOfAnnotation,
-  boardLabel,
-  localVolumeFinalizer,
-  moveToAnnotation,
-  moveWithAnnotation,
-  promoteToAnnotation,
-} from "../../../../api/volume-names.ts";
+import { boardLabel, localVolumeFinalizer } from "../../../../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
 import { defineController, watch } from "../../../../client/define-controller.ts";
@@ -39,6 +32,12 @@ import {
 } from "../../contract/copy-plan.ts";
 import { copyReportsOf } from "../../contract/copy-report.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
+import {
+  asideOfAnnotation,
+  moveToAnnotation,
+  moveWithAnnotation,
+  promoteToAnnotation,
+} from "../../contract/volume-names.ts";
 import { copiesFinalizer } from "../claims/names.ts";
 import { keepAside } from "./aside.ts";
 import { type CopyCondition, copyCondition, unreadablePlan, unreadableReport, unsupported } from "./condition.ts";

@@ -2,6 +2,7 @@
  * Versions of Bramble: `0.6.0` for a release, and `0.6.0.20270102093000` for a build between it and the next. They are numbers
  * and dots only, so dpkg and the starter order them as this does, and they fit into names and labels.
  */
+import type { Node } from "./kinds/node.ts";
 
 const versionPattern = /^(0|[1-9]\d{0,14})(\.(0|[1-9]\d{0,14})){2,3}$/;
 
@@ -21,6 +22,12 @@ export function compareVersions(one: string, other: string): number {
 export function versionOfKubelet(kubeletVersion: string): string | undefined {
   const [, version = ""] = kubeletVersion.split("+bramble.");
   return isVersion(version) ? version : undefined;
+}
+
+/** Whether the board runs a release before `release`. False while it has reported no version. */
+export function runsReleaseBefore({ status }: Node, release: string): boolean {
+  const version = versionOfKubelet(status.nodeInfo.kubeletVersion);
+  return version !== undefined && compareVersions(version, release) < 0;
 }
 
 function numbersOf(text: string): readonly number[] {

@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { expect, it } from "vitest";
-import { compareVersions, isVersion, versionOfKubelet } from "./versions.ts";
+import { compareVersions, isVersion, versionOfKubelet } from "./release-version.ts";
 
 const rising = ["0.1.0", "0.6.0", "0.6.0.0", "0.6.0.9", "0.6.0.20270102093000", "0.6.1", "0.9.0", "0.10.0", "1.0.0"];
 

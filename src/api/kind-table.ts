@@ -1,0 +1,39 @@
+/** A fixed list of kinds, with lookups by path and by name. */
+import { type AnyResource, apiVersionOfResource } from "./resource.ts";
+
+export interface GroupVersion {
+  /** Empty for the core group. */
+  readonly group: string;
+  readonly version: string;
+}
+
+export class KindTable {
+  /** In the order of discovery. */
+  readonly resources: readonly AnyResource[];
+  /** Each kind whose objects are stored, once, in its stored version. */
+  readonly stored: readonly AnyResource[];
+  readonly groupVersions: readonly GroupVersion[];
+  readonly #byPath: ReadonlyMap<string, AnyResource>;
+  readonly #byKind: ReadonlyMap<string, AnyResource>;
+
+  constructor(resources: readonly AnyResource[]) {
+    this.resources = resources;
+    this.stored = resources.filter(
+      ({ conversion, backing }) => conversion === undefined && (backing === "store" || backing === "events"),
+    );
+    const versions = new Map(resources.map(({ group, version }) => [`${group}/${version}`, { group, version }]));
+    this.groupVersions = [...versions.values()];
+    this.#byPath = new Map(resources.map((each) => [`${apiVersionOfResource(each)}/${each.plural}`, each]));
+    this.#byKind = new Map(resources.map((each) => [`${apiVersionOfResource(each)}/${each.kind}`, each]));
+  }
+
+  /** The resource that a request's path names. */
+  find(group: string, version: string, plural: string): AnyResource | undefined {
+    return this.#byPath.get(`${apiVersionOfResource({ group, version })}/${plural}`);
+  }
+
+  /** The resource of an object's own `apiVersion` and `kind`. */
+  findKind(apiVersion: string, kind: string): AnyResource | undefined {
+    return this.#byKind.get(`${apiVersion}/${kind}`);
+  }
+}

@@ -1,0 +1,39 @@
+/** The annotations by which commands, the leader and boards create, move and report volumes. */
+
+/** On claims: the board that gets the volume, as Kubernetes' scheduler writes it. */
+export const selectedNodeAnnotation = "volume.kubernetes.io/selected-node";
+
+/** On PersistentVolumes that Bramble created: the volume of the same board whose data they begin with. */
+export const copyOfAnnotation = "bramble.io/copy-of";
+
+/** On PersistentVolumes, by `bramble volume move`: the board that gets a copy, and then the volume. */
+export const moveToAnnotation = "bramble.io/move-to";
+
+/** Beside `moveToAnnotation`: the claims that move with this one or not at all, `db,files`. */
+export const moveWithAnnotation = "bramble.io/move-with";
+
+/** On PersistentVolumes, by `bramble volume promote`: the board whose copy becomes the volume. */
+export const promoteToAnnotation = "bramble.io/promote-to";
+
+/** On PersistentVolumes, by `bramble volume promote --force`: the board whose copy may be promoted although it is damaged. */
+export const promoteDamagedAnnotation = "bramble.io/promote-damaged";
+
+/** On PersistentVolumes, by `bramble volume verify`: with each new value, the keepers compare their copies with the volume. */
+export const verifyAnnotation = "bramble.io/verify";
+
+/** On claims, by `bramble volume start-empty`: when the claim has begun anew. Backups of its former data then stay. */
+export const startedEmptyAnnotation = "bramble.io/started-empty";
+
+/** On the claim of data that was put aside: the claim whose data it was. */
+export const asideOfAnnotation = "bramble.io/aside-of";
+
+/** The value of `copyingAnnotation` while the pods are stopped for a move. */
+export function movingTo(board: string): string {
+  return `moving to ${board}`;
+}
+
+/** On Nodes, by the board: its copies of volumes (`copy-report.ts`). */
+export const copyReportsAnnotation = "bramble.io/volume-copies";
+
+/** On Nodes, by the board: its trash, and its stray and missing directories (`volume-report.ts`). */
+export const volumeReportAnnotation = "bramble.io/volumes";
