@@ -1,11 +1,14 @@
 /** Runs this board until SIGTERM or SIGINT, or until an error that a new process must recover from. */
+
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { podsService } from "../agent/agent-services.ts";
 import type { Agent } from "../agent/start-agent.ts";
 import type { RunOptions } from "../cli/cli-actions.ts";
 import { messageOf, UsageError } from "../lib/errors.ts";
 import { FleetClock } from "../lib/fleet-clock.ts";
 import type { Logger } from "../lib/logger.ts";
+import { networkService } from "../network/network-services.ts";
 import type { Board } from "../platform/board/board.ts";
 import { BoardCredentials } from "../platform/board/board-credentials.ts";
 import type { BoardIdentity } from "../platform/host/board-identity.ts";
@@ -19,6 +22,7 @@ import { runCommand } from "../platform/host/run-command.ts";
 import { type ServiceManager, serviceManager } from "../platform/host/service-manager.ts";
 import { systemClock, systemRandom } from "../platform/host/system-clock.ts";
 import { writeDurably } from "../platform/host/write-durably.ts";
+import { originalFeed } from "./board/board-services.ts";
 import { clockFloor } from "./board/parts/clock.ts";
 import { startBoard } from "./board/start-board.ts";
 import { nextAddress, ownAddresses } from "./board/watch-address.ts";
@@ -137,7 +141,7 @@ async function runUntilChange(board: Board, run: Run): Promise<void> {
   log.info("starting", { version: bramble.version, fleet: identity.fleet, voter: identity.voterId });
   const membership = await VoterMembership.open(board, fail);
   const running = await startBoard(board, membership);
-  const { original, network, pods } = running.found;
+  const original = originalFeed.read(running.services);
   await run.onStarted();
   const refused = new AbortController();
   original.follow((address) => address !== undefined && refused.abort());
@@ -146,14 +150,14 @@ async function runUntilChange(board: Board, run: Run): Promise<void> {
     isWaiting: membership.lacksAddress,
     changes: () => movesMs.filter((atMs) => systemClock.monotonicMs() - atMs < changeCountsMs).length,
     // Pods reach other boards again long before this board has restarted its services.
-    onSeen: () => void network.value?.greetPeers(),
+    onSeen: () => void networkService.read(running.services).greetPeers(),
   };
   const address = await nextAddress(ownAddresses, systemClock, question, AbortSignal.any([signal, refused.signal]));
   if (original.value !== undefined) await writeDurably(directory.copyMarkPath, `${original.value}\n`);
   if (signal.aborted) {
     log.info("stopping", { signal: signal.reason });
     await manager.stopping();
-    if (await manager.isSystemStopping()) await endPods(pods.value, manager, log);
+    if (await manager.isSystemStopping()) await endPods(podsService.read(running.services), manager, log);
   }
   const overdue = setTimeout(() => fail(new Error(`the board did not stop within ${stopMsMax} ms`)), stopMsMax);
   await running[Symbol.asyncDispose]();
@@ -170,10 +174,10 @@ async function runUntilChange(board: Board, run: Run): Promise<void> {
 }
 
 /** While everything else still runs, because hooks and last requests may need it. */
-async function endPods(agent: Agent | undefined, manager: ServiceManager, log: Logger): Promise<void> {
+async function endPods(pods: Pick<Agent, "shutDownPods">, manager: ServiceManager, log: Logger): Promise<void> {
   log.info("the board shuts down, ending its pods");
-  await agent
-    ?.shutDownPods((graceMsMax) => manager.extendStop(graceMsMax + stopMsMax))
+  await pods
+    .shutDownPods((graceMsMax) => manager.extendStop(graceMsMax + stopMsMax))
     .catch((error: unknown) =>
       log.warn("cannot end all pods, leaving them to the engine", { error: messageOf(error) }),
     );

@@ -8,12 +8,12 @@ import { type Clock, delay } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import { HealthTable } from "../../lib/parts/health-table.ts";
+import { startLoop, together } from "../../platform/board/board-part.ts";
 import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
 import { openRuntime } from "../../platform/docker/open-runtime.ts";
 import type { BoardIdentity } from "../../platform/host/board-identity.ts";
 import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { removeServers } from "../commands/reset.ts";
-import { startLoop, together } from "./board-part.ts";
 import { startHealthRecord } from "./parts/health-record.ts";
 import { stopPods } from "./stop-pods.ts";
 

@@ -1,4 +1,5 @@
 /** `bramble reset`: removes this board's pods, network and data. */
+
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { removeDeadLinks, removeIfEmpty, systemLogDirectory } from "../../agent/logs/log-links.ts";
@@ -7,6 +8,7 @@ import { label } from "../../agent/pod/observed-pod.ts";
 import { RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
 import { ingressDirectory } from "../../capabilities/ingress/linux/ingress-part.ts";
 import { removeIngressProxy } from "../../capabilities/ingress/linux/ingress-proxy.ts";
+import { removeUplinkTable } from "../../capabilities/monitoring/linux/uplink-counters.ts";
 import { removeNames } from "../../capabilities/names/linux/start-names.ts";
 import { programDirectory } from "../../capabilities/upgrades/linux/program-directory.ts";
 import type { ResetOptions } from "../../cli/cli-actions.ts";
@@ -18,6 +20,7 @@ import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
 import { openRuntime } from "../../platform/docker/open-runtime.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { removeNetwork } from "../../platform/host/network/start-network.ts";
+import { runCommand } from "../../platform/host/run-command.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
 import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
 import { boardCipher } from "../../platform/level/board-cipher.ts";
@@ -45,6 +48,7 @@ export async function resetBoard({ dataDir, keepsData = false, keepsPods = false
 export async function removeServers(dataDir: string, listenPort: number): Promise<void> {
   await removeIngressProxy(ingressDirectory);
   await removeNames();
+  await removeUplinkTable(runCommand);
   await removeNetwork({ dataDir, listenPort, clock: systemClock, log: silentLogger });
 }
 

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { UsageError } from "../../lib/errors.ts";
 import { HealthTable } from "../../lib/parts/health-table.ts";
 import type { Board } from "../../platform/board/board.ts";
+import { type RunningPart, startLoop, together } from "../../platform/board/board-part.ts";
 import type { BoardIdentity } from "../../platform/host/board-identity.ts";
 import { bramble } from "../../platform/host/release.ts";
-import { type RunningPart, startLoop, together } from "../board/board-part.ts";
 import { certificatesPart } from "../board/parts/certificates.ts";
 import { startClock } from "../board/parts/clock.ts";
 import { startHardware } from "../board/parts/hardware.ts";
@@ -44,7 +44,7 @@ function notAVoterAnyMore({ node, fleet }: BoardIdentity): UsageError {
 function startParts(board: Board, membership: VoterMembership): RunningPart {
   const { clock, log } = board.environment;
   const health = new HealthTable(clock);
-  const context = { board, membership, health, clock, log };
+  const context = { board, health, clock, log };
   const voters = () => membership.members.map(({ address }) => address);
   const record = startLoop(recordPart(membership, health), context);
   health.onChange(() => record.wake());
@@ -52,7 +52,7 @@ function startParts(board: Board, membership: VoterMembership): RunningPart {
     health,
     record,
     startLoop(certificatesPart({ board, membership, voters }), context),
-    startClock(context),
+    startClock(context, membership),
     startHardware(context),
   );
 }

@@ -1,9 +1,10 @@
 /** Carries out a voter's job for a backup on this board (`protocol/backup-jobs.ts`). Loaded with the first one. */
 
-import type { BoardPartContext } from "../../../daemon/board/board-part.ts";
+import type { ClaimUse } from "../../../agent/agent-services.ts";
 import { unreachable } from "../../../lib/assert.ts";
 import { withDiskRemedy } from "../../../lib/disk-faults.ts";
 import { gatewayOf } from "../../../network/render/links.ts";
+import type { BoardPartContext } from "../../../platform/board/board-part.ts";
 import { readLargeFile } from "../../../platform/host/large-files.ts";
 import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
 import type { BoardStream } from "../../../protocol/board-stream.ts";
@@ -38,12 +39,19 @@ export interface BackupBoard extends BackupVolumes {
 type JobStream = Pick<BoardStream, "read" | "write" | "finish">;
 export type BackupJobServer = (stream: JobStream, signal: AbortSignal) => Promise<void>;
 
-export async function openBackupJobs(context: BoardPartContext): Promise<BackupJobServer> {
-  const { node, board, directories, desired, found } = context;
+type Context = BoardPartContext<{
+  readonly directories: BackupVolumes["directories"];
+  readonly claimUse: () => ClaimUse | undefined;
+}>;
+
+export async function openBackupJobs(context: Context): Promise<BackupJobServer> {
+  const { node, board, desired } = context;
+  const { directories, claimUse } = context.services;
   const view = () => desired.slice.value.view;
   const pods = () => {
-    if (found.pods.value === undefined) throw new BackupError("BoardAway", `board ${node} is starting: wait for it`);
-    return found.pods.value;
+    const use = claimUse();
+    if (use === undefined) throw new BackupError("BoardAway", `board ${node} is starting: wait for it`);
+    return use;
   };
   const id = `${node}-${certificateSha256(board.credentials.current.caPem).slice(0, 8)}`;
   const self: BackupBoard = {

@@ -1,6 +1,9 @@
 /** The interfaces through which a board moves images: registries, other boards, and its engine. */
+
 import { type Credentials, FetchError, type FetchedImage, type FetchFailure } from "../../../agent/ports/images.ts";
+import { defineService } from "../../../lib/parts/part-service.ts";
 import type { ImageBuild } from "../contract/image-build.ts";
+import type { UploadLink } from "./upload/upload-link.ts";
 
 /** A layer, a configuration, a manifest or an index, named by its content. */
 export interface Blob {
@@ -122,3 +125,11 @@ export interface ImageRequest {
 
 /** Throws `FetchError`, or the error of a disk or of the engine. */
 export type FetchImage = (request: ImageRequest, signal: AbortSignal) => Promise<FetchedImage>;
+
+/** The work with images that the agent asks for. */
+export const imageService = defineService<{
+  readonly fetch: FetchImage;
+  readonly receive: (link: UploadLink, signal: AbortSignal) => Promise<void>;
+  /** Called when the disk is filling up. */
+  readonly dropCache: () => Promise<void>;
+}>("images");

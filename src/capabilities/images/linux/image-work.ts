@@ -1,12 +1,14 @@
-/** Connects the room `images` to this board's slice, engine, mesh and registries. */
+/** Connects the work with images to this board's slice, engine, mesh and registries. */
+
 import { networkInterfaces } from "node:os";
 import { dirname } from "node:path";
 import { z } from "zod";
+import type { MakeSpace, Traffic } from "../../../agent/agent-services.ts";
 import type { BoardSlice } from "../../../agent/desired-state.ts";
 import { isEngineAway } from "../../../agent/engine/engine-away.ts";
 import { shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
-import type { BoardPartContext } from "../../../daemon/board/board-part.ts";
 import { messageOf } from "../../../lib/errors.ts";
+import type { Feed } from "../../../lib/feed.ts";
 import { includesAddress, parsePrefix } from "../../../lib/ipv4.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { memoize } from "../../../lib/memoize.ts";
@@ -14,6 +16,7 @@ import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { gatewayOf } from "../../../network/render/links.ts";
+import type { BoardPartContext } from "../../../platform/board/board-part.ts";
 import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
 import { bufferCollector } from "../../../platform/host/heap-tuning.ts";
 import { lanLinks } from "../../../platform/host/network/own-address.ts";
@@ -44,8 +47,10 @@ const failure: Fault = {
   condition: "Degraded",
 };
 
+type Context = BoardPartContext<{ readonly traffic: Feed<Traffic>; readonly makeSpace: MakeSpace | undefined }>;
+
 export class ImageWork {
-  readonly #context: BoardPartContext;
+  readonly #context: Context;
   readonly #images: BoardImages;
   readonly #view: () => SliceFacts;
   readonly #loop: PartLoop;
@@ -55,7 +60,7 @@ export class ImageWork {
   #isEmpty = false;
   #isDiskShort = false;
 
-  private constructor(context: BoardPartContext, images: BoardImages, view: () => SliceFacts) {
+  private constructor(context: Context, images: BoardImages, view: () => SliceFacts) {
     const reconcile = () => this.#reconcile();
     this.#context = context;
     this.#images = images;
@@ -63,8 +68,8 @@ export class ImageWork {
     this.#loop = new PartLoop({ name: "images", failure, isReportedElsewhere: isEngineAway, reconcile }, context);
   }
 
-  static async start(context: BoardPartContext, directory: string): Promise<ImageWork> {
-    const { node, desired, found, facts, clock } = context;
+  static async start(context: Context, directory: string): Promise<ImageWork> {
+    const { node, desired, services, facts, clock } = context;
     const socketPath = engineSocketPath(process.env);
     const factsOf = memoize((slice: BoardSlice) => readSlice(slice, context));
     const view = () => factsOf(desired.slice.value);
@@ -77,13 +82,13 @@ export class ImageWork {
       architecture: facts.arch,
       log: context.log.with({ room: "images" }),
       engine: await openImageStore(socketPath),
-      emptyTrash: async (bytes) => void (await context.directories.makeSpace(dirname(directory), bytes)),
+      emptyTrash: async (bytes) => void (await services.makeSpace?.(dirname(directory), bytes)),
       neighbours: meshNeighbours(() => work.#server?.address),
       openRepository: async (reference, credentials) =>
         registryRepository(reference, credentials, view().settings, await readEngineNetwork(socketPath)),
       onMoved(bytes, kind) {
         freeBuffers(bytes);
-        if (kind !== "site" && kind !== "disk") found.traffic.send({ kind, bytes });
+        if (kind !== "site" && kind !== "disk") services.traffic.send({ kind, bytes });
       },
       onChange: () => work.#loop.wake(),
     });
@@ -192,7 +197,7 @@ const boardSchema = z.object({
 
 type SliceFacts = ReturnType<typeof readSlice>;
 
-function readSlice({ objects, view }: BoardSlice, { node, board }: BoardPartContext) {
+function readSlice({ objects, view }: BoardSlice, { node, board }: Context) {
   const own = view.node(node);
   const { labels, annotations } = own?.metadata ?? {};
   const lans = lanLinks(networkInterfaces());

@@ -1,7 +1,9 @@
 /** Serves Ingresses on a board: connects what the board is told of them to its proxy, and reports how that goes. */
+import { podsService } from "../../../agent/agent-services.ts";
 import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
-import type { BoardPartContext, RunningPart } from "../../../daemon/board/board-part.ts";
+import type { BoardPartContext, RunningPart } from "../../../platform/board/board-part.ts";
+import { definePart } from "../../../platform/board/board-part.ts";
 import { IngressView } from "../board/ingress-view.ts";
 import { ingressPortsAnnotation } from "../contract/ingress-class.ts";
 import { certificateSecrets, nameOf } from "../contract/ingress-routes.ts";
@@ -10,7 +12,9 @@ import { IngressProxy, type ProxyProblem, type ProxyState } from "./ingress-prox
 /** In memory, since private keys are there. */
 export const ingressDirectory = "/run/bramble/ingress";
 
-export async function startIngress(context: BoardPartContext): Promise<RunningPart> {
+export const ingressPart = definePart({ name: "ingress", startsBefore: [podsService], start: startIngress });
+
+async function startIngress(context: BoardPartContext): Promise<RunningPart> {
   const { board, desired, reporter } = context;
   const { node, address, serviceCidr } = board.identity;
   const view = new IngressView({ node, address });

@@ -1,12 +1,14 @@
 /** Counts the bytes that cross the board's uplink, for `bramble uplink`. A board without a default route starts no process for it. */
+
 import { readFile } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
-import { type BoardPartContext, type RunningPart, startLoop } from "../../../daemon/board/board-part.ts";
+import { trafficFeed } from "../../../agent/agent-services.ts";
 import { pulseMs, untilNext } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { formatPrefix } from "../../../lib/ipv4.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
+import { type ContextFor, definePart, startLoop } from "../../../platform/board/board-part.ts";
 import { kernelText } from "../../../platform/host/measurements/kernel-text.ts";
 import { defaultLink } from "../../../platform/host/network/default-link.ts";
 import { lanLinks } from "../../../platform/host/network/own-address.ts";
@@ -22,6 +24,7 @@ import {
   totalOf,
   withBytes,
 } from "../board/uplink/plan.ts";
+import { uplinkService } from "../contract/uplink-service.ts";
 import { renderUplinkTable, takeUplinkCounts } from "./uplink-counters.ts";
 
 /** The route may come a while after the start, and is looked at more often than the counters. */
@@ -37,8 +40,13 @@ const notSaved: Fault = {
   condition: "Degraded",
 };
 
-export async function startUplink(context: BoardPartContext): Promise<RunningPart> {
-  const { board, clock, found } = context;
+const needs = { traffic: trafficFeed };
+type Context = ContextFor<typeof needs>;
+
+export const uplinkPart = definePart({ name: "uplink", needs, gives: { uplink: uplinkService }, start: startUplink });
+
+async function startUplink(context: Context) {
+  const { board, clock, services } = context;
   const path = join(board.directory.path, "uplink.json");
   const isOwnHome = board.identity.voterId !== undefined && board.identity.sharedBroker === undefined;
   let use = withBytes(await readUse(path), noBytes, clock.nowMs());
@@ -80,19 +88,19 @@ export async function startUplink(context: BoardPartContext): Promise<RunningPar
   };
   const loop = startLoop({ name: "uplink", failure: notSaved, reconcile }, context);
   const last = (): UplinkUse => ({ ...use, ...(problem !== undefined && { problem }) });
-  found.traffic.subscribe(({ kind, bytes }) => {
+  services.traffic.subscribe(({ kind, bytes }) => {
     payload[kind] += bytes;
   });
-  found.uplink.send({
-    last,
-    async current() {
-      dueAtMs = 0;
-      loop.wake();
-      await loop.whenIdle();
-      return last();
-    },
-  });
   return {
+    uplink: {
+      last,
+      async current() {
+        dueAtMs = 0;
+        loop.wake();
+        await loop.whenIdle();
+        return last();
+      },
+    },
     async stop() {
       await loop.stop();
       // The kernel's counters go with a reboot.
@@ -112,7 +120,7 @@ async function readUse(path: string): Promise<UplinkUse> {
   }
 }
 
-function tableFor({ board: { identity } }: BoardPartContext): string | undefined {
+function tableFor({ board: { identity } }: Context): string | undefined {
   const link = defaultLink(kernelText("/proc/self/net/route"));
   if (link === undefined) return undefined;
   const { api, mqtt, telemetry, wireguard } = identity.ports;

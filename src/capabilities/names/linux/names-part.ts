@@ -1,12 +1,21 @@
 /** Name resolution on a board: its name server, the route to it, and the resolver settings of pods. */
+
+import { awaitsNamesFeed, nameResolutionFeed, podsService } from "../../../agent/agent-services.ts";
 import { readFleetNames } from "../../../api/rules/fleet-names.ts";
 import { fleetNamesMap } from "../../../api/services/cluster-dns.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
-import { type BoardPartContext, type RunningPart, startLoop, together } from "../../../daemon/board/board-part.ts";
-import { boardsOfSlice } from "../../../daemon/board/read-slice.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { sameJson } from "../../../lib/same-json.ts";
+import { dnsRouteFeed } from "../../../network/network-services.ts";
 import { gatewayOf } from "../../../network/render/links.ts";
+import {
+  type ContextFor,
+  definePart,
+  type RunningPart,
+  startLoop,
+  together,
+} from "../../../platform/board/board-part.ts";
+import { boardsOfSlice } from "../../../platform/board/read-slice.ts";
 import { type BoardResolvers, readBoardResolvers } from "../../../platform/host/network/board-resolvers.ts";
 import { otherHolder } from "../board/address-claim.ts";
 import { forwardersOf } from "../board/forwarders.ts";
@@ -25,8 +34,13 @@ interface NamesState {
   readonly holder: string | undefined;
 }
 
-export async function startBoardNames(context: BoardPartContext): Promise<RunningPart> {
-  const { node, board, desired, found, health } = context;
+const needs = { dnsRoute: dnsRouteFeed, nameResolution: nameResolutionFeed, awaitsNames: awaitsNamesFeed };
+type Context = ContextFor<typeof needs>;
+
+export const namesPart = definePart({ name: "names", needs, startsBefore: [podsService], start: startBoardNames });
+
+async function startBoardNames(context: Context): Promise<RunningPart> {
+  const { node, board, desired, services, health } = context;
   const { cidr, dnsAddress } = serviceRangeOf(board.identity.serviceCidr);
   let state: NamesState = {
     resolvers: readBoardResolvers(),
@@ -39,21 +53,22 @@ export async function startBoardNames(context: BoardPartContext): Promise<Runnin
   const change = (changes: Partial<NamesState>) => {
     const before = state;
     state = { ...state, ...changes };
-    if (!sameJson(state, before)) apply(state, dnsAddress, names, found);
+    if (!sameJson(state, before)) apply(state, dnsAddress, names, services);
   };
-  apply(state, dnsAddress, names, found);
+  services.awaitsNames.send(true);
+  apply(state, dnsAddress, names, services);
   const started = await startNames({
     ...context,
     prefixes: [board.identity.podCidr, cidr],
     address: dnsAddress,
     log: context.log.with({ room: "names" }),
     onServer(listener) {
-      found.dnsRoute.send({ address: dnsAddress, listener });
-      found.areNamesSettled.send(true);
+      services.dnsRoute.send({ address: dnsAddress, listener });
+      services.awaitsNames.send(false);
     },
     onTrust(isTrusted) {
       change({ isTrusted });
-      if (!isTrusted) found.areNamesSettled.send(true);
+      if (!isTrusted) services.awaitsNames.send(false);
     },
   });
   names = started;
@@ -76,19 +91,14 @@ export async function startBoardNames(context: BoardPartContext): Promise<Runnin
   return together(started, startLoop(resolvers, context));
 }
 
-function apply(
-  state: NamesState,
-  dnsAddress: string,
-  names: Names | undefined,
-  found: BoardPartContext["found"],
-): void {
+function apply(state: NamesState, dnsAddress: string, names: Names | undefined, services: Context["services"]): void {
   const { resolvers, podCidr, ownNames, isTrusted, holder } = state;
   const resolution = {
     clusterDns: isTrusted && holder === undefined ? dnsAddress : undefined,
     boardResolvConf: resolvers.forPods,
   };
-  if (!sameJson(resolution, found.nameResolution.value)) found.nameResolution.send(resolution);
-  if (holder !== undefined) found.areNamesSettled.send(true);
+  if (!sameJson(resolution, services.nameResolution.value)) services.nameResolution.send(resolution);
+  if (holder !== undefined) services.awaitsNames.send(false);
   if (podCidr === undefined || holder !== undefined) return;
   const { address } = gatewayOf(podCidr);
   const forwarders = forwardersOf(resolvers.own, [dnsAddress, address], new Map(resolvers.interfaces));

@@ -1,18 +1,25 @@
 /** Starts the board's work on upgrades and reboots once it has keys, as any board in a trial has, or an order. */
+
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { BoardPartContext, RunningPart } from "../../../daemon/board/board-part.ts";
+import { makeSpaceService } from "../../../agent/agent-services.ts";
+import { Lazy } from "../../../lib/lazy.ts";
+import { optional } from "../../../lib/parts/part-service.ts";
+import { definePart } from "../../../platform/board/board-part.ts";
 import { keptKeysFile } from "../../../platform/host/fleet-directory.ts";
+import { findBlobService } from "../../images/contract/blob-service.ts";
 
 const orderKinds = ["Upgrade", "ReleaseTrust", "Reboot"];
 
-export function startUpgrade(context: BoardPartContext): RunningPart {
-  const hasKeys = existsSync(join(context.board.directory.path, keptKeysFile));
-  let work: Promise<RunningPart> | undefined;
-  context.desired.slice.follow(({ objects }) => {
-    if (work !== undefined || !(hasKeys || objects.some(({ kind }) => orderKinds.includes(kind)))) return;
-    work = import("./upgrade-work.ts").then(({ startUpgradeWork }) => startUpgradeWork(context));
-    work.catch(context.onError);
-  });
-  return { stop: async () => (await work)?.stop() };
-}
+export const upgradePart = definePart({
+  name: "upgrade",
+  needs: { findBlob: optional(findBlobService), makeSpace: optional(makeSpaceService) },
+  start(context) {
+    const hasKeys = existsSync(join(context.board.directory.path, keptKeysFile));
+    const work = new Lazy(async () => (await import("./upgrade-work.ts")).startUpgradeWork(context));
+    context.desired.slice.follow(({ objects }) => {
+      if (hasKeys || objects.some(({ kind }) => orderKinds.includes(kind))) work.start(context.onError);
+    });
+    return work;
+  },
+});

@@ -1,14 +1,16 @@
-/** Connects the room `upgrade` to this board's slice, slots, blobs and health table. */
+/** Connects upgrades and reboots to this board's slice, slots, blobs and health table. */
 
 import { existsSync } from "node:fs";
 // biome-ignore lint/style/noRestrictedImports: removes only an unpacked release
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import type { MakeSpace } from "../../../agent/agent-services.ts";
 import { isPodReady } from "../../../api/kinds/pod-state.ts";
-import { type BoardPartContext, type RunningPart, startLoop } from "../../../daemon/board/board-part.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
+import { type BoardPartContext, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
 import { readDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
 import { runCommand } from "../../../platform/host/run-command.ts";
+import type { FindBlob } from "../../images/contract/blob-service.ts";
 import { dataPathsOf } from "../board/data-paths.ts";
 import { FollowedOrders } from "../board/followed-orders.ts";
 import type { BoardCondition } from "../board/trial.ts";
@@ -25,8 +27,10 @@ const failure: Fault = {
   condition: "Degraded",
 };
 
-export async function startUpgradeWork(context: BoardPartContext): Promise<RunningPart> {
-  const { board, desired, reporter, found, facts } = context;
+type Context = BoardPartContext<{ readonly findBlob: FindBlob | undefined; readonly makeSpace: MakeSpace | undefined }>;
+
+export async function startUpgradeWork(context: Context): Promise<RunningPart> {
+  const { board, desired, reporter, services, facts } = context;
   const dataDir = board.directory.path;
   const unpacked = join(dataDir, "unpacked-release");
   await rm(unpacked, { force: true }).catch(() => {});
@@ -46,10 +50,10 @@ export async function startUpgradeWork(context: BoardPartContext): Promise<Runni
     readKeys: () => readKeptKeys(dataDir),
     writeKeys: (list) => writeKeptKeys(dataDir, list),
     async freeBytes(needed) {
-      await context.directories.makeSpace(dataDir, needed);
+      await services.makeSpace?.(dataDir, needed);
       return (await readDiskSpace(dataDir)).freeBytes;
     },
-    findBlob: async (digest) => found.images.value?.findBlob(digest),
+    findBlob: async (digest) => services.findBlob?.(digest),
     unpack: (path, size, signal) => unpackBlob(path, unpacked, size, signal),
     isRebootRequired: () => existsSync("/run/reboot-required"),
     reboot,
@@ -63,10 +67,10 @@ export async function startUpgradeWork(context: BoardPartContext): Promise<Runni
   return loop;
 }
 
-function conditionOf({ desired, membership, health, reporter }: BoardPartContext): BoardCondition {
+function conditionOf({ desired, lacksLeader, health, reporter }: BoardPartContext): BoardCondition {
   const { rows } = health;
   return {
-    reachesFleet: desired.isInStep.value && !membership.lacksLeader,
+    reachesFleet: desired.isInStep.value && !lacksLeader(),
     hasEngine: reporter.node.reported !== undefined && !rows.some(({ condition }) => condition === "Ready"),
     faults: rows,
     pods: Array.from(desired.slice.value.view.pods, ([uid, pod]) => ({

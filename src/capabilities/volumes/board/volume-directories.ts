@@ -2,6 +2,7 @@
  * The one way to create, replace and give up the directory of a volume. A directory is created once, each change of it is
  * durable, and none is removed: it goes to the trash (`docs/design/trash.md`).
  */
+
 import { rename, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { DiskSpace } from "../../../agent/ports/machine.ts";
@@ -22,6 +23,7 @@ import { assert } from "../../../lib/assert.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { Feed } from "../../../lib/feed.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
+import { defineService } from "../../../lib/parts/part-service.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { defaultTrashMs, trashMsOf } from "../contract/trash-time.ts";
 import { wasCreated } from "../contract/volume-creation.ts";
@@ -49,6 +51,8 @@ export type DirectoryChange =
 
 /** `ordered`: the volume is about to get other data. `new`: it has never had a directory. */
 export type DirectoryState = "present" | "new" | "missing" | "ordered";
+
+export const directoriesService = defineService<VolumeDirectories>("volume directories");
 
 export class VolumeDirectories {
   readonly volumesDirectory: string;

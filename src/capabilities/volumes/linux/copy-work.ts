@@ -1,16 +1,19 @@
 /** Connects the room `copies` to this board's slice, pods, disks and mesh. */
+
 import { join } from "node:path";
+import type { ClaimUse, Traffic } from "../../../agent/agent-services.ts";
 import { ownDirectory } from "../../../agent/volumes/own-directory.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
-import type { BoardPartContext } from "../../../daemon/board/board-part.ts";
-import { assert } from "../../../lib/assert.ts";
+import type { Feed } from "../../../lib/feed.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { gatewayOf } from "../../../network/render/links.ts";
+import type { BoardPartContext } from "../../../platform/board/board-part.ts";
 import type { BoardTelemetry } from "../../../protocol/telemetry/carriers.ts";
 import { BoardCopies } from "../board/copies/board-copies.ts";
 import type { PlannedVolume } from "../board/copies/ports.ts";
 import type { CopyLink } from "../board/transfer/ports.ts";
+import type { VolumeDirectories } from "../board/volume-directories.ts";
 import { copyPlanOf, hasUnreadablePlan } from "../contract/copy-plan.ts";
 import { copyReportsOf, copyReportsText } from "../contract/copy-report.ts";
 import { copyReportsAnnotation, promoteDamagedAnnotation, verifyAnnotation } from "../contract/volume-names.ts";
@@ -30,8 +33,14 @@ const failure: Fault = {
   condition: "Degraded",
 };
 
+type Context = BoardPartContext<{
+  readonly directories: VolumeDirectories;
+  readonly claimUse: ClaimUse;
+  readonly traffic: Feed<Traffic>;
+}>;
+
 export class CopyWork {
-  readonly #context: BoardPartContext;
+  readonly #context: Context;
   readonly #recordsDirectory: string;
   readonly #volumesDirectory: string;
   readonly #loop: PartLoop;
@@ -42,7 +51,7 @@ export class CopyWork {
   /** The times of the copies in the last message, and when that was sent. */
   #told: { readonly times: string; readonly atMs: number } | undefined;
 
-  constructor(context: BoardPartContext, recordsDirectory: string) {
+  constructor(context: Context, recordsDirectory: string) {
     const { board, desired } = context;
     this.#context = context;
     this.#recordsDirectory = recordsDirectory;
@@ -91,20 +100,19 @@ export class CopyWork {
   }
 
   #open(): Promise<BoardCopies> {
-    const { node, board, clock, log, desired, found } = this.#context;
-    const agent = found.pods.value;
+    const { node, board, clock, log, desired, services } = this.#context;
+    const { directories, claimUse } = services;
     const own = desired.slice.value.view.node(node);
-    assert(agent !== undefined, "the pods start before the copies");
     return BoardCopies.open({
       node,
       clock,
       log: log.with({ room: "copies" }),
-      holdStill: agent.holdStill,
-      isUsed: agent.isVolumeUsed,
+      holdStill: claimUse.holdStill,
+      isUsed: claimUse.isVolumeUsed,
       copier: new BlockCopier(clock, join(board.directory.path, "copy-scratch"), (path, bytes) =>
-        this.#context.directories.makeSpace(path, bytes),
+        directories.makeSpace(path, bytes),
       ),
-      files: copyFiles({ recordsDirectory: this.#recordsDirectory, directories: this.#context.directories }),
+      files: copyFiles({ recordsDirectory: this.#recordsDirectory, directories }),
       dial: (keeper, signal) => this.#dial(keeper, signal),
       warn: (volume, reason, message) => this.#warn(volume, reason, message),
       reports: own === undefined ? new Map() : copyReportsOf(own),
@@ -162,7 +170,7 @@ export class CopyWork {
 
   /** After each pass, and now and then. Returns the time until the next message. */
   #tellAges({ ages }: BoardCopies): number | undefined {
-    const { link, clock, board, found } = this.#context;
+    const { link, clock, board, services } = this.#context;
     if (ages.length === 0) return undefined;
     const everyMs = board.telemetry.metered ? agesEveryMs.metered : agesEveryMs.usual;
     const times = ages.map(({ volume, time }) => `${volume} ${time}`).join();
@@ -170,7 +178,7 @@ export class CopyWork {
     if (leftMs > 0) return leftMs;
     this.#told = { times, atMs: clock.monotonicMs() };
     const payload = Buffer.from(JSON.stringify({ copies: [...ages] } satisfies BoardTelemetry));
-    found.traffic.send({ kind: "telemetry", bytes: payload.length });
+    services.traffic.send({ kind: "telemetry", bytes: payload.length });
     link.sendTelemetry(payload);
     return everyMs;
   }

@@ -1,13 +1,21 @@
 /** Connects the care of the volumes' directories to this board's slice, Node and events. */
+
+import type { ClaimUse } from "../../../agent/agent-services.ts";
 import { BoardVolumes, type WantedVolumes } from "../../../agent/volumes/board-volumes.ts";
 import { discardAnnotation, volumeDisksAnnotation } from "../../../api/volume-names.ts";
-import type { BoardPartContext, RunningPart } from "../../../daemon/board/board-part.ts";
-import type { DirectoryChange } from "../board/volume-directories.ts";
+import type { BoardPartContext, RunningPart } from "../../../platform/board/board-part.ts";
+import type { DirectoryChange, VolumeDirectories } from "../board/volume-directories.ts";
 import { volumeReportAnnotation } from "../contract/volume-names.ts";
 import { directoryTitle, trashReasonText, volumeReportOf, volumeReportText } from "../contract/volume-report.ts";
 
-export function startVolumeWork(context: BoardPartContext): RunningPart {
-  const { node, directories, desired, reporter, found } = context;
+type Context = BoardPartContext<{
+  readonly directories: VolumeDirectories;
+  readonly claimUse: () => ClaimUse | undefined;
+}>;
+
+export function startVolumeWork(context: Context): RunningPart {
+  const { node, desired, reporter } = context;
+  const { directories, claimUse } = context.services;
   const ownNode = () => desired.slice.value.view.node(node);
   const wanted = (): WantedVolumes => ({
     volumes: desired.slice.value.view.persistentVolumes,
@@ -19,9 +27,10 @@ export function startVolumeWork(context: BoardPartContext): RunningPart {
   let hasReported = false;
   const volumes = new BoardVolumes({
     ...context,
+    directories,
     wanted,
     knownStrays: (registered && volumeReportOf(registered))?.strays ?? [],
-    isUsed: (volume) => found.pods.value?.isVolumeUsed(volume) ?? true,
+    isUsed: (volume) => claimUse()?.isVolumeUsed(volume) ?? true,
     onReport(report) {
       const text = volumeReportText(report);
       // A board that has never had anything to report needs no annotation that says so.

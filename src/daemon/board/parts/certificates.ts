@@ -3,13 +3,15 @@
  * on under it: a voter signs its own, with the CA's key that it holds, so that a fleet that lay in a drawer for years needs
  * nobody; other boards ask a voter.
  */
+
 import { X509Certificate } from "node:crypto";
 import { messageOf, OperationalError } from "../../../lib/errors.ts";
 import { type Fault, FaultError } from "../../../lib/parts/fault.ts";
 import type { Part } from "../../../lib/parts/part-loop.ts";
+import { definePart, startLoop } from "../../../platform/board/board-part.ts";
 import { isCertificateOf } from "../../../platform/pki/board-key.ts";
 import { renewalDueMs } from "../../../platform/pki/renewal.ts";
-import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
+import { membershipService, votersFeed, votersOnLanFeed } from "../board-services.ts";
 import type { CertificateOptions } from "../renew-certificate.ts";
 
 /** The clock may be set by years at any moment, which no timer notices. */
@@ -27,13 +29,17 @@ const notRenewed: Fault = {
   condition: "Degraded",
 };
 
-export function startCertificates(context: BoardPartContext): RunningPart {
-  const { board, membership, found, isConnected } = context;
-  const voters = () => [...found.voters.value, ...found.votersOnLan.value];
-  const loop = startLoop(certificatesPart({ board, membership, voters }), context);
-  isConnected.subscribe((connected) => connected && loop.wake());
-  return loop;
-}
+export const boardCertificatesPart = definePart({
+  name: "certificates",
+  needs: { membership: membershipService, known: votersFeed, onLan: votersOnLanFeed },
+  start(context) {
+    const { membership, known, onLan } = context.services;
+    const voters = () => [...known.value, ...onLan.value];
+    const loop = startLoop(certificatesPart({ board: context.board, membership, voters }), context);
+    context.isConnected.subscribe((connected) => connected && loop.wake());
+    return loop;
+  },
+});
 
 export function certificatesPart(options: CertificateOptions): Part {
   const { credentials, environment } = options.board;

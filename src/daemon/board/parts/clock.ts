@@ -1,13 +1,16 @@
 /** Finds out whether this board's clock is reliable, and saves the latest certain time for the next start. */
+
 import { X509Certificate } from "node:crypto";
 import type { HostRoot } from "../../../doctor/ports.ts";
 import type { FleetClock } from "../../../lib/fleet-clock.ts";
 import type { Part, PartContext } from "../../../lib/parts/part-loop.ts";
+import { type BoardPartContext, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
 import { isClockKept } from "../../../platform/host/doctor/clock-keeper.ts";
 import { directoryRoot } from "../../../platform/host/doctor/directory-root.ts";
 import type { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
 import { boardDays, clockFloorMs } from "../../../platform/pki/validity.ts";
-import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
+import type { VoterMembership } from "../../voter/voter-membership.ts";
+import { membershipService } from "../board-services.ts";
 
 const dayMs = 24 * 60 * 60 * 1000;
 /** A time server may become reachable at any moment. */
@@ -31,12 +34,18 @@ export interface TimeOptions {
   readonly ask: () => Promise<number | undefined>;
 }
 
-export function startClock(context: PartContext & Pick<BoardPartContext, "board" | "membership">): RunningPart {
+export const boardClockPart = definePart({
+  name: "clock",
+  needs: { membership: membershipService },
+  start: (context) => startClock(context, context.services.membership),
+});
+
+export function startClock(
+  context: PartContext & Pick<BoardPartContext, "board">,
+  membership: VoterMembership,
+): RunningPart {
   const { time: clock, directory } = context.board;
-  return startLoop(
-    clockPart({ clock, root: directoryRoot("/"), directory, ask: () => context.membership.askTime() }),
-    context,
-  );
+  return startLoop(clockPart({ clock, root: directoryRoot("/"), directory, ask: () => membership.askTime() }), context);
 }
 
 export function clockPart({ clock, root, directory, ask }: TimeOptions): Part {

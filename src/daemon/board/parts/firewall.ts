@@ -1,26 +1,33 @@
 /** Names a firewall on the board that drops Bramble's packets, with the command that opens it. It changes no firewall. */
+
 import { firewallFaults } from "../../../doctor/checks/firewall.ts";
 import type { FilterTable } from "../../../doctor/packet-filter.ts";
 import { pulseMs, untilNext } from "../../../lib/clock.ts";
 import { fnv1a } from "../../../lib/fnv.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
+import { rulesChangedFeed, unreachableFeed } from "../../../network/network-services.ts";
+import { type ContextFor, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
 import { readFirewall } from "../../../platform/host/doctor/firewall-facts.ts";
 import { kernelText } from "../../../platform/host/measurements/kernel-text.ts";
 import { defaultLink } from "../../../platform/host/network/default-link.ts";
 import { runCommand } from "../../../platform/host/run-command.ts";
-import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
 
 const checkMs = 15 * pulseMs;
 /** A firewall that is being reloaded is whole again by then. */
 const confirmMs = 3_000;
 
-export function startFirewall(context: BoardPartContext): RunningPart {
-  const { found, clock } = context;
+const needs = { rulesChanged: rulesChangedFeed, unreachable: unreachableFeed };
+type Context = ContextFor<typeof needs>;
+
+export const firewallPart = definePart({ name: "firewall", needs, start: startFirewall });
+
+function startFirewall(context: Context): RunningPart {
+  const { services, clock } = context;
   let known: { readonly digest: number; readonly tables: readonly FilterTable[] } | undefined;
   let wasBlocked = false;
   const reconcile = async () => {
     const digest = fnv1a(await listRules());
-    if (known !== undefined && digest !== known.digest) found.rulesChanged.send();
+    if (known !== undefined && digest !== known.digest) services.rulesChanged.send();
     if (digest !== known?.digest) known = { digest, tables: await readFirewall({ run: runCommand }) };
     const faults = judge(context, known.tables);
     const isNew = faults.length > 0 && !wasBlocked;
@@ -35,7 +42,7 @@ export function startFirewall(context: BoardPartContext): RunningPart {
     condition: "Degraded",
   };
   const loop = startLoop({ name: "firewall", failure, reconcile }, context);
-  found.unreachable.subscribe((nodes) => nodes.size > 0 && loop.wake());
+  services.unreachable.subscribe((nodes) => nodes.size > 0 && loop.wake());
   return loop;
 }
 
@@ -46,12 +53,13 @@ async function listRules(): Promise<string> {
   return hasLegacyTables ? ofNft + (await runCommand(["iptables", "-w", "-S"]).catch(() => "")) : ofNft;
 }
 
-function judge({ node, board, desired, found }: BoardPartContext, firewall: readonly FilterTable[]): readonly Fault[] {
+function judge({ node, board, desired, services }: Context, firewall: readonly FilterTable[]): readonly Fault[] {
   const { ports, podCidr, voterId } = board.identity;
   const hasPeers = desired.slice.value.objects.some(({ kind, metadata }) => kind === "Node" && metadata.name !== node);
   const isVoter = voterId !== undefined;
   const lanLinks = [defaultLink(kernelText("/proc/self/net/route")) ?? "eth0"];
   // Other boards only connect outwards, which a firewall allows: their closed port matters once a path is missing.
-  const needsPorts = isVoter && board.identity.sharedBroker === undefined ? hasPeers : found.unreachable.value.size > 0;
+  const needsPorts =
+    isVoter && board.identity.sharedBroker === undefined ? hasPeers : services.unreachable.value.size > 0;
   return firewallFaults(firewall, { ports, podCidr, isVoter, lanLinks, webPorts: [] }, { hasPeers, needsPorts });
 }

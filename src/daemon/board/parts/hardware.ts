@@ -1,15 +1,18 @@
 /** Heat, supply voltage, and a disk that is full, worn or read-only. */
+
 import { accessSync, constants } from "node:fs";
 import { pulseMs, untilNext } from "../../../lib/clock.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { hardwareFaults } from "../../../lib/parts/hardware-faults.ts";
 import type { PartContext } from "../../../lib/parts/part-loop.ts";
+import { type BoardPartContext, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
 import { boardGauge } from "../../../platform/host/measurements/board-gauge.ts";
-import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
 
 const checkMs = 9 * pulseMs;
 /** A weak supply shows only in moments of load. */
 const lowVoltageLastsMs = 300_000;
+
+export const hardwarePart = definePart({ name: "hardware", start: startHardware });
 
 export function startHardware(context: PartContext & Pick<BoardPartContext, "board">): RunningPart {
   const { board, clock } = context;

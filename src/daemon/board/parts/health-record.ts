@@ -1,6 +1,8 @@
 /** Keeps a copy of the health table in memory below /run, for `bramble status` and the doctor. It needs no voter. */
+import { type BoardPartContext, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
 import { writeHealthRecord } from "../../../platform/host/health-record.ts";
-import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
+
+export const healthRecordPart = definePart({ name: "health-record", start: startHealthRecord });
 
 export function startHealthRecord(context: Pick<BoardPartContext, "node" | "health" | "clock" | "log">): RunningPart {
   const { node, health } = context;

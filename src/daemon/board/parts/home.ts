@@ -1,34 +1,45 @@
 /** How a board finds its home voter: at the addresses that it knows, or by a search on the LAN. */
+import { podsService } from "../../../agent/agent-services.ts";
+import type { RunningPart } from "../../../platform/board/board-part.ts";
+import { type ContextFor, definePart } from "../../../platform/board/board-part.ts";
+import { ownVoterOf, votersOfSlice } from "../../../platform/board/read-slice.ts";
 import { isInvited } from "../../voter/voter-invitations.ts";
-import type { BoardPartContext, RunningPart } from "../board-part.ts";
+import { membershipService, votersFeed, votersOnLanFeed } from "../board-services.ts";
 import { seekOnLan } from "../lan-discovery.ts";
-import { ownVoterOf, votersOfSlice } from "../read-slice.ts";
 
-/** Lets the link connect. Messages may arrive at once. */
-export function startHome({ node, board, desired, link, membership, found }: BoardPartContext): RunningPart {
+const needs = { membership: membershipService, voters: votersFeed, votersOnLan: votersOnLanFeed };
+type Context = ContextFor<typeof needs>;
+
+/** Connects the link. Messages may arrive at once, so it needs the pods, which start last of the parts that read them. */
+export const homePart = definePart({ name: "home", needs: { ...needs, pods: podsService }, start: startHome });
+
+export const lanSearchPart = definePart({ name: "lan-search", needs, start: startLanSearch });
+
+function startHome({ node, board, desired, link, services }: Context): RunningPart {
   const own = ownVoterOf(board.identity);
   let known = board.identity.voters;
   const connect = () => {
     // After a change of this voter's address, the slice still has the old one.
     const voters = own === undefined || known.includes(own) ? known : [own, ...known];
-    link.setVoters(voters, found.votersOnLan.value);
-    found.voters.send(voters);
+    link.setVoters(voters, services.votersOnLan.value);
+    services.voters.send(voters);
   };
   desired.slice.follow(({ objects }) => {
     // There are none before the first connection.
     const voters = votersOfSlice(objects).map(({ address }) => address);
     if (voters.length > 0) known = voters;
     connect();
-    if (isInvited(objects, node)) membership.invite(found.voters.value);
+    if (isInvited(objects, node)) services.membership.invite(services.voters.value);
   });
-  found.votersOnLan.subscribe(connect);
+  services.votersOnLan.subscribe(connect);
   return { stop: () => link.close() };
 }
 
-export function startLanSearch({ board, membership, found, isConnected }: BoardPartContext): RunningPart {
+function startLanSearch({ board, isConnected, services }: Context): RunningPart {
+  const { membership, votersOnLan } = services;
   const stopping = new AbortController();
   const onFound = (brokers: readonly string[]) => {
-    found.votersOnLan.send(brokers);
+    votersOnLan.send(brokers);
     membership.setFound(brokers);
   };
   const seeking = seekOnLan(

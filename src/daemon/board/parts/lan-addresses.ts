@@ -1,5 +1,7 @@
 /** Lets this board answer for Services' addresses on its LANs, as soon as there is one. */
+
 import { networkInterfaces } from "node:os";
+import { podsService } from "../../../agent/agent-services.ts";
 import { lacksNetwork } from "../../../api/rules/scheduling/board-taints.ts";
 import type { BoardService, BoardServiceChange } from "../../../api/services/board-service.ts";
 import { messageOf } from "../../../lib/errors.ts";
@@ -8,11 +10,12 @@ import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { AddressHolder } from "../../../network/lan-addresses/address-holder.ts";
 import { type LanAddress, planLanAddresses } from "../../../network/lan-addresses/plan.ts";
 import type { Advertisements, Answerer } from "../../../network/lan-addresses/ports.ts";
+import type { BoardPartContext } from "../../../platform/board/board-part.ts";
+import { definePart } from "../../../platform/board/board-part.ts";
+import { boardsOfSlice } from "../../../platform/board/read-slice.ts";
 import { createLanAnswers } from "../../../platform/host/network/lan-answers.ts";
 import { lanLinks } from "../../../platform/host/network/own-address.ts";
 import { openAdvertisements } from "../../../platform/lan/advertisement-socket.ts";
-import type { BoardPartContext, RunningPart } from "../board-part.ts";
-import { boardsOfSlice } from "../read-slice.ts";
 
 /** Also notices a changed interface. */
 const checkEveryMs = 10_000;
@@ -26,9 +29,11 @@ const notAnswered: Fault = {
   condition: "Degraded",
 };
 
-export function startLanAddresses(context: BoardPartContext): RunningPart {
-  return new LanAddresses(context);
-}
+export const lanAddressesPart = definePart({
+  name: "lan-addresses",
+  startsBefore: [podsService],
+  start: (context) => new LanAddresses(context),
+});
 
 class LanAddresses {
   readonly #context: BoardPartContext;

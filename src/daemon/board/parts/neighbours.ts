@@ -2,8 +2,10 @@
  * Watches the paths to other boards: Services skip the endpoints of those that are unreachable, a tunnel that carries nothing
  * is reported, and a path that loses large packets gets smaller ones.
  */
+
 import { hostOf } from "../../../lib/endpoint.ts";
 import { messageOf } from "../../../lib/errors.ts";
+import type { Latest } from "../../../lib/feed.ts";
 import { isPrivate } from "../../../lib/ipv4.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import type { Part } from "../../../lib/parts/part-loop.ts";
@@ -15,11 +17,11 @@ import { judgeTunnel, type TunnelSight } from "../../../network/reachability/jud
 import { pathMtuPart } from "../../../network/reachability/path-mtu-part.ts";
 import { peersPart } from "../../../network/reachability/watch-peers.ts";
 import { gatewayOf } from "../../../network/render/links.ts";
+import { type BoardPartContext, type RunningPart, startLoop, together } from "../../../platform/board/board-part.ts";
+import { type SliceVoter, votersOfSlice } from "../../../platform/board/read-slice.ts";
 import { isReachable } from "../../../platform/host/network/is-reachable.ts";
 import { carriesPacket } from "../../../platform/host/network/network-probes.ts";
 import { packetsSent } from "../../../platform/host/network/packets-sent.ts";
-import { type BoardPartContext, type RunningPart, startLoop, together } from "../board-part.ts";
-import { type SliceVoter, votersOfSlice } from "../read-slice.ts";
 
 const checkMs = 10_000;
 /** Longer than a metered board needs to notice that its connection to the fleet is lost, too. */
@@ -27,16 +29,14 @@ const meteredCheckMs = 120_000;
 /** Of the boards that are no voters, so many are asked whether the tunnel works at all. */
 const sampleSize = 3;
 
+type Context = BoardPartContext<{ readonly unreachable: Latest<ReadonlySet<string>> }>;
+
 /** The tunnel's counters as they were read last, by node. */
 type Counters = Map<string, NodeTraffic>;
 
 /** `keepaliveSeconds`: the tunnel's own keep-alive tries as often to reach a board that is away. */
-export function startNeighbours(
-  context: BoardPartContext,
-  network: BoardNetwork,
-  keepaliveSeconds: number,
-): RunningPart {
-  const { found, isConnected, clock, log } = context;
+export function startNeighbours(context: Context, network: BoardNetwork, keepaliveSeconds: number): RunningPart {
+  const { services, isConnected, clock, log } = context;
   const counters: Counters = new Map();
   const peers = peersPart({
     packetsSent: () => packetsSent(tunnelName),
@@ -49,7 +49,7 @@ export function startNeighbours(
     answers: (node) => answers(counters.get(node)),
     probeIntervalMsMax: keepaliveSeconds * 1_000,
     onUnreachable(nodes) {
-      found.unreachable.send(nodes);
+      services.unreachable.send(nodes);
       network.setUnreachable(nodes);
     },
     onGivenUp(node) {
@@ -61,7 +61,7 @@ export function startNeighbours(
     log,
   });
   const tunnel = startLoop(tunnelPart(context, counters), context);
-  found.unreachable.subscribe(() => tunnel.wake());
+  services.unreachable.subscribe(() => tunnel.wake());
   isConnected.subscribe(() => tunnel.wake());
   return together(startLoop(peers, context), tunnel, startLoop(mtuPart(context, network, counters), context));
 }
@@ -83,8 +83,8 @@ const tunnelNotChecked: Fault = {
   condition: "Degraded",
 };
 
-function tunnelPart(context: BoardPartContext, counters: Counters): Part {
-  const { board, membership, found, isConnected, clock } = context;
+function tunnelPart(context: Context, counters: Counters): Part {
+  const { board, lacksLeader, services, isConnected, clock } = context;
   const { metered } = board.telemetry;
   let asked: ReadonlySet<string> | undefined;
   let suspectSinceMs: number | undefined;
@@ -94,7 +94,7 @@ function tunnelPart(context: BoardPartContext, counters: Counters): Part {
     async reconcile() {
       const sinceMs = suspectSinceMs ?? clock.monotonicMs();
       suspectSinceMs = undefined;
-      if (found.unreachable.value.size === 0 || !isConnected.value) return {};
+      if (services.unreachable.value.size === 0 || !isConnected.value) return {};
       const sight = tunnelSight(context, counters);
       const fault = judgeTunnel(sight);
       // Only boards to which packets are sent are found to be unreachable, or reachable again.
@@ -104,14 +104,14 @@ function tunnelPart(context: BoardPartContext, counters: Counters): Part {
       if (fault === undefined) return {};
       const againMs = metered ? meteredCheckMs : checkMs / 2;
       // A voter is connected to itself, whatever the others do.
-      if (membership.lacksLeader) return { againMs };
+      if (lacksLeader()) return { againMs };
       suspectSinceMs = sinceMs;
       return { faults: metered && clock.monotonicMs() - sinceMs < meteredCheckMs ? [] : [fault], againMs };
     },
   };
 }
 
-function tunnelSight({ board: { identity }, desired, found }: BoardPartContext, counters: Counters): TunnelSight {
+function tunnelSight({ board: { identity }, desired, services }: Context, counters: Counters): TunnelSight {
   const voters = votersOfSlice(desired.slice.value.objects).filter(({ node }) => counters.has(node));
   const names = voters.map(({ node }) => node);
   const others = [...counters.keys()].filter((node) => !names.includes(node));
@@ -121,23 +121,19 @@ function tunnelSight({ board: { identity }, desired, found }: BoardPartContext, 
   return {
     voters: names,
     others: others.sort().slice(0, sampleSize),
-    unreachable: found.unreachable.value,
+    unreachable: services.unreachable.value,
     isPathExpected: voters.some(isExpected),
     port: identity.ports.wireguard,
   };
 }
 
-function mtuPart(
-  { board, found, reporter, clock, log }: BoardPartContext,
-  network: BoardNetwork,
-  counters: Counters,
-): Part {
+function mtuPart({ board, services, reporter, clock, log }: Context, network: BoardNetwork, counters: Counters): Part {
   return pathMtuPart({
     clock,
     everyMs: board.telemetry.metered ? meteredCheckMs : checkMs,
     peers: () =>
       Array.from(counters.values())
-        .filter(({ node }) => !found.unreachable.value.has(node))
+        .filter(({ node }) => !services.unreachable.value.has(node))
         .map((peer) => ({ ...peer, ...countOf(peer, counters) })),
     async carries(node, bytes) {
       const peer = counters.get(node);

@@ -1,5 +1,6 @@
 /** How this board's pods reach others: the mesh, the rules of Services and policies, and the API at a voter that answers. */
 
+import { podsService } from "../../../agent/agent-services.ts";
 import { endpointAnnotation, publicKeyAnnotation } from "../../../api/mesh-annotations.ts";
 import { keptPortsOf } from "../../../api/services/kept-ports.ts";
 import { kubernetesServicePort } from "../../../api/services/kubernetes-service.ts";
@@ -8,20 +9,38 @@ import { hostOf } from "../../../lib/endpoint.ts";
 import { ApiServerSelector } from "../../../network/api-server-selector.ts";
 import type { BoardNetwork } from "../../../network/board-network.ts";
 import type { ReportRefusal } from "../../../network/kernel-support/ports.ts";
+import { dnsRouteFeed, networkService, rulesChangedFeed, unreachableFeed } from "../../../network/network-services.ts";
+import { type ContextFor, definePart, type RunningPart, together } from "../../../platform/board/board-part.ts";
+import { boardsOfSlice, nodesOfSlice, ownVoterOf, votersOfSlice } from "../../../platform/board/read-slice.ts";
 import { answersTcp } from "../../../platform/host/network/answers-tcp.ts";
 import { networkProbes } from "../../../platform/host/network/network-probes.ts";
 import { startNetwork } from "../../../platform/host/network/start-network.ts";
 import { homeOrder } from "../../../platform/mqtt/home-order.ts";
-import { type BoardPartContext, type RunningPart, together } from "../board-part.ts";
-import { boardsOfSlice, nodesOfSlice, ownVoterOf, votersOfSlice } from "../read-slice.ts";
+import { votersFeed } from "../board-services.ts";
 import { startNeighbours } from "./neighbours.ts";
 
 /** Longer than the timeout of many NATs: a metered board may have to send the first packet. */
 const meteredKeepaliveSeconds = 600;
 const usualKeepaliveSeconds = 25;
 
-export async function startBoardNetwork(context: BoardPartContext): Promise<RunningPart> {
-  const { board, desired, reporter, found } = context;
+const needs = {
+  dnsRoute: dnsRouteFeed,
+  rulesChanged: rulesChangedFeed,
+  unreachable: unreachableFeed,
+  voters: votersFeed,
+};
+type Context = ContextFor<typeof needs>;
+
+export const networkPart = definePart({
+  name: "network",
+  needs,
+  gives: { network: networkService },
+  startsBefore: [podsService],
+  start: startBoardNetwork,
+});
+
+async function startBoardNetwork(context: Context): Promise<RunningPart & { readonly network: BoardNetwork }> {
+  const { board, desired, reporter, services } = context;
   const { address, ports, podCidr, serviceCidr } = board.identity;
   const keepaliveSeconds = board.telemetry.metered ? meteredKeepaliveSeconds : usualKeepaliveSeconds;
   const network = await startNetwork({
@@ -52,14 +71,18 @@ export async function startBoardNetwork(context: BoardPartContext): Promise<Runn
   });
   desired.services.subscribe(network.updateServices);
   desired.policies.subscribe(network.updatePolicies);
-  found.dnsRoute.subscribe((route) => route && network.routeDnsTo(route));
-  found.rulesChanged.subscribe(network.check);
+  services.dnsRoute.subscribe((route) => route && network.routeDnsTo(route));
+  services.rulesChanged.subscribe(network.check);
   reporter.overwritten.subscribe(() => network.renewSessions());
-  found.network.send(network);
-  return together(network, startApiRoute(context, network), startNeighbours(context, network, keepaliveSeconds));
+  const running = together(
+    network,
+    startApiRoute(context, network),
+    startNeighbours(context, network, keepaliveSeconds),
+  );
+  return { ...running, network };
 }
 
-function startApiRoute(context: BoardPartContext, network: BoardNetwork): RunningPart {
+function startApiRoute(context: Context, network: BoardNetwork): RunningPart {
   const { identity } = context.board;
   const service = { address: serviceRangeOf(identity.serviceCidr).apiAddress, port: kubernetesServicePort };
   const selector = new ApiServerSelector({
@@ -67,7 +90,7 @@ function startApiRoute(context: BoardPartContext, network: BoardNetwork): Runnin
     answers: answersTcp,
     onVoter: (voter) => network.routeApiTo({ service, voter }),
   });
-  context.found.voters.subscribe((brokers) => {
+  context.services.voters.subscribe((brokers) => {
     const order = homeOrder(identity.node, brokers, ownVoterOf(identity));
     selector.setVoters(order.map((broker) => ({ address: hostOf(broker), port: identity.ports.api })));
   });
@@ -77,7 +100,7 @@ function startApiRoute(context: BoardPartContext, network: BoardNetwork): Runnin
 }
 
 /** A pod that is not in the slice, such as a static one, has its event on the Node. */
-function refusalEvents({ node, desired, reporter }: BoardPartContext): ReportRefusal {
+function refusalEvents({ node, desired, reporter }: Context): ReportRefusal {
   return (subject, cause) => {
     const message = `board ${node}: ${cause}`;
     const pod = subject.kind === "Pod" ? desired.slice.value.view.pods.get(subject.uid) : undefined;

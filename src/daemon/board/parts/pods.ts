@@ -1,6 +1,14 @@
 /** The board's pods: connects the agent to this machine's engine, disks and network, and measures the board. */
 
 import { join } from "node:path";
+import {
+  awaitsNamesFeed,
+  type ClaimUse,
+  claimUseService,
+  nameResolutionFeed,
+  podsService,
+  trafficFeed,
+} from "../../../agent/agent-services.ts";
 import { systemLogDirectory } from "../../../agent/logs/log-links.ts";
 import { PodLogs } from "../../../agent/logs/pod-logs.ts";
 import type { ManifestSource } from "../../../agent/ports/manifests.ts";
@@ -13,10 +21,16 @@ import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
 import type { BackupJobServer } from "../../../capabilities/backups/linux/serve-backup-job.ts";
 import type { DownloadsOptions } from "../../../capabilities/images/board/downloads.ts";
+import { imageService } from "../../../capabilities/images/board/ports.ts";
+import { uplinkService } from "../../../capabilities/monitoring/contract/uplink-service.ts";
+import { directoriesService } from "../../../capabilities/volumes/board/volume-directories.ts";
 import { defaultStaticPodPath } from "../../../cli/cli-actions.ts";
-import { assert } from "../../../lib/assert.ts";
 import { messageOf } from "../../../lib/errors.ts";
+import { Lazy } from "../../../lib/lazy.ts";
+import { networkService, unreachableFeed } from "../../../network/network-services.ts";
 import type { Board } from "../../../platform/board/board.ts";
+import { type ContextFor, definePart } from "../../../platform/board/board-part.ts";
+import { meshGauge } from "../../../platform/board/read-slice.ts";
 import { keptLogsDirectory } from "../../../platform/docker/docker-runtime.ts";
 import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
 import { openRuntime } from "../../../platform/docker/open-runtime.ts";
@@ -38,8 +52,6 @@ import { manifestFolder } from "../../../platform/manifests/manifest-folder.ts";
 import { manifestUrl } from "../../../platform/manifests/manifest-url.ts";
 import type { HomeStreamCarrier } from "../../../protocol/board-streams/stream-carriers.ts";
 import type { BoardTelemetry, HomeTelemetryCarrier } from "../../../protocol/telemetry/carriers.ts";
-import type { BoardPartContext, RunningPart } from "../board-part.ts";
-import { meshGauge } from "../read-slice.ts";
 
 /** A pod waits no longer for names: it may need none. */
 const namesMsMax = 5_000;
@@ -47,8 +59,27 @@ const namesMsMax = 5_000;
 const deviceFiles = async () =>
   (await import("../../../capabilities/devices/linux/device-files.ts")).boardDeviceFiles();
 
-export async function startPods(context: BoardPartContext): Promise<RunningPart> {
-  const { board, found, health, isConnected, clock, log } = context;
+const needs = {
+  network: networkService,
+  unreachable: unreachableFeed,
+  nameResolution: nameResolutionFeed,
+  awaitsNames: awaitsNamesFeed,
+  traffic: trafficFeed,
+  images: imageService,
+  uplink: uplinkService,
+  directories: directoriesService,
+};
+type Context = ContextFor<typeof needs>;
+
+export const podsPart = definePart({
+  name: "pods",
+  needs,
+  gives: { pods: podsService, claimUse: claimUseService },
+  start: startPods,
+});
+
+async function startPods(context: Context) {
+  const { board, services, health, isConnected, clock, log } = context;
   const dataDir = board.directory.path;
   const gauge = boardGauge(dataDir);
   const metrics = boardMetrics(gauge, { pods: () => podCount(context), isConnected: () => isConnected.value, health });
@@ -65,11 +96,13 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
   });
   const hardware = hardwareReader(clock);
   const keptLogs = () => logs.keptDirectory();
-  const images = found.images.value;
-  const uplink = found.uplink.value;
-  assert(images !== undefined && uplink !== undefined, "images and the uplink start before the pods");
+  const { images, uplink, directories } = services;
   const carrier = countingCarrier(context);
-  let backupJobs: Promise<BackupJobServer> | undefined;
+  const backupJobs = new Lazy(async (): Promise<BackupJobServer> => {
+    const { openBackupJobs } = await import("../../../capabilities/backups/linux/serve-backup-job.ts");
+    return openBackupJobs({ ...context, services: { directories, claimUse: () => claimUse } });
+  });
+  let claimUse: ClaimUse | undefined;
   const agent = await startAgent(
     { ...context, log: log.with({ room: "agent" }) },
     {
@@ -78,9 +111,9 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
       directoryUse,
       mounts: boardMounts,
       archiver: tarArchiver,
-      nameResolution: found.nameResolution,
-      unreachable: found.unreachable,
-      directories: context.directories,
+      nameResolution: services.nameResolution,
+      unreachable: services.unreachable,
+      directories,
       runtime: logs.runtime,
       dropKeptLogs: () => logs.dropKept(),
       network: networkAfterNames(context),
@@ -98,28 +131,25 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
         keptLogs,
         receiveImage: images.receive,
         uplink: async () => JSON.stringify(await uplink.current()),
-        serveBackup: async (stream, signal) => {
-          backupJobs ??= import("../../../capabilities/backups/linux/serve-backup-job.ts").then(({ openBackupJobs }) =>
-            openBackupJobs(context),
-          );
-          return (await backupJobs)(stream, signal);
-        },
+        serveBackup: async (stream, signal) => (await backupJobs.get())(stream, signal),
       },
       manifests: manifestSources(board.staticPods),
       dataSpace: () => readDiskSpace(dataDir),
       boardCapacity: async () => readBoardCapacity(),
       apiAddress: serviceRangeOf(board.identity.serviceCidr).apiAddress,
       localTime: { trustedMs: () => board.time.certainMs, zoneName: ownTimeZone, zones: boardTimeZones() },
-      lacksLeader: () => context.membership.lacksLeader,
+      lacksLeader: context.lacksLeader,
     },
   );
-  found.pods.send(agent);
+  claimUse = agent;
   const stopping = new AbortController();
   startMeasuring(context, carrier, gauge, stopping.signal);
   const serving = serveLocalCommands({ "end-pods": agent.endPodsBeforeEngine }, stopping.signal).catch(
     (error: unknown) => log.warn("`bramble end-pods` cannot reach this process", { error: messageOf(error) }),
   );
   return {
+    pods: agent,
+    claimUse,
     async stop() {
       stopping.abort(new Error("the board is stopping"));
       await Promise.all([agent[Symbol.asyncDispose](), serving, logs.stop()]);
@@ -130,7 +160,7 @@ export async function startPods(context: BoardPartContext): Promise<RunningPart>
 type Carrier = HomeStreamCarrier & HomeTelemetryCarrier;
 
 /** The link, which tells the uplink's part of its streams and measurements. */
-function countingCarrier({ link, found: { traffic } }: BoardPartContext): Carrier {
+function countingCarrier({ link, services: { traffic } }: Context): Carrier {
   link.onStream(({ length }) => traffic.send({ kind: "streams", bytes: length }));
   return {
     onStream: (handler) => link.onStream(handler),
@@ -155,11 +185,10 @@ function downloadTelemetry({ telemetry }: Board, carrier: Carrier): DownloadsOpt
 }
 
 /** Pods get their network once names are answered, so that a first process finds what it looks for. */
-function networkAfterNames({ found: { network, areNamesSettled }, clock }: BoardPartContext): PodNetwork {
-  assert(network.value !== undefined, "the network starts before the pods");
-  const { podNetwork } = network.value;
+function networkAfterNames({ services: { network, awaitsNames }, clock }: Context): PodNetwork {
+  const { podNetwork } = network;
   const settled = Promise.withResolvers<void>();
-  areNamesSettled.follow((isSettled) => isSettled && settled.resolve());
+  awaitsNames.follow((isAwaited) => isAwaited || settled.resolve());
   return {
     ...podNetwork,
     async attach(pod) {
@@ -179,17 +208,17 @@ function manifestSources({ path, url }: Board["staticPods"]): readonly ManifestS
 }
 
 /** How many pods of the slice have not ended. */
-function podCount({ desired }: BoardPartContext): number {
+function podCount({ desired }: Context): number {
   const { pods, mirrorPods } = desired.slice.value.view;
   return [...pods.values(), ...mirrorPods].filter((pod) => !isPodFinished(pod)).length;
 }
 
 /** Sends measurements to the board's home, unless the configuration says never. */
-function startMeasuring(context: BoardPartContext, carrier: Carrier, gauge: BoardGauge, signal: AbortSignal): void {
-  const { board, found, isConnected } = context;
+function startMeasuring(context: Context, carrier: Carrier, gauge: BoardGauge, signal: AbortSignal): void {
+  const { board, services, isConnected } = context;
   const intervalMs = board.telemetry.telemetryIntervalMs;
   if (intervalMs === 0) return;
-  const mesh = meshGauge({ traffic: async () => (await found.network.value?.traffic().catch(() => [])) ?? [] });
+  const mesh = meshGauge({ traffic: () => services.network.traffic().catch(() => []) });
   const volumes = new VolumeGauge({
     clock: context.clock,
     diskSpace: readLocalDiskSpace,
@@ -204,7 +233,7 @@ function startMeasuring(context: BoardPartContext, carrier: Carrier, gauge: Boar
       gauge,
       mesh,
       volumes,
-      uplink: () => found.uplink.value?.last(),
+      uplink: () => services.uplink.last(),
       podCount: () => podCount(context),
       intervalMs,
     },

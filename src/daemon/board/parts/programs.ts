@@ -1,15 +1,18 @@
 /** Notices that a program which every board needs has been removed, before something needs it. */
+
 import { debianPackageOf } from "../../../doctor/programs.ts";
 import { pulseMs, untilNext } from "../../../lib/clock.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
+import { type BoardPartContext, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
 import { isInstalled } from "../../../platform/host/run-command.ts";
-import { type BoardPartContext, type RunningPart, startLoop } from "../board-part.ts";
 
 const checkMs = 9 * pulseMs;
 /** The name server and the proxy are reported by their own parts. */
 const needed = ["ip", "nft", "wg", "nsenter", "sysctl", "conntrack", "mount"];
 
-export function startPrograms(context: BoardPartContext): RunningPart {
+export const programsPart = definePart({ name: "programs", start: startPrograms });
+
+function startPrograms(context: BoardPartContext): RunningPart {
   const failure: Fault = {
     reason: "ProgramsNotChecked",
     message: "the board's programs cannot be read",

@@ -1,7 +1,6 @@
 /** Starts and removes the board's network, with the tools of this board. */
 
 import { join } from "node:path";
-import { removeUplinkTable } from "../../../capabilities/monitoring/linux/uplink-counters.ts";
 import type { PartContext } from "../../../lib/parts/part-loop.ts";
 import {
   type BoardNetwork,
@@ -59,7 +58,6 @@ export async function startNetwork(options: NetworkOptions): Promise<BoardNetwor
 
 /** Removes the network of a board on which bramble does not run any more. */
 export async function removeNetwork(options: ToolOptions): Promise<void> {
-  await removeUplinkTable(options.run ?? runCommand);
   await tearDownBoardNetwork(boardTools(options));
 }
 

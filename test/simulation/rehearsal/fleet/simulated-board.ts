@@ -1,13 +1,18 @@
 /** A board of a rehearsal: the real agent and the real parts for volumes and copies, with a card and an SSD in real directories. */
+
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { claimUseService } from "../../../../src/agent/agent-services.ts";
 import { startTestAgent } from "../../../../src/agent/testing/start-test-agent.ts";
 import { TestMounts, TestSliceStore, testFacts } from "../../../../src/agent/testing/test-board.ts";
 import type { CopyLink } from "../../../../src/capabilities/volumes/board/transfer/ports.ts";
-import { startCopies } from "../../../../src/capabilities/volumes/linux/copies-part.ts";
-import { startVolumes } from "../../../../src/capabilities/volumes/linux/volumes-part.ts";
+import { directoriesService } from "../../../../src/capabilities/volumes/board/volume-directories.ts";
+import { copiesPart } from "../../../../src/capabilities/volumes/linux/copies-part.ts";
+import { volumesPart } from "../../../../src/capabilities/volumes/linux/volumes-part.ts";
 import type { Environment } from "../../../../src/client/controller.ts";
-import { type BoardPartContext, newFindings } from "../../../../src/daemon/board/board-part.ts";
+import { BoardServices } from "../../../../src/lib/parts/part-service.ts";
+import type { SharedContext } from "../../../../src/platform/board/board-part.ts";
+import { startParts } from "../../../../src/platform/board/start-parts.ts";
 import { linkPair } from "../../copies/simulated-board.ts";
 import type { Observation } from "../stage.ts";
 import { ApplicationEngine } from "./application-engine.ts";
@@ -117,14 +122,14 @@ export class SimulatedBoard implements Machine {
       random,
       log: log.with({ board: this.name }),
     });
-    const found = newFindings(agent.context.onError);
-    found.pods.send(agent);
+    const services = new BoardServices(agent.context.onError);
+    claimUseService.give(services, agent);
+    directoriesService.give(services, agent.directories);
     const credentials = { current: {}, onChange: () => () => {} };
     const board = { directory: { path: this.card }, credentials, telemetry: { metered: false } };
     // These parts need no more of a board than this.
-    const context = { ...agent.context, directories: agent.directories, board, found } as unknown as BoardPartContext;
-    startVolumes(context);
-    await startCopies(context);
+    const context = { ...agent.context, board } as unknown as SharedContext;
+    await startParts([volumesPart, copiesPart], context, services, new AsyncDisposableStack());
     agent.context.desired.partsHaveStarted();
     if (!boot.hasPower) return;
     this.#cable = cable;

@@ -7,8 +7,8 @@ import type { MeshGauge } from "../../agent/telemetry/ports.ts";
 import type { BoardNetwork } from "../../network/board-network.ts";
 import type { LanBoard } from "../../network/lan-addresses/plan.ts";
 import type { MeshNode } from "../../network/render/mesh.ts";
-import type { BoardIdentity } from "../../platform/host/board-identity.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
+import type { BoardIdentity } from "../host/board-identity.ts";
 
 const meshNodeSchema = z.object({
   kind: z.literal("Node"),

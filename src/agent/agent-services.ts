@@ -1,0 +1,32 @@
+/** The services that the agent shares with a board's other parts. */
+import { defineFeed, defineLatest, defineService } from "../lib/parts/part-service.ts";
+import type { NameResolution } from "./pod/pod-files.ts";
+import type { Agent } from "./start-agent.ts";
+
+/**
+ * The agent sends all Services and policies once, soon after its start, and then only changes. So a part that subscribes to
+ * them names this service in `startsBefore`.
+ */
+export const podsService = defineService<Pick<Agent, "shutDownPods">>("pods");
+
+export type ClaimUse = Pick<Agent, "holdStill" | "isVolumeUsed">;
+export const claimUseService = defineService<ClaimUse>("use of claims");
+
+/** Removes expendable data until the file system of `path` has room for `bytes`, or there is no more. */
+export type MakeSpace = (path: string, bytes: number) => Promise<unknown>;
+export const makeSpaceService = defineService<MakeSpace>("making space");
+
+export const nameResolutionFeed = defineLatest<NameResolution>("name resolution", {
+  clusterDns: undefined,
+  boardResolvConf: "",
+});
+
+/** Whether pods must wait for a name server that is still starting. */
+export const awaitsNamesFeed = defineLatest("waiting for names", false);
+
+/** Bytes that this process has sent or received. Uploads count as streams, too. */
+export interface Traffic {
+  readonly kind: "registry" | "otherSite" | "upload" | "telemetry" | "streams";
+  readonly bytes: number;
+}
+export const trafficFeed = defineFeed<Traffic>("traffic");

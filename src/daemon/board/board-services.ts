@@ -1,0 +1,14 @@
+/** The services that only the daemon's own parts share. */
+import { defineLatest, defineService } from "../../lib/parts/part-service.ts";
+import type { VoterMembership } from "../voter/voter-membership.ts";
+
+export const membershipService = defineService<VoterMembership>("membership");
+
+/** The voters' control brokers. */
+export const votersFeed = defineLatest<readonly string[]>("voters", []);
+
+/** Further addresses at which a voter may be. */
+export const votersOnLanFeed = defineLatest<readonly string[]>("voters on the LAN", []);
+
+/** If this board is a copy of another one: the address of that one. */
+export const originalFeed = defineLatest<string | undefined>("original board", undefined);

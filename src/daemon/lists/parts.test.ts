@@ -1,0 +1,26 @@
+import { expect, it } from "vitest";
+import { BoardServices } from "../../lib/parts/part-service.ts";
+import type { BoardPart } from "../../platform/board/board-part.ts";
+import { orderFaults } from "../../platform/board/start-parts.ts";
+import { membershipService } from "../board/board-services.ts";
+import type { VoterMembership } from "../voter/voter-membership.ts";
+import { boardParts } from "./parts.ts";
+
+function faultsOf(parts: readonly BoardPart[]): readonly string[] {
+  const services = new BoardServices(() => {});
+  membershipService.give(services, {} as VoterMembership);
+  return orderFaults(parts, services);
+}
+
+it("the parts start in an order that their declarations allow", () => {
+  expect(faultsOf(boardParts)).toEqual([]);
+});
+
+it("a part that is missing or in the wrong place is named", () => {
+  expect(faultsOf(boardParts.filter(({ name }) => name !== "network"))).toContain(
+    'pods needs "network", which no part gives',
+  );
+  const reversed = faultsOf(boardParts.toReversed());
+  expect(reversed).toContain('home needs "pods", so pods must start before it');
+  expect(reversed).toContain("lan-addresses must start before pods");
+});

@@ -1,0 +1,44 @@
+/** The parts of a board. They start in this order and stop in reverse; `startParts` checks it against their declarations. */
+import { imagesPart } from "../../capabilities/images/linux/images-part.ts";
+import { ingressPart } from "../../capabilities/ingress/linux/ingress-part.ts";
+import { uplinkPart } from "../../capabilities/monitoring/linux/uplink-part.ts";
+import { namesPart } from "../../capabilities/names/linux/names-part.ts";
+import { upgradePart } from "../../capabilities/upgrades/linux/upgrade-part.ts";
+import { copiesPart } from "../../capabilities/volumes/linux/copies-part.ts";
+import { directoriesPart } from "../../capabilities/volumes/linux/directories-part.ts";
+import { volumesPart } from "../../capabilities/volumes/linux/volumes-part.ts";
+import type { BoardPart } from "../../platform/board/board-part.ts";
+import { boardCertificatesPart } from "../board/parts/certificates.ts";
+import { boardClockPart } from "../board/parts/clock.ts";
+import { firewallPart } from "../board/parts/firewall.ts";
+import { hardwarePart } from "../board/parts/hardware.ts";
+import { healthRecordPart } from "../board/parts/health-record.ts";
+import { homePart, lanSearchPart } from "../board/parts/home.ts";
+import { identityPart } from "../board/parts/identity.ts";
+import { lanAddressesPart } from "../board/parts/lan-addresses.ts";
+import { networkPart } from "../board/parts/network.ts";
+import { podsPart } from "../board/parts/pods.ts";
+import { programsPart } from "../board/parts/programs.ts";
+
+export const boardParts: readonly BoardPart[] = [
+  healthRecordPart,
+  identityPart,
+  networkPart,
+  namesPart,
+  ingressPart,
+  lanAddressesPart,
+  uplinkPart,
+  directoriesPart,
+  imagesPart,
+  volumesPart,
+  podsPart,
+  copiesPart,
+  homePart,
+  lanSearchPart,
+  boardCertificatesPart,
+  boardClockPart,
+  hardwarePart,
+  programsPart,
+  firewallPart,
+  upgradePart,
+];

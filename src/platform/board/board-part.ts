@@ -1,0 +1,90 @@
+/** A part of a board. It gets the board's context, and of other parts only the services that it names. */
+import type { BoardContext } from "../../agent/board-context.ts";
+import { type Part, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
+import type { BoardServices, Need, Offer } from "../../lib/parts/part-service.ts";
+import type { AgentLink } from "../../protocol/board-link.ts";
+import type { HomeStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
+import type { HomeTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
+import type { Board } from "./board.ts";
+
+export type HomeLink = AgentLink & HomeStreamCarrier & HomeTelemetryCarrier & { close(): void };
+
+/** The context that all parts share. */
+export interface SharedContext extends BoardContext<HomeLink> {
+  readonly board: Board;
+  /** Whether the board is a voter without a known leader. */
+  readonly lacksLeader: () => boolean;
+}
+
+export interface BoardPartContext<Services = unknown> extends SharedContext {
+  /** The services that the part needs, under the names that it gave them. */
+  readonly services: Services;
+}
+
+/** The context of a part whose `needs` have this type. */
+export type ContextFor<Needs> = BoardPartContext<{
+  readonly [Name in keyof Needs]: Needs[Name] extends Need<infer T> ? T : never;
+}>;
+
+/** Stopping a part leaves what it has made in place, so that pods keep running without this process. */
+export interface RunningPart {
+  stop(): Promise<void> | void;
+}
+
+/** A running part, with a property for each service that it gives. */
+type Started<Gives> = RunningPart & {
+  readonly [Name in keyof Gives]: Gives[Name] extends Offer<infer T> ? T : never;
+};
+
+interface PartDefinition<Needs, Gives> {
+  readonly name: string;
+  readonly needs?: Needs;
+  readonly gives?: Gives;
+  /** Services whose parts must start after this one, because it must not miss their first messages. */
+  readonly startsBefore?: readonly Offer<never>[];
+  readonly start: (context: ContextFor<NoInfer<Needs>>) => Started<NoInfer<Gives>> | Promise<Started<NoInfer<Gives>>>;
+}
+
+export interface BoardPart {
+  readonly name: string;
+  readonly needs: readonly Need<unknown>[];
+  readonly gives: readonly Offer<never>[];
+  readonly startsBefore: readonly Offer<never>[];
+  start(context: SharedContext, services: BoardServices): Promise<RunningPart>;
+}
+
+export function definePart<
+  Needs extends Record<string, Need<unknown>> = Record<never, never>,
+  Gives extends Record<string, Offer<never>> = Record<never, never>,
+>(definition: PartDefinition<Needs, Gives>): BoardPart {
+  const needs = Object.entries<Need<unknown>>(definition.needs ?? {});
+  const gives = Object.entries<Offer<never>>(definition.gives ?? {});
+  return {
+    name: definition.name,
+    needs: needs.map(([, need]) => need),
+    gives: gives.map(([, offer]) => offer),
+    startsBefore: definition.startsBefore ?? [],
+    async start(context, services) {
+      const needed = Object.fromEntries(needs.map(([name, need]) => [name, need.read(services)]));
+      const running = await definition.start({ ...context, services: needed } as ContextFor<Needs>);
+      for (const [name, offer] of gives) offer.give(services, running[name] as never);
+      return running;
+    },
+  };
+}
+
+/** Starts the loop of a part. */
+export function startLoop(part: Part, context: PartContext): PartLoop {
+  const loop = new PartLoop(part, context);
+  loop.wake();
+  return loop;
+}
+
+/** Stops several things as one part, the last one first. */
+export function together(...parts: readonly RunningPart[]): RunningPart {
+  return {
+    async stop() {
+      for (const part of parts.toReversed()) await part.stop();
+    },
+  };
+}
