@@ -1,6 +1,9 @@
 /** Which labels a board may give itself, and which not, since they draw pods to it. */
 import { labelKey, labelValue } from "./validation/names.ts";
 
+/** Boards with the same value share one uplink. Boards without it do if they are on one LAN. */
+export const siteLabel = "bramble.io/site";
+
 /** Labels of Kubernetes' domains that describe the board, and that the board itself may set. */
 const ownLabels = new Set([
   "beta.kubernetes.io/arch",

@@ -2,23 +2,16 @@
  * Serves the boards that are connected to this voter: sends slices, applies reports, and tells the leader which boards
  * are connected.
  */
+
 import { networkPolicyResource } from "../api/kinds/networking/network-policy.ts";
 import { podResource } from "../api/kinds/pod.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
-import { answerImageQuestion } from "../capabilities/images/leader/answer-image-question.ts";
-import { ImagePinner, type LookUpImage, noRegistry } from "../capabilities/images/leader/image-pinner.ts";
 import type { ApiClient } from "../client/api-client.ts";
 import type { Environment } from "../client/controller.ts";
 import { versionNumber } from "../client/resource-version.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
 import { messageOf } from "../lib/errors.ts";
-import {
-  type BoardLinks,
-  helloSchema,
-  imageQuestionSchema,
-  reportSchema,
-  tokenRequestSchema,
-} from "../protocol/board-link.ts";
+import { type BoardLinks, helloSchema, reportSchema, tokenRequestSchema } from "../protocol/board-link.ts";
 import { fleetQuestionSchema } from "../protocol/fleet-part.ts";
 import { partQuestionSchema } from "../protocol/slice-parts.ts";
 import { FleetSender } from "./fleet-part/fleet-sender.ts";
@@ -31,6 +24,7 @@ import { informerSource } from "./slice/informer-source.ts";
 import type { FleetVoter } from "./slice/reductions.ts";
 import { SharedRead } from "./slice/shared-read.ts";
 import { SliceSender } from "./slice/slice-sender.ts";
+import type { SliceExtension } from "./slice-extension.ts";
 import { answerTokenRequest } from "./tokens/token-issuer.ts";
 import { Turns } from "./turns.ts";
 import { keepVoterLabel } from "./voter-label.ts";
@@ -44,8 +38,7 @@ export interface BoardsOptions extends Environment {
   readonly presence: PresenceChannel;
   /** The time for boards to set their clocks by; undefined while no time service keeps this voter's clock. */
   readonly trustedNowMs?: () => number | undefined;
-  /** Without it, boards ask registries themselves what a tag means. */
-  readonly lookUpImage?: LookUpImage;
+  readonly extensions: readonly SliceExtension[];
   /** The voters and the addresses of their control brokers. */
   readonly voters: () => readonly FleetVoter[];
   /** Calls `listener` when the result of `voters` may have changed. Returns a function that unsubscribes. */
@@ -56,10 +49,13 @@ export interface BoardsOptions extends Environment {
 export async function startBoards(options: BoardsOptions, signal: AbortSignal): Promise<void> {
   const { client, informers, links, presence, clock, random, log } = options;
   const voters = () => options.voters().filter(({ role }) => role !== "learner");
-  const source = informerSource(informers, voters, (board) => {
+  const onTouched = (board: string | undefined) => {
     slices.touch(board);
     fleet.podsChanged();
-  });
+  };
+  const touch = (boards: readonly string[]) => new Set(boards).forEach(onTouched);
+  const hooks = options.extensions.map((extend) => extend({ ...options, touch, touchAll: () => onTouched(undefined) }));
+  const source = informerSource(informers, voters, hooks, onTouched);
   const { pods, networkPolicies } = source;
   // A board may already have a newer slice from another voter, so reads must be up to date. When a voter dies, a
   // hundred boards reconnect at once and share a read.
@@ -86,16 +82,14 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   const fleet = new FleetSender({
     links,
     stream,
-    caughtUp: informStream(stream, informers, () => fleet.changed()),
+    caughtUp: informStream(stream, informers, hooks, () => fleet.changed()),
     namespacesOn: (board) => new Set(source.podsOn(board).map(({ metadata }) => metadata.namespace ?? "")),
     clock,
   });
   const cachedPod = (namespace: string, name: string) => pods.cache.get(`${namespace}/${name}`);
   const nodesWithKey = source.nodeInformer.cache.indexBy(byPublicKey).get;
-  const pinner = new ImagePinner({ lookUpImage: noRegistry, ...options });
-  const selectsSecretsBy = (label: string) => source.values.selectsSecretsBy(label);
   const turns = new Turns(clock);
-  const desk = new ReportReceiver({ ...options, turns, cachedPod, nodesWithKey, selectsSecretsBy });
+  const desk = new ReportReceiver({ ...options, turns, cachedPod, nodesWithKey, hooks });
 
   links.onMessage((board, kind, payload) => {
     if (signal.aborted) return;
@@ -113,10 +107,10 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
       } else if (kind === "token") {
         const request = tokenRequestSchema.parse(body);
         turns.take(() => answerTokenRequest({ client, links, cachedPod, log }, board, request, signal));
-      } else if (kind === "image") {
-        void answerImageQuestion({ pinner, links, cachedPod, log }, board, imageQuestionSchema.parse(body), signal);
-      } else {
+      } else if (kind === "report") {
         desk.receive(board, reportSchema.parse(body));
+      } else {
+        for (const { answers } of hooks) answers?.[kind]?.(board, body, signal);
       }
     } catch (error) {
       log.warn("invalid message from a board", { board, kind, reason: messageOf(error) });

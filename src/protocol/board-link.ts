@@ -6,7 +6,7 @@
  * Slices and reports are numbered within the session; after a gap the receiver asks for everything again.
  */
 import { z } from "zod";
-import { imageBuildSchema } from "../capabilities/images/contract/image-build.ts";
+import { imageBuildSchema } from "../api/rules/images/image-build.ts";
 
 /** An API object as stored: apiVersion, kind, metadata and the rest. */
 export const apiObject = z.looseObject({

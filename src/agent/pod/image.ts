@@ -1,7 +1,7 @@
 /** Gets a container's image according to its pull policy. */
 import type { Container } from "../../api/kinds/container.ts";
+import type { ImageBuild } from "../../api/rules/images/image-build.ts";
 import { buildTag, isImageName, splitImageName, withDigest } from "../../api/rules/images/image-name.ts";
-import type { ImageBuild } from "../../capabilities/images/contract/image-build.ts";
 import { byteText } from "../../lib/byte-text.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { type Credentials, FetchError, type FetchedImage, ImageRefusedError } from "../ports/images.ts";

@@ -2,11 +2,12 @@
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Secret } from "../../api/kinds/secret.ts";
+import type { ImageBuild } from "../../api/rules/images/image-build.ts";
 import { fullImageName } from "../../api/rules/images/image-name.ts";
 import type { ImageUse } from "../../api/rules/images/pod-images.ts";
 import { asksVoter, buildInSlice } from "../../capabilities/images/board/choose-build.ts";
 import type { ImageRequest } from "../../capabilities/images/board/ports.ts";
-import { type ImageBuild, takesAnyArchitecture } from "../../capabilities/images/contract/image-build.ts";
+import { takesAnyArchitecture } from "../../capabilities/images/contract/architectures.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { EngineImage } from "../ports/runtime.ts";
 import type { ImageSource } from "../volumes/image-volume.ts";

@@ -9,7 +9,7 @@ import { type PersistentVolume, persistentVolumeSchema } from "../../api/kinds/p
 import { type PersistentVolumeClaim, persistentVolumeClaimSchema } from "../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podSchema } from "../../api/kinds/pod.ts";
 import { type Secret, secretSchema } from "../../api/kinds/secret.ts";
-import type { ImageBuild } from "../../capabilities/images/contract/image-build.ts";
+import type { ImageBuild } from "../../api/rules/images/image-build.ts";
 import { type SliceImage, sliceImageSchema, slicePinSchema } from "../../capabilities/images/contract/slice-images.ts";
 import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { ingressClassResource } from "../../api/kinds/networking/ingress-class.ts";
 import { serviceResource } from "../../api/kinds/service.ts";
 import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
+import { ingressSlices } from "../../capabilities/ingress/leader/ingress-slices.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
 import { makeService } from "../../client/testing/objects.ts";
@@ -27,7 +28,8 @@ it("shows Services as they were at a given revision or later, with a digest that
   const voters = ["e1", "e2"].map((epoch) => {
     const informers = new SharedInformers(client, { clock: test.clock, random: seededRandom(1), log: silentLogger });
     const stream = new FleetStream(epoch);
-    const caughtUp = informStream(stream, informers, () => {});
+    const hooks = [ingressSlices({ informers, touchAll() {} })];
+    const caughtUp = informStream(stream, informers, hooks, () => {});
     void informers.run(signal);
     return { stream, caughtUp };
   });

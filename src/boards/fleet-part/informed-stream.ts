@@ -1,17 +1,15 @@
 /** Fills the fleet part from informers. */
+
 import { endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { ingressResource } from "../../api/kinds/networking/ingress.ts";
-import { ingressClassResource } from "../../api/kinds/networking/ingress-class.ts";
 import { serviceResource } from "../../api/kinds/service.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { Resource } from "../../api/resource.ts";
 import type { Informer } from "../../client/informer.ts";
 import { versionNumber } from "../../client/resource-version.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
-import type { SliceObject } from "../../protocol/board-link.ts";
+import type { ShareKind, SliceHooks } from "../slice-extension.ts";
 import type { FleetStream } from "./fleet-stream.ts";
 import { informPolicyPeers } from "./policy-peers.ts";
-import { endpointSliceForBoards, ingressClassForBoards, ingressForBoards, serviceForBoards } from "./reductions.ts";
+import { endpointSliceForBoards, serviceForBoards } from "./reductions.ts";
 
 /**
  * Calls `onChange` after each change of `stream`. Returns a function that resolves once the stream shows the given
@@ -20,10 +18,11 @@ import { endpointSliceForBoards, ingressClassForBoards, ingressForBoards, servic
 export function informStream(
   stream: FleetStream,
   informers: SharedInformers,
+  hooks: readonly SliceHooks[],
   onChange: () => void,
 ): (revisions: Readonly<Record<string, string>>, signal: AbortSignal) => Promise<void> {
   const followed = new Map<string, Pick<Informer<ApiObject>, "caughtUp">>();
-  const follow = <T extends ApiObject>(resource: Resource<T>, reduce: (object: T) => SliceObject | undefined) => {
+  const share: ShareKind = (resource, reduce) => {
     const informer = informers.for(resource);
     followed.set(resource.kind, informer);
     let latest = 0;
@@ -35,11 +34,10 @@ export function informStream(
       if (stream.set(`${resource.kind} ${namespace}/${name}`, next)) onChange();
     });
   };
-  follow(serviceResource, serviceForBoards);
-  follow(endpointSliceResource, endpointSliceForBoards);
-  follow(ingressResource, ingressForBoards);
-  follow(ingressClassResource, ingressClassForBoards);
-  const peers = informPolicyPeers(stream, informers, onChange);
+  share(serviceResource, (service) => serviceForBoards(service, hooks));
+  share(endpointSliceResource, endpointSliceForBoards);
+  for (const each of hooks) each.shareKinds?.(share);
+  const peers = informPolicyPeers(stream, informers, (node) => hooks.some((each) => each.hasProxy?.(node)), onChange);
   return async (revisions, signal) => {
     const all = [...followed, ...peers.followed];
     await Promise.all(all.map(([kind, informer]) => informer.caughtUp(revisions[kind], signal)));

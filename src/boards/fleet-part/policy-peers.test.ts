@@ -4,6 +4,7 @@ import { networkPolicyResource } from "../../api/kinds/networking/network-policy
 import { nodeResource } from "../../api/kinds/node.ts";
 import { podResource } from "../../api/kinds/pod.ts";
 import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
+import { ingressSlices } from "../../capabilities/ingress/leader/ingress-slices.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
 import { makeNode, makePod, makePolicy } from "../../client/testing/objects.ts";
@@ -37,7 +38,8 @@ it("names the pods that policies name, and none without policies", async () => {
   const voters = ["e1", "e2"].map((epoch) => {
     const informers = new SharedInformers(client, { clock: test.clock, random: seededRandom(1), log: silentLogger });
     const stream = new FleetStream(epoch);
-    informStream(stream, informers, () => {});
+    const hooks = [ingressSlices({ informers, touchAll() {} })];
+    informStream(stream, informers, hooks, () => {});
     void informers.run(ending.signal);
     return stream;
   });

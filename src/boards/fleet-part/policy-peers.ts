@@ -9,7 +9,6 @@ import { namedPeers, type PolicyPeer, policyPeer } from "../../api/rules/network
 import { groupsOfProxies, proxyNamespaces } from "../../api/rules/network-policy/proxy-peers.ts";
 import type { Labels } from "../../api/selectors/label-selector.ts";
 import { endpointAddress } from "../../api/services/service-endpoint.ts";
-import { ingressPortsAnnotation } from "../../capabilities/ingress/contract/ingress-class.ts";
 import type { Informer } from "../../client/informer.ts";
 import { versionNumber } from "../../client/resource-version.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
@@ -29,6 +28,7 @@ export interface InformedPeers {
 export function informPolicyPeers(
   stream: FleetStream,
   informers: SharedInformers,
+  hasProxy: (node: Node) => boolean,
   onChange: () => void,
 ): InformedPeers {
   const pods = informers.for(podResource);
@@ -49,7 +49,7 @@ export function informPolicyPeers(
     const labels = namespaces.cache.get(pod.metadata.namespace ?? "")?.metadata.labels;
     show(pod.metadata, peerForBoards(pod, labels, named));
   };
-  const compareProxy = (node: Node) => show(proxyPlace(node), proxyForBoards(node, named));
+  const compareProxy = (node: Node) => show(proxyPlace(node), hasProxy(node) ? proxyForBoards(node, named) : undefined);
   const update = () => {
     if (!isStale) return;
     isStale = false;
@@ -114,12 +114,11 @@ function proxyPlace({ metadata }: Node) {
   return { namespace: proxyNamespaces[0], name: `proxy:${metadata.name}` };
 }
 
-/** Undefined if the board serves no Ingress, or if no policy names the proxies. */
+/** Undefined if no policy names the proxies. */
 function proxyForBoards(node: Node, named: ReturnType<typeof namedPeers>): SliceObject | undefined {
   const range = parsePrefix(node.spec.podCIDR ?? "");
-  const isServing = (node.metadata.annotations?.[ingressPortsAnnotation] ?? "") !== "";
   const groups = groupsOfProxies(named);
-  if (range === undefined || !isServing || groups.length === 0) return undefined;
+  if (range === undefined || groups.length === 0) return undefined;
   // Other boards see the address of the board's bridge.
   return peerObject(proxyPlace(node), { node: node.metadata.name, address: addressAt(range, 1), groups, ports: {} });
 }

@@ -1,4 +1,5 @@
 /** Writes one item of a board's report through the API. */
+
 import { eventResource } from "../../api/kinds/event.ts";
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
@@ -10,6 +11,7 @@ import { isAlreadyExists, isConflict, isNotFound } from "../../client/refusal.ts
 import { unreachable } from "../../lib/assert.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import type { ReportItem } from "../../protocol/board-link.ts";
+import type { SliceHooks } from "../slice-extension.ts";
 import {
   planEventReport,
   planMirrorPod,
@@ -27,7 +29,7 @@ export interface ItemContext {
   /** The pod as this voter last saw it, which saves a read. */
   readonly cachedPod: (namespace: string, name: string) => Pod | undefined;
   readonly nodesWithKey: (key: string) => readonly Node[];
-  readonly selectsSecretsBy: (label: string) => boolean;
+  readonly hooks: readonly SliceHooks[];
   readonly nowMs: number;
   readonly signal: AbortSignal;
 }
@@ -58,7 +60,7 @@ export async function applyItem(context: ItemContext, item: ReportItem): Promise
 }
 
 async function applyNode(
-  { client, board, selectsSecretsBy, signal }: ItemContext,
+  { client, board, hooks, signal }: ItemContext,
   {
     node: reported,
     firstLabels,
@@ -67,7 +69,7 @@ async function applyNode(
   },
 ): Promise<Refusal | undefined> {
   const current = await client.find(nodeResource, { name: board }, signal);
-  const decision = planNodeReport(board, reported, current, firstLabels, selectsSecretsBy);
+  const decision = planNodeReport(board, reported, current, firstLabels, hooks);
   switch (decision.kind) {
     case "refused":
       return decision;
@@ -103,7 +105,7 @@ async function applyPodStatus(
     return refusal;
   }
   return withPod(context, { namespace, name }, async (pod) => {
-    const decision = planPodStatusReport(board, uid, status, pod);
+    const decision = planPodStatusReport(board, uid, status, pod, context.hooks);
     if (decision.kind === "update" && pod !== undefined)
       await unlessGone(client.updateStatus(podResource, { ...pod, status: decision.status }, signal));
     return decision.kind === "refused" ? decision : undefined;

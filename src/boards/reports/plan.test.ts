@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { nodeSchema } from "../../api/kinds/node.ts";
+import { isDeviceResource } from "../../capabilities/devices/contract/pod-devices.ts";
 import { makeNode, makePod, makeVolume } from "../../client/testing/objects.ts";
 import {
   planEventReport,
@@ -187,7 +188,8 @@ describe("what a board may say", () => {
   it("drops a Device that the board no longer offers", () => {
     const advertised = { "example.com/camera": "2" };
     const current = makeNode("b1", { status: { capacity: { ...advertised, "devices.bramble.io/zigbee": "1" } } });
-    const decision = planNodeReport("b1", makeNode("b1", { status: { capacity: {} } }), current);
+    const hooks = [{ isReportedResource: isDeviceResource }];
+    const decision = planNodeReport("b1", makeNode("b1", { status: { capacity: {} } }), current, {}, hooks);
     expect(decision.kind === "update" && decision.status?.capacity).toEqual(advertised);
   });
 

@@ -9,11 +9,10 @@ import { type Pod, podSchema } from "../../api/kinds/pod.ts";
 import { type PodStatus, podStatusSchema, resizeConditions } from "../../api/kinds/pod-status.ts";
 import { publicKeyAnnotation } from "../../api/mesh-annotations.ts";
 import { referencesOf } from "../../api/pod-references.ts";
+import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
 import { boardLabel, localVolumeFinalizer } from "../../api/volume-names.ts";
-import { isDeviceResource } from "../../capabilities/devices/contract/pod-devices.ts";
-import { nextVersionCondition } from "../../capabilities/rollouts/contract/next-version.ts";
-import { boardsToReclaim } from "../../capabilities/volumes/contract/reclaiming.ts";
 import { sameJson } from "../../lib/same-json.ts";
+import type { SliceHooks } from "../slice-extension.ts";
 
 export type Refusal = { readonly kind: "refused"; readonly why: string };
 export type Unchanged = { readonly kind: "unchanged" };
@@ -41,14 +40,14 @@ export function planNodeReport(
   reported: unknown,
   current: Node | undefined,
   firstLabels: Readonly<Record<string, string>> = {},
-  selectsSecretsBy: (label: string) => boolean = () => false,
+  hooks: readonly SliceHooks[] = [],
 ): NodeDecision {
   const parsed = nodeSchema.safeParse(reported);
   if (!parsed.success) return refused(`invalid node: ${parsed.error.message}`);
   const { metadata, status } = parsed.data;
   if (metadata.name !== board) return refused(`a board cannot report for node "${metadata.name}"`);
   const mayReport = (label: string) =>
-    reportedLabels.has(label) || !(isProtectedLabel(label) || selectsSecretsBy(label));
+    reportedLabels.has(label) || !(isProtectedLabel(label) || hooks.some((each) => each.selectsSecretsBy?.(label)));
   const ownLabels = Object.fromEntries(Object.entries(metadata.labels ?? {}).filter(([label]) => mayReport(label)));
   if (current === undefined) {
     const { name, annotations } = metadata;
@@ -66,7 +65,7 @@ export function planNodeReport(
   );
   const nextStatus = {
     ...current.status,
-    ...withAdvertised(status, current.status.capacity),
+    ...withAdvertised(status, current.status.capacity, hooks),
     ...(conditions && { conditions }),
   };
   const known = {
@@ -80,12 +79,13 @@ export function planNodeReport(
   return { kind: "update", metadata: metadataChange, status: statusChange };
 }
 
-/**
- * Keeps resources that people advertise on the board, such as `example.com/camera`, and makes all of them allocatable.
- * The board itself reports its Devices.
- */
-function withAdvertised(reported: Node["status"], known: Node["status"]["capacity"]): Node["status"] {
-  const isAdvertised = (name: string) => name.includes("/") && !isDeviceResource(name);
+/** Keeps resources that people advertise on the board, such as `example.com/camera`, and makes them allocatable. */
+function withAdvertised(
+  reported: Node["status"],
+  known: Node["status"]["capacity"],
+  hooks: readonly SliceHooks[],
+): Node["status"] {
+  const isAdvertised = (name: string) => name.includes("/") && !hooks.some((each) => each.isReportedResource?.(name));
   const advertised = Object.fromEntries(Object.entries(known ?? {}).filter(([name]) => isAdvertised(name)));
   if (Object.keys(advertised).length === 0) return reported;
   const { capacity, allocatable } = reported;
@@ -162,13 +162,15 @@ export function planPodStatusReport(
   uid: string,
   reported: unknown,
   current: Pod | undefined,
+  hooks: readonly SliceHooks[] = [],
 ): PodStatusDecision {
   if (current === undefined || boardUidOf(current) !== uid) return unchanged;
   if (current.spec.nodeName !== board) return refused(`pod "${current.metadata.name}" is not on this board`);
   const parsed = podStatusSchema.safeParse(reported);
   if (!parsed.success) return refused(`invalid pod status: ${parsed.error.message}`);
   const { qosClass, nominatedNodeName } = current.status;
-  const conditions = mergedConditions(current.status.conditions, parsed.data.conditions);
+  const passing = [...resizeConditions, ...hooks.flatMap((each) => each.passingConditions ?? [])];
+  const conditions = mergedConditions(current.status.conditions, parsed.data.conditions, passing);
   const status = {
     ...(qosClass && { qosClass }),
     ...(nominatedNodeName && { nominatedNodeName }),
@@ -228,18 +230,16 @@ export function planEventReport(board: string, reported: unknown): EventDecision
   };
 }
 
-/** Conditions that a board removes by not reporting them. */
-const passingConditions = [...resizeConditions, nextVersionCondition];
-
-/** The reported conditions, and conditions of other types that others have set. */
+/** The reported conditions, and those that others have set. A board removes the `passing` types by not reporting them. */
 function mergedConditions<C extends { type: string }>(
   current: readonly C[] | undefined,
   reported: readonly C[] | undefined,
+  passing: readonly string[] = [],
 ): C[] | undefined {
   if (reported === undefined) return current === undefined ? undefined : [...current];
   const types = new Map(reported.map((condition) => [condition.type, condition]));
   const kept = (current ?? [])
-    .filter(({ type }) => types.has(type) || !passingConditions.includes(type))
+    .filter(({ type }) => types.has(type) || !passing.includes(type))
     .map((condition) => types.get(condition.type) ?? condition);
   const known = new Set(kept.map(({ type }) => type));
   return [...kept, ...reported.filter(({ type }) => !known.has(type))];

@@ -2,6 +2,7 @@
  * Receives the boards' reports. Applies them in order, acknowledges them when they are committed, and repeats failed
  * items.
  */
+
 import { ApiError } from "../../api/api-error.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
@@ -13,6 +14,7 @@ import { delay } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import type { Ack, BoardLinks, Report, ReportItem } from "../../protocol/board-link.ts";
+import type { SliceHooks } from "../slice-extension.ts";
 import type { Turns } from "../turns.ts";
 import { applyItem } from "./apply-item.ts";
 
@@ -38,7 +40,7 @@ export interface ReportReceiverOptions extends Environment {
   readonly turns: Turns;
   readonly cachedPod: (namespace: string, name: string) => Pod | undefined;
   readonly nodesWithKey: (key: string) => readonly Node[];
-  readonly selectsSecretsBy: (label: string) => boolean;
+  readonly hooks: readonly SliceHooks[];
 }
 
 export class ReportReceiver {
@@ -95,11 +97,11 @@ export class ReportReceiver {
 
   /** Never throws. A refused item is dropped; other failures are retried until the session ends. */
   async #applyUntilDone(board: string, item: ReportItem, signal: AbortSignal): Promise<void> {
-    const { client, cachedPod, nodesWithKey, selectsSecretsBy, clock, random, log } = this.#options;
+    const { client, cachedPod, nodesWithKey, hooks, clock, random, log } = this.#options;
     for (let attempt = 0; !signal.aborted; attempt += 1) {
       try {
         const refusal = await applyItem(
-          { client, board, cachedPod, nodesWithKey, selectsSecretsBy, nowMs: clock.nowMs(), signal },
+          { client, board, cachedPod, nodesWithKey, hooks, nowMs: clock.nowMs(), signal },
           item,
         );
         if (refusal !== undefined) log.warn("report refused", { board, type: item.type, reason: refusal.why });

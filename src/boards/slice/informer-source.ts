@@ -2,8 +2,6 @@
 
 import { configMapResource } from "../../api/kinds/config-map.ts";
 import { namespaceResource } from "../../api/kinds/namespace.ts";
-import { ingressResource } from "../../api/kinds/networking/ingress.ts";
-import { ingressClassResource } from "../../api/kinds/networking/ingress-class.ts";
 import { type NetworkPolicy, networkPolicyResource } from "../../api/kinds/networking/network-policy.ts";
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
@@ -12,39 +10,31 @@ import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { secretResource } from "../../api/kinds/secret.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { type ReferencedKind, referencesOf } from "../../api/pod-references.ts";
+import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
+import { fleetNamesMap } from "../../api/services/cluster-dns.ts";
 import { boardLabel } from "../../api/volume-names.ts";
-import { deviceSource } from "../../capabilities/devices/leader/device-source.ts";
-import { imageSource } from "../../capabilities/images/leader/image-source.ts";
-import { servedIngresses } from "../../capabilities/ingress/contract/ingress-class.ts";
-import { secretsOfIngress } from "../../capabilities/ingress/contract/ingress-routes.ts";
-import { boardValues } from "../../capabilities/rollouts/leader/values/board-values.ts";
-import { FleetValues } from "../../capabilities/rollouts/leader/values/fleet-values.ts";
-import { upgradeSource } from "../../capabilities/upgrades/leader/upgrade-source.ts";
-import { boardsOfPlan, copyPlanOf, hasUnreadablePlan } from "../../capabilities/volumes/contract/copy-plan.ts";
-import { copyReportsOf } from "../../capabilities/volumes/contract/copy-report.ts";
-import { boardsToReclaim } from "../../capabilities/volumes/contract/reclaiming.ts";
-import type { Change, Informer } from "../../client/informer.ts";
-import { objectKey } from "../../client/object-cache.ts";
+import { versionsOf } from "../../client/define-controller.ts";
+import type { Informer } from "../../client/informer.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
 import { sameJson } from "../../lib/same-json.ts";
+import type { SliceHooks } from "../slice-extension.ts";
 import { Peers } from "./peers.ts";
-import { mapsOfAllBoards, type SliceSource } from "./plan.ts";
+import type { SliceSource } from "./plan.ts";
 import { type FleetVoter, isSameForBoard, peerNode } from "./reductions.ts";
 
 const byNodeName = (pod: Pod): readonly string[] => (pod.spec.nodeName === undefined ? [] : [pod.spec.nodeName]);
 const byReference = (pod: Pod): readonly string[] =>
   referencesOf(pod).map(({ kind, name }) => referenceKey(kind, pod.metadata.namespace ?? "", name));
-/** The board with the volume's directory, those that have to reclaim it, and those of its copies. */
+/** The board with the volume's directory, and those that have to reclaim it. */
 const byBoard = (volume: PersistentVolume): readonly string[] => {
   const board = volume.metadata.labels?.[boardLabel];
-  return [...(board === undefined ? [] : [board]), ...boardsToReclaim(volume), ...boardsOfPlan(copyPlanOf(volume))];
+  return [...(board === undefined ? [] : [board]), ...boardsToReclaim(volume)];
 };
 
 const byNamespace = ({ metadata }: ApiObject): readonly string[] => [metadata.namespace ?? ""];
 
 export interface InformerSource extends SliceSource {
   readonly pods: Informer<Pod>;
-  readonly values: FleetValues;
   readonly nodeInformer: Informer<Node>;
   readonly networkPolicies: Informer<NetworkPolicy>;
 }
@@ -53,6 +43,7 @@ export interface InformerSource extends SliceSource {
 export function informerSource(
   informers: SharedInformers,
   voters: () => readonly FleetVoter[],
+  hooks: readonly SliceHooks[],
   onTouched: (board: string | undefined) => void,
 ): InformerSource {
   const pods = informers.for(podResource);
@@ -65,16 +56,11 @@ export function informerSource(
     Secret: informers.for(secretResource),
     PersistentVolumeClaim: informers.for(persistentVolumeClaimResource),
   };
-  const values = new FleetValues(informers);
-  const ingresses = informers.for(ingressResource);
-  const classes = informers.for(ingressClassResource);
-  const ingressesBySecret = ingresses.cache.indexBy(secretsOfIngress);
   const podsByNode = pods.cache.indexBy(byNodeName);
   const podsByReference = pods.cache.indexBy(byReference);
   const podsByNamespace = pods.cache.indexBy(byNamespace);
   const policiesByNamespace = policies.cache.indexBy(byNamespace);
   const volumesByBoard = volumes.cache.indexBy(byBoard);
-  const unreadable = volumes.cache.indexBy((volume) => (hasUnreadablePlan(volume) ? [""] : []));
 
   const touch = (boards: readonly string[]) => {
     for (const board of new Set(boards)) onTouched(board);
@@ -88,7 +74,7 @@ export function informerSource(
   pods.onChange((change) => {
     // Most changes are the boards' own reports.
     if (change.type === "updated" && isSameForBoard(change.old, change.object)) return;
-    touch(bothSides(change).flatMap(byNodeName));
+    touch(versionsOf(change).flatMap(byNodeName));
   });
   nodes.onChange((change) => {
     const before = change.type === "updated" ? change.old : undefined;
@@ -103,8 +89,7 @@ export function informerSource(
     onTouched(after.metadata.name);
   });
   volumes.onChange((change) => {
-    touch(bothSides(change).flatMap(byBoard));
-    if (bothSides(change).some(hasUnreadablePlan)) touchAll();
+    touch(versionsOf(change).flatMap(byBoard));
     const { claimRef } = change.object.spec;
     if (claimRef?.name !== undefined) touchUsersOf("PersistentVolumeClaim", claimRef.namespace, claimRef.name);
   });
@@ -112,15 +97,8 @@ export function informerSource(
     referenced[kind].onChange(({ object: { metadata } }) => touchUsersOf(kind, metadata.namespace, metadata.name));
   }
   referenced.ConfigMap.onChange(({ key }) => {
-    if (mapsOfAllBoards.some(({ namespace, name }) => key === `${namespace}/${name}`)) touchAll();
+    if (key === `${fleetNamesMap.namespace}/${fleetNamesMap.name}`) touchAll();
   });
-  referenced.Secret.onChange(({ object }) => {
-    if (ingressesBySecret.get(objectKey(object)).length > 0) touchAll();
-  });
-  ingresses.onChange((change) => {
-    if (bothSides(change).some((ingress) => secretsOfIngress(ingress).length > 0)) touchAll();
-  });
-  classes.onChange(touchAll);
   policies.onChange(({ object }) => touchNamespace(object.metadata.namespace));
   namespaces.onChange((change) => {
     const { name, labels } = change.object.metadata;
@@ -130,8 +108,7 @@ export function informerSource(
 
   return {
     pods,
-    values,
-    withValues: boardValues(values, touch),
+    hooks,
     nodeInformer: nodes,
     networkPolicies: policies,
     node: (name) => nodes.cache.get(name),
@@ -142,22 +119,8 @@ export function informerSource(
     podsOn: (board) => podsByNode.get(board),
     referenced: (kind, namespace, name) => referenced[kind].cache.get(`${namespace}/${name}`),
     volume: (name) => volumes.cache.get(name),
-    volumesOn(board) {
-      const node = nodes.cache.get(board);
-      // A plan that cannot be read names no boards, so the boards that report on the volume keep it.
-      const reported = unreadable.get("").filter(({ metadata }) => node && copyReportsOf(node).has(metadata.name));
-      return [...volumesByBoard.get(board), ...reported];
-    },
-    ingressSecretsFor(board) {
-      const labels = nodes.cache.get(board)?.metadata.labels;
-      const served = servedIngresses(labels, ingresses.cache.values(), Array.from(classes.cache.values()));
-      const secrets = new Set(served.flatMap(secretsOfIngress));
-      return Array.from(secrets).flatMap((key) => referenced.Secret.cache.get(key) ?? []);
-    },
+    volumesOn: (board) => volumesByBoard.get(board),
     voters,
-    imagesFor: imageSource(informers, touch),
-    devicesFor: deviceSource(informers, touchAll),
-    upgradesFor: upgradeSource(informers, touchAll),
     namespace: (name) => namespaces.cache.get(name),
     policiesIn: (namespace) => policiesByNamespace.get(namespace),
   };
@@ -165,8 +128,4 @@ export function informerSource(
 
 function referenceKey(kind: ReferencedKind, namespace: string, name: string): string {
   return `${kind} ${namespace}/${name}`;
-}
-
-function bothSides<T>(change: Change<T>): readonly T[] {
-  return change.type === "updated" ? [change.old, change.object] : [change.object];
 }

@@ -40,11 +40,9 @@ function worldOf(content: Content): SliceSource {
     referenced: (kind, namespace, name) => referenced[`${kind} ${namespace}/${name}`],
     volume: (name) => volumes.find((volume) => volume.metadata.name === name),
     volumesOn: (board) => volumes.filter((volume) => volume.metadata.labels?.["bramble.io/board"] === board),
-    ingressSecretsFor: () => [],
-    withValues: (_, object) => object,
     voters: () => [{ node: "b1", address: "10.99.0.1:8883" }],
     namespace: (name) => namespaces.find(({ metadata }) => metadata.name === name),
-    imagesFor: () => [],
+    hooks: [],
     policiesIn: (namespace) => policies.filter(({ metadata }) => metadata.namespace === namespace),
   };
 }

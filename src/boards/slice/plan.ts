@@ -1,6 +1,6 @@
 /**
- * Computes the slice of a board: its pods with all objects that they refer to, its volumes, the certificates that it
- * serves, and the Nodes of the other boards. Pure.
+ * Computes the slice of a board: its pods with all objects that they refer to, its volumes, what capabilities
+ * add, and the Nodes of the other boards. Pure.
  */
 
 import { isClaim } from "../../api/kinds/kind-guards.ts";
@@ -14,8 +14,8 @@ import { type ReferencedKind, referencesOf } from "../../api/pod-references.ts";
 import { selectsPod } from "../../api/rules/network-policy/pod-isolation.ts";
 import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
 import { fleetNamesMap } from "../../api/services/cluster-dns.ts";
-import { imageSettingsMap } from "../../capabilities/images/contract/image-settings.ts";
 import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
+import type { SliceHooks } from "../slice-extension.ts";
 import type { Peers, SliceChange } from "./peers.ts";
 import {
   type FleetVoter,
@@ -38,20 +38,11 @@ export interface SliceSource {
   volume(name: string): PersistentVolume | undefined;
   /** Volumes with a directory on the board, whether in use or not. */
   volumesOn(board: string): readonly PersistentVolume[];
-  /** Secrets with certificates and passwords for the Ingresses that the board serves. */
-  ingressSecretsFor(board: string): readonly ApiObject[];
-  /** A ConfigMap or Secret with the board's variants; undefined if the board must not get it. Other objects unchanged. */
-  withValues(board: string, object: SliceObject): SliceObject | undefined;
   voters(): readonly FleetVoter[];
   namespace(name: string): Namespace | undefined;
   policiesIn(namespace: string): readonly NetworkPolicy[];
-  /** LoadedImages and ImagePins, reduced. */
-  imagesFor(board: string, pods: readonly Pod[]): readonly SliceObject[];
-  devicesFor?(board: string): readonly SliceObject[];
-  upgradesFor?(board: string): readonly SliceObject[];
+  readonly hooks: readonly SliceHooks[];
 }
-
-export const mapsOfAllBoards = [fleetNamesMap, imageSettingsMap];
 
 export interface Slice {
   /** Objects for this board only, including its own Node, by `sliceKey`. */
@@ -64,21 +55,17 @@ export interface Slice {
 export function planSlice(board: string, source: SliceSource, held?: Peers): Slice {
   const own = new Map<string, SliceObject>();
   const add = (stored: SliceObject) => {
-    const object = source.withValues(board, stored);
+    let object: SliceObject | undefined = stored;
+    for (const { adapt } of source.hooks) if (adapt && object) object = adapt(board, object);
     if (object !== undefined) own.set(sliceKey(object), object);
   };
   add(fleetObject(source.voters()));
   const node = source.node(board);
   if (node !== undefined) add(whole(node));
   for (const volume of source.volumesOn(board)) add(volumeForBoard(volume));
-  for (const secret of source.ingressSecretsFor(board)) add(whole(secret));
-  for (const { namespace, name } of mapsOfAllBoards) {
-    const settings = source.referenced("ConfigMap", namespace, name);
-    if (settings !== undefined) add(whole(settings));
-  }
-  for (const object of source.imagesFor(board, source.podsOn(board))) add(object);
-  for (const object of source.devicesFor?.(board) ?? []) add(object);
-  for (const object of source.upgradesFor?.(board) ?? []) add(object);
+  const fleetNames = source.referenced("ConfigMap", fleetNamesMap.namespace, fleetNamesMap.name);
+  if (fleetNames !== undefined) add(whole(fleetNames));
+  for (const hooks of source.hooks) hooks.objectsFor?.(board, source.podsOn(board)).forEach(add);
   for (const pod of source.podsOn(board)) {
     add(podForBoard(pod));
     const namespace = pod.metadata.namespace ?? "";

@@ -1,5 +1,6 @@
 /** Reduces objects to the fields that boards need. Their versions change only when these fields do. */
 
+import { siteLabel } from "../../api/board-labels.ts";
 import type { Namespace } from "../../api/kinds/namespace.ts";
 import type { NetworkPolicy } from "../../api/kinds/networking/network-policy.ts";
 import type { Node } from "../../api/kinds/node.ts";
@@ -13,7 +14,6 @@ import {
   relaysAnnotation,
 } from "../../api/mesh-annotations.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { siteLabel } from "../../capabilities/images/contract/image-settings.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";

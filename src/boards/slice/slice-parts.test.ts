@@ -59,11 +59,9 @@ describe("a slice that is larger than many brokers take", () => {
       referenced: (kind) => (kind === "ConfigMap" ? map : undefined),
       volume: () => undefined,
       volumesOn: () => [],
-      ingressSecretsFor: () => [],
-      withValues: (_, object) => object,
       voters: () => [],
       namespace: () => undefined,
-      imagesFor: () => [],
+      hooks: [],
       policiesIn: () => [],
     };
     sender = new SliceSender({ links: socket, source, refresh: async () => {}, ...environment });

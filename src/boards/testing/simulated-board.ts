@@ -7,7 +7,7 @@ import { SliceHolder } from "../../agent/link/slice-holder.ts";
 import { TestSliceStore } from "../../agent/testing/test-board.ts";
 import { persistentVolumeSchema } from "../../api/kinds/persistent-volume.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import { boardsToReclaim } from "../../capabilities/volumes/contract/reclaiming.ts";
+import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
 import type { Environment } from "../../client/controller.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";

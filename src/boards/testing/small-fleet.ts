@@ -1,4 +1,5 @@
 /** A real voter in virtual time. Its connections, its disk and the boards' container engines are simulated. */
+
 import { hash } from "node:crypto";
 import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
 import { SimulatedAuthority } from "../../capabilities/ingress/leader/certificates/testing/simulated-authority.ts";
@@ -14,6 +15,7 @@ import { FleetPresence } from "../presence/fleet-presence.ts";
 import type { PresenceChannel } from "../presence/presence-reporter.ts";
 import { startBoards } from "../start-boards.ts";
 import { VoterSocket } from "./board-cable.ts";
+import { offlineSlices } from "./offline-slices.ts";
 import type { PodLoad } from "./pod-load.ts";
 import { SimulatedBoard } from "./simulated-board.ts";
 
@@ -64,6 +66,7 @@ export class SmallFleet {
         client,
         informers: new SharedInformers(client, environment),
         links: socket,
+        extensions: offlineSlices,
         presence: this.#channel,
         voters: () => [{ node: "b1", address: "10.99.0.1:8883" }],
         onVotersChange: () => () => {},

@@ -1,4 +1,5 @@
 /** What a voter does unasked: it looks after its boards, publishes telemetry, follows new keys, and leads when elected. */
+
 import { ApiError } from "../../api/api-error.ts";
 import { followKeys } from "../../apiserver/encryption/follow-keys.ts";
 import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
@@ -6,13 +7,13 @@ import type { OperationsOptions } from "../../apiserver/operations/operations.ts
 import { FleetPresence } from "../../boards/presence/fleet-presence.ts";
 import { startBoards } from "../../boards/start-boards.ts";
 import { backupPorts } from "../../capabilities/backups/linux/backup-ports.ts";
-import { lookUpImage } from "../../capabilities/images/linux/look-up-image.ts";
 import type { Environment } from "../../client/controller.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { MetricRegistry } from "../../lib/metrics.ts";
 import type { Board } from "../../platform/board/board.ts";
 import type { TelemetryBroker } from "../../platform/mqtt/telemetry/telemetry-broker.ts";
+import { sliceExtensions } from "../lists/slices.ts";
 import { leadWhenElected } from "./lead-when-elected.ts";
 import type { VoterApi } from "./voter-api.ts";
 import { missingKeyError } from "./voter-keyring.ts";
@@ -70,7 +71,7 @@ export function startVoterWork(
       informers,
       links: boards,
       presence: channel,
-      lookUpImage,
+      extensions: sliceExtensions,
       trustedNowMs: () => time.trustedNowMs,
       voters: () => store.members,
       onVotersChange: (listener) => store.onMembers(listener),

@@ -6,10 +6,10 @@
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { boardsToReclaim } from "../../../api/rules/volumes/reclaiming.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { beginWithAnnotation, boardLabel, copyingAnnotation, createdAnnotation } from "../../../api/volume-names.ts";
 import { type CopyPlan, copyPlanAnnotation, copyPlanOf } from "../../volumes/contract/copy-plan.ts";
-import { boardsToReclaim } from "../../volumes/contract/reclaiming.ts";
 import { moveToAnnotation, promoteToAnnotation } from "../../volumes/contract/volume-names.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { restorePathsAnnotation } from "../contract/path-restore.ts";

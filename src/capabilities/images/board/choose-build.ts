@@ -3,9 +3,9 @@
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
+import type { ImageBuild } from "../../../api/rules/images/image-build.ts";
 import { fullImageName } from "../../../api/rules/images/image-name.ts";
 import { type ImageUse, imagePinName } from "../../../api/rules/images/pod-images.ts";
-import type { ImageBuild } from "../contract/image-build.ts";
 
 /** The build that the slice names: that of the pod's pin, or else the last one that was loaded. */
 export function buildInSlice(pod: Pod, use: ImageUse, slice: SliceView): ImageBuild | undefined {

@@ -1,8 +1,8 @@
 /** The interfaces through which a board moves images: registries, other boards, and its engine. */
 
 import { type Credentials, FetchError, type FetchedImage, type FetchFailure } from "../../../agent/ports/images.ts";
+import type { ImageBuild } from "../../../api/rules/images/image-build.ts";
 import { defineService } from "../../../lib/parts/part-service.ts";
-import type { ImageBuild } from "../contract/image-build.ts";
 import type { UploadLink } from "./upload/upload-link.ts";
 
 /** A layer, a configuration, a manifest or an index, named by its content. */

@@ -10,7 +10,7 @@ import { ProgressBar } from "../../../cli/progress-bar.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { runnableOn } from "../contract/image-build.ts";
+import { runnableOn } from "../contract/architectures.ts";
 import { keptAnnotation, meteredAnnotation, sharesImages } from "../contract/image-settings.ts";
 import {
   copiedCondition,

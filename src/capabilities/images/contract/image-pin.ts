@@ -5,10 +5,10 @@ import { define, definitionPrefix, int64Value, requiredText, text, textList } fr
 import { typeMeta } from "../../../api/meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../../api/printing.ts";
 import type { Resource } from "../../../api/resource.ts";
+import { digestSchema } from "../../../api/rules/images/image-build.ts";
 import { imageOrigins, shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
 import { invalid } from "../../../api/validation/cause.ts";
 import { brambleGroup } from "../../monitoring/contract/destination.ts";
-import { digestSchema } from "./image-build.ts";
 
 const prefix = definitionPrefix.bramble;
 

@@ -3,8 +3,6 @@ import { ownValue } from "../../../lib/own-value.ts";
 
 export const imageSettingsMap = { namespace: "kube-system", name: "fleet-images" } as const;
 
-/** Boards with the same value share one uplink. Boards without it do if they are on one LAN. */
-export const siteLabel = "bramble.io/site";
 /** Set by people: "true" or "false". By default a board shares unless it is metered. */
 export const sharesAnnotation = "bramble.io/share-images";
 /** Set by people, in place of the fleet's `downloadRate` and `sharingRate`. */

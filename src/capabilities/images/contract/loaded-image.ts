@@ -16,12 +16,12 @@ import { typeMeta } from "../../../api/meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../../api/printing.ts";
 import { runsReleaseBefore } from "../../../api/release-version.ts";
 import type { Resource } from "../../../api/resource.ts";
+import { digestSchema } from "../../../api/rules/images/image-build.ts";
 import { fullImageName, isImageName, shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
 import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
 import { type Cause, invalid } from "../../../api/validation/cause.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { brambleGroup } from "../../monitoring/contract/destination.ts";
-import { digestSchema } from "./image-build.ts";
 
 const prefix = definitionPrefix.bramble;
 

@@ -1,6 +1,6 @@
 /** ImagePins and LoadedImages as a slice has them. A board gets those that its pods name, and the images that it keeps. */
 import { z } from "zod";
-import { imageBuildSchema } from "./image-build.ts";
+import { imageBuildSchema } from "../../../api/rules/images/image-build.ts";
 
 export const slicePinSchema = z.object({ spec: imageBuildSchema });
 

@@ -1,6 +1,8 @@
 /** Tells a board which build of an image one of its pods runs. A board never decides that for others. */
+
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
+import type { Informer } from "../../../client/informer.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/logger.ts";
 import type { BoardLinks, ImageAnswer, ImageQuestion } from "../../../protocol/board-link.ts";
@@ -10,20 +12,20 @@ import type { ImagePinner } from "./image-pinner.ts";
 export interface ImageAnswerOptions {
   readonly pinner: Pick<ImagePinner, "pin">;
   readonly links: Pick<BoardLinks, "send">;
-  readonly cachedPod: (namespace: string, name: string) => Pod | undefined;
+  readonly pods: Pick<Informer<Pod>, "cache">;
   readonly log: Logger;
 }
 
 /** Never rejects: a board that gets no build asks the registry itself, and reports what comes of that. */
 export async function answerImageQuestion(
-  { pinner, links, cachedPod, log }: ImageAnswerOptions,
+  { pinner, links, pods, log }: ImageAnswerOptions,
   board: string,
   { id, namespace, name, uid, image, policy, nextVersion }: ImageQuestion,
   signal: AbortSignal,
 ): Promise<void> {
   let answer: ImageAnswer = { id };
   try {
-    const pod = cachedPod(namespace, name);
+    const pod = pods.cache.get(`${namespace}/${name}`);
     if (pod?.metadata.uid !== uid || pod.spec.nodeName !== board) throw new Error("the pod is not on this board");
     const isAhead = nextVersion !== undefined;
     if (isAhead && nextVersionOf(pod)?.version !== nextVersion) throw new Error("this version is not announced");

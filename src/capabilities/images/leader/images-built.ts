@@ -2,7 +2,7 @@
 
 import { fullImageName } from "../../../api/rules/images/image-name.ts";
 import type { Candidate, Filter, KnownImage, Placement } from "../../../scheduler/candidate.ts";
-import { runnableOn } from "../contract/image-build.ts";
+import { runnableOn } from "../contract/architectures.ts";
 import { imagesOfNode } from "../contract/image-pins.ts";
 
 export const imagesBuilt: Filter = {

@@ -5,7 +5,7 @@ import { fullImageName } from "../../../api/rules/images/image-name.ts";
 import { type ImageUse, imageUsesOf } from "../../../api/rules/images/pod-images.ts";
 import { memoize } from "../../../lib/memoize.ts";
 import type { KnownImage, Placement } from "../../../scheduler/candidate.ts";
-import { takesAnyArchitecture } from "../contract/image-build.ts";
+import { takesAnyArchitecture } from "../contract/architectures.ts";
 import { imagesOfNode } from "../contract/image-pins.ts";
 import type { ImagePinner } from "./image-pinner.ts";
 import { architectureOf } from "./images-built.ts";

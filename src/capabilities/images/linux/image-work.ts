@@ -6,6 +6,7 @@ import { z } from "zod";
 import type { MakeSpace, Traffic } from "../../../agent/agent-services.ts";
 import type { BoardSlice } from "../../../agent/desired-state.ts";
 import { isEngineAway } from "../../../agent/engine/engine-away.ts";
+import { siteLabel } from "../../../api/board-labels.ts";
 import { shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Feed } from "../../../lib/feed.ts";
@@ -24,13 +25,7 @@ import type { BoardView } from "../board/board-blobs.ts";
 import { BoardImages } from "../board/board-images.ts";
 import type { FetchImage } from "../board/ports.ts";
 import type { UploadLink } from "../board/upload/upload-link.ts";
-import {
-  imageSettingsMap,
-  keptAnnotation,
-  readImageSettings,
-  sharesImages,
-  siteLabel,
-} from "../contract/image-settings.ts";
+import { imageSettingsMap, keptAnnotation, readImageSettings, sharesImages } from "../contract/image-settings.ts";
 import { readEngineNetwork } from "./engine-network.ts";
 import { openImageStore } from "./engines/open-image-store.ts";
 import { blobPort, meshNeighbours, serveBlobs } from "./mesh-blobs.ts";

@@ -1,12 +1,15 @@
 /** A voter asks a registry what a tag means, as its own board would for a pull. */
+
 import { pullCredentials } from "../../../agent/pod/pull-credentials.ts";
 import { configMapResource } from "../../../api/kinds/config-map.ts";
 import { splitImageName } from "../../../api/rules/images/image-name.ts";
-import { readBoardSecret } from "../../../client/read-board-secret.ts";
+import type { SliceExtension } from "../../../boards/slice-extension.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
 import { imageSettingsMap, readImageSettings } from "../contract/image-settings.ts";
 import type { LookUpImage } from "../leader/image-pinner.ts";
+import { imageSlices } from "../leader/image-slices.ts";
+import { readBoardSecret } from "./read-board-secret.ts";
 
 /** A pod waits meanwhile. */
 const lookUpMsMax = 8_000;
@@ -40,3 +43,5 @@ export const lookUpImage: LookUpImage = (pod, image, client, ended) => {
   };
   return untilAborted(lookUp(), signal);
 };
+
+export const registryImageSlices: SliceExtension = (context) => imageSlices(context, lookUpImage);

@@ -1,6 +1,6 @@
 /** What the leader asks of a board about upgrades, keys and reboots: the `spec` of these kinds in the board's slice. */
 import { z } from "zod";
-import { digestSchema } from "../../images/contract/image-build.ts";
+import { digestSchema } from "../../../api/rules/images/image-build.ts";
 import type { ReleaseFile, ReleaseList } from "./release-list.ts";
 
 /** Of the fleet's only Upgrade and ReleaseTrust. */

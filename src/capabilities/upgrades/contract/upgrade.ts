@@ -14,9 +14,9 @@ import {
 import { typeMeta } from "../../../api/meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../../api/printing.ts";
 import type { Resource } from "../../../api/resource.ts";
+import { digestSchema } from "../../../api/rules/images/image-build.ts";
 import { type Cause, forbidden, invalid, required, tooLong } from "../../../api/validation/cause.ts";
 import { sameJson } from "../../../lib/same-json.ts";
-import { digestSchema } from "../../images/contract/image-build.ts";
 import { imageLayerSchema } from "../../images/contract/loaded-image.ts";
 import { brambleGroup } from "../../monitoring/contract/destination.ts";
 import { checkName, signedTextBytesMax, upgradeName, upgradeTargets } from "./orders.ts";

@@ -5,7 +5,7 @@ import { dirname, join, relative } from "node:path";
 import { makeDirectories } from "../../../agent/volumes/make-path.ts";
 import { isThere } from "../../../agent/volumes/own-directory.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { reclaimOf } from "../contract/reclaiming.ts";
+import { reclaimOf } from "../../../api/rules/volumes/reclaiming.ts";
 import { type PersistentVolumeContext, preparePersistentVolume } from "./persistent-volume.ts";
 
 /** Rejects with the reason for a person. */

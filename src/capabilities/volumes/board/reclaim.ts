@@ -7,10 +7,10 @@ import { ownDirectory } from "../../../agent/volumes/own-directory.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { claimsOfPod } from "../../../api/pod-claims.ts";
+import { boardsToReclaim } from "../../../api/rules/volumes/reclaiming.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { withDiskRemedy } from "../../../lib/disk-faults.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import { boardsToReclaim } from "../contract/reclaiming.ts";
 import { reclaimData } from "./reclaim-data.ts";
 
 type ReclaimerContext = Pick<AgentContext, "node" | "slice" | "mounts" | "directories" | "events" | "report">;

@@ -1,4 +1,6 @@
 /** The boards to which a volume's data can go, as a copy or for good. */
+
+import { siteLabel } from "../../../api/board-labels.ts";
 import { isNodeReady, type Node } from "../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
@@ -9,7 +11,7 @@ import { toleratesTaints } from "../../../api/rules/scheduling/taints.ts";
 import { diskBytes, storageBytes } from "../../../api/rules/volumes/matching-volume.ts";
 import { allowsNode } from "../../../api/rules/volumes/volume-board.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
-import { meteredAnnotation, siteLabel } from "../../images/contract/image-settings.ts";
+import { meteredAnnotation } from "../../images/contract/image-settings.ts";
 import { copyPlanOf } from "./copy-plan.ts";
 
 export interface Destination {

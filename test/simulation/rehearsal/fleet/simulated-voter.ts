@@ -1,4 +1,5 @@
 /** The fleet's side of a rehearsal: the real API, controllers, scheduler, slices and overview, on a store in memory. */
+
 import type { UUID } from "node:crypto";
 import type { ApiTransport } from "../../../../src/api/exchange.ts";
 import { runtimeTimeZone } from "../../../../src/api/rules/cron-job/time-zone.ts";
@@ -8,6 +9,7 @@ import { administrator } from "../../../../src/apiserver/testing/test-api.ts";
 import { FleetPresence } from "../../../../src/boards/presence/fleet-presence.ts";
 import type { PresenceChannel } from "../../../../src/boards/presence/presence-reporter.ts";
 import { startBoards } from "../../../../src/boards/start-boards.ts";
+import { offlineSlices } from "../../../../src/boards/testing/offline-slices.ts";
 import { RolloutGates } from "../../../../src/capabilities/rollouts/leader/stages/gates.ts";
 import { claimsController } from "../../../../src/capabilities/volumes/leader/claims/claims-reconcile.ts";
 import { volumesController } from "../../../../src/capabilities/volumes/leader/claims/volumes-reconcile.ts";
@@ -89,7 +91,10 @@ export class SimulatedVoter {
     this.#presence = new FleetPresence(presence, clock);
     this.changeLeader();
     const voters = () => [{ node: "voter", address: "10.99.0.9:8883" }];
-    void startBoards({ ...shared, links: this.socket, presence, voters, onVotersChange: () => () => {} }, signal);
+    void startBoards(
+      { ...shared, links: this.socket, extensions: offlineSlices, presence, voters, onVotersChange: () => () => {} },
+      signal,
+    );
   }
 
   static async start(environment: Environment): Promise<SimulatedVoter> {

@@ -4,7 +4,7 @@ import { FetchError, type FetchedImage, ImageRefusedError } from "../../../../ag
 import { buildTag, fullImageName, shortImageName, splitImageName } from "../../../../api/rules/images/image-name.ts";
 import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
 import { untilAborted } from "../../../../lib/until-aborted.ts";
-import { anyArchitectureAnnotation } from "../../contract/image-build.ts";
+import { anyArchitectureAnnotation } from "../../contract/architectures.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import { feedEngine, layersPresent, type PlatformImage, removeUnfinished } from "../engine/feed-engine.ts";
 import { architecturesOf, chooseFor, noBuildFor, parseConfig, parseManifest } from "../manifests.ts";

@@ -17,11 +17,11 @@ import {
   mismatch,
   storageBytes,
 } from "../../../../api/rules/volumes/matching-volume.ts";
+import { boardsWithData, reclaimOf } from "../../../../api/rules/volumes/reclaiming.ts";
 import { missingStorageClassMessage, storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, localProvisioner, localVolumeFinalizer, usedOnAnnotation } from "../../../../api/volume-names.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
-import { boardsWithData, reclaimOf } from "../../contract/reclaiming.ts";
 import { selectedNodeAnnotation } from "../../contract/volume-names.ts";
 import { claimMetadataAnnotation, claimMetadataText } from "../../contract/volume-origin.ts";
 import { classMistake, localVolumeFor } from "./local-volume.ts";

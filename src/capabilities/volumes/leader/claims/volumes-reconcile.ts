@@ -5,6 +5,7 @@ import { persistentVolumeResource } from "../../../../api/kinds/persistent-volum
 import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { podResource } from "../../../../api/kinds/pod.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
+import { boardsWithData } from "../../../../api/rules/volumes/reclaiming.ts";
 import { boardLabel, usedOnAnnotation } from "../../../../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
@@ -13,7 +14,6 @@ import { EventRecorder } from "../../../../client/event-recorder.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
 import { byClaimKey } from "../../../../controllers/indexes.ts";
 import { unreachable } from "../../../../lib/assert.ts";
-import { boardsWithData } from "../../contract/reclaiming.ts";
 import { planVolume } from "./plan.ts";
 
 export function volumesController(context: ControllerContext): Controller {

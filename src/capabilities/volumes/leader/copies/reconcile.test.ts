@@ -1,4 +1,5 @@
 /** The planner as a real voter runs it. */
+
 import { expect, it, onTestFinished } from "vitest";
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
@@ -7,11 +8,13 @@ import { findCondition } from "../../../../api/meta/condition.ts";
 import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
 import { boardLabel, localVolumeFinalizer } from "../../../../api/volume-names.ts";
 import { informerSource } from "../../../../boards/slice/informer-source.ts";
+import { planSlice } from "../../../../boards/slice/plan.ts";
 import { SmallFleet } from "../../../../boards/testing/small-fleet.ts";
 import { SharedInformers } from "../../../../client/shared-informers.ts";
 import { copyPlanAnnotation, whyWithheld } from "../../contract/copy-plan.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
 import { copyReportsAnnotation } from "../../contract/volume-names.ts";
+import { copySlices } from "./copy-slices.ts";
 
 it("a plan that cannot be read stays, is reported on the claim, and still reaches the board with the copy", async () => {
   const fleet = await SmallFleet.start(["b1", "b2", "b3"]);
@@ -22,11 +25,12 @@ it("a plan that cannot be read stays, is reported on the claim, and still reache
   });
   const { client, test } = fleet;
   const informers = new SharedInformers(client, fleet.environment);
-  const slices = informerSource(
-    informers,
-    () => [],
-    () => {},
-  );
+  const context = { ...fleet.environment, client, informers, links: fleet.socket, touch() {}, touchAll() {} };
+  const source = informerSource(informers, () => [], [copySlices(context)], context.touchAll);
+  const slices = {
+    volumesOn: (board: string) =>
+      [...planSlice(board, source).own.values()].filter(({ kind }) => kind === "PersistentVolume"),
+  };
   void informers.run(ending.signal);
   await fleet.until("the boards are there", async () => (await client.list(nodeResource)).items.length === 3);
   const reports = { [copyReportsAnnotation]: '[["pv", {"isKept": true, "copy": {"epoch": 3}}]]' };

@@ -5,7 +5,7 @@ import { nodeResource } from "../../../../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../../../../api/kinds/pod.ts";
 import { isPodReady, isTerminating } from "../../../../../api/kinds/pod-state.ts";
 import { SmallFleet } from "../../../../../boards/testing/small-fleet.ts";
-import { readBoardSecret } from "../../../../../client/read-board-secret.ts";
+import { readBoardSecret } from "../../../../images/linux/read-board-secret.ts";
 import { digestOf } from "./plan.ts";
 
 let fleet: SmallFleet;

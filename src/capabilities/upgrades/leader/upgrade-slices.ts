@@ -2,20 +2,16 @@
 
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
-import type { SharedInformers } from "../../../client/shared-informers.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import type { SliceExtension } from "../../../boards/slice-extension.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
-import { imageForKeeper } from "../../images/leader/image-source.ts";
+import { sliceObjectOf } from "../../images/contract/loaded-image-slice.ts";
 import { isReleaseImage, releaseImageOf } from "../contract/orders.ts";
 import { rebootResource } from "../contract/reboot.ts";
 import { releaseTrustResource } from "../contract/release-trust.ts";
 import { upgradeResource } from "../contract/upgrade.ts";
 import { fileToKeep, ordersFor } from "./board-orders.ts";
 
-export function upgradeSource(
-  informers: SharedInformers,
-  touchAll: () => void,
-): (board: string) => readonly SliceObject[] {
+export const upgradeSlices: SliceExtension = ({ informers, touchAll }) => {
   const upgrades = informers.for(upgradeResource);
   const trusts = informers.for(releaseTrustResource);
   const reboots = informers.for(rebootResource);
@@ -25,7 +21,7 @@ export function upgradeSource(
   images.onChange(({ object }) => {
     if (isReleaseImage(object.spec.image)) touchAll();
   });
-  return (board) => {
+  const objectsFor = (board: string) => {
     const node = nodes.cache.get(board);
     if (node === undefined || upgrades.cache.size + trusts.cache.size + reboots.cache.size === 0) return [];
     const sources = {
@@ -37,6 +33,7 @@ export function upgradeSource(
     const kept = sources.upgrades
       .flatMap((upgrade) => fileToKeep(upgrade, board) ?? [])
       .flatMap((file) => images.cache.get(loadedImageName(releaseImageOf(file))) ?? []);
-    return [...ordersFor(node, sources), ...kept.map((image) => imageForKeeper(image, board))];
+    return [...ordersFor(node, sources), ...kept.map((image) => sliceObjectOf(image, [board]))];
   };
-}
+  return { objectsFor };
+};

@@ -1,17 +1,22 @@
-/** The LoadedImages and ImagePins of each board's slice. A fleet without them computes nothing here. */
+/** The LoadedImages, ImagePins and image settings of each board's slice, and the answers to its questions about tags. */
 
+import { configMapResource } from "../../../api/kinds/config-map.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { imageUsesOf, loadedImageName } from "../../../api/rules/images/pod-images.ts";
+import { whole } from "../../../boards/slice/reductions.ts";
+import type { SliceContext, SliceHooks } from "../../../boards/slice-extension.ts";
 import { versionsOf } from "../../../client/define-controller.ts";
-import type { SharedInformers } from "../../../client/shared-informers.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { memoize } from "../../../lib/memoize.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import { imageQuestionSchema, type SliceObject } from "../../../protocol/board-link.ts";
 import { withNextPod } from "../../rollouts/contract/next-version.ts";
 import { type ImagePin, imagePinResource } from "../contract/image-pin.ts";
 import { pinKeysOf } from "../contract/image-pins.ts";
+import { imageSettingsMap } from "../contract/image-settings.ts";
 import { type LoadedImage, loadedImageResource } from "../contract/loaded-image.ts";
-import type { SliceImage } from "../contract/slice-images.ts";
+import { sliceObjectOf } from "../contract/loaded-image-slice.ts";
+import { answerImageQuestion } from "./answer-image-question.ts";
+import { ImagePinner, type LookUpImage } from "./image-pinner.ts";
 
 const loadedNamesOf = memoize((pod: Pod) =>
   withNextPod(pod)
@@ -25,23 +30,7 @@ function keepersOf({ spec, status }: LoadedImage): readonly string[] {
   return [...(status.keepers ?? []), ...(isChosen ? [] : [spec.receivedBy])];
 }
 
-const imageForBoards = memoize((loaded: LoadedImage) => reduced(loaded, keepersOf(loaded)));
-
-/** For a board that is to get a copy although the leader has not chosen it. */
-export function imageForKeeper(loaded: LoadedImage, board: string): SliceObject {
-  return reduced(loaded, [board]);
-}
-
-function reduced(loaded: LoadedImage, keepers: readonly string[]): SliceObject {
-  const { apiVersion, kind, metadata, status } = loaded;
-  const { image, digest, size, receivedBy } = loaded.spec;
-  const known = (status.builds ?? []).map(({ holders = [], ...build }) => ({ ...build, holders }));
-  const holders = known.find((build) => build.digest === digest)?.holders ?? [];
-  const last = { digest, size, holders: holders.length === 0 ? [receivedBy] : holders };
-  const builds = [last, ...known.filter((build) => build.digest !== digest)];
-  const spec: SliceImage = { image, builds, keepers: [...keepers] };
-  return { apiVersion, kind, metadata: { name: metadata.name, resourceVersion: contentVersion(spec) }, spec };
-}
+const imageForBoards = memoize((loaded: LoadedImage) => sliceObjectOf(loaded, keepersOf(loaded)));
 
 const pinForBoards = memoize(
   ({ apiVersion, kind, metadata, spec: { origin, digest, size } }: ImagePin): SliceObject => {
@@ -51,11 +40,11 @@ const pinForBoards = memoize(
   },
 );
 
-/** Calls `touch` with the boards that a change concerns. Returns what gives the objects for a board with these pods. */
-export function imageSource(
-  informers: SharedInformers,
-  touch: (boards: readonly string[]) => void,
-): (board: string, pods: readonly Pod[]) => readonly SliceObject[] {
+const settingsKey = `${imageSettingsMap.namespace}/${imageSettingsMap.name}`;
+
+export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): SliceHooks {
+  const { informers, touch, touchAll } = context;
+  const configMaps = informers.for(configMapResource);
   const allPods = informers.for(podResource);
   const images = informers.for(loadedImageResource);
   const pins = informers.for(imagePinResource);
@@ -68,10 +57,24 @@ export function imageSource(
   pins.onChange(({ key, object: { metadata } }) =>
     touch(boardsOf((pod) => pod.metadata.namespace === metadata.namespace && pinKeysOf(pod).includes(key))),
   );
-  return (board, pods) => {
+  configMaps.onChange(({ key }) => {
+    if (key === settingsKey) touchAll();
+  });
+  const objectsFor = (board: string, pods: readonly Pod[]) => {
+    const settings = configMaps.cache.get(settingsKey);
     const named =
       images.cache.size === 0 ? [] : pods.flatMap(loadedNamesOf).flatMap((name) => images.cache.get(name) ?? []);
     const pinned = pins.cache.size === 0 ? [] : pods.flatMap(pinKeysOf).flatMap((key) => pins.cache.get(key) ?? []);
-    return [...[...imagesByKeeper.get(board), ...named].map(imageForBoards), ...pinned.map(pinForBoards)];
+    const loaded = [...imagesByKeeper.get(board), ...named];
+    return [...(settings ? [whole(settings)] : []), ...loaded.map(imageForBoards), ...pinned.map(pinForBoards)];
+  };
+  const pinner = new ImagePinner({ ...context, lookUpImage });
+  const answering = { ...context, pinner, pods: allPods };
+  return {
+    objectsFor,
+    answers: {
+      image: (board, body, signal) =>
+        void answerImageQuestion(answering, board, imageQuestionSchema.parse(body), signal),
+    },
   };
 }

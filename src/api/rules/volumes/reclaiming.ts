@@ -1,6 +1,6 @@
 /** How the boards treat the data of a volume that its claim has released, where the volume itself remains. */
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { usedOnAnnotation } from "../../../api/volume-names.ts";
+import type { PersistentVolume } from "../../kinds/persistent-volume.ts";
+import { usedOnAnnotation } from "../../volume-names.ts";
 
 /** Kubernetes deletes paths of a machine only here. */
 const temporaryPath = /^\/tmp\/./;

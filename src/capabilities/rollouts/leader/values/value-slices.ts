@@ -1,18 +1,17 @@
 /** Overlays the ConfigMaps and Secrets of a slice with the board's variants. No other board's values leave the voter. */
 
+import type { SliceExtension } from "../../../../boards/slice-extension.ts";
 import { contentVersion } from "../../../../lib/content-version.ts";
 import type { SliceObject } from "../../../../protocol/board-link.ts";
+import { nextVersionCondition } from "../../contract/next-version.ts";
 import { contentOf } from "../../contract/values/resolve.ts";
 import { baseNameOf } from "../../contract/values/variant.ts";
-import type { FleetValues } from "./fleet-values.ts";
+import { FleetValues } from "./fleet-values.ts";
 
-/** Calls `touch` with the boards that a changed variant selects, or did. Returns `SliceSource.withValues`. */
-export function boardValues(
-  values: FleetValues,
-  touch: (boards: readonly string[]) => void,
-): (board: string, object: SliceObject) => SliceObject | undefined {
+export const valueSlices: SliceExtension = ({ informers, touch }) => {
+  const values = new FleetValues(informers);
   values.onChange((_, object) => touch(values.boardsOf(object).map(({ name }) => name)));
-  return (board, object) => {
+  const adapt = (board: string, object: SliceObject): SliceObject | undefined => {
     const { kind, metadata } = object;
     if (kind !== "ConfigMap" && kind !== "Secret") return object;
     const { namespace = "", name } = metadata;
@@ -24,4 +23,9 @@ export function boardValues(
     const versions = [stored, ...resolved.variants].map((layer) => layer.metadata.resourceVersion);
     return { ...object, ...contentOf(resolved), metadata: { ...metadata, resourceVersion: contentVersion(versions) } };
   };
-}
+  return {
+    adapt,
+    selectsSecretsBy: (label) => values.selectsSecretsBy(label),
+    passingConditions: [nextVersionCondition],
+  };
+};

@@ -1,10 +1,10 @@
 /** One Secret as a board gets it, for code that has no informers. */
-import { nodeResource } from "../api/kinds/node.ts";
-import { type Secret, secretResource } from "../api/kinds/secret.ts";
-import { labelValue } from "../api/validation/names.ts";
-import { contentOf, resolveValues } from "../capabilities/rollouts/contract/values/resolve.ts";
-import { boardOf, variantOfLabel } from "../capabilities/rollouts/contract/values/variant.ts";
-import type { ApiClient } from "./api-client.ts";
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
+import { labelValue } from "../../../api/validation/names.ts";
+import type { ApiClient } from "../../../client/api-client.ts";
+import { contentOf, resolveValues } from "../../rollouts/contract/values/resolve.ts";
+import { boardOf, variantOfLabel } from "../../rollouts/contract/values/variant.ts";
 
 /** Without a board, the Secret as it is stored. */
 export async function readBoardSecret(

@@ -1,11 +1,12 @@
 /** The Devices of each board's slice: those that are tied to it, and those that may be plugged in anywhere. */
 
-import type { SharedInformers } from "../../../client/shared-informers.ts";
+import type { SliceExtension } from "../../../boards/slice-extension.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { memoize } from "../../../lib/memoize.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
 import { type Device, deviceResource } from "../contract/device.ts";
+import { isDeviceResource } from "../contract/pod-devices.ts";
 
 const deviceForBoards = memoize(
   ({ apiVersion, kind, metadata: { name }, spec }: Device): SliceObject => ({
@@ -16,16 +17,16 @@ const deviceForBoards = memoize(
   }),
 );
 
-export function deviceSource(
-  informers: SharedInformers,
-  touchAll: () => void,
-): (board: string) => readonly SliceObject[] {
+export const deviceSlices: SliceExtension = ({ informers, touchAll }) => {
   const devices = informers.for(deviceResource);
   devices.onChange((change) => {
     if (change.type !== "updated" || !sameJson(change.old.spec, change.object.spec)) touchAll();
   });
-  return (board) =>
-    Array.from(devices.cache.values())
-      .filter(({ spec: { nodeName = board } }) => nodeName === board)
-      .map(deviceForBoards);
-}
+  return {
+    objectsFor: (board) =>
+      Array.from(devices.cache.values())
+        .filter(({ spec: { nodeName = board } }) => nodeName === board)
+        .map(deviceForBoards),
+    isReportedResource: isDeviceResource,
+  };
+};

@@ -1,0 +1,16 @@
+import { contentVersion } from "../../../lib/content-version.ts";
+import type { SliceObject } from "../../../protocol/board-link.ts";
+import type { LoadedImage } from "./loaded-image.ts";
+import type { SliceImage } from "./slice-images.ts";
+
+/** A LoadedImage as boards get it. The boards named as `keepers` fetch and keep it. */
+export function sliceObjectOf(loaded: LoadedImage, keepers: readonly string[]): SliceObject {
+  const { apiVersion, kind, metadata, status } = loaded;
+  const { image, digest, size, receivedBy } = loaded.spec;
+  const known = (status.builds ?? []).map(({ holders = [], ...build }) => ({ ...build, holders }));
+  const holders = known.find((build) => build.digest === digest)?.holders ?? [];
+  const last = { digest, size, holders: holders.length === 0 ? [receivedBy] : holders };
+  const builds = [last, ...known.filter((build) => build.digest !== digest)];
+  const spec: SliceImage = { image, builds, keepers: [...keepers] };
+  return { apiVersion, kind, metadata: { name: metadata.name, resourceVersion: contentVersion(spec) }, spec };
+}

@@ -1,0 +1,66 @@
+/** Gives all boards the Ingresses and their classes, and each board the Secrets of those that it serves. */
+import { type Ingress, ingressResource } from "../../../api/kinds/networking/ingress.ts";
+import { type IngressClass, ingressClassResource } from "../../../api/kinds/networking/ingress-class.ts";
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { secretResource } from "../../../api/kinds/secret.ts";
+import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
+import { annotationsOf, type IsKept, reduced } from "../../../boards/fleet-part/reductions.ts";
+import { whole } from "../../../boards/slice/reductions.ts";
+import type { SliceContext, SliceHooks } from "../../../boards/slice-extension.ts";
+import { versionsOf } from "../../../client/define-controller.ts";
+import type { SliceObject } from "../../../protocol/board-link.ts";
+import { guardsOfService } from "../contract/foreign-guards.ts";
+import { ingressPortsAnnotation, olderClassAnnotation, servedIngresses } from "../contract/ingress-class.ts";
+import { secretsOfIngress } from "../contract/ingress-routes.ts";
+import { affectsSettings } from "../contract/ingress-settings.ts";
+
+export function ingressSlices({ informers, touchAll }: Pick<SliceContext, "informers" | "touchAll">): SliceHooks {
+  const ingresses = informers.for(ingressResource);
+  const classes = informers.for(ingressClassResource);
+  const secrets = informers.for(secretResource);
+  const nodes = informers.for(nodeResource);
+  const ingressesBySecret = ingresses.cache.indexBy(secretsOfIngress);
+  secrets.onChange(({ key }) => {
+    if (ingressesBySecret.get(key).length > 0) touchAll();
+  });
+  ingresses.onChange((change) => {
+    if (versionsOf(change).some((ingress) => secretsOfIngress(ingress).length > 0)) touchAll();
+  });
+  classes.onChange(touchAll);
+  return {
+    objectsFor(board) {
+      const labels = nodes.cache.get(board)?.metadata.labels;
+      const served = servedIngresses(labels, ingresses.cache.values(), Array.from(classes.cache.values()));
+      const keys = Array.from(new Set(served.flatMap(secretsOfIngress)));
+      return keys.flatMap((key) => secrets.cache.get(key) ?? []).map(whole);
+    },
+    shareKinds(share) {
+      share(ingressResource, ingressForBoards);
+      share(ingressClassResource, ingressClassForBoards);
+    },
+    serviceAnnotations: ({ metadata }) => guardsOfService(metadata.annotations),
+    hasProxy: ({ metadata }) => Boolean(metadata.annotations?.[ingressPortsAnnotation]),
+  };
+}
+
+/** The annotations that say which class an Ingress has, and how requests are treated. */
+const isIngressAnnotation: IsKept = (key, value) => key === olderClassAnnotation || affectsSettings(key, value);
+/** Likewise for an IngressClass: whether it is the default, which boards serve it, and how. */
+const classAnnotations =
+  /^(ingressclass\.kubernetes\.io\/is-default-class|bramble\.io\/(boards|acme-thumbprint|also-serves|ipv6|trusted-proxies))$/;
+
+function ingressForBoards({ metadata, spec }: Ingress): SliceObject {
+  return reduced("networking.k8s.io/v1", "Ingress", metadata, agedMetadata(metadata, isIngressAnnotation), { spec });
+}
+
+function ingressClassForBoards({ metadata, spec }: IngressClass): SliceObject {
+  const { controller } = spec;
+  const kept = agedMetadata(metadata, (key) => classAnnotations.test(key));
+  return reduced("networking.k8s.io/v1", "IngressClass", metadata, kept, { spec: { controller } });
+}
+
+/** With the age, which decides between two that want the same. */
+function agedMetadata(metadata: ObjectMeta, isKept: IsKept) {
+  const { uid, creationTimestamp } = metadata;
+  return { uid, creationTimestamp, annotations: annotationsOf(metadata, isKept) };
+}

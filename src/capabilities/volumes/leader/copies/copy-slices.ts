@@ -1,0 +1,29 @@
+/** Gives each board the volumes of which it has a copy. */
+import { nodeResource } from "../../../../api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import { volumeForBoard } from "../../../../boards/slice/reductions.ts";
+import type { SliceExtension } from "../../../../boards/slice-extension.ts";
+import { versionsOf } from "../../../../client/define-controller.ts";
+import { boardsOfPlan, copyPlanOf, hasUnreadablePlan } from "../../contract/copy-plan.ts";
+import { copyReportsOf } from "../../contract/copy-report.ts";
+
+const byPlannedBoard = (volume: PersistentVolume) => boardsOfPlan(copyPlanOf(volume));
+
+export const copySlices: SliceExtension = ({ informers, touch, touchAll }) => {
+  const volumes = informers.for(persistentVolumeResource);
+  const nodes = informers.for(nodeResource);
+  const planned = volumes.cache.indexBy(byPlannedBoard);
+  const unreadable = volumes.cache.indexBy((volume) => (hasUnreadablePlan(volume) ? [""] : []));
+  volumes.onChange((change) => {
+    if (versionsOf(change).some(hasUnreadablePlan)) touchAll();
+    else touch(versionsOf(change).flatMap(byPlannedBoard));
+  });
+  return {
+    objectsFor(board) {
+      const node = nodes.cache.get(board);
+      // A plan that cannot be read names no boards, so the boards that report on the volume keep it.
+      const reported = unreadable.get("").filter(({ metadata }) => node && copyReportsOf(node).has(metadata.name));
+      return [...planned.get(board), ...reported].map(volumeForBoard);
+    },
+  };
+};
