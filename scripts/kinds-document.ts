@@ -1,9 +1,9 @@
 /** Writes the served kinds, the parts of Bramble that use them, and the fields without effect as Markdown. */
 import type { WithoutEffect } from "../src/api/effects/fields-without-effect.ts";
 import { fieldsWithoutEffect } from "../src/api/effects/fields-without-effect.ts";
-import { kindEffect } from "../src/api/effects/kind-effects.ts";
 import { type AnyResource, apiVersionOfResource, qualifiedPlural } from "../src/api/resource.ts";
 import { builtInKinds } from "../src/daemon/lists/kinds.ts";
+import { kindEffect } from "./kind-effects.ts";
 
 const { resources } = builtInKinds;
 
@@ -16,7 +16,7 @@ export function kindsDocument(): string {
     "# Kinds and fields",
     "The API also accepts fields that have no effect yet, so that you can use existing manifests.\n" +
       "`kubectl` prints a warning when you use one of them.",
-    "This page is generated from `src/api/effects` by `node scripts/kinds-docs.ts`.",
+    "This page is generated from the kinds and `src/api/effects` by `node scripts/kinds-docs.ts`.",
     "## Kinds",
     table(["kind", "served as", "used by"], kinds.map(kindRow)),
     "Kinds of a CustomResourceDefinition are used by their own controllers.",
@@ -35,7 +35,7 @@ function kindRow(versions: readonly AnyResource[]): readonly string[] {
   const effect = newest === undefined ? undefined : kindEffect(newest);
   if (newest === undefined || effect === undefined) throw new TypeError("every kind has its effect");
   const served = versions.map((version) => `\`${apiVersionOfResource(version)}\``).join(", ");
-  return [newest.kind, served, effect.usedBy];
+  return [newest.kind, served, effect];
 }
 
 function fieldRows([definition, fields]: readonly [string, Readonly<Record<string, WithoutEffect>>]) {

@@ -13,6 +13,7 @@ import { ApiClient } from "../../src/client/api-client.ts";
 import { SharedInformers } from "../../src/client/shared-informers.ts";
 import { makeNode, makePod } from "../../src/client/testing/objects.ts";
 import { runControllers } from "../../src/controllers/start-controllers.ts";
+import { apiPlugins } from "../../src/daemon/lists/api-plugins.ts";
 import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
 import { silentLogger } from "../../src/lib/logger.ts";
 import { systemClock, systemRandom } from "../../src/platform/host/system-clock.ts";
@@ -70,10 +71,17 @@ async function schedule(load: Load, boards: number) {
   const store = await SingleVoterStore.open();
   const environment = { clock: systemClock, random: systemRandom, log: silentLogger };
   const events = new EventStore(systemClock, systemRandom);
-  const api = createApiServer({ kinds: builtInKinds, ...environment, store, events, newUid: randomUUID });
+  const api = createApiServer({
+    kinds: builtInKinds,
+    plugins: apiPlugins,
+    ...environment,
+    store,
+    events,
+    newUid: randomUUID,
+  });
   const transport = api.asTransport({ user: "system:bench", groups: ["system:masters"] });
   await ensureServiceAccountKey(store);
-  await ensureBootstrapObjects(transport);
+  await ensureBootstrapObjects(transport, apiPlugins);
   const client = new ApiClient(transport);
   await atOnce(boards, (index) => addBoard(client, index));
   await atOnce(podCount, (index) => client.create(podResource, podOf(load, index)));

@@ -7,6 +7,7 @@ import { AgentTo } from "../../src/apiserver/extensions/testing/agent-to.ts";
 import { createHttpListener } from "../../src/apiserver/http/http-listener.ts";
 import { serveHttp } from "../../src/apiserver/http/serve-http.ts";
 import { unusedServices } from "../../src/apiserver/testing/unused-services.ts";
+import { apiPlugins } from "../../src/daemon/lists/api-plugins.ts";
 import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
 import { parseEndpoint } from "../../src/lib/endpoint.ts";
 import { messageOf } from "../../src/lib/errors.ts";
@@ -52,6 +53,7 @@ async function open(message: unknown): Promise<void> {
   const events = new EventStore(systemClock, secureRandom);
   const apiServer = createApiServer({
     kinds: builtInKinds,
+    plugins: apiPlugins,
     store,
     events,
     clock: systemClock,
@@ -83,7 +85,7 @@ async function open(message: unknown): Promise<void> {
   store.onLeadership((leadership) => {
     if (leadership.role !== "leader") return;
     termLed = leadership.term;
-    ensureBootstrapObjects(asSystem, leadership.signal).then(
+    ensureBootstrapObjects(asSystem, apiPlugins, leadership.signal).then(
       () => tell({ type: "leads", term: leadership.term }),
       (error: unknown) => logger.warn("not leading any more", { cause: messageOf(error) }),
     );

@@ -26,6 +26,8 @@ interface Common<T extends ApiObject> {
   readonly version: string;
   readonly kind: string;
   readonly plural: string;
+  /** See `Resource`. */
+  readonly usedBy?: string;
   readonly shortNames?: readonly string[];
   readonly categories?: readonly string[];
   readonly namespaced: boolean;
@@ -101,6 +103,7 @@ export function defineResource<T extends ApiObject>(definition: ResourceDefiniti
     kind,
     plural,
     singular: kind.toLowerCase(),
+    usedBy: definition.usedBy,
     shortNames: definition.shortNames ?? [],
     categories: definition.categories ?? [],
     namespaced,

@@ -74,6 +74,8 @@ export interface Resource<T extends ApiObject = ApiObject> {
    * kinds see each object once, and OpenAPI leaves it out.
    */
   readonly isHidden?: true;
+  /** Only for Bramble's own kinds: which part of Bramble acts on their objects, for `docs/kinds.md`. */
+  readonly usedBy?: string | undefined;
   readonly backing: Backing;
   /** The answer to a deletion is the object as it was, and no Status. */
   readonly answersWithDeleted?: true;
@@ -114,4 +116,9 @@ export function apiVersionOfResource(resource: Pick<Resource, "group" | "version
 /** `daemonsets.apps`, or `pods` for the core group; as messages name a kind. */
 export function qualifiedPlural(resource: Pick<Resource, "group" | "plural">): string {
   return resource.group === "" ? resource.plural : `${resource.plural}.${resource.group}`;
+}
+
+/** For stored and admitted objects: their kind's schema has parsed them, so the kind alone tells the type. */
+export function isOfKind<T extends ApiObject>(resource: Resource<T>, object: ApiObject): object is T {
+  return object.kind === resource.kind && object.apiVersion === apiVersionOfResource(resource);
 }

@@ -1,6 +1,7 @@
 /** The API server without its wire: every request of every room of a voter passes here, HTTPS or not. */
 import { ApiError } from "../api/api-error.ts";
 import type { ApiReply, ApiRequest, ApiTransport, ApiWatchEvent, Identity } from "../api/exchange.ts";
+import { withKindRules } from "../api/kind-rules.ts";
 import type { KindTable } from "../api/kind-table.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import type { AnyResource } from "../api/resource.ts";
@@ -11,12 +12,14 @@ import type { Logger } from "../lib/logger.ts";
 import type { Random } from "../lib/random.ts";
 import type { BoardStreams } from "../protocol/board-stream.ts";
 import type { ReplicatedStore } from "../replication/ports.ts";
+import { admissionSteps } from "./admission/admission-steps.ts";
 import { DefaultPriority } from "./admission/default-priority.ts";
 import { ServiceHoldings } from "./admission/service-holdings.ts";
 import { AdmissionWebhooks } from "./admission/webhooks/admission-webhooks.ts";
 import { AggregatedApis } from "./aggregation/aggregated-apis.ts";
 import { Aggregator } from "./aggregation/aggregator.ts";
 import { type FrontProxyPair, keepFrontProxy } from "./aggregation/front-proxy.ts";
+import type { ApiPlugin } from "./api-plugin.ts";
 import type { AuditOptions } from "./audit/audit-log.ts";
 import { type Access, createAccess } from "./authorization/create-access.ts";
 import { convertedObjects } from "./custom-kinds/conversion/converted-objects.ts";
@@ -61,6 +64,7 @@ export interface ApiServer {
   readonly access: Access;
   /** The served kinds. */
   readonly kinds: ServedKinds;
+  readonly plugins: readonly ApiPlugin[];
   /** A refusal is a reply. Rejects only with the reason of an aborted signal. */
   request(request: ApiRequest, identity: Identity, options?: RequestOptions): Promise<ApiReply>;
   /** Resolves when the watch stands. Throws `ApiError` and what else `refusalOf` knows; the events throw nothing. */
@@ -81,6 +85,7 @@ export interface ApiServerOptions {
   readonly store: ReplicatedStore;
   /** The built-in kinds. */
   readonly kinds: KindTable;
+  readonly plugins: readonly ApiPlugin[];
   /** Kept apart from all other objects; unless given, this server has its own that no other voter knows. */
   readonly events?: EventStore;
   /** Opens streams to the boards, for their resource usage. */
@@ -105,16 +110,20 @@ export interface ApiServerOptions {
 }
 
 export function createApiServer(options: ApiServerOptions): ApiServer {
-  const { store, clock, random, log, newUid, prepareShared } = options;
+  const { store, plugins, clock, random, log, newUid, prepareShared } = options;
   const fleet = createObjectStore(store, clock, prepareShared);
   const extensions = new Extensions(fleet, options.extensionTransport);
-  const access = createAccess({ store, objects: fleet, extensions, audit: options.audit, clock, log });
-  const kinds = new ServedKinds(fleet, options.kinds);
+  const streams = plugins.flatMap((plugin) => plugin.streams ?? []);
+  const hiding = plugins.flatMap((plugin) => plugin.isHiddenFromBoard ?? []);
+  const kindRules = plugins.flatMap((plugin) => plugin.kindRules ?? []);
+  const access = createAccess({ store, objects: fleet, extensions, streams, hiding, audit: options.audit, clock, log });
+  const kinds = new ServedKinds(fleet, withKindRules(options.kinds, kindRules));
   const converter = new VersionConverter(extensions, newUid);
   const context: ServerContext = {
     measured: new MeasuredKinds(store, fleet, options),
     objects: fleet,
     fleet,
+    steps: admissionSteps(plugins),
     builtInKinds: options.kinds,
     members: () => store.members,
     access,
@@ -155,6 +164,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     access,
     aggregator,
     kinds,
+    plugins,
 
     async request(request, identity, { fence, signal, stepAside = () => {} } = {}) {
       const asides = new Asides();

@@ -4,40 +4,20 @@
 
 import { ApiError } from "../api/api-error.ts";
 import type { ApiTransport } from "../api/exchange.ts";
-import type { IngressClass } from "../api/kinds/networking/ingress-class.ts";
-import { localClassName } from "../api/rules/volumes/storage-class-name.ts";
-import { alsoServesAnnotation, ipv6Annotation } from "../capabilities/ingress/contract/class-settings.ts";
-import {
-  defaultClassAnnotation,
-  defaultIngressClass,
-  ownClassName,
-  ownController,
-  usualOtherClasses,
-} from "../capabilities/ingress/contract/ingress-class.ts";
-import { copiedClassName, copiesAnnotation } from "../capabilities/volumes/contract/copy-settings.ts";
+import { namespaceResource } from "../api/kinds/namespace.ts";
+import { serviceCidrResource } from "../api/kinds/networking/service-cidr.ts";
+import { roleResource } from "../api/kinds/rbac/role.ts";
+import { priorityClassResource } from "../api/kinds/scheduling/priority-class.ts";
+import type { ApiObject } from "../api/meta/object-meta.ts";
+import type { AnyResource, Resource } from "../api/resource.ts";
+import type { ApiPlugin, FirstObject, StartingFleet } from "./api-plugin.ts";
 import { ensureDefaultRoles } from "./authorization/bootstrap/ensure-default-roles.ts";
 
 const namespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
 
-const localStorageClass = {
-  apiVersion: "storage.k8s.io/v1",
-  kind: "StorageClass",
-  metadata: { name: localClassName, annotations: { "storageclass.kubernetes.io/is-default-class": "true" } },
-  provisioner: "bramble.io/local",
-  volumeBindingMode: "WaitForFirstConsumer",
-  reclaimPolicy: "Delete",
-};
-
-const copiedStorageClass = {
-  ...localStorageClass,
-  metadata: { name: copiedClassName, annotations: { [copiesAnnotation]: "1" } },
-};
-
-/** For the accounts of extensions, which read there whose word on callers they may take. */
+/** For the accounts of extensions: this ConfigMap tells them how to recognize the API server. */
 const extensionReader = {
-  apiVersion: "rbac.authorization.k8s.io/v1",
-  kind: "Role",
-  metadata: { name: "extension-apiserver-authentication-reader" },
+  metadata: { namespace: "kube-system", name: "extension-apiserver-authentication-reader" },
   rules: [
     {
       verbs: ["get", "list", "watch"],
@@ -48,8 +28,6 @@ const extensionReader = {
   ],
 };
 
-const ingressClasses = "/apis/networking.k8s.io/v1/ingressclasses";
-
 const systemPriorities = [
   ["system-cluster-critical", 2_000_000_000, "For pods that the fleet cannot do without, and that may move."],
   ["system-node-critical", 2_000_001_000, "For pods that their board cannot do without."],
@@ -59,60 +37,47 @@ const systemPriorities = [
  * Run by a new leader. Idempotent: existing objects stay as they are, except for default roles that lack rules. Throws
  * `ApiError` if the fleet cannot commit; the next leader tries again.
  */
-export async function ensureBootstrapObjects(api: ApiTransport, signal?: AbortSignal): Promise<void> {
+export async function ensureBootstrapObjects(
+  api: ApiTransport,
+  plugins: readonly ApiPlugin[],
+  signal?: AbortSignal,
+): Promise<void> {
   const first = await api.request({ method: "GET", path: "/api/v1/namespaces/default" }, signal);
-  await ensureIngressClass(api, first.status === 404, signal);
-  for (const name of namespaces) {
-    await ensure(api, "/api/v1/namespaces", { apiVersion: "v1", kind: "Namespace", metadata: { name } }, signal);
-  }
-  for (const storageClass of [localStorageClass, copiedStorageClass])
-    await ensure(api, "/apis/storage.k8s.io/v1/storageclasses", storageClass, signal);
-  for (const [name, value, description] of systemPriorities) {
-    const body = { apiVersion: "scheduling.k8s.io/v1", kind: "PriorityClass", metadata: { name }, value, description };
-    await ensure(api, "/apis/scheduling.k8s.io/v1/priorityclasses", body, signal);
-  }
-  await ensureDefaultRoles(api, signal);
-  await ensure(api, "/apis/rbac.authorization.k8s.io/v1/namespaces/kube-system/roles", extensionReader, signal);
+  const fleet: StartingFleet = { isNew: first.status === 404, list: (resource) => list(api, resource, signal) };
+  // Before the namespaces, so that the fleet is still new for the next leader if this one fails.
+  for (const plugin of plugins)
+    for (const object of (await plugin.firstObjects?.(fleet)) ?? []) await ensure(api, object, signal);
+  for (const name of namespaces)
+    await ensure(api, { resource: namespaceResource, body: { metadata: { name } } }, signal);
+  for (const [name, value, description] of systemPriorities)
+    await ensure(api, { resource: priorityClassResource, body: { metadata: { name }, value, description } }, signal);
+  const roles = plugins.flatMap(({ clusterRoles = [] }) => clusterRoles);
+  await ensureDefaultRoles(api, roles, signal);
+  await ensure(api, { resource: roleResource, body: extensionReader }, signal);
 }
 
 /** Shows clients the range of the Services' addresses. Throws as `ensureBootstrapObjects`. */
 export async function ensureServiceRange(api: ApiTransport, cidr: string): Promise<void> {
-  const range = {
-    apiVersion: "networking.k8s.io/v1",
-    kind: "ServiceCIDR",
-    metadata: { name: "kubernetes" },
-    spec: { cidrs: [cidr] },
-  };
-  await ensure(api, "/apis/networking.k8s.io/v1/servicecidrs", range);
+  const body = { metadata: { name: "kubernetes" }, spec: { cidrs: [cidr] } };
+  await ensure(api, { resource: serviceCidrResource, body });
 }
 
-/** A fleet of an earlier release may have a default class already, which stays the default. */
-async function ensureIngressClass(api: ApiTransport, isNewFleet: boolean, signal?: AbortSignal): Promise<void> {
-  const { status, body } = await api.request({ method: "GET", path: ingressClasses }, signal);
+async function list<T extends ApiObject>(api: ApiTransport, resource: Resource<T>, signal?: AbortSignal) {
+  const { status, body } = await api.request({ method: "GET", path: collectionPath(resource) }, signal);
   if (status !== 200) throw ApiError.fromReply(status, body);
-  const { items } = body as { readonly items: readonly IngressClass[] };
-  if (items.some(({ metadata }) => metadata.name === ownClassName)) return;
-  const isDefault = defaultIngressClass(items) === undefined;
-  const reach = { [alsoServesAnnotation]: usualOtherClasses.join(","), [ipv6Annotation]: "true" };
-  const metadata = {
-    name: ownClassName,
-    annotations: { [defaultClassAnnotation]: String(isDefault), ...(isNewFleet && reach) },
-  };
-  const spec = { controller: ownController };
-  const own = { apiVersion: "networking.k8s.io/v1", kind: "IngressClass", metadata, spec };
-  await ensure(api, ingressClasses, own, signal);
+  return (body as { readonly items: readonly T[] }).items;
 }
 
-async function ensure(api: ApiTransport, collection: string, body: BootstrapObject, signal?: AbortSignal) {
-  const found = await api.request({ method: "GET", path: `${collection}/${body.metadata.name}` }, signal);
+async function ensure(api: ApiTransport, { resource, body }: FirstObject, signal?: AbortSignal): Promise<void> {
+  const path = collectionPath(resource, body.metadata.namespace);
+  const found = await api.request({ method: "GET", path: `${path}/${body.metadata.name}` }, signal);
   if (found.status === 200) return;
-  const created = await api.request({ method: "POST", path: collection, body }, signal);
+  const created = await api.request({ method: "POST", path, body }, signal);
   // Another leader may have been quicker.
   if (created.status !== 201 && created.status !== 409) throw ApiError.fromReply(created.status, created.body);
 }
 
-interface BootstrapObject {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly metadata: { readonly name: string };
+function collectionPath({ group, version, plural }: AnyResource, namespace?: string): string {
+  const root = group === "" ? `/api/${version}` : `/apis/${group}/${version}`;
+  return namespace === undefined ? `${root}/${plural}` : `${root}/namespaces/${namespace}/${plural}`;
 }

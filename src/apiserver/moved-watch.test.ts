@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import type { ApiRequest } from "../api/exchange.ts";
+import { apiPlugins } from "../daemon/lists/api-plugins.ts";
 import { builtInKinds } from "../daemon/lists/kinds.ts";
 import { silentLogger } from "../lib/logger.ts";
 import { seededRandom } from "../lib/random.ts";
@@ -16,6 +17,7 @@ function serverOf(trio: VoterTrio, { store }: TrioVoter): ApiServer {
   const { clock } = trio;
   return createApiServer({
     kinds: builtInKinds,
+    plugins: apiPlugins,
     store,
     clock,
     random: seededRandom(1),
@@ -48,7 +50,7 @@ describe("fault 35: a watch that moves to another voter", () => {
     if (there === undefined || behind === undefined) throw new Error("three voters");
     const fast = serverOf(trio, there);
     const slow = serverOf(trio, behind);
-    await settled(trio, ensureBootstrapObjects(fast.asTransport(administrator)));
+    await settled(trio, ensureBootstrapObjects(fast.asTransport(administrator), apiPlugins));
     trio.cutOff.add(behind.member.id);
     await create(trio, fast, "a");
     const resourceVersion = await create(trio, fast, "b");
@@ -77,7 +79,7 @@ describe("fault 35: a watch that moves to another voter", () => {
     await trio.startAll();
     const [, there, behind] = trio.voters;
     if (there === undefined || behind === undefined) throw new Error("three voters");
-    await settled(trio, ensureBootstrapObjects(serverOf(trio, there).asTransport(administrator)));
+    await settled(trio, ensureBootstrapObjects(serverOf(trio, there).asTransport(administrator), apiPlugins));
     trio.cutOff.add(behind.member.id);
     const resourceVersion = await create(trio, serverOf(trio, there), "a");
     const query = { resourceVersion };

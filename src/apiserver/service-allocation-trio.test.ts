@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { describe, expect, it } from "vitest";
+import { apiPlugins } from "../daemon/lists/api-plugins.ts";
 import { builtInKinds } from "../daemon/lists/kinds.ts";
 import { silentLogger } from "../lib/logger.ts";
 import { seededRandom } from "../lib/random.ts";
@@ -17,6 +18,7 @@ function serverOf(trio: VoterTrio, { store }: TrioVoter): ApiServer {
   const { clock } = trio;
   return createApiServer({
     kinds: builtInKinds,
+    plugins: apiPlugins,
     store,
     clock,
     random: seededRandom(sameSeed),
@@ -41,7 +43,7 @@ async function withTrio(run: (trio: VoterTrio, servers: () => ApiServer[]) => Pr
   const servers = () => trio.voters.filter(({ store }) => store !== undefined).map((voter) => serverOf(trio, voter));
   const [first] = servers();
   if (first === undefined) throw new Error("three voters");
-  await settled(trio, ensureBootstrapObjects(first.asTransport(administrator)));
+  await settled(trio, ensureBootstrapObjects(first.asTransport(administrator), apiPlugins));
   await run(trio, servers);
   for (const voter of trio.voters) await trio.stop(voter);
 }

@@ -8,6 +8,7 @@ import { onTestFinished } from "vitest";
 import { createApiServer } from "../../src/apiserver/api-server.ts";
 import { EncryptedStore } from "../../src/apiserver/encryption/encrypted-store.ts";
 import { ApiClient } from "../../src/client/api-client.ts";
+import { apiPlugins } from "../../src/daemon/lists/api-plugins.ts";
 import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
 import { openKeyring } from "../../src/daemon/voter/voter-keyring.ts";
 import { readVoterRecord } from "../../src/daemon/voter/voter-record.ts";
@@ -55,7 +56,15 @@ export async function askVoter(path: string, questions: (client: ApiClient) => P
   try {
     await eventually("it leads", () => voter.leadership.role === "leader");
     const store = new EncryptedStore(voter, await openKeyring(directory));
-    const api = createApiServer({ kinds: builtInKinds, store, clock, random, log, newUid: randomUUID });
+    const api = createApiServer({
+      kinds: builtInKinds,
+      plugins: apiPlugins,
+      store,
+      clock,
+      random,
+      log,
+      newUid: randomUUID,
+    });
     await questions(new ApiClient(api.asTransport({ user: "admin", groups: ["system:masters"] })));
   } finally {
     await voter.close();

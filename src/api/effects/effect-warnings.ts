@@ -7,9 +7,8 @@ import { definitionPrefix, isPlainObject } from "../meta/schema.ts";
 import { fieldsOf, type Unwrapped, unwrap } from "../meta/schema-walk.ts";
 import type { AnyResource } from "../resource.ts";
 import { type Around, fieldsWithoutEffect, type WithoutEffect } from "./fields-without-effect.ts";
-import { kindEffect } from "./kind-effects.ts";
 import { otherClusterWarnings } from "./other-clusters.ts";
-import { podWarnings } from "./pod-warnings.ts";
+import { type ContainerWarnings, podWarnings } from "./pod-warnings.ts";
 import { nodeSelectorWarnings } from "./selector-warnings.ts";
 import { byteWarnings } from "./typing-warnings.ts";
 
@@ -19,13 +18,17 @@ const podSpecDefinition = `${definitionPrefix.core}.PodSpec`;
  * `spec.hostUsers has no effect yet: …`, one for each field that is used, with the first place where it is. `object` is
  * one that the schema of `resource` has parsed.
  */
-export function effectWarnings(resource: AnyResource, object: ApiObject): readonly string[] {
-  if (kindEffect(resource) === undefined) return [];
-  const found: Found = new Map();
+export function effectWarnings(
+  resource: AnyResource,
+  object: ApiObject,
+  containerWarnings?: ContainerWarnings,
+): readonly string[] {
+  if (resource.isCustom === true) return [];
+  const found: Found = { warnings: new Map(), containerWarnings };
   collect(unwrap(resource.schema), { ...object, status: undefined }, "", [], found);
   const affinity = isVolume(object) ? object.spec.nodeAffinity?.required : undefined;
   return [
-    ...found.values(),
+    ...found.warnings.values(),
     ...nodeSelectorWarnings(affinity, "spec.nodeAffinity.required"),
     ...deprecations(object),
     ...sizeWarnings(object),
@@ -49,7 +52,8 @@ function deprecations(object: ApiObject): readonly string[] {
 
 function collectOfPod(schema: Unwrapped, value: unknown, path: string, [owner]: Around, found: Found): void {
   if (isPodSpec(schema, value))
-    for (const text of podWarnings(value, annotationsOf(owner), path)) found.set(text, text);
+    for (const text of podWarnings(value, annotationsOf(owner), path, found.containerWarnings))
+      found.warnings.set(text, text);
 }
 
 /** The schema has parsed the value, so that its definition tells the type. */
@@ -64,8 +68,11 @@ function annotationsOf(owner: Around[number] | undefined): Readonly<Record<strin
   return Object.fromEntries(Object.entries(annotations).map(([name, value]) => [name, `${value}`]));
 }
 
-/** Warnings by field, so that the same field in ten containers gives one warning. */
-type Found = Map<string, string>;
+interface Found {
+  /** By field, so that the same field in ten containers gives one warning. */
+  readonly warnings: Map<string, string>;
+  readonly containerWarnings: ContainerWarnings | undefined;
+}
 
 function collect(schema: Unwrapped, value: unknown, path: string, around: Around, found: Found): void {
   if (Array.isArray(value)) {
@@ -88,8 +95,8 @@ function collect(schema: Unwrapped, value: unknown, path: string, around: Around
     const place = path === "" ? name : `${path}.${name}`;
     if (without === undefined || hasEffect(without, member, inside))
       collect(unwrap(field), member, place, inside, found);
-    else if (!found.has(`${definition}.${name}`))
-      found.set(`${definition}.${name}`, `${place} has no effect yet: ${without.instead}`);
+    else if (!found.warnings.has(`${definition}.${name}`))
+      found.warnings.set(`${definition}.${name}`, `${place} has no effect yet: ${without.instead}`);
   }
 }
 

@@ -2,11 +2,11 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { kindEffect } from "../../../scripts/kind-effects.ts";
 import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { fieldsOf, unwrap } from "../meta/schema-walk.ts";
 import { type AnyResource, qualifiedPlural } from "../resource.ts";
 import { fieldsWithoutEffect } from "./fields-without-effect.ts";
-import { kindEffect } from "./kind-effects.ts";
 
 const { resources } = builtInKinds;
 
@@ -20,7 +20,7 @@ const describing =
 const acting = readdirSync(source, { recursive: true, encoding: "utf8" })
   .filter((file) => file.endsWith(".ts") && !/\.test\.ts$|testing\//.test(file) && !describing.test(file))
   // It names fields only to keep them from older voters.
-  .filter((file) => file !== "api/rules/upgrade/release-features.ts")
+  .filter((file) => file !== "apiserver/admission/release-features.ts")
   .map((file) => readFileSync(join(source, file), "utf8").replace(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, ""))
   .join("\n");
 const words = new Set(acting.match(/\w+/g));

@@ -1,6 +1,5 @@
 /** Warnings about pods that are valid but hardly meant so, or that name things as formerly. */
 
-import { hostPathDeviceWarnings } from "../../capabilities/devices/contract/host-path-devices.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { Container } from "../kinds/container.ts";
 import type { PodSpec } from "../kinds/pod-spec.ts";
@@ -32,11 +31,15 @@ const formerAnnotations: readonly (readonly [prefix: string, message: string])[]
   [appArmorAnnotation, `deprecated since v1.30; ${useField("appArmorProfile")}`],
 ];
 
+/** Further warnings about one container, without its path. */
+export type ContainerWarnings = (spec: PodSpec, container: Container) => readonly string[];
+
 /** `path` is that of the specification: `spec.template.spec`. `annotations` are those of the pod or its template. */
 export function podWarnings(
   spec: PodSpec,
   annotations: Readonly<Record<string, string>> | undefined,
   path: string,
+  further?: ContainerWarnings,
 ): readonly string[] {
   const found: string[] = [];
   for (const label of Object.keys(spec.nodeSelector ?? {})) {
@@ -52,7 +55,7 @@ export function podWarnings(
     for (const [index, container] of (spec[field] ?? []).entries())
       found.push(
         ...containerWarnings(container, `${path}.${field}[${index}]`),
-        ...hostPathDeviceWarnings(spec, container).map((text) => `${path}.${field}[${index}]: ${text}`),
+        ...(further?.(spec, container) ?? []).map((text) => `${path}.${field}[${index}]: ${text}`),
       );
   for (const [index, volume] of (spec.volumes ?? []).entries())
     found.push(...volumeWarnings(volume, `${path}.volumes[${index}]`));

@@ -1,6 +1,5 @@
 /** Type guards for stored and admitted objects. Their kind's schema has parsed them, so that the kind alone tells the type. */
 
-import type { ManifestSource } from "../../capabilities/sources/contract/manifest-source.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
 import type {
   MutatingAdmissionPolicy,
@@ -63,7 +62,6 @@ export const isIngressClass = guard<IngressClass>("networking.k8s.io/v1", "Ingre
 export const isRuntimeClass = guard<RuntimeClass>("node.k8s.io/v1", "RuntimeClass");
 export const isDisruptionBudget = guard<PodDisruptionBudget>("policy/v1", "PodDisruptionBudget");
 export const isSigningRequest = guard<CertificateSigningRequest>("certificates.k8s.io/v1", "CertificateSigningRequest");
-export const isManifestSource = guard<ManifestSource>("bramble.io/v1", "ManifestSource");
 export const isDefinition = guard<CustomResourceDefinition>("apiextensions.k8s.io/v1", "CustomResourceDefinition");
 export const isMutatingConfiguration = guard<MutatingWebhookConfiguration>(
   "admissionregistration.k8s.io/v1",

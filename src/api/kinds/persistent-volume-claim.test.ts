@@ -25,12 +25,3 @@ it("a claim whose volume could not grow may ask for less again, but not for less
   const [cause] = persistentVolumeClaimResource.validateUpdate(claimOf("512Mi"), stuck);
   expect(cause?.message).toMatch(/field can not be less than status\.capacity$/);
 });
-
-it("a claim with a time for the trash is told that only its class has one", () => {
-  const claim = claimOf("1Gi");
-  const metadata = { ...claim.metadata, annotations: { "bramble.io/trash-time": "30d" } };
-  expect(persistentVolumeClaimResource.warnings?.(claim)).toEqual([]);
-  expect(persistentVolumeClaimResource.warnings?.({ ...claim, metadata })).toEqual([
-    expect.stringContaining("StorageClass"),
-  ]);
-});

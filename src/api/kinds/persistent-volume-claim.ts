@@ -1,6 +1,4 @@
 import { z } from "zod";
-import { validateCopySettings } from "../../capabilities/volumes/contract/copy-settings.ts";
-import { trashTimeWarnings } from "../../capabilities/volumes/contract/trash-time.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { defineResource } from "../define-resource.ts";
@@ -101,8 +99,7 @@ export const persistentVolumeClaimResource: Resource<PersistentVolumeClaim> = de
   ],
   initialStatus: () => ({ phase: "Pending" }),
   validate: ({ spec }) => validateClaimSpec(spec, "spec"),
-  validateSubmitted: (claim) => [...validateClaimSources(claim.spec, "spec"), ...validateCopySettings(claim)],
-  warnings: trashTimeWarnings,
+  validateSubmitted: ({ spec }) => validateClaimSources(spec, "spec"),
   answersWithDeleted: true,
   validateUpdate: validateClaimUpdate,
 });

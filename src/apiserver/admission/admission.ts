@@ -37,6 +37,7 @@ export interface AdmissionContext {
   /** The range of the Services' addresses, `10.43.0.0/16`. */
   readonly serviceCidr: string;
   readonly webhooks: Webhooks;
+  readonly steps: { readonly mutating: readonly MutatingStep[]; readonly validating: readonly ValidatingStep[] };
 }
 
 /** Admission webhooks. Each function throws `ApiError` where one of them refuses the request, or fails and must not. */

@@ -5,79 +5,16 @@
 
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { warnOfDevices } from "../../capabilities/devices/leader/warn-of-devices.ts";
-import { checkImageSettings } from "../../capabilities/images/leader/check-image-settings.ts";
-import { classOfIngress } from "../../capabilities/ingress/leader/class-of-ingress.ts";
-import { warnOfIngresses } from "../../capabilities/ingress/leader/warn-of-ingresses.ts";
-import { checkVariantMarks, guardVariants } from "../../capabilities/rollouts/leader/values/check-variants.ts";
-import { requireSourceRights } from "../../capabilities/sources/leader/require-source-rights.ts";
-import { guardProviderSettings } from "../authentication/oidc/guard-provider-settings.ts";
-import { nameRequester, requireSignerRight } from "../authorization/certificates/certificate-steps.ts";
-import { restrictNode } from "../authorization/node/restrict-node.ts";
-import { preventEscalation } from "../authorization/rbac/prevent-escalation.ts";
 import {
   type AdmissionContext,
   type AdmissionRequest,
   allWrites,
-  type MutatingStep,
   noSideWrites,
   type ObjectAdmissionRequest,
   type SideWrites,
-  type ValidatingStep,
 } from "./admission.ts";
-import { checkFleetNames } from "./check-fleet-names.ts";
-import { checkPolicyTypes } from "./check-policy-types.ts";
-import { claimExpansion } from "./claim-expansion.ts";
-import { defaultStorageClass } from "./default-storage-class.ts";
-import { defaultTolerations } from "./default-tolerations.ts";
-import { limitBounds, limitDefaults } from "./limit-ranger.ts";
-import { contentFinalizer, protectNamespaces } from "./namespace-lifecycle.ts";
-import { respectOlderReleases } from "./older-releases.ts";
-import { podSecurity } from "./pod-security.ts";
-import { oneDefaultPriority, priorityOfPod } from "./priority-class.ts";
 import { chargeQuotas } from "./resource-quota.ts";
-import { runtimeOfPod } from "./runtime-class.ts";
-import { firstServiceAccount, serviceAccountOfPod } from "./service-account.ts";
 import { allocateToService } from "./service-allocation.ts";
-import { warnOfEffects } from "./warn-of-effects.ts";
-import { warnOfMissingNames } from "./warn-of-missing-names.ts";
-
-/** In this order: each sees what those before it made of the object. */
-const mutatingSteps: readonly MutatingStep[] = [
-  classOfIngress,
-  warnOfEffects,
-  warnOfIngresses,
-  warnOfDevices,
-  warnOfMissingNames,
-  respectOlderReleases,
-  nameRequester,
-  contentFinalizer,
-  defaultStorageClass,
-  serviceAccountOfPod,
-  defaultTolerations,
-  runtimeOfPod,
-  limitDefaults,
-  priorityOfPod,
-  checkPolicyTypes,
-  checkVariantMarks,
-];
-
-const validatingSteps: readonly ValidatingStep[] = [
-  preventEscalation,
-  guardProviderSettings,
-  guardVariants,
-  requireSignerRight,
-  requireSourceRights,
-  restrictNode,
-  protectNamespaces,
-  firstServiceAccount,
-  oneDefaultPriority,
-  podSecurity,
-  claimExpansion,
-  checkFleetNames,
-  checkImageSettings,
-  limitBounds,
-];
 
 export interface Admitted extends SideWrites {
   /** As it is to be stored, but for what `complete` adds. */
@@ -168,7 +105,7 @@ async function decideSurely<T>(
 /** Most steps concern other kinds and return the object at once, without a promise to wait for. */
 async function runMutatingSteps(context: AdmissionContext, request: ObjectAdmissionRequest): Promise<ApiObject> {
   let current = request;
-  for (const mutate of mutatingSteps) {
+  for (const mutate of context.steps.mutating) {
     const changed = mutate(context, current);
     current = withObject(current, changed instanceof Promise ? await changed : changed);
   }
@@ -188,7 +125,7 @@ async function runValidatingSteps(
 ): Promise<SideWrites> {
   const judged = inStoredVersion(request);
   let writes = noSideWrites;
-  for (const validate of validatingSteps) {
+  for (const validate of context.steps.validating) {
     const judging = validate(context, judged);
     const more = judging instanceof Promise ? await judging : judging;
     if (more !== undefined) writes = allWrites(writes, more);

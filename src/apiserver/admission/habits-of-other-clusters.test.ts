@@ -1,6 +1,7 @@
 /** What `kubectl` is told about names that other clusters have built in. */
 import { beforeEach, expect, it } from "vitest";
 import { aRule } from "../../capabilities/ingress/contract/testing/ingresses.ts";
+import { apiPlugins } from "../../daemon/lists/api-plugins.ts";
 import { ensureBootstrapObjects } from "../bootstrap-objects.ts";
 import { administrator, TestApi } from "../testing/test-api.ts";
 
@@ -32,7 +33,7 @@ it("a new fleet serves the classes traefik and nginx; an existing one says how t
     expect.stringContaining("also-serves=traefik,nginx,haproxy"),
   ]);
   await server.send("DELETE", ownClass);
-  await ensureBootstrapObjects(server.api.asTransport(administrator));
+  await ensureBootstrapObjects(server.api.asTransport(administrator), apiPlugins);
   expect(Object.keys((await server.get(ownClass)).body.metadata.annotations)).toEqual([
     "ingressclass.kubernetes.io/is-default-class",
   ]);

@@ -4,27 +4,30 @@ import { isNode } from "../../api/kinds/kind-guards.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { compareVersions, versionOfKubelet } from "../../api/release-version.ts";
-import { addedFeatures, formerTemplates } from "../../capabilities/upgrades/contract/release-features.ts";
 import { readVoterOnly } from "../joining/read-voter-only.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { readCollection } from "../storage/object-store.ts";
 import type { AdmissionContext, MutatingStep, ObjectAdmissionRequest } from "./admission.ts";
+import { addedFeatures, type Feature, formerTemplates, kubernetesFeatures } from "./release-features.ts";
 
 const namesMax = 5;
 
-export const respectOlderReleases: MutatingStep = (context, request) => {
-  const { resource, subresource, object, oldObject } = request;
-  if (subresource !== undefined || resource.isCustom === true) return object;
-  const features = addedFeatures(object, oldObject);
-  const former = formerTemplates.of(object, oldObject);
-  if (features.length === 0 && former === undefined) return object;
-  return judge(context, request, features, former);
-};
+export function respectOlderReleases(ofPlugins: readonly Feature[]): MutatingStep {
+  const all = [...ofPlugins, ...kubernetesFeatures];
+  return (context, request) => {
+    const { resource, subresource, object, oldObject } = request;
+    if (subresource !== undefined || resource.isCustom === true) return object;
+    const features = addedFeatures(all, object, oldObject);
+    const former = formerTemplates.of(object, oldObject);
+    if (features.length === 0 && former === undefined) return object;
+    return judge(context, request, features, former);
+  };
+}
 
 async function judge(
   context: AdmissionContext,
   { resource, name, object, warn }: ObjectAdmissionRequest,
-  features: ReturnType<typeof addedFeatures>,
+  features: readonly Feature[],
   former: ApiObject | undefined,
 ): Promise<ApiObject> {
   const voters = await voterVersions(context);
@@ -43,7 +46,7 @@ async function judge(
 /** A machine that has not reported yet has no version, and holds nothing up. */
 type Versions = readonly (readonly [name: string, version: string | undefined])[];
 
-/** Their names for a message; undefined if there are none. */
+/** Lists the machines that run an older release, for a message; undefined if there are none. */
 function olderThan(release: string, versions: Versions): string | undefined {
   const names = versions.flatMap(([name, version]) =>
     version !== undefined && compareVersions(version, release) < 0 ? name : [],

@@ -4,6 +4,7 @@ import { ApiClient } from "../../client/api-client.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
 import { resourceQuotaController } from "../../controllers/resource-quota/reconcile.ts";
 import { runControllers } from "../../controllers/start-controllers.ts";
+import { apiPlugins } from "../../daemon/lists/api-plugins.ts";
 import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
@@ -103,6 +104,7 @@ describe("a ResourceQuota", () => {
       const voters = [1, 2, 3].map(() =>
         createApiServer({
           kinds: builtInKinds,
+          plugins: apiPlugins,
           store,
           clock,
           random,

@@ -3,11 +3,15 @@
  * not warn of fields that the server adds.
  */
 import { effectWarnings } from "../../api/effects/effect-warnings.ts";
+import type { ContainerWarnings } from "../../api/effects/pod-warnings.ts";
 import type { MutatingStep } from "./admission.ts";
 
-export const warnOfEffects: MutatingStep = (_, { subresource, resource, object, oldObject, warn }) => {
-  if (subresource !== undefined && subresource !== "ephemeralcontainers") return object;
-  const before = oldObject === undefined ? [] : effectWarnings(resource, oldObject);
-  for (const text of effectWarnings(resource, object)) if (!before.includes(text)) warn(text);
-  return object;
-};
+export function warnOfEffects(added: readonly ContainerWarnings[]): MutatingStep {
+  const ofContainer: ContainerWarnings = (spec, container) => added.flatMap((warnings) => warnings(spec, container));
+  return (_, { subresource, resource, object, oldObject, warn }) => {
+    if (subresource !== undefined && subresource !== "ephemeralcontainers") return object;
+    const before = oldObject === undefined ? [] : effectWarnings(resource, oldObject, ofContainer);
+    for (const text of effectWarnings(resource, object, ofContainer)) if (!before.includes(text)) warn(text);
+    return object;
+  };
+}

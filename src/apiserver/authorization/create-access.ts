@@ -9,8 +9,9 @@ import { ServiceAccountKeys } from "../authentication/service-account-key.ts";
 import { ServiceAccountTokens } from "../authentication/service-account-tokens.ts";
 import type { Extensions } from "../extensions/extensions.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
+import type { PluginStream } from "../streams/plugin-stream.ts";
 import { type Authorizer, mastersAuthorizer, unionAuthorizer } from "./authorizer.ts";
-import { BoardObjects } from "./node/board-objects.ts";
+import { BoardObjects, type HiddenFromBoard } from "./node/board-objects.ts";
 import { nodeAuthorizer } from "./node/node-authorizer.ts";
 import type { Policy } from "./rbac/policy.ts";
 import { PolicyCache } from "./rbac/policy-cache.ts";
@@ -26,11 +27,14 @@ export interface Access {
   /** Tokens that people get from an OpenID Connect provider. */
   readonly providerTokens: ProviderTokens;
   readonly keys: ServiceAccountKeys;
+  /** Each of these names the rights that its paths need. */
+  readonly streams: readonly PluginStream[];
   /** Absent where nothing is noted. */
   readonly audit?: AuditLog;
 }
 
-export interface AccessOptions {
+export interface AccessOptions extends Pick<Access, "streams"> {
+  readonly hiding: readonly HiddenFromBoard[];
   readonly store: Pick<ReplicatedStore, "reader" | "transact">;
   /** The fleet's objects, all kinds but events. */
   readonly objects: ObjectStore;
@@ -42,10 +46,19 @@ export interface AccessOptions {
 }
 
 /** Clients within the process are part of the fleet and do not pass here. */
-export function createAccess({ store, objects, extensions, audit, clock, log }: AccessOptions): Access {
+export function createAccess({
+  store,
+  objects,
+  extensions,
+  streams,
+  hiding,
+  audit,
+  clock,
+  log,
+}: AccessOptions): Access {
   const cache = new PolicyCache(objects, log);
   const policy = () => cache.current();
-  const boards = new BoardObjects(objects);
+  const boards = new BoardObjects(objects, hiding);
   const keys = new ServiceAccountKeys(store);
   const tokens = new ServiceAccountTokens({ objects, keys, clock });
   const providerTokens = new ProviderTokens({ store, objects, extensions, clock, log });
@@ -56,6 +69,7 @@ export function createAccess({ store, objects, extensions, audit, clock, log }: 
     policy,
     tokens,
     keys,
+    streams,
     ...(audit !== undefined && { audit: new AuditLog(audit, clock) }),
   };
 }

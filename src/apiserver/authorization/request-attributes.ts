@@ -32,6 +32,9 @@ export interface PathAttributes {
 
 export type RequestAttributes = ResourceAttributes | PathAttributes;
 
+/** The rights that one request needs. The audit log names the first. */
+export type Rights = readonly [RequestAttributes, ...RequestAttributes[]];
+
 const noFields: ReadonlyMap<string, string> = new Map();
 /** Segments before and up to a subresource: `/api/v1/nodes/b1/proxy` has 6, `/apis/…/namespaces/…` has three more. */
 const subresourceSegments = [9, 8, 7, 6];

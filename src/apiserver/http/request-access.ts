@@ -3,8 +3,6 @@ import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiRequest, Identity } from "../../api/exchange.ts";
-import { uploadBoard } from "../../capabilities/images/contract/image-upload.ts";
-import { volumesPath } from "../../capabilities/volumes/contract/volume-copy.ts";
 import { namespaceOfLogRuns } from "../../protocol/log-runs.ts";
 import { authenticate, clientIdentity } from "../authentication/authenticate.ts";
 import { impersonated, requireImpersonation } from "../authentication/impersonate.ts";
@@ -12,7 +10,7 @@ import { anonymous } from "../authentication/well-known-groups.ts";
 import type { Authorizer } from "../authorization/authorizer.ts";
 import type { Access } from "../authorization/create-access.ts";
 import { forbidden } from "../authorization/forbidden.ts";
-import { attributesOf, type RequestAttributes } from "../authorization/request-attributes.ts";
+import { attributesOf, type RequestAttributes, type Rights } from "../authorization/request-attributes.ts";
 import type { BoardCaller } from "../joining/rejoin-service.ts";
 import { currentWatch } from "../routing/watch-path.ts";
 import { parseRequestTarget, type RequestTarget } from "./request-target.ts";
@@ -83,14 +81,14 @@ async function identify(request: IncomingMessage, access: Access): Promise<Ident
 export async function admitRequest(request: IncomingMessage, access: Access): Promise<AdmittedRequest> {
   const line = requestLine(request);
   const { target, method } = line;
-  const { path, query } = target;
-  const attributes = logRunsRight(line) ?? uploadRight(line) ?? attributesOf({ method, path, query });
+  const rights = rightsNeeded(line, access);
+  const [attributes] = rights;
   const trail = access.audit?.trailOf(request);
   trail?.asked(attributes);
   const isUpgrade = request.headers.upgrade !== undefined;
   try {
     const identity = await identify(request, access);
-    const { needed, decision } = await decide(identity, attributes, access.authorizer);
+    const { needed, decision } = await decide(identity, rights, access.authorizer);
     trail?.decided(decision, isUpgrade || attributes.verb === "watch");
     if (decision.type !== "allowed") throw forbidden(identity, needed, decision.reason);
     // A plain answer has completed its audit entry before the connection closes.
@@ -102,20 +100,18 @@ export async function admitRequest(request: IncomingMessage, access: Access): Pr
   }
 }
 
+function rightsNeeded(line: RequestLine, { streams }: Access): Rights {
+  const { target, method } = line;
+  const asked = logRunsRight(line) ?? attributesOf({ method, path: target.path, query: target.query });
+  return streams.find(({ prefix }) => target.path.startsWith(prefix))?.rights(asked, target) ?? withRightToAct(asked);
+}
+
 /** The log of a deleted pod needs the right that the pod's log needed. */
 function logRunsRight({ target, method }: RequestLine): RequestAttributes | undefined {
   const namespace = method === "GET" ? namespaceOfLogRuns(target.path) : undefined;
   if (namespace === undefined) return undefined;
   const place = { group: "", version: "v1", resource: "pods", subresource: "log", namespace };
   return { type: "resource", verb: "get", ...place, name: target.query["pod"] ?? "", fields: new Map() };
-}
-
-/** Sending an image to a board needs the right to give it a name afterwards, or to start an upgrade with it. */
-function uploadRight({ target }: RequestLine): RequestAttributes | undefined {
-  if (uploadBoard(target.path) === undefined) return undefined;
-  const resource = target.query["for"] === "upgrade" ? "upgrades" : "loadedimages";
-  const place = { group: "bramble.io", version: "v1", resource, subresource: "", namespace: "" };
-  return { type: "resource", verb: "create", ...place, name: "", fields: new Map() };
 }
 
 /** Lets a request in, and notes it in the audit log. Each throws `ApiError`. */
@@ -156,8 +152,7 @@ function attributesOfRequest(request: IncomingMessage): RequestAttributes {
 }
 
 /** The decision on the last right that is needed, or on the first one that is missing. */
-async function decide(identity: Identity, attributes: RequestAttributes, authorizer: Authorizer) {
-  const [first, ...more] = rightsNeeded(attributes);
+async function decide(identity: Identity, [first, ...more]: Rights, authorizer: Authorizer) {
   let needed = first;
   let decision = await authorizer.authorize(identity, needed);
   for (const another of more) {
@@ -172,14 +167,11 @@ async function decide(identity: Identity, attributes: RequestAttributes, authori
 const actingSubresources = new Set(["exec", "attach", "portforward"]);
 
 /**
- * Commands and forwarded ports are a POST over SPDY and a GET over a WebSocket, which cannot be anything else. Whoever
- * may only look must not run commands by choosing the protocol, so `create` is needed besides, as in Kubernetes since
+ * Commands and forwarded ports are a POST over SPDY and a GET over a WebSocket, which cannot be anything else. A user
+ * who may only read must not run commands by choosing the protocol, so `create` is needed besides, as in Kubernetes since
  * 1.35 (AuthorizePodWebsocketUpgradeCreatePermission).
  */
-function rightsNeeded(attributes: RequestAttributes): readonly [RequestAttributes, ...RequestAttributes[]] {
-  // Copies of volumes replace data, and are a GET, too.
-  if (attributes.type === "path" && attributes.path.startsWith(volumesPath))
-    return [attributes, { ...attributes, verb: "post" }];
+function withRightToAct(attributes: RequestAttributes): Rights {
   if (attributes.type !== "resource" || attributes.verb === "create") return [attributes];
   const { group, resource, subresource } = attributes;
   const acts = group === "" && resource === "pods" && actingSubresources.has(subresource);

@@ -1,6 +1,5 @@
 /** The operations of `/bramble/v1/`, apart from HTTP. */
 import { ApiError } from "../../api/api-error.ts";
-import { backupListPath, backupObjectsPath } from "../../capabilities/backups/contract/backup-catalogue.ts";
 import {
   encryptionKeysPath,
   encryptionPath,
@@ -21,6 +20,7 @@ import {
   votersPath,
 } from "../../protocol/operations-exchange.ts";
 import { type Overview, overviewPath } from "../../protocol/telemetry/overview.ts";
+import type { ApiPlugin, OperationSources } from "../api-plugin.ts";
 import type { ProviderTokens } from "../authentication/oidc/provider-tokens.ts";
 import { encryptionStatus } from "../encryption/encryption-status.ts";
 import { type RotateKeyOptions, rotateKey } from "../encryption/rotate-key.ts";
@@ -43,8 +43,8 @@ export type OperationsOptions = RejoinOptions &
   WriteSnapshotOptions &
   RotateKeyOptions & {
     readonly providerTokens: Pick<ProviderTokens, "report">;
-    /** Each takes the body of its request. They throw `ApiError`. */
-    readonly backups: Readonly<Record<"list" | "objects", (body: unknown) => Promise<unknown>>>;
+    readonly plugins: readonly ApiPlugin[];
+    readonly pluginSources: OperationSources;
     /** `board` is undefined for an administrator. Throws `ApiError`. */
     readonly overview: (board: string | undefined) => Promise<Overview>;
   };
@@ -71,7 +71,7 @@ export interface Operations {
 
 export function createOperations(options: OperationsOptions): Operations {
   const json = (body: unknown): OperationsReply => ({ type: "json", body });
-  const administrators: Readonly<Record<string, (body: unknown) => Promise<OperationsReply>>> = {
+  const administrators: Record<string, (body: unknown) => Promise<OperationsReply>> = {
     [`GET ${votersPath}`]: async () => json(await listVoters(options)),
     [`POST ${inviteVoterPath}`]: async (body) => json(await inviteVoter(options, body)),
     [`POST ${removeVoterPath}`]: async (body) => json(await removeVoter(options, body)),
@@ -81,14 +81,14 @@ export function createOperations(options: OperationsOptions): Operations {
     [`GET ${encryptionPath}`]: async () => json(await encryptionStatus(options.store)),
     [`GET ${encryptionKeysPath}`]: async () => json({ keys: options.keyring.text }),
     [`POST ${signInPath}`]: async (body) => json(await reportSignIn(options.providerTokens, body)),
-    [`POST ${backupListPath}`]: async (body) => json(await options.backups.list(body)),
-    [`POST ${backupObjectsPath}`]: async (body) => json(await options.backups.objects(body)),
     [`GET ${snapshotPath}`]: async () => ({
       type: "bytes",
       contentType: snapshotContentType,
       parts: await writeSnapshot(options),
     }),
   };
+  for (const [path, operation] of options.plugins.flatMap(({ operations = {} }) => Object.entries(operations)))
+    administrators[`POST ${path}`] = async (body) => json(await operation(options.pluginSources, body));
   const boards: Readonly<Record<string, (board: BoardCaller, body: unknown) => Promise<unknown>>> = {
     [`POST ${rejoinPath}`]: (board, body) => rejoin(options, board, body),
     [`POST ${standingPath}`]: (board, body) => standing(options, board, body),

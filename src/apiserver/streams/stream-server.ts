@@ -6,8 +6,6 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { ApiError } from "../../api/api-error.ts";
 import type { Identity } from "../../api/exchange.ts";
-import { uploadBoard } from "../../capabilities/images/contract/image-upload.ts";
-import { copiedVolume, openVolumeCopy } from "../../capabilities/volumes/leader/archives/serve-volume-copy.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { BoardStreams } from "../../protocol/board-stream.ts";
@@ -20,6 +18,7 @@ import { connectionAt } from "./connect-options.ts";
 import { FleetObjects } from "./fleet-objects.ts";
 import { httpLogClient, openWebSocketLog } from "./log/log-clients.ts";
 import { openLog } from "./log/serve-log.ts";
+import { nameAfter } from "./plugin-stream.ts";
 import { FleetProxy } from "./proxy/fleet-proxy.ts";
 import { type StreamPlace, streamPlace } from "./stream-place.ts";
 import { type StreamSources, type Upgrade, upgradeProtocol } from "./upgrade.ts";
@@ -55,7 +54,8 @@ export class StreamServer {
   constructor(options: StreamServerOptions) {
     this.#options = options;
     this.#sources = { ...options, objects: new FleetObjects(options.apiServer) };
-    this.#proxy = new FleetProxy(this.#sources.objects, options.boards);
+    const queries = options.apiServer.plugins.flatMap(({ boardQueries = {} }) => Object.entries(boardQueries));
+    this.#proxy = new FleetProxy(this.#sources.objects, options.boards, new Map(queries));
   }
 
   /** Answers a request that was let in, or returns what streams the answer. Throws `ApiError`. */
@@ -117,18 +117,13 @@ export class StreamServer {
     const { attributes, identity, target } = await admitRequest(request, access);
     const place = streamPlace(attributes, request.url ?? "");
     const protocol = upgradeProtocol(request);
-    const volume = attributes.type === "path" ? copiedVolume(attributes.path) : undefined;
     if (protocol === undefined) throw ApiError.noSuchPath();
     refuseForeignPage(request);
     const upgrade: Upgrade = { request, socket, head, query: queryOf(request), protocol, signal };
-    if (volume !== undefined) return openVolumeCopy(this.#sources, volume, upgrade);
-    const receiver = uploadBoard(target.path);
-    if (receiver !== undefined)
-      return (await import("../../capabilities/images/leader/serve-image-upload.ts")).openImageUpload(
-        this.#sources,
-        receiver,
-        upgrade,
-      );
+    for (const stream of access.streams) {
+      const name = nameAfter(stream.prefix, target.path);
+      if (name !== undefined) return stream.open(this.#sources, name, upgrade);
+    }
     if (place === undefined) {
       const aggregated = await aggregator.apis.at(target.path);
       if (aggregated === undefined) throw ApiError.noSuchPath();

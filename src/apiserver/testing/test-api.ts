@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { SingleVoterStore } from "../../../test/support/single-voter-store.ts";
 import type { ApiReply, ApiRequest, ApiWatchEvent } from "../../api/exchange.ts";
+import { apiPlugins } from "../../daemon/lists/api-plugins.ts";
 import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
@@ -55,6 +56,7 @@ export class TestApi {
     const options = { ...(audit && { audit }), ...(boards && { boards }), ...extensions };
     const api = createApiServer({
       kinds: builtInKinds,
+      plugins: apiPlugins,
       store,
       events,
       clock,
@@ -65,7 +67,7 @@ export class TestApi {
       ...options,
     });
     await ensureServiceAccountKey(store);
-    await ensureBootstrapObjects(api.asTransport(administrator));
+    await ensureBootstrapObjects(api.asTransport(administrator), apiPlugins);
     return new TestApi(api, store, clock);
   }
 

@@ -93,7 +93,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
     await handOverFleetKey(options.store, board.directory);
     await recordOwnKey(options.store, board.identity.node, board.credentials.current.certificatePem);
     await ensureServiceAccountKey(options.store);
-    await ensureBootstrapObjects(client.transport);
+    await ensureBootstrapObjects(client.transport, apiServer.plugins);
     await ensureServiceRange(client.transport, serviceRangeOf(board.identity.serviceCidr).cidr);
   });
   if (signal.aborted) return;

@@ -16,6 +16,7 @@ import { systemClock } from "../../platform/host/system-clock.ts";
 import { LevelStateBackend } from "../../platform/level/level-state-backend.ts";
 import { openReplicatedStore } from "../../replication/open-replicated-store.ts";
 import type { VoterId } from "../../replication/ports.ts";
+import { apiPlugins } from "../lists/api-plugins.ts";
 import { builtInKinds } from "../lists/kinds.ts";
 
 const administrator = { user: "admin", groups: ["system:masters"] };
@@ -43,6 +44,7 @@ it("hostile input 50: neither the data directory nor a snapshot holds a Secret's
   const store = new EncryptedStore(voter, new Keyring([newEncryptionKey()], async () => {}));
   const api = createApiServer({
     kinds: builtInKinds,
+    plugins: apiPlugins,
     store,
     clock: systemClock,
     random: secureRandom,
@@ -51,7 +53,7 @@ it("hostile input 50: neither the data directory nor a snapshot holds a Secret's
   });
   const ask = (method: "GET" | "POST" | "PATCH", path: string, body?: object) =>
     api.request({ method, path, ...(body && { body, contentType: "application/merge-patch+json" }) }, administrator);
-  await ensureBootstrapObjects(api.asTransport(administrator));
+  await ensureBootstrapObjects(api.asTransport(administrator), apiPlugins);
   const secrets = "/api/v1/namespaces/default/secrets";
   const data = { password: Buffer.from(secretText).toString("base64") };
   expect(await ask("POST", secrets, { metadata: { name: "s" }, data })).toMatchObject({ status: 201 });

@@ -24,6 +24,7 @@ import type { BoardPki } from "../../platform/host/fleet-directory.ts";
 import { bramble } from "../../platform/host/release.ts";
 import { secureRandom } from "../../platform/host/secure-random.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
+import { apiPlugins } from "../lists/api-plugins.ts";
 import { builtInKinds } from "../lists/kinds.ts";
 import { BoardAgent } from "../voter-only/board-agent.ts";
 import { openStoredAuthority } from "./fleet-key.ts";
@@ -79,6 +80,7 @@ export function createVoterApi(
   const silentSince = hearVoters(store, transport, clock);
   const server = createApiServer({
     kinds: builtInKinds,
+    plugins: apiPlugins,
     hearsVoter: (voterId) => silentSince(voterId) === undefined,
     extensionTransport,
     signFrontProxy: async () =>
@@ -131,7 +133,6 @@ export async function serveVoterApi(
     log: log.with({ room: "joining" }),
   };
   const joining = createJoinService(joiningOptions);
-  const jobPorts = { boards: boardStreams, node: identity.node };
   const assets = await openDashboardAssets();
   serveHttp(http, {
     apiServer: server,
@@ -146,12 +147,8 @@ export async function serveVoterApi(
       store: replicated,
       providerTokens: server.access.providerTokens,
       overview,
-      backups: {
-        list: async (body) =>
-          (await import("../../capabilities/backups/linux/read-backups.ts")).listBackups(client, jobPorts, body),
-        objects: async (body) =>
-          (await import("../../capabilities/backups/linux/read-backups.ts")).readBackupObjects(client, jobPorts, body),
-      },
+      plugins: server.plugins,
+      pluginSources: { api: client.transport, boards: boardStreams, node: identity.node },
       keyring,
       caPem,
       version: bramble.version,

@@ -1,5 +1,4 @@
 import type { z } from "zod";
-import { flagWarnings, undoneWarnings } from "../../../capabilities/rollouts/contract/annotations.ts";
 import { type Column, defineResource } from "../../define-resource.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import { define, definitionPrefix } from "../../meta/schema.ts";
@@ -90,8 +89,7 @@ export const daemonSetResource: Resource<DaemonSet> = defineResource<DaemonSet>(
     numberReady: 0,
   }),
   // `kubectl rollout status` shows figures alone, and these beside them.
-  readWarnings: (set) => [...undoneWarnings(set), rolloutWait(set.status.conditions) ?? []].flat(),
-  warnings: flagWarnings,
+  readWarnings: (set) => [rolloutWait(set.status.conditions) ?? []].flat(),
   validate: validateDaemonSet,
   validateUpdate: validateDaemonSetUpdate,
 });

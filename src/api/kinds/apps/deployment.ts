@@ -1,5 +1,4 @@
 import type { z } from "zod";
-import { flagWarnings, undoneWarnings } from "../../../capabilities/rollouts/contract/annotations.ts";
 import { type Column, defineResource } from "../../define-resource.ts";
 import { hostnameWarnings } from "../../effects/typing-warnings.ts";
 import { conditionStatusSchema } from "../../meta/condition.ts";
@@ -106,8 +105,7 @@ export const deploymentResource: Resource<Deployment> = defineResource<Deploymen
   initialStatus: () => ({}),
   validate: validateDeployment,
   validateSubmitted: ({ status }) => validateReplicaCounts(status),
-  warnings: (deployment) => [...hostnameWarnings(deployment), ...flagWarnings(deployment)],
-  readWarnings: undoneWarnings,
+  warnings: hostnameWarnings,
   validateUpdate: validateDeploymentUpdate,
 });
 

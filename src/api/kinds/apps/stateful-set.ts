@@ -1,5 +1,4 @@
 import type { z } from "zod";
-import { flagWarnings, undoneWarnings } from "../../../capabilities/rollouts/contract/annotations.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { defineResource } from "../../define-resource.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
@@ -74,8 +73,7 @@ export const statefulSetResource: Resource<StatefulSet> = defineResource<Statefu
   scale: workloadScale<StatefulSet>(),
   desired: ({ spec }) => spec,
   // `kubectl rollout status` waits for all pods, but does not show that a node is away.
-  readWarnings: (set) => [...undoneWarnings(set), unreachedBoardsText(set.status.conditions) ?? []].flat(),
-  warnings: flagWarnings,
+  readWarnings: (set) => [unreachedBoardsText(set.status.conditions) ?? []].flat(),
   initialStatus: () => ({ replicas: 0, availableReplicas: 0 }),
   validate: validateStatefulSet,
   validateSubmitted: validateSubmittedSet,

@@ -1,5 +1,4 @@
 import { z } from "zod";
-import { validateClassSettings } from "../../../capabilities/ingress/contract/class-settings.ts";
 import { defineResource } from "../../define-resource.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import { define, definitionPrefix, pointerText, requiredText, text } from "../../meta/schema.ts";
@@ -55,8 +54,7 @@ export const ingressClassResource: Resource<IngressClass> = defineResource<Ingre
   ],
   desired: ({ spec }) => spec,
   validate: validateIngressClass,
-  validateSubmitted: ({ metadata, spec: { parameters } }) => [
-    ...validateClassSettings({ metadata }),
+  validateSubmitted: ({ spec: { parameters } }) => [
     ...validateText(parameters?.apiGroup, dnsSubdomain, "spec.parameters.apiGroup"),
     ...validateText(parameters?.namespace, dnsLabel, "spec.parameters.namespace"),
   ],

@@ -1,6 +1,4 @@
 import { z } from "zod";
-import { validateCopySettings } from "../../../capabilities/volumes/contract/copy-settings.ts";
-import { validateTrashTime } from "../../../capabilities/volumes/contract/trash-time.ts";
 import { canonicalJson } from "../../../lib/canonical-json.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { sameJson } from "../../../lib/same-json.ts";
@@ -95,11 +93,7 @@ export const storageClassResource: Resource<StorageClass> = defineResource<Stora
   ],
   answersWithDeleted: true,
   validate: validateStorageClass,
-  validateSubmitted: (object) => [
-    ...validateTopologies(object),
-    ...validateCopySettings(object),
-    ...validateTrashTime(object),
-  ],
+  validateSubmitted: validateTopologies,
   validateUpdate: (next, current) => [
     ...(["provisioner", "parameters", "reclaimPolicy", "volumeBindingMode"] as const).flatMap((field) =>
       sameJson(next[field], current[field]) ? [] : [forbidden(field, `updates to ${field} are forbidden.`)],

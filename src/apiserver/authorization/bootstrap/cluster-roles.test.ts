@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { apiPlugins } from "../../../daemon/lists/api-plugins.ts";
 import { builtInKinds } from "../../../daemon/lists/kinds.ts";
 import { ruleAllows } from "../rbac/rule-allows.ts";
 import { attributesOf } from "../request-attributes.ts";
@@ -6,10 +7,12 @@ import { defaultClusterRoles } from "./cluster-roles.ts";
 
 const { resources } = builtInKinds;
 
+const roles = [...defaultClusterRoles, ...apiPlugins.flatMap(({ clusterRoles = [] }) => clusterRoles)];
+
 /** Whether one of the roles that join `role` by themselves allows the request. */
 function allows(role: string, method: "GET" | "POST", path: string): boolean {
   const label = `rbac.authorization.k8s.io/aggregate-to-${role}`;
-  const joining = defaultClusterRoles.filter(({ metadata }) => metadata.labels?.[label] === "true");
+  const joining = roles.filter(({ metadata }) => metadata.labels?.[label] === "true");
   const rules = joining.flatMap((joined) => joined.rules ?? []);
   return rules.some((rule) => ruleAllows(rule, attributesOf({ method, path })));
 }

@@ -120,27 +120,6 @@ export const defaultClusterRoles: readonly ClusterRole[] = [
     rule(readVerbs, "apps", "daemonsets deployments statefulsets"),
     rule(readVerbs, "batch", "jobs"),
   ]),
-  clusterRole("bramble:image-pin-reader", [rule(readVerbs, "bramble.io", "imagepins")], ["view"]),
-  clusterRole("bramble:image-pin-remover", [rule(["delete", "deletecollection"], "bramble.io", "imagepins")], ["edit"]),
-  clusterRole("bramble:rollout-reader", [rule(readVerbs, "bramble.io", "rolloutpolicies rolloutstates")], ["view"]),
-  clusterRole("bramble:manifest-source-reader", [rule(readVerbs, "bramble.io", "manifestsources")], ["view"]),
-  clusterRole("bramble:manifest-source-writer", [rule(writeVerbs, "bramble.io", "manifestsources")], ["edit"]),
-  // A loaded image takes the place of any other of its name, in all namespaces. So no other role has this right.
-  clusterRole("bramble:image-loader", [
-    rule([...readVerbs, ...writeVerbs], "bramble.io", "loadedimages"),
-    rule(["list"], "", "nodes"),
-  ]),
-  // The first keys decide whose programs the boards run as root, so `releasetrusts` are written by administrators only.
-  clusterRole("bramble:upgrader", [
-    rule([...readVerbs, ...writeVerbs], "bramble.io", "upgrades"),
-    rule(readVerbs, "bramble.io", "releasetrusts rolloutpolicies"),
-    rule(["list"], "", "nodes"),
-  ]),
-  clusterRole("bramble:rebooter", [
-    rule([...readVerbs, ...writeVerbs], "bramble.io", "reboots"),
-    rule(readVerbs, "bramble.io", "rolloutpolicies"),
-    rule(["list"], "", "nodes"),
-  ]),
   clusterRole("system:discovery", [pathRule(`/api /api/* /apis /apis/* ${healthPaths} /openapi /openapi/*`)]),
   clusterRole("system:public-info-viewer", [pathRule(healthPaths)]),
   clusterRole("system:basic-user", [

@@ -1,7 +1,7 @@
 /** Creates the default roles and bindings of a fleet, and restores them if they were deleted. */
 import { ApiError } from "../../../api/api-error.ts";
 import type { ApiRequest, ApiTransport } from "../../../api/exchange.ts";
-import { clusterRoleResource } from "../../../api/kinds/rbac/cluster-role.ts";
+import { type ClusterRole, clusterRoleResource } from "../../../api/kinds/rbac/cluster-role.ts";
 import { clusterRoleBindingResource } from "../../../api/kinds/rbac/cluster-role-binding.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { isPlainObject } from "../../../api/meta/schema.ts";
@@ -12,10 +12,14 @@ import { defaultClusterRoles } from "./cluster-roles.ts";
 import { type DefaultsStep, planDefaultBindings, planDefaultRoles } from "./plan.ts";
 
 /** Writes nothing where nothing is missing. Throws `ApiError` where the fleet cannot take it now. */
-export async function ensureDefaultRoles(api: ApiTransport, signal?: AbortSignal): Promise<void> {
+export async function ensureDefaultRoles(
+  api: ApiTransport,
+  added: readonly ClusterRole[],
+  signal?: AbortSignal,
+): Promise<void> {
   const defaults = { api, signal };
   const roles = await existing(defaults, clusterRoleResource);
-  await carryOut(defaults, clusterRoleResource, planDefaultRoles(defaultClusterRoles, roles));
+  await carryOut(defaults, clusterRoleResource, planDefaultRoles([...defaultClusterRoles, ...added], roles));
   const bindings = await existing(defaults, clusterRoleBindingResource);
   await carryOut(defaults, clusterRoleBindingResource, planDefaultBindings(defaultClusterRoleBindings, bindings));
 }

@@ -5,18 +5,23 @@ import { nodeResource } from "../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
+import type { ApiObject, ObjectMeta } from "../../../api/meta/object-meta.ts";
 import { type ReferencedKind, referencesOf } from "../../../api/pod-references.ts";
-import { appliesTo, baseNameOf } from "../../../capabilities/rollouts/contract/values/variant.ts";
 import { objectKey } from "../../storage/object-key.ts";
 import { type ObjectStore, readCollection } from "../../storage/object-store.ts";
 
 type Objects = Pick<ObjectStore, "get" | "reader" | "shared">;
 
+/** Whether a board may not read this ConfigMap or Secret, although one of its pods refers to it. */
+export type HiddenFromBoard = (object: ApiObject, board: Pick<ObjectMeta, "name" | "labels">) => boolean;
+
 export class BoardObjects {
   readonly #objects: Objects;
+  readonly #hiding: readonly HiddenFromBoard[];
 
-  constructor(objects: Objects) {
+  constructor(objects: Objects, hiding: readonly HiddenFromBoard[]) {
     this.#objects = objects;
+    this.#hiding = hiding;
   }
 
   /** Whether the pod is bound to the board. */
@@ -30,22 +35,22 @@ export class BoardObjects {
     return found !== undefined && isPod(found.object) ? found.object : undefined;
   }
 
-  /** Whether a pod of the board names the object, and it is no variant for other boards. */
+  /** Whether a pod of the board names the object, and no plugin hides it from the board. */
   async uses(node: string, kind: ReferencedKind, namespace: string, name: string): Promise<boolean> {
     for (const pod of await this.#podsOf(node, namespace)) {
       if (referencesOf(pod).some((reference) => reference.kind === kind && reference.name === name))
-        return !(await this.#isForOthers(node, kind, namespace, name));
+        return !(await this.#isHidden(node, kind, namespace, name));
     }
     return false;
   }
 
-  async #isForOthers(node: string, kind: ReferencedKind, namespace: string, name: string): Promise<boolean> {
+  async #isHidden(node: string, kind: ReferencedKind, namespace: string, name: string): Promise<boolean> {
     if (kind === "PersistentVolumeClaim") return false;
     const resource = kind === "Secret" ? secretResource : configMapResource;
     const found = await this.#objects.get(objectKey(resource, { namespace, name }));
-    if (found === undefined || baseNameOf(found.object) === undefined) return false;
+    if (found === undefined) return false;
     const own = await this.#objects.get(objectKey(nodeResource, { name: node }));
-    return !appliesTo(found.object, { name: node, labels: own?.object.metadata.labels });
+    return this.#hiding.some((hides) => hides(found.object, { name: node, labels: own?.object.metadata.labels }));
   }
 
   /** Whether a pod of the board is of the account. */

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { apiPlugins } from "../../../daemon/lists/api-plugins.ts";
 import { ensureBootstrapObjects } from "../../bootstrap-objects.ts";
 import { administrator } from "../../testing/test-api.ts";
 import { type HttpsReply, TestHttps } from "../../testing/test-https.ts";
@@ -203,11 +204,11 @@ it("mends default roles that have lost something, and keeps what people added", 
   await server.fleet.send("DELETE", `${rbac}/clusterrolebindings/system:discovery`);
   const kept = { metadata: { annotations: { "rbac.authorization.kubernetes.io/autoupdate": "false" } }, rules: [] };
   await server.fleet.send("PATCH", `${rbac}/clusterroles/system:monitoring`, kept, "application/merge-patch+json");
-  await ensureBootstrapObjects(server.fleet.api.asTransport(administrator));
+  await ensureBootstrapObjects(server.fleet.api.asTransport(administrator), apiPlugins);
   expect((await server.fleet.get(path)).body.rules).toHaveLength(3);
   expect((await server.fleet.get(`${rbac}/clusterrolebindings/system:discovery`)).status).toBe(200);
   expect((await server.fleet.get(`${rbac}/clusterroles/system:monitoring`)).body.rules ?? []).toEqual([]);
   const before = server.fleet.store.transactions;
-  await ensureBootstrapObjects(server.fleet.api.asTransport(administrator));
+  await ensureBootstrapObjects(server.fleet.api.asTransport(administrator), apiPlugins);
   expect(server.fleet.store.transactions).toBe(before);
 });

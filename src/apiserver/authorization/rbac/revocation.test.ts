@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { expect, it } from "vitest";
+import { apiPlugins } from "../../../daemon/lists/api-plugins.ts";
 import { builtInKinds } from "../../../daemon/lists/kinds.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import { seededRandom } from "../../../lib/random.ts";
@@ -17,6 +18,7 @@ function serverOf(trio: VoterTrio, { store }: TrioVoter): ApiServer {
   if (store === undefined) throw new Error("the voter runs");
   return createApiServer({
     kinds: builtInKinds,
+    plugins: apiPlugins,
     store,
     clock: trio.clock,
     random: seededRandom(1),
@@ -55,7 +57,7 @@ it("a right that is taken away is gone on every voter within a second, and one w
     subjects: [{ kind: "User", name: "jane" }],
   };
 
-  await settled(trio, ensureBootstrapObjects(first.asTransport(administrator)));
+  await settled(trio, ensureBootstrapObjects(first.asTransport(administrator), apiPlugins));
   await change(first, "POST", bindings, grant);
   await trio.pass(1_000);
   expect(await mays()).toEqual([true, true, true]);

@@ -7,7 +7,7 @@ import type { FleetObjects } from "../fleet-objects.ts";
 import type { StreamPlace } from "../stream-place.ts";
 import type { Upgrade } from "../upgrade.ts";
 import { type Backend, podBackend, portOfPod } from "./backend.ts";
-import { replyOfNode } from "./node-proxy.ts";
+import { type BoardQuery, replyOfNode } from "./node-proxy.ts";
 import { parseProxyName } from "./proxy-name.ts";
 import { proxyUpgrade } from "./proxy-upgrade.ts";
 import { openBackendRequest, type ProxiedRequest, proxyRequest } from "./serve-proxy.ts";
@@ -18,11 +18,13 @@ type ProxyPlace = Extract<StreamPlace, { type: "proxy" }>;
 export class FleetProxy {
   readonly #objects: FleetObjects;
   readonly #boards: BoardStreams;
+  readonly #queries: ReadonlyMap<string, BoardQuery>;
   #turns = 0;
 
-  constructor(objects: FleetObjects, boards: BoardStreams) {
+  constructor(objects: FleetObjects, boards: BoardStreams, queries: ReadonlyMap<string, BoardQuery>) {
     this.#objects = objects;
     this.#boards = boards;
+    this.#queries = queries;
   }
 
   /** Returns what writes the answer, which the backend has begun by then. Throws `ApiError`. */
@@ -35,7 +37,7 @@ export class FleetProxy {
     const { to, name, prefix, rest } = place;
     if (to === "nodes") {
       const reply = await replyOfNode(
-        { objects: this.#objects, boards: this.#boards },
+        { objects: this.#objects, boards: this.#boards, queries: this.#queries },
         name,
         request.method,
         rest,

@@ -3,14 +3,14 @@
  * from the fleet's own data, or names a command that has it.
  */
 
+import type { z } from "zod";
 import { ApiError } from "../../../api/api-error.ts";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
-import { boardDevicesSchema } from "../../../capabilities/devices/contract/board-devices.ts";
 import { metricsContentType } from "../../../lib/render-metrics.ts";
 import { boardHardwareSchema } from "../../../protocol/board-hardware.ts";
-import type { BoardStreams } from "../../../protocol/board-stream.ts";
+import type { BoardStreams, StreamRequest } from "../../../protocol/board-stream.ts";
 import { uplinkUseSchema } from "../../../protocol/telemetry/node-telemetry.ts";
 import { apiReply, type HttpReply, textReply } from "../../http/send-reply.ts";
 import { refusal } from "../board-refusal.ts";
@@ -18,14 +18,31 @@ import type { FleetObjects } from "../fleet-objects.ts";
 import { readAnswer } from "../read-answer.ts";
 import { parseProxyName } from "./proxy-name.ts";
 
+/** A request that a board answers with one JSON text. */
+export interface BoardQuery {
+  readonly request: StreamRequest;
+  readonly answer: z.ZodType;
+  readonly answerMsMax: number;
+}
+
+interface NodeSources {
+  readonly objects: FleetObjects;
+  readonly boards: BoardStreams;
+  /** The plugins' queries, by their path. */
+  readonly queries: ReadonlyMap<string, BoardQuery>;
+}
+
 const agentPort = "10250";
-/** A small board starts a process for it, and that starts a dozen more. */
-const hardwareMsMax = 30_000;
-const devicesMsMax = 15_000;
+
+const ownQueries: ReadonlyMap<string, BoardQuery> = new Map([
+  // A small board starts a process for it, and that starts a dozen more.
+  ["/hardware", { request: { type: "hardware" }, answer: boardHardwareSchema, answerMsMax: 30_000 }],
+  ["/uplink", { request: { type: "uplink" }, answer: uplinkUseSchema, answerMsMax: 5_000 }],
+]);
 
 /** Throws `ApiError`: 404 without the node, 501 for paths that are not served. */
 export async function replyOfNode(
-  { objects, boards }: { readonly objects: FleetObjects; readonly boards: BoardStreams },
+  { objects, boards, queries }: NodeSources,
   text: string,
   method: string | undefined,
   path: string,
@@ -33,7 +50,7 @@ export async function replyOfNode(
 ): Promise<HttpReply> {
   const { name, port } = parseProxyName(text);
   const node = await objects.get(nodeResource, { namespace: "", name }, signal);
-  if (method !== "GET" || (port !== "" && port !== agentPort)) throw notServed(name, path);
+  if (method !== "GET" || (port !== "" && port !== agentPort)) throw notServed(name, path, queries);
   switch (path) {
     case "/healthz":
       if (isConditionTrue(node.status.conditions, "Ready")) return textReply(200, "ok");
@@ -46,27 +63,19 @@ export async function replyOfNode(
         contentType: metricsContentType,
         body: await readAnswer(boards, name, { type: "metrics" }, { signal }),
       };
-    case "/hardware": {
-      const answer = await readAnswer(boards, name, { type: "hardware" }, { signal, answerMsMax: hardwareMsMax });
-      return apiReply(200, boardHardwareSchema.parse(JSON.parse(answer.toString())));
-    }
-    case "/devices": {
-      const answer = await readAnswer(boards, name, { type: "devices" }, { signal, answerMsMax: devicesMsMax });
-      return apiReply(200, boardDevicesSchema.parse(JSON.parse(answer.toString())));
-    }
-    case "/uplink": {
-      const answer = await readAnswer(boards, name, { type: "uplink" }, { signal });
-      return apiReply(200, uplinkUseSchema.parse(JSON.parse(answer.toString())));
-    }
-    default:
-      throw notServed(name, path);
   }
+  const query = ownQueries.get(path) ?? queries.get(path);
+  if (query === undefined) throw notServed(name, path, queries);
+  const answer = await readAnswer(boards, name, query.request, { signal, answerMsMax: query.answerMsMax });
+  return apiReply(200, query.answer.parse(JSON.parse(answer.toString())));
 }
 
-function notServed(node: string, path: string): ApiError {
+function notServed(node: string, path: string, queries: NodeSources["queries"]): ApiError {
+  const paths = ["/healthz", "/metrics", "/pods", ...ownQueries.keys(), ...queries.keys()].sort();
+  const served = `${paths.slice(0, -1).join(", ")} and ${paths.at(-1)}`;
   return refusal(
     501,
     "NotImplemented",
-    `boards serve no HTTP: of node "${node}" there are /devices, /hardware, /healthz, /metrics, /pods and /uplink, not ${path}. Use kubectl logs, exec and top, or proxy to a pod of it`,
+    `boards serve no HTTP: of node "${node}" there are ${served}, not ${path}. Use kubectl logs, exec and top, or proxy to a pod of it`,
   );
 }

@@ -169,6 +169,7 @@ export const backupScheduleResource: Resource<BackupSchedule> = defineResource<B
   ...brambleGroup,
   kind: "BackupSchedule",
   plural: "backupschedules",
+  usedBy: "the leader has the boards save the state and the claims",
   namespaced: false,
   schema: backupScheduleSchema,
   columns: [

@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { podWarnings } from "../../../api/effects/pod-warnings.ts";
 import { podSchema } from "../../../api/kinds/pod.ts";
 import { cells, created, createErrors, kindUnderTest } from "../../../api/testing/kind-under-test.ts";
+import { hostPathDeviceWarnings } from "./host-path-devices.ts";
 
 const resource = kindUnderTest("bramble.io/v1", "Device");
 const device = (spec: object, name = "zigbee") => ({
@@ -48,6 +49,7 @@ it("is recommended instead of a hostPath that a container cannot open", () => {
       podSchema.parse({ apiVersion: "v1", kind: "Pod", metadata: { name: "web" }, spec }).spec,
       undefined,
       "spec",
+      hostPathDeviceWarnings,
     );
   };
   const stick = { path: "/dev/ttyUSB0", type: "CharDevice" };

@@ -96,6 +96,7 @@ export const deviceResource: Resource<Device> = defineResource<Device>({
   ...brambleGroup,
   kind: "Device",
   plural: "devices",
+  usedBy: "boards offer them as resources, and pass them to the containers that ask",
   namespaced: false,
   schema: deviceSchema,
   columns: [

@@ -47,6 +47,7 @@ export const imagePinResource: Resource<ImagePin> = defineResource<ImagePin>({
   ...brambleGroup,
   kind: "ImagePin",
   plural: "imagepins",
+  usedBy: "the voters write them; boards run the builds that they name",
   namespaced: true,
   schema: imagePinSchema,
   columns: [

@@ -38,9 +38,3 @@ export const heldAnswerSchema = z.object({ bytes: byteCount });
 /** In base64; see `images/delta`. */
 export const hashesAnswerSchema = z.object({ hashes: z.string() });
 export const uploadFailureSchema = z.object({ failure: z.string() });
-
-/** The board that a path names; undefined for other paths. */
-export function uploadBoard(path: string): string | undefined {
-  const name = path.startsWith(uploadsPath) ? path.slice(uploadsPath.length) : "";
-  return name === "" || name.includes("/") ? undefined : name;
-}

@@ -109,6 +109,7 @@ export const loadedImageResource: Resource<LoadedImage> = defineResource<LoadedI
   ...brambleGroup,
   kind: "LoadedImage",
   plural: "loadedimages",
+  usedBy: "the leader chooses boards that keep them; pods run them without a registry",
   namespaced: false,
   schema: loadedImageSchema,
   columns: [

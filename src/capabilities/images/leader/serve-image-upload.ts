@@ -1,4 +1,4 @@
-/** Joins a client that loads an image to the board that receives it (`protocol/image-upload.ts`). */
+/** Joins a client that loads an image to the board that receives it (`contract/image-upload.ts`). */
 import { ApiError } from "../../../api/api-error.ts";
 import { asRefusal } from "../../../apiserver/streams/board-refusal.ts";
 import type { ByteLink } from "../../../apiserver/streams/byte-link.ts";

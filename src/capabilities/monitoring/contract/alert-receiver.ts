@@ -123,6 +123,7 @@ export const alertReceiverResource: Resource<AlertReceiver> = defineResource<Ale
   ...brambleGroup,
   kind: "AlertReceiver",
   plural: "alertreceivers",
+  usedBy: "the leader sends alerts and heartbeats to them",
   namespaced: false,
   schema: alertReceiverSchema,
   columns: [

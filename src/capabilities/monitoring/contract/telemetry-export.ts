@@ -46,6 +46,7 @@ export const telemetryExportResource: Resource<TelemetryExport> = defineResource
   ...brambleGroup,
   kind: "TelemetryExport",
   plural: "telemetryexports",
+  usedBy: "the leader publishes the public topics on their brokers",
   namespaced: false,
   schema: telemetryExportSchema,
   columns: [nameColumn, addressColumn, ageColumn, deliveryColumn],

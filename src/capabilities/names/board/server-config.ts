@@ -1,5 +1,5 @@
 /** The configuration of unbound, the name server for this board's pods. */
-import type { FleetNames } from "../../../api/rules/fleet-names.ts";
+import type { FleetNames } from "../contract/fleet-names.ts";
 
 export interface ServerConfig {
   /** The address it listens on: that of the board's bridge. */

@@ -1,7 +1,6 @@
 /** Name resolution on a board: its name server, the route to it, and the resolver settings of pods. */
 
 import { awaitsNamesFeed, nameResolutionFeed, podsService } from "../../../agent/agent-services.ts";
-import { readFleetNames } from "../../../api/rules/fleet-names.ts";
 import { fleetNamesMap } from "../../../api/services/cluster-dns.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
@@ -19,6 +18,7 @@ import { boardsOfSlice } from "../../../platform/board/read-slice.ts";
 import { type BoardResolvers, readBoardResolvers } from "../../../platform/host/network/board-resolvers.ts";
 import { otherHolder } from "../board/address-claim.ts";
 import { forwardersOf } from "../board/forwarders.ts";
+import { readFleetNames } from "../contract/fleet-names.ts";
 import { resolversPart } from "./resolvers-part.ts";
 import { type Names, startNames } from "./start-names.ts";
 

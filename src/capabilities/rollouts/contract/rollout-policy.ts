@@ -85,6 +85,7 @@ export const rolloutPolicyResource: Resource<RolloutPolicy> = defineResource<Rol
   ...brambleGroup,
   kind: "RolloutPolicy",
   plural: "rolloutpolicies",
+  usedBy: "the leader rolls out the workloads that name them in stages and hours",
   namespaced: false,
   schema: rolloutPolicySchema,
   columns: [

@@ -91,6 +91,7 @@ export const rolloutStateResource: Resource<RolloutState> = defineResource<Rollo
   ...brambleGroup,
   kind: "RolloutState",
   plural: "rolloutstates",
+  usedBy: "the leader writes them; the controllers of workloads keep within them",
   namespaced: true,
   schema: rolloutStateSchema,
   columns: [

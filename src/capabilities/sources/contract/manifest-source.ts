@@ -68,6 +68,7 @@ export const manifestSourceResource: Resource<ManifestSource> = defineResource<M
   ...brambleGroup,
   kind: "ManifestSource",
   plural: "manifestsources",
+  usedBy: "the leader applies the manifests of their repositories and folders",
   namespaced: true,
   schema: manifestSourceSchema,
   columns: [

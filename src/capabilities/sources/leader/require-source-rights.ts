@@ -1,14 +1,17 @@
 /** Admission of ManifestSources: their author needs every right that the leader will use for them. */
 import { ApiError } from "../../../api/api-error.ts";
-import { isManifestSource } from "../../../api/kinds/kind-guards.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { isOfKind } from "../../../api/resource.ts";
 import { ofKind } from "../../../apiserver/admission/admission.ts";
 import type { ResourceAttributes } from "../../../apiserver/authorization/request-attributes.ts";
 import { sameJson } from "../../../lib/same-json.ts";
-import { acceptAnnotation, type ManifestSource } from "../contract/manifest-source.ts";
+import { acceptAnnotation, type ManifestSource, manifestSourceResource } from "../contract/manifest-source.ts";
 
 interface Need extends Pick<ResourceAttributes, "verb" | "group" | "resource" | "namespace" | "name"> {
   readonly why: string;
 }
+
+const isManifestSource = (object: ApiObject) => isOfKind(manifestSourceResource, object);
 
 /** Any change counts: another URL gets the Secret, and another path gets the account's rights. */
 export const requireSourceRights = ofKind(isManifestSource, async ({ access }, request, source) => {

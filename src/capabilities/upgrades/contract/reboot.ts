@@ -66,6 +66,7 @@ export const rebootResource: Resource<Reboot> = defineResource<Reboot>({
   ...brambleGroup,
   kind: "Reboot",
   plural: "reboots",
+  usedBy: "the leader lets their boards reboot, one at a time",
   namespaced: false,
   schema: rebootSchema,
   columns: [

@@ -50,6 +50,7 @@ export const releaseTrustResource: Resource<ReleaseTrust> = defineResource<Relea
   ...brambleGroup,
   kind: "ReleaseTrust",
   plural: "releasetrusts",
+  usedBy: "boards take their first keys from it, and later ones if they are signed",
   namespaced: false,
   schema: releaseTrustSchema,
   columns: [

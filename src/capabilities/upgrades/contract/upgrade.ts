@@ -87,6 +87,7 @@ export const upgradeResource: Resource<Upgrade> = defineResource<Upgrade>({
   ...brambleGroup,
   kind: "Upgrade",
   plural: "upgrades",
+  usedBy: "the leader orders the boards' turns; each board checks, installs and confirms",
   namespaced: false,
   schema: upgradeSchema,
   columns: [

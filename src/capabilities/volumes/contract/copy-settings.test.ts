@@ -22,17 +22,3 @@ it("a claim's annotations take precedence over its class's, in any case and with
     promoteAfterMs: undefined,
   });
 });
-
-it.each([
-  ["copies", "yes", 'from "0" to "5"'],
-  ["copies", "6", 'from "0" to "5"'],
-  ["copy-interval", "300", "such as 5m"],
-  ["copy-interval", "1s", "from 10s to 7d"],
-  ["promote-after", "true", 'or "never"'],
-  ["copy-boards", "b1 b2", "commas"],
-  ["copy-empty", "1", '"true" or "false"'],
-])("bramble.io/%s: %j is refused", (key, text, rule) => {
-  expect(persistentVolumeClaimResource.validateSubmitted?.(claimWith({ [`bramble.io/${key}`]: text }))).toMatchObject([
-    { field: `metadata.annotations[bramble.io/${key}]`, message: expect.stringContaining(rule) },
-  ]);
-});

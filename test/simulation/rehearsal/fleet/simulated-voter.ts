@@ -28,6 +28,7 @@ import { replicaSetController } from "../../../../src/controllers/replica-set/re
 import { serviceAccountController } from "../../../../src/controllers/service-account/reconcile.ts";
 import { runControllers } from "../../../../src/controllers/start-controllers.ts";
 import { taintEvictionController } from "../../../../src/controllers/taint-eviction/reconcile.ts";
+import { apiPlugins } from "../../../../src/daemon/lists/api-plugins.ts";
 import { builtInKinds } from "../../../../src/daemon/lists/kinds.ts";
 import type { Random } from "../../../../src/lib/random.ts";
 import { overviewPath } from "../../../../src/protocol/telemetry/overview.ts";
@@ -52,6 +53,7 @@ export class SimulatedVoter {
     const events = new EventStore(clock, random);
     const server = createApiServer({
       kinds: builtInKinds,
+      plugins: apiPlugins,
       ...environment,
       store,
       events,

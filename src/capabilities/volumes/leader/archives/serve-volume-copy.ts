@@ -1,4 +1,4 @@
-/** Copies a PersistentVolume between boards, or between a board and the client (`protocol/volume-copy.ts`). */
+/** Copies a PersistentVolume between boards, or between a board and the client (`contract/volume-copy.ts`). */
 import { ApiError } from "../../../../api/api-error.ts";
 import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import { asRefusal } from "../../../../apiserver/streams/board-refusal.ts";
@@ -6,17 +6,10 @@ import type { StreamSources, Upgrade } from "../../../../apiserver/streams/upgra
 import { acceptWebSocket } from "../../../../apiserver/streams/websocket/accept-websocket.ts";
 import type { Clock } from "../../../../lib/clock.ts";
 import { messageOf } from "../../../../lib/errors.ts";
-import { volumesPath } from "../../contract/volume-copy.ts";
 import { type ArchiveSink, type ArchiveSource, openBoardSink, openBoardSource } from "./archive-ends.ts";
 import { CopyClient } from "./copy-client.ts";
 
 const progressMs = 1_000;
-
-/** The volume that a path names; undefined for other paths. */
-export function copiedVolume(path: string): string | undefined {
-  const name = path.startsWith(volumesPath) ? path.slice(volumesPath.length) : "";
-  return name === "" || name.includes("/") ? undefined : name;
-}
 
 /** Opens the boards' ends before the connection is accepted. Throws `ApiError`. */
 export async function openVolumeCopy(

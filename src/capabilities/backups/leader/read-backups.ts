@@ -3,32 +3,32 @@ import type { z } from "zod";
 import { ApiError } from "../../../api/api-error.ts";
 import { parseBody } from "../../../api/parse-object.ts";
 import { causesText } from "../../../api/validation/cause.ts";
+import type { OperationSources } from "../../../apiserver/api-plugin.ts";
 import { objectsOfNamespace } from "../../../apiserver/operations/snapshot-objects.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
+import { ApiClient } from "../../../client/api-client.ts";
 import { backupListRequestSchema, backupObjectsRequestSchema, backupsOf } from "../contract/backup-catalogue.ts";
 import { BackupError } from "../contract/backup-jobs.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
-import { namespaceObjects } from "../leader/namespace-objects.ts";
-import type { JobPorts } from "../leader/ports.ts";
-import { RepositorySession } from "../leader/repository-session.ts";
+import { namespaceObjects } from "./namespace-objects.ts";
+import { RepositorySession } from "./repository-session.ts";
 
 /** The command waits 30 s for an answer. */
 const listMsMax = 20_000;
 const answerMsMax = 28_000;
 
 /** Throws `ApiError`, like the next. */
-export function listBackups(client: ApiClient, ports: JobPorts, body: unknown) {
+export function listBackups(sources: OperationSources, body: unknown) {
   const { schedule } = parsed(backupListRequestSchema, body);
-  return inSession(client, ports, schedule, async (session) => {
+  return inSession(sources, schedule, async (session) => {
     const { snapshots, unreadable } = await session.list(listMsMax);
     return { backups: backupsOf(snapshots), unreadable };
   });
 }
 
-export function readBackupObjects(client: ApiClient, ports: JobPorts, body: unknown) {
+export function readBackupObjects(sources: OperationSources, body: unknown) {
   const request = parsed(backupObjectsRequestSchema, body);
   const { schedule, backup, namespace } = request;
-  return inSession(client, ports, schedule, async (session) => {
+  return inSession(sources, schedule, async (session) => {
     const { result, output } = await session.tend({ type: "readState", snapshot: backup });
     return {
       metadata: {},
@@ -38,11 +38,11 @@ export function readBackupObjects(client: ApiClient, ports: JobPorts, body: unkn
 }
 
 async function inSession<T>(
-  client: ApiClient,
-  ports: JobPorts,
+  { api, ...ports }: OperationSources,
   name: string,
   work: (session: RepositorySession) => Promise<T>,
 ): Promise<T> {
+  const client = new ApiClient(api);
   const signal = AbortSignal.timeout(answerMsMax);
   try {
     using session = await RepositorySession.open(

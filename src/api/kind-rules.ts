@@ -1,0 +1,54 @@
+/** Adds validation and warnings to a kind, for annotations that the kind's own rules do not cover. */
+import { assert } from "../lib/assert.ts";
+import { KindTable } from "./kind-table.ts";
+import type { ApiObject } from "./meta/object-meta.ts";
+import type { AnyResource } from "./resource.ts";
+import type { Cause } from "./validation/cause.ts";
+
+/** The functions mean the same as those of `Resource`. */
+export interface KindRules extends Pick<AnyResource, "validateSubmitted" | "warnings" | "readWarnings"> {
+  /** In its stored version. Other versions get `validateSubmitted` only. */
+  readonly resource: AnyResource;
+  /** The added causes are listed before those of fields that begin with this text; by default, last. */
+  readonly causesBefore?: string;
+}
+
+export function withKindRules({ resources }: KindTable, rules: readonly KindRules[]): KindTable {
+  return new KindTable(rules.reduce(addRules, resources));
+}
+
+function addRules(resources: readonly AnyResource[], rules: KindRules): readonly AnyResource[] {
+  const stored = storedWithRules(
+    resources.find((each) => each.schema === rules.resource.schema),
+    rules,
+  );
+  return resources.map((resource) => {
+    const { conversion } = resource;
+    if (resource.schema === stored.schema) return stored;
+    if (conversion?.stored.schema !== stored.schema) return resource;
+    return {
+      ...resource,
+      // Webhooks find the versions of a kind by the identity of the stored one.
+      conversion: { ...conversion, stored },
+      validateSubmitted: (object) =>
+        withCauses(resource.validateSubmitted?.(object), rules, conversion.toStored(object)),
+    };
+  });
+}
+
+function storedWithRules(own: AnyResource | undefined, rules: KindRules): AnyResource {
+  assert(own !== undefined, "rules are added to built-in kinds");
+  const { warnings, readWarnings } = rules;
+  return {
+    ...own,
+    validateSubmitted: (object) => withCauses(own.validateSubmitted?.(object), rules, object),
+    ...(warnings && { warnings: (object) => [...(own.warnings?.(object) ?? []), ...warnings(object)] }),
+    ...(readWarnings && { readWarnings: (object) => [...readWarnings(object), ...(own.readWarnings?.(object) ?? [])] }),
+  };
+}
+
+function withCauses(own: readonly Cause[] = [], rules: KindRules, object: ApiObject): readonly Cause[] {
+  const { validateSubmitted, causesBefore } = rules;
+  const index = own.findIndex(({ field }) => causesBefore !== undefined && field.startsWith(causesBefore));
+  return own.toSpliced(index < 0 ? own.length : index, 0, ...(validateSubmitted?.(object) ?? []));
+}

@@ -1,0 +1,58 @@
+/** The order of the admission steps. */
+
+import type { ApiPlugin } from "../api-plugin.ts";
+import { guardProviderSettings } from "../authentication/oidc/guard-provider-settings.ts";
+import { nameRequester, requireSignerRight } from "../authorization/certificates/certificate-steps.ts";
+import { restrictNode } from "../authorization/node/restrict-node.ts";
+import { preventEscalation } from "../authorization/rbac/prevent-escalation.ts";
+import type { AdmissionContext } from "./admission.ts";
+import { checkPolicyTypes } from "./check-policy-types.ts";
+import { claimExpansion } from "./claim-expansion.ts";
+import { defaultStorageClass } from "./default-storage-class.ts";
+import { defaultTolerations } from "./default-tolerations.ts";
+import { limitBounds, limitDefaults } from "./limit-ranger.ts";
+import { contentFinalizer, protectNamespaces } from "./namespace-lifecycle.ts";
+import { respectOlderReleases } from "./older-releases.ts";
+import { podSecurity } from "./pod-security.ts";
+import { oneDefaultPriority, priorityOfPod } from "./priority-class.ts";
+import { runtimeOfPod } from "./runtime-class.ts";
+import { firstServiceAccount, serviceAccountOfPod } from "./service-account.ts";
+import { warnOfEffects } from "./warn-of-effects.ts";
+import { warnOfMissingNames } from "./warn-of-missing-names.ts";
+
+/** Each mutating step sees the object as the steps before it left it. */
+export function admissionSteps(plugins: readonly ApiPlugin[]): AdmissionContext["steps"] {
+  const added = plugins.flatMap(({ admission }) => admission ?? []);
+  return {
+    mutating: [
+      warnOfEffects(plugins.flatMap(({ containerWarnings }) => containerWarnings ?? [])),
+      ...added.flatMap(({ beforeDefaults = [] }) => beforeDefaults),
+      warnOfMissingNames,
+      respectOlderReleases(plugins.flatMap(({ features = [] }) => features)),
+      nameRequester,
+      contentFinalizer,
+      defaultStorageClass,
+      serviceAccountOfPod,
+      defaultTolerations,
+      runtimeOfPod,
+      limitDefaults,
+      priorityOfPod,
+      checkPolicyTypes,
+      ...added.flatMap(({ afterDefaults = [] }) => afterDefaults),
+    ],
+    validating: [
+      preventEscalation,
+      guardProviderSettings,
+      requireSignerRight,
+      restrictNode,
+      ...added.flatMap(({ authorize = [] }) => authorize),
+      protectNamespaces,
+      firstServiceAccount,
+      oneDefaultPriority,
+      podSecurity,
+      claimExpansion,
+      ...added.flatMap(({ validate = [] }) => validate),
+      limitBounds,
+    ],
+  };
+}

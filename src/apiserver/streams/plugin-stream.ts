@@ -1,0 +1,18 @@
+/** Upgraded connections that a plugin serves, at paths that consist of a prefix and a name. */
+import type { RequestAttributes, Rights } from "../authorization/request-attributes.ts";
+import type { RequestTarget } from "../http/request-target.ts";
+import type { StreamSources, Upgrade } from "./upgrade.ts";
+
+export interface PluginStream {
+  readonly prefix: string;
+  /** The rights that a request below `prefix` needs. `asked` is the right to its method and path. */
+  rights(asked: RequestAttributes, target: RequestTarget): Rights;
+  /** Returns the function that serves the connection to its end. Throws `ApiError`. */
+  open(sources: StreamSources, name: string, upgrade: Upgrade): Promise<() => Promise<void>>;
+}
+
+/** Undefined unless `path` is `prefix` and one more segment. */
+export function nameAfter(prefix: string, path: string): string | undefined {
+  const name = path.startsWith(prefix) ? path.slice(prefix.length) : "";
+  return name === "" || name.includes("/") ? undefined : name;
+}

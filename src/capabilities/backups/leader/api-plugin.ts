@@ -1,0 +1,31 @@
+/** The additions of this capability to the API server. */
+
+import { isOfKind } from "../../../api/resource.ts";
+import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
+import { backupListPath, backupObjectsPath } from "../contract/backup-catalogue.ts";
+import { backupScheduleResource } from "../contract/backup-schedule.ts";
+import { restorePathsAnnotation } from "../contract/path-restore.ts";
+
+export const backupsApiPlugin: ApiPlugin = {
+  features: [
+    {
+      name: "backups on a schedule",
+      since: "0.6.0",
+      onOlderBoards: "their claims are not saved",
+      kinds: [backupScheduleResource],
+    },
+    {
+      name: "backups of hostPaths",
+      since: "0.7.0",
+      onOlderBoards: "their paths are neither saved nor restored",
+      isUsedBy: (object) =>
+        isOfKind(backupScheduleResource, object) &&
+        ((object.spec.hostPaths?.length ?? 0) > 0 ||
+          object.metadata.annotations?.[restorePathsAnnotation] !== undefined),
+    },
+  ],
+  operations: {
+    [backupListPath]: async (sources, body) => (await import("./read-backups.ts")).listBackups(sources, body),
+    [backupObjectsPath]: async (sources, body) => (await import("./read-backups.ts")).readBackupObjects(sources, body),
+  },
+};

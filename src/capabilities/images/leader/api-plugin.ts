@@ -1,0 +1,50 @@
+/** The additions of this capability to the API server. */
+import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
+import { clusterRole, readVerbs, rule, writeVerbs } from "../../../apiserver/authorization/bootstrap/rules.ts";
+import type { RequestAttributes, Rights } from "../../../apiserver/authorization/request-attributes.ts";
+import type { RequestTarget } from "../../../apiserver/http/request-target.ts";
+import { nameAfter } from "../../../apiserver/streams/plugin-stream.ts";
+import { uploadsPath } from "../contract/image-upload.ts";
+import { loadedImageResource } from "../contract/loaded-image.ts";
+import { checkImageSettings } from "./check-image-settings.ts";
+
+export const imagesApiPlugin: ApiPlugin = {
+  admission: { validate: [checkImageSettings] },
+  features: [
+    {
+      name: "loaded images",
+      since: "0.5.0",
+      onOlderBoards: "they ask a registry for them",
+      kinds: [loadedImageResource],
+    },
+  ],
+  clusterRoles: [
+    clusterRole("bramble:image-pin-reader", [rule(readVerbs, "bramble.io", "imagepins")], ["view"]),
+    clusterRole(
+      "bramble:image-pin-remover",
+      [rule(["delete", "deletecollection"], "bramble.io", "imagepins")],
+      ["edit"],
+    ),
+    // A loaded image takes the place of any other of its name, in all namespaces. So no other role has this right.
+    clusterRole("bramble:image-loader", [
+      rule([...readVerbs, ...writeVerbs], "bramble.io", "loadedimages"),
+      rule(["list"], "", "nodes"),
+    ]),
+  ],
+  streams: [
+    {
+      prefix: uploadsPath,
+      rights: uploadRights,
+      open: async (sources, board, upgrade) =>
+        (await import("./serve-image-upload.ts")).openImageUpload(sources, board, upgrade),
+    },
+  ],
+};
+
+/** Sending an image to a board needs the right to give it a name afterwards, or to start an upgrade with it. */
+function uploadRights(asked: RequestAttributes, { path, query }: RequestTarget): Rights {
+  if (nameAfter(uploadsPath, path) === undefined) return [asked];
+  const resource = query["for"] === "upgrade" ? "upgrades" : "loadedimages";
+  const place = { group: "bramble.io", version: "v1", resource, subresource: "", namespace: "" };
+  return [{ type: "resource", verb: "create", ...place, name: "", fields: new Map() }];
+}

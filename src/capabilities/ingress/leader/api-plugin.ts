@@ -1,0 +1,29 @@
+/** The additions of this capability to the API server. */
+
+import { ingressClassResource } from "../../../api/kinds/networking/ingress-class.ts";
+import type { ApiPlugin, FirstObject, StartingFleet } from "../../../apiserver/api-plugin.ts";
+import { alsoServesAnnotation, ipv6Annotation, validateClassSettings } from "../contract/class-settings.ts";
+import {
+  defaultClassAnnotation,
+  defaultIngressClass,
+  ownClassName,
+  ownController,
+  usualOtherClasses,
+} from "../contract/ingress-class.ts";
+import { classOfIngress } from "./class-of-ingress.ts";
+import { warnOfIngresses } from "./warn-of-ingresses.ts";
+
+export const ingressApiPlugin: ApiPlugin = {
+  kindRules: [{ resource: ingressClassResource, validateSubmitted: validateClassSettings, causesBefore: "spec." }],
+  admission: { beforeDefaults: [classOfIngress, warnOfIngresses] },
+  firstObjects: ownClass,
+};
+
+/** A fleet of an earlier release may have a default class already, which stays the default. */
+async function ownClass(fleet: StartingFleet): Promise<readonly FirstObject[]> {
+  const isDefault = defaultIngressClass(await fleet.list(ingressClassResource)) === undefined;
+  const reach = { [alsoServesAnnotation]: usualOtherClasses.join(","), [ipv6Annotation]: "true" };
+  const annotations = { [defaultClassAnnotation]: String(isDefault), ...(fleet.isNew && reach) };
+  const body = { metadata: { name: ownClassName, annotations }, spec: { controller: ownController } };
+  return [{ resource: ingressClassResource, body }];
+}

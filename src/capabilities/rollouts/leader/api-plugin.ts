@@ -1,0 +1,40 @@
+/** The additions of this capability to the API server. */
+
+import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
+import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
+import { clusterRole, readVerbs, rule } from "../../../apiserver/authorization/bootstrap/rules.ts";
+import { flagWarnings, undoneWarnings, wantsRollout } from "../contract/annotations.ts";
+import { rolloutPolicyResource } from "../contract/rollout-policy.ts";
+import { baseNameOf, restartAnnotation } from "../contract/values/variant.ts";
+import { guardSelectingLabels, isVariantForOthers } from "./values/board-access.ts";
+import { checkVariantMarks, guardVariants } from "./values/check-variants.ts";
+
+export const rolloutsApiPlugin: ApiPlugin = {
+  kindRules: [daemonSetResource, deploymentResource, statefulSetResource].map((resource) => ({
+    resource,
+    warnings: flagWarnings,
+    readWarnings: undoneWarnings,
+  })),
+  admission: { afterDefaults: [checkVariantMarks], authorize: [guardVariants, guardSelectingLabels] },
+  features: [
+    {
+      name: "safe rollouts",
+      since: "0.5.0",
+      onOlderBoards: "they neither fetch images first nor go back by themselves",
+      kinds: [rolloutPolicyResource],
+      isUsedBy: wantsRollout,
+    },
+    { name: "variants", since: "0.5.0", isUsedBy: (object) => baseNameOf(object) !== undefined },
+    {
+      name: "restarts on a change of values",
+      since: "0.5.0",
+      isUsedBy: ({ metadata }) => metadata.annotations?.[restartAnnotation] !== undefined,
+    },
+  ],
+  clusterRoles: [
+    clusterRole("bramble:rollout-reader", [rule(readVerbs, "bramble.io", "rolloutpolicies rolloutstates")], ["view"]),
+  ],
+  isHiddenFromBoard: isVariantForOthers,
+};

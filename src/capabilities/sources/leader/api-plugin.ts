@@ -1,0 +1,14 @@
+/** The additions of this capability to the API server. */
+import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
+import { clusterRole, readVerbs, rule, writeVerbs } from "../../../apiserver/authorization/bootstrap/rules.ts";
+import { manifestSourceResource } from "../contract/manifest-source.ts";
+import { requireSourceRights } from "./require-source-rights.ts";
+
+export const sourcesApiPlugin: ApiPlugin = {
+  admission: { authorize: [requireSourceRights] },
+  features: [{ name: "ManifestSources", since: "0.5.0", kinds: [manifestSourceResource] }],
+  clusterRoles: [
+    clusterRole("bramble:manifest-source-reader", [rule(readVerbs, "bramble.io", "manifestsources")], ["view"]),
+    clusterRole("bramble:manifest-source-writer", [rule(writeVerbs, "bramble.io", "manifestsources")], ["edit"]),
+  ],
+};

@@ -1,0 +1,56 @@
+/** The additions of this capability to the API server. */
+
+import { isClaim } from "../../../api/kinds/kind-guards.ts";
+import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
+import { storageClassResource } from "../../../api/kinds/storage/storage-class.ts";
+import { localClassName } from "../../../api/rules/volumes/storage-class-name.ts";
+import { localProvisioner } from "../../../api/volume-names.ts";
+import type { ApiPlugin, FirstObject } from "../../../apiserver/api-plugin.ts";
+import { copiedClassName, copiesAnnotation, validateCopySettings } from "../contract/copy-settings.ts";
+import { trashTimeOf, trashTimeWarnings, validateTrashTime } from "../contract/trash-time.ts";
+import { volumesPath } from "../contract/volume-copy.ts";
+import { openVolumeCopy } from "./archives/serve-volume-copy.ts";
+
+export const volumesApiPlugin: ApiPlugin = {
+  kindRules: [
+    { resource: persistentVolumeClaimResource, validateSubmitted: validateCopySettings, warnings: trashTimeWarnings },
+    {
+      resource: storageClassResource,
+      validateSubmitted: (object) => [...validateCopySettings(object), ...validateTrashTime(object)],
+    },
+  ],
+  features: [
+    {
+      name: "copies of claims",
+      since: "0.6.0",
+      onOlderBoards: "they neither send nor keep copies",
+      // Not the StorageClass, which every new leader creates.
+      isUsedBy: (object) =>
+        isClaim(object) &&
+        (object.spec.storageClassName === copiedClassName ||
+          object.metadata.annotations?.[copiesAnnotation] !== undefined),
+    },
+    {
+      name: "times in the trash",
+      since: "0.7.0",
+      onOlderBoards: "they remove deleted volumes at once",
+      isUsedBy: (object) => object.kind === "StorageClass" && trashTimeOf(object) !== undefined,
+    },
+  ],
+  firstObjects: () => [
+    localClass(localClassName, { "storageclass.kubernetes.io/is-default-class": "true" }),
+    localClass(copiedClassName, { [copiesAnnotation]: "1" }),
+  ],
+  // A copy replaces data although its WebSocket is a GET, so it needs the right to POST, too.
+  streams: [{ prefix: volumesPath, rights: (asked) => [asked, { ...asked, verb: "post" }], open: openVolumeCopy }],
+};
+
+function localClass(name: string, annotations: Record<string, string>): FirstObject {
+  const body = {
+    metadata: { name, annotations },
+    provisioner: localProvisioner,
+    volumeBindingMode: "WaitForFirstConsumer",
+    reclaimPolicy: "Delete",
+  };
+  return { resource: storageClassResource, body };
+}

@@ -1,0 +1,25 @@
+/** The capabilities' additions to the API server. Their warnings and refusals come in this order. */
+import type { ApiPlugin } from "../../apiserver/api-plugin.ts";
+import { backupsApiPlugin } from "../../capabilities/backups/leader/api-plugin.ts";
+import { devicesApiPlugin } from "../../capabilities/devices/leader/api-plugin.ts";
+import { imagesApiPlugin } from "../../capabilities/images/leader/api-plugin.ts";
+import { ingressApiPlugin } from "../../capabilities/ingress/leader/api-plugin.ts";
+import { monitoringApiPlugin } from "../../capabilities/monitoring/leader/api-plugin.ts";
+import { namesApiPlugin } from "../../capabilities/names/leader/api-plugin.ts";
+import { rolloutsApiPlugin } from "../../capabilities/rollouts/leader/api-plugin.ts";
+import { sourcesApiPlugin } from "../../capabilities/sources/leader/api-plugin.ts";
+import { upgradesApiPlugin } from "../../capabilities/upgrades/leader/api-plugin.ts";
+import { volumesApiPlugin } from "../../capabilities/volumes/leader/api-plugin.ts";
+
+export const apiPlugins: readonly ApiPlugin[] = [
+  monitoringApiPlugin,
+  sourcesApiPlugin,
+  namesApiPlugin,
+  ingressApiPlugin,
+  devicesApiPlugin,
+  imagesApiPlugin,
+  rolloutsApiPlugin,
+  upgradesApiPlugin,
+  backupsApiPlugin,
+  volumesApiPlugin,
+];
