@@ -1,5 +1,4 @@
 /** Registers the commands for the fleet: its tokens, voters, boards, keys, snapshots and ways in. */
-
 import { type Command, Option } from "commander";
 import { rescueClaims } from "../capabilities/volumes/cli/take-claims-along.ts";
 import { copyWith } from "../capabilities/volumes/cli/volume-commands.ts";
@@ -7,7 +6,7 @@ import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.t
 import { listDevices, revokeDevice, showDashboard } from "./dashboard-command.ts";
 import { rotateEncryption, showEncryption } from "./encryption-commands.ts";
 import { durationValue, nameValue, voterValue } from "./option-values.ts";
-import { type OutputFormat, outputValue } from "./output.ts";
+import { formatOption, type OutputFormat } from "./output.ts";
 import { administratorOptions, type BoardFlags, boardOf, boardOptions, startLine } from "./shared-options.ts";
 import { checkSignIn } from "./sign-in-command.ts";
 import { inspectSnapshot, restoreSnapshot, saveSnapshot } from "./snapshot-commands.ts";
@@ -50,7 +49,7 @@ export function addVoterCommands(program: Command, actions: CliActions, io: CliC
     .command("voters")
     .description("show and change the voters: the boards that hold the fleet's state");
   administratorOptions(voters.command("list").description("show the voters, the leader, and how far each is behind"))
-    .addOption(outputOption())
+    .addOption(formatOption())
     .action(async (flags: OutputFlags) => showVoters(await actions.connect(flags), flags.output, io));
   const changes = [
     ["add", "make a board of the fleet a voter", "<node>", addVoter],
@@ -60,7 +59,7 @@ export function addVoterCommands(program: Command, actions: CliActions, io: CliC
   for (const [name, description, argument, change] of changes) {
     administratorOptions(voters.command(name).description(description))
       .argument(argument, "the board's name", voterValue)
-      .addOption(outputOption())
+      .addOption(formatOption())
       .action(async (voter: string, flags: OutputFlags) => {
         await change(await actions.connect(flags), voter, flags.output, io);
       });
@@ -74,7 +73,7 @@ export function addBoardsCommands(program: Command, actions: CliActions, io: Cli
   )
     .argument("<node>", "the board's name", voterValue)
     .option("--leave-claims", "cut it off at once, without moving its claims first; for a board that was stolen", false)
-    .addOption(outputOption())
+    .addOption(formatOption())
     .action(async (node: string, flags: OutputFlags & { readonly leaveClaims: boolean }) => {
       const fleet = await actions.connect(flags);
       if (!flags.leaveClaims) await rescueClaims(fleet, node, io, copyWith(actions, flags, io));
@@ -89,10 +88,10 @@ export function addEncryptionCommands(program: Command, actions: CliActions, io:
   administratorOptions(
     encryption.command("status").description("show the current key, and the latest key of each voter"),
   )
-    .addOption(outputOption())
+    .addOption(formatOption())
     .action(async (flags: OutputFlags) => showEncryption(await actions.connect(flags), flags.output, io));
   administratorOptions(encryption.command("rotate").description("create a new key, and re-encrypt all secrets with it"))
-    .addOption(outputOption())
+    .addOption(formatOption())
     .action(async (flags: OutputFlags) => rotateEncryption(await actions.connect(flags), flags.output, io));
 }
 
@@ -101,7 +100,7 @@ export function addSignInCommand(program: Command, actions: CliActions, io: CliC
     program.command("sign-in").description("check the fleet's OpenID Connect providers, and a token of theirs"),
   )
     .option("--token <token>", "also show whom this ID token signs in, or why it is refused")
-    .addOption(outputOption())
+    .addOption(formatOption())
     .action(async ({ token, ...flags }: OutputFlags & { token?: string }) =>
       checkSignIn(await actions.connect(flags), token, flags.output, io),
     );
@@ -111,13 +110,13 @@ export function addSnapshotCommands(program: Command, actions: CliActions, io: C
   const snapshot = program.command("snapshot").description("save and restore the fleet's state as one file");
   administratorOptions(snapshot.command("save").description("write the state, including Secrets, to a file"))
     .argument("<file>", "a new file, which only its owner can read")
-    .addOption(outputOption())
+    .addOption(formatOption())
     .action((path: string, flags: OutputFlags) => saveSnapshot(actions, flags, path, flags.output, io));
   snapshot
     .command("inspect")
     .description("check a snapshot and show its contents")
     .argument("<file>")
-    .addOption(outputOption())
+    .addOption(formatOption())
     .action((path: string, { output }: OutputFlags) => inspectSnapshot(actions, path, output, io));
   boardOptions(
     snapshot
@@ -126,7 +125,7 @@ export function addSnapshotCommands(program: Command, actions: CliActions, io: C
   )
     .argument("<file>")
     .option("--fleet <name>", "a new name, for a copy that runs beside the original fleet", nameValue("--fleet"))
-    .addOption(outputOption())
+    .addOption(formatOption())
     .action((path: string, flags: BoardFlags & OutputFlags & { fleet?: string }) => {
       const { fleet, output, dataDir } = flags;
       const options = { ...boardOf(flags), path, ...(fleet === undefined ? {} : { fleet }) };
@@ -159,8 +158,4 @@ export function addAccessCommands(program: Command, actions: CliActions, io: Cli
     .description("sign one of them out")
     .argument("<id>", "as `bramble dashboard devices` shows it")
     .action(async (id: string) => revokeDevice(await connect(), id, io));
-}
-
-function outputOption(): Option {
-  return new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text");
 }

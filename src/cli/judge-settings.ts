@@ -29,15 +29,22 @@ export interface JudgedSettings {
 }
 
 export function judgeSettings(judged: JudgedSettings): readonly Objection[] {
-  const rules = [dataDirectory, auditLog, imageThresholds, amounts, equalIngressPorts, takenIngressPorts];
-  return rules.flatMap((rule) => rule(judged));
+  const checks = [
+    checkDataDirectory,
+    checkAuditLog,
+    checkImageThresholds,
+    checkAmounts,
+    checkIngressPortsDiffer,
+    checkIngressPortsAreFree,
+  ];
+  return checks.flatMap((check) => check(judged));
 }
 
 function objection(severity: Objection["severity"], keys: readonly SettingKey[], message: string): Objection[] {
   return [{ severity, keys, message }];
 }
 
-function dataDirectory({ facts, sourceOf, nameOf }: JudgedSettings): Objection[] {
+function checkDataDirectory({ facts, sourceOf, nameOf }: JudgedSettings): Objection[] {
   const { board, dataFault, noFleet } = facts;
   if (dataFault !== undefined) return objection("fatal", ["dataDir"], dataFault);
   // A file may be checked before the board joins, and a board without a fleet may run static pods.
@@ -54,7 +61,7 @@ function dataDirectory({ facts, sourceOf, nameOf }: JudgedSettings): Objection[]
   return collision === undefined ? [] : objection("mistake", [], `in the board's identity.json, ${collision}`);
 }
 
-function auditLog({ settings, facts, nameOf }: JudgedSettings): Objection[] {
+function checkAuditLog({ settings, facts, nameOf }: JudgedSettings): Objection[] {
   if (settings.auditLog === undefined) {
     if (settings.auditLevel === "Metadata") return [];
     const message = `${nameOf("auditLevel")} has no effect without an audit log: name a file with ${nameOf("auditLog")}`;
@@ -69,7 +76,7 @@ function auditLog({ settings, facts, nameOf }: JudgedSettings): Objection[] {
   );
 }
 
-function imageThresholds({ settings, nameOf }: JudgedSettings): Objection[] {
+function checkImageThresholds({ settings, nameOf }: JudgedSettings): Objection[] {
   const { imageGcLowThreshold: low, imageGcHighThreshold: high } = settings;
   if (low < high) return [];
   const lowName = nameOf("imageGcLowThreshold");
@@ -81,27 +88,27 @@ function imageThresholds({ settings, nameOf }: JudgedSettings): Objection[] {
   );
 }
 
-/** Nobody means less than this of memory or disk space, except 0. */
+/** A smaller amount of memory or disk space, except 0, is probably a number without its unit. */
 const bytesMin = 1_000_000;
 /** A smaller number of inodes or processes is probably a share without its sign. */
 const countMin = 100;
 
-function amounts(judged: JudgedSettings): Objection[] {
+function checkAmounts(judged: JudgedSettings): Objection[] {
   const { settings, facts } = judged;
   const { memoryBytes, storageBytes } = settings.systemReserved;
   const usual = defaultUpkeep.systemReserved;
   const reserved = (name: string, bytes: number, total: number | undefined, example: string) =>
-    bytesObjection(judged, "systemReserved", { name, bytes, total, example: `${name}=${example}` });
+    checkByteAmount(judged, "systemReserved", { name, bytes, total, example: `${name}=${example}` });
   return [
     ...(memoryBytes === usual.memoryBytes ? [] : reserved("memory", memoryBytes, facts.memoryBytes, "78Mi")),
     ...(storageBytes === usual.storageBytes
       ? []
       : reserved("ephemeral-storage", storageBytes, facts.storageBytes, "512Mi")),
-    ...evictionSignals.flatMap((signal) => threshold(judged, signal)),
+    ...evictionSignals.flatMap((signal) => checkEvictionThreshold(judged, signal)),
   ];
 }
 
-function threshold(judged: JudgedSettings, signal: EvictionSignal): Objection[] {
+function checkEvictionThreshold(judged: JudgedSettings, signal: EvictionSignal): Objection[] {
   const { settings, facts, nameOf } = judged;
   const text = settings.evictionHard[signal];
   if (text.endsWith("%")) return [];
@@ -115,7 +122,7 @@ function threshold(judged: JudgedSettings, signal: EvictionSignal): Objection[] 
   // Images may be on another disk than the data.
   const total = { "memory.available": facts.memoryBytes, "nodefs.available": facts.storageBytes }[String(signal)];
   const example = `${signal}<50Mi or ${signal}<5%`;
-  return bytesObjection(judged, "evictionHard", { name, bytes: amount, total, example });
+  return checkByteAmount(judged, "evictionHard", { name, bytes: amount, total, example });
 }
 
 interface Amount {
@@ -126,7 +133,7 @@ interface Amount {
   readonly example: string;
 }
 
-function bytesObjection({ nameOf }: JudgedSettings, key: SettingKey, amount: Amount): Objection[] {
+function checkByteAmount({ nameOf }: JudgedSettings, key: SettingKey, amount: Amount): Objection[] {
   const { name, bytes, total, example } = amount;
   const mebibytes = (count: number) => `${Math.round(count / 1024 ** 2)}Mi`;
   if (bytes > 0 && bytes < bytesMin) {
@@ -151,7 +158,7 @@ export function ingressPortsOf({ ingressHttpPort: http, ingressHttpsPort: https 
 
 const ingressKeys = ["ingressHttpPort", "ingressHttpsPort"] as const;
 
-function equalIngressPorts({ settings, nameOf }: JudgedSettings): Objection[] {
+function checkIngressPortsDiffer({ settings, nameOf }: JudgedSettings): Objection[] {
   const port = settings.ingressHttpPort;
   if (port === 0 || port !== settings.ingressHttpsPort) return [];
   const served = ingressPortsOf(settings).http === 0 ? "HTTPS" : "HTTP";
@@ -169,7 +176,7 @@ const sharedRanges = [
   { from: 30_000, to: 32_767, use: "NodePorts" },
 ] as const;
 
-function takenIngressPorts({ settings, facts: { board }, nameOf, sourceOf }: JudgedSettings): Objection[] {
+function checkIngressPortsAreFree({ settings, facts: { board }, nameOf, sourceOf }: JudgedSettings): Objection[] {
   const { api, mqtt, telemetry } = board?.ports ?? defaultPorts;
   const ofVoter = new Map([
     [api, "the API"],

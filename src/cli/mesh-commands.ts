@@ -1,6 +1,5 @@
 /** `bramble mesh`: the encrypted connections between boards. */
-
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import { z } from "zod";
 import type { ApiTransport } from "../api/exchange.ts";
 import { publicKeyAnnotation } from "../api/mesh-annotations.ts";
@@ -9,7 +8,8 @@ import { successBody } from "../client/reply.ts";
 import { UsageError } from "../lib/errors.ts";
 import { describeRow } from "../lib/parts/fault.ts";
 import type { AdministratorFiles, CliActions, CliContext, MeshPeerStatus } from "./cli-actions.ts";
-import { type OutputFormat, outputValue, textTable } from "./output.ts";
+import { formatOption, type OutputFormat, textTable } from "./output.ts";
+import { poll } from "./poll.ts";
 import { administratorOptions, dataDirOption } from "./shared-options.ts";
 
 export function addMeshCommands(program: Command, actions: CliActions, io: CliContext): void {
@@ -18,7 +18,7 @@ export function addMeshCommands(program: Command, actions: CliActions, io: CliCo
     .command("status")
     .description("show the other boards, the path to each, and its last handshake; needs no voter")
     .addOption(dataDirOption())
-    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .addOption(formatOption())
     .action(async ({ output, dataDir }: { output: OutputFormat; dataDir: string }) => {
       const peers = await actions.meshPeers();
       io.out(output === "json" ? `${JSON.stringify({ peers }, undefined, 2)}\n` : peerTable(peers, io.nowMs()));
@@ -63,13 +63,11 @@ async function rotateKey(api: ApiTransport, board: string, io: CliContext): Prom
   const annotations = { "bramble.io/rotate-wireguard-key": new Date(startedMs).toISOString() };
   const contentType = "application/merge-patch+json";
   successBody(await api.request({ method: "PATCH", path, contentType, body: { metadata: { annotations } } }));
-  while ((await currentKey()) === former) {
-    if (io.nowMs() - startedMs >= rotationMsMax) {
-      throw new UsageError(
-        `${board} has not replaced its key within ${rotationMsMax / 1_000} s: it will do so once it is connected`,
-      );
-    }
-    await io.pause(askEveryMs);
-  }
+  const timeoutError = () =>
+    new UsageError(
+      `${board} has not replaced its key within ${rotationMsMax / 1_000} s: it will do so once it is connected`,
+    );
+  const timeoutMs = rotationMsMax - (io.nowMs() - startedMs);
+  await poll(io, { everyMs: askEveryMs, timeoutMs, timeoutError }, async () => (await currentKey()) !== former);
   io.out(`${board} has a new WireGuard key\n`);
 }

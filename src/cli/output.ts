@@ -1,13 +1,18 @@
 /** The two forms in which commands answer: for people, and for programs. */
+import { Option } from "commander";
 import { UsageError } from "../lib/errors.ts";
 
 const outputFormats = ["text", "json"] as const;
 export type OutputFormat = (typeof outputFormats)[number];
 
-export function outputValue(text: string): OutputFormat {
+function outputValue(text: string): OutputFormat {
   const format = outputFormats.find((known) => known === text);
   if (format !== undefined) return format;
   throw new UsageError(`--output ${JSON.stringify(text)} is unknown: use one of ${outputFormats.join(", ")}`);
+}
+
+export function formatOption(): Option {
+  return new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text");
 }
 
 /** Columns as wide as their widest cell. */

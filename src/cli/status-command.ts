@@ -2,7 +2,6 @@
  * `bramble status`: whether this board has joined its fleet and is Ready, the faults of its parts, and the verdicts
  * of applications. The exit code tells only of this board, for scripts that wait for it.
  */
-
 import { lossesTable } from "../capabilities/volumes/cli/claim-losses.ts";
 import { messageOf, UsageError } from "../lib/errors.ts";
 import { oneLine } from "../lib/one-line.ts";
@@ -11,6 +10,7 @@ import type { Overview } from "../protocol/telemetry/overview.ts";
 import { verdictText } from "../protocol/telemetry/verdict.ts";
 import type { CliActions, CliContext, OwnNode } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
+import { poll } from "./poll.ts";
 
 export interface StatusFlags {
   readonly dataDir: string;
@@ -23,19 +23,18 @@ const askAgainMs = 1_000;
 /** Throws `UsageError` where the board is not Ready, or not within the time that was given. */
 export async function showStatus(actions: CliActions, { dataDir, wait }: StatusFlags, io: CliContext): Promise<void> {
   for (const problem of await actions.staticPodProblems(dataDir)) io.err(`static pods: ${problem}\n`);
-  const deadlineMs = io.nowMs() + (wait ?? 0);
   let said = "";
-  for (;;) {
+  await poll(io, { everyMs: askAgainMs, timeoutMs: wait ?? 0 }, async (isLate) => {
     const { isReady, text, overview, voterOnly } = await readStatus(actions, dataDir, wait === undefined);
     const rows = (await actions.ownHealth(dataDir)) ?? [];
     // The Node of a copy is the original's, which may well be Ready.
     const isWell = isReady && !rows.some(({ condition }) => condition === "Ready");
     const reason = isReady ? "this board is not Ready" : text;
-    if (isWell || io.nowMs() >= deadlineMs) {
+    if (isWell || isLate()) {
       if (isWell) io.out(text);
       if (rows.length > 0) io.out(faultsText(rows));
       if (overview !== undefined) io.out(overviewText(overview));
-      if (isWell) return;
+      if (isWell) return true;
       throw new UsageError(
         `${reason}; see ${voterOnly ? "the log of its process or container" : "journalctl -u bramble"}`,
       );
@@ -43,8 +42,8 @@ export async function showStatus(actions: CliActions, { dataDir, wait }: StatusF
     // Each reason is printed once, so that new output means a change.
     if (reason !== said) io.err(`waiting: ${reason}\n`);
     said = reason;
-    await io.pause(askAgainMs);
-  }
+    return false;
+  });
 }
 
 /** A voter that does not answer yet is one more reason to wait. */

@@ -12,6 +12,7 @@ import { UsageError } from "../lib/errors.ts";
 import { telemetryRoot } from "../protocol/telemetry/topics.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
+import { poll } from "./poll.ts";
 
 const namespace = "bramble-telemetry";
 const grantLabel = "bramble.io/telemetry-grant";
@@ -128,17 +129,14 @@ export async function revokeTelemetry({ api }: FleetConnection, name: string, io
 
 async function tokenOf({ api }: Pick<FleetConnection, "api">, name: string, io: CliContext): Promise<string> {
   const path = objectPath(secrets, { namespace, name: secretName(name) });
-  const deadlineMs = io.nowMs() + tokenMsMax;
-  for (;;) {
+  const timeoutError = () =>
+    new UsageError(
+      `the fleet created no token within ${tokenMsMax / 1000} s: check that it has a leader (bramble voters list), then revoke the grant and create it again`,
+    );
+  return poll(io, { everyMs: askEveryMs, timeoutMs: tokenMsMax, timeoutError }, async () => {
     const filled = filledSchema.safeParse(successBody(await api.request({ method: "GET", path }))).data;
-    if (filled !== undefined) return Buffer.from(filled.data.token, "base64").toString();
-    if (io.nowMs() > deadlineMs) {
-      throw new UsageError(
-        `the fleet created no token within ${tokenMsMax / 1000} s: check that it has a leader (bramble voters list), then revoke the grant and create it again`,
-      );
-    }
-    await io.pause(askEveryMs);
-  }
+    return filled && Buffer.from(filled.data.token, "base64").toString();
+  });
 }
 
 /** An existing object is a remainder of an interrupted grant. Throws `ApiError`. */

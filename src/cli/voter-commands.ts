@@ -15,6 +15,7 @@ import {
 } from "../protocol/operations-exchange.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { type OutputFormat, textTable } from "./output.ts";
+import { poll } from "./poll.ts";
 
 const askEveryMs = 250;
 /** A board that is on hears of its invitation at once, and a learner has caught up within a minute or so. */
@@ -164,13 +165,12 @@ async function post(api: ApiTransport, path: string, body: unknown): Promise<unk
 }
 
 async function until<T>(io: CliContext, look: () => Promise<T | undefined>): Promise<T | undefined> {
-  const deadlineMs = io.nowMs() + joinMsMax;
-  for (;;) {
-    const isLast = io.nowMs() >= deadlineMs;
+  const last = await poll(io, { everyMs: askEveryMs, timeoutMs: joinMsMax }, async (isLate) => {
+    const isLast = isLate();
     const found = await toleratingNoLeader(look, isLast);
-    if (found !== undefined || isLast) return found;
-    await io.pause(askEveryMs);
-  }
+    return (found !== undefined || isLast) && { found };
+  });
+  return last.found;
 }
 
 /** While members change there may be no leader for a moment. If there is none at the last try, the fleet says why. */

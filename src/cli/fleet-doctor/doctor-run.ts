@@ -7,6 +7,7 @@ import type { ApiClient } from "../../client/api-client.ts";
 import { isAlreadyExists } from "../../client/refusal.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { CliContext } from "../cli-actions.ts";
+import { retry } from "../poll.ts";
 
 /** On the namespace of a run: a value that changes while the run is alive. No clocks are compared. */
 export const heartbeatAnnotation = "bramble.io/doctor-heartbeat";
@@ -26,16 +27,12 @@ export function isRefusal(thrown: unknown): thrown is ApiError {
 
 /** Repeats a request while no voter takes it, until `signal` aborts. */
 export async function retried<T>(io: CliContext, request: () => Promise<T>, signal?: AbortSignal): Promise<T> {
-  const deadlineMs = io.nowMs() + retryMsMax;
-  for (;;) {
+  const isTemporary = (thrown: unknown) =>
+    !isRefusal(thrown) && !(signal?.aborted === true && thrown === signal.reason);
+  return retry(io, { everyMs: retryMs, timeoutMs: retryMsMax }, isTemporary, () => {
     signal?.throwIfAborted();
-    try {
-      return await request();
-    } catch (thrown) {
-      if (isRefusal(thrown) || io.nowMs() > deadlineMs) throw thrown;
-    }
-    await io.pause(retryMs);
-  }
+    return request();
+  });
 }
 
 export class DoctorRun {

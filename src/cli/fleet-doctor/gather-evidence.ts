@@ -13,6 +13,7 @@ import { chooseBackends, planAttempts } from "../../doctor/fleet/plan.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import type { CliContext } from "../cli-actions.ts";
+import { poll } from "../poll.ts";
 import {
   clientPod,
   objectName,
@@ -142,14 +143,14 @@ async function waitForPods(
   timeoutMs: number,
   isDone: (place: Place, pods: Pods) => boolean,
 ): Promise<Pods> {
-  const deadlineMs = io.nowMs() + timeoutMs;
-  for (;;) {
+  let pods: Pods = new Map();
+  // A long list is work for a small voter.
+  const everyMs = () => Math.min(200 + 5 * pods.size, 2_000);
+  return poll(io, { everyMs, timeoutMs }, async (isLate) => {
     await run.showAlive();
-    const pods = new Map((await run.list(podResource, run.namespace)).map((pod) => [pod.metadata.name, pod]));
-    if (places.every((place) => isDone(place, pods)) || io.nowMs() >= deadlineMs) return pods;
-    // A long list is work for a small voter.
-    await io.pause(Math.min(200 + 5 * pods.size, 2_000));
-  }
+    pods = new Map((await run.list(podResource, run.namespace)).map((pod) => [pod.metadata.name, pod]));
+    return (places.every((place) => isDone(place, pods)) || isLate()) && pods;
+  });
 }
 
 /** An attempt as `clientProgram` takes it. */

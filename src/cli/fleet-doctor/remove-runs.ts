@@ -6,6 +6,7 @@ import { storageClassResource } from "../../api/kinds/storage/storage-class.ts";
 import { boardLabel } from "../../api/volume-names.ts";
 import { isConflict, isNotFound } from "../../client/refusal.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
+import { poll } from "../poll.ts";
 import { doctorLabel, runPrefix } from "./doctor-objects.ts";
 import { heartbeatAnnotation, type RunContext, retried } from "./doctor-run.ts";
 
@@ -35,14 +36,13 @@ export async function killedRuns(
 ): Promise<readonly string[]> {
   const beatOf = ({ metadata }: Namespace) => `${metadata.name} ${metadata.annotations?.[heartbeatAnnotation]}`;
   const beats = new Set(before.namespaces.map(beatOf));
-  while (beats.size > 0 && !signal.aborted) {
+  return poll(context.io, { everyMs: 4 * pollMs }, async () => {
+    if (beats.size === 0 || signal.aborted) return [];
     const { atMs, namespaces } = await listRuns(context);
     const silent = namespaces.filter((namespace) => beats.has(beatOf(namespace)));
     const isCertain = silent.every(({ metadata }) => metadata.deletionTimestamp !== undefined);
-    if (isCertain || atMs - before.atMs >= silenceMs) return silent.map(({ metadata }) => metadata.name);
-    await context.io.pause(4 * pollMs);
-  }
-  return [];
+    return (isCertain || atMs - before.atMs >= silenceMs) && silent.map(({ metadata }) => metadata.name);
+  });
 }
 
 /** Deletes the runs with these names and waits until they are gone. Returns what is left: the fleet goes on removing it. */
@@ -77,13 +77,13 @@ interface Remains {
 async function waitWhileShrinking(context: RunContext, names: readonly string[]): Promise<Remains> {
   const { io } = context;
   let fewest = { count: Number.POSITIVE_INFINITY, atMs: 0 };
-  for (;;) {
+  let count = 0;
+  return poll(io, { everyMs: () => Math.min(pollMs + 5 * count, 2_000) }, async () => {
     const remains = await retried(io, () => remainsOf(context, names));
-    const count = remains.pods.length + remains.others.length;
+    count = remains.pods.length + remains.others.length;
     if (count < fewest.count) fewest = { count, atMs: io.nowMs() };
-    if (count === 0 || io.nowMs() - fewest.atMs >= stallMs) return remains;
-    await io.pause(Math.min(pollMs + 5 * count, 2_000));
-  }
+    return (count === 0 || io.nowMs() - fewest.atMs >= stallMs) && remains;
+  });
 }
 
 async function remainsOf({ client }: RunContext, names: readonly string[]): Promise<Remains> {

@@ -1,6 +1,7 @@
 /** `bramble delete`: by name, by selector or by manifest, waiting until the objects are gone. */
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
+import { poll } from "../poll.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, plainList, plainObject } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";
@@ -80,13 +81,12 @@ async function waitUntilGone(
   target: DeletionTarget & { readonly uid: string | undefined },
 ): Promise<void> {
   const path = session.pathOf(target, target.namespace);
-  for (;;) {
+  await poll(session.io, { everyMs: askEveryMs }, async () => {
     const reply = await session.reply({ method: "GET", path });
-    if (reply.status === 404) return;
+    if (reply.status === 404) return true;
     const { uid } = plainObject(successBody(reply)).metadata;
-    if (target.uid !== undefined && uid !== target.uid) return;
-    await session.io.pause(askEveryMs);
-  }
+    return target.uid !== undefined && uid !== target.uid;
+  });
 }
 
 async function targetsOfArguments(

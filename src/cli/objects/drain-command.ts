@@ -1,5 +1,4 @@
 /** `bramble drain`: moves a board's claims, evicts its pods as their disruption budgets allow, and waits until they are gone. */
-
 import { ApiError } from "../../api/api-error.ts";
 import { type DrainChoices, type DrainObstacle, planDrain } from "../../api/drain-plan.ts";
 import { type Pod, podSchema } from "../../api/kinds/pod.ts";
@@ -9,6 +8,7 @@ import { claimNames, takeClaimsAlong } from "../../capabilities/volumes/cli/take
 import { successBody } from "../../client/reply.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { oneLine } from "../../lib/one-line.ts";
+import { poll } from "../poll.ts";
 import { setSchedulable } from "./cordon-command.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, plainList, plainObject } from "./plain-object.ts";
@@ -96,13 +96,12 @@ async function evictAndWait(
   session.io.out(`evicting pod ${namespace}/${name}\n`);
   const grace = gracePeriod === undefined ? {} : { gracePeriodSeconds: gracePeriod };
   await evict(session, path, { name, namespace }, grace, deadlineMs);
-  for (;;) {
+  const timeoutError = () => new UsageError(`${namespace}/${name} is still stopping: run drain again`);
+  const timeoutMs = deadlineMs - session.io.nowMs();
+  await poll(session.io, { everyMs: askEveryMs, timeoutMs, timeoutError }, async () => {
     const reply = await session.reply({ method: "GET", path });
-    if (reply.status === 404 || plainObject(successBody(reply)).metadata.uid !== uid) break;
-    if (session.io.nowMs() > deadlineMs)
-      throw new UsageError(`${namespace}/${name} is still stopping: run drain again`);
-    await session.io.pause(askEveryMs);
-  }
+    return reply.status === 404 || plainObject(successBody(reply)).metadata.uid !== uid;
+  });
   session.io.out(`pod/${name} evicted\n`);
 }
 
@@ -117,9 +116,9 @@ async function evict(
   const { name, namespace } = metadata;
   const body = { apiVersion: "policy/v1", kind: "Eviction", metadata, deleteOptions };
   let told = "";
-  for (;;) {
+  await poll(session.io, { everyMs: retryEvictionMs }, async () => {
     const reply = await session.reply({ method: "POST", path: `${path}/eviction`, body });
-    if (reply.status < 400 || reply.status === 404) return;
+    if (reply.status < 400 || reply.status === 404) return true;
     const refusal = ApiError.fromReply(reply.status, reply.body);
     if (reply.status !== 429) throw refusal;
     const why = whyNotYet(refusal);
@@ -127,8 +126,8 @@ async function evict(
       throw new UsageError(`${namespace}/${name} cannot be evicted yet: ${why}`);
     if (why !== told) session.io.err(`Waiting to evict pod ${namespace}/${name}: ${why}\n`);
     told = why;
-    await session.io.pause(retryEvictionMs);
-  }
+    return false;
+  });
 }
 
 /** The message, and the budget's own numbers, which are the cause of it. */

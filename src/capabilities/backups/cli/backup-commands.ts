@@ -4,7 +4,7 @@ import type { CliActions, CliContext, RepositoryOptions } from "../../../cli/cli
 import { namespacedCommand, type PlaceFlags } from "../../../cli/objects/object-options.ts";
 import { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { nameValue } from "../../../cli/option-values.ts";
-import { type OutputFormat, outputValue } from "../../../cli/output.ts";
+import { formatOption, type OutputFormat } from "../../../cli/output.ts";
 import {
   administratorOptions,
   type BoardFlags,
@@ -33,7 +33,7 @@ export function addBackupCommands(program: Command, actions: CliActions, io: Cli
     .addOption(scheduleOption())
     .addOption(repositoryOption("read this repository from here, without a fleet").conflicts("schedule"));
   credentialOptions(list)
-    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .addOption(formatOption())
     .action(async (flags: ListFlags) => {
       const { repository } = flags;
       const ofSchedule = async (session: ObjectSession) =>

@@ -1,6 +1,5 @@
 /** Has the leader replace the data of claims by that of a backup, and waits for it. */
-
-import { nodeResource } from "../../../api/kinds/node.ts";
+import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import {
   type PersistentVolumeClaim,
@@ -8,11 +7,13 @@ import {
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { annotate, askEveryMs, insist, read, requireReady } from "../../../cli/objects/typed-requests.ts";
+import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { assign, readVolumeOf, requireReady } from "../../volumes/cli/copy-volume.ts";
-import { annotate, askEveryMs, insist, isReady, read, requireReadablePlan } from "../../volumes/cli/volume-requests.ts";
+import { assign, readVolumeOf } from "../../volumes/cli/copy-volume.ts";
 import { podsOf, release, requireMovable, type VolumeFlags, withoutPodsOfAll } from "../../volumes/cli/without-pods.ts";
+import { requireReadablePlan } from "../../volumes/contract/copy-plan.ts";
 import { selectedNodeAnnotation } from "../../volumes/contract/volume-names.ts";
 import {
   type RestoreRequest,
@@ -177,24 +178,22 @@ async function untilRestored(
   signal: AbortSignal,
 ): Promise<void> {
   const { io } = session;
-  const startMs = io.nowMs();
-  for (;;) {
+  const outcome = await poll(io, { everyMs: askEveryMs, timeoutMs: bindingMsMax, signal }, async (isLate) => {
     const { metadata, spec } = await insist(session, () =>
       read(session, persistentVolumeClaimResource, name, namespace),
     );
     const { [restoredAnnotation]: restored, [restoreFailureAnnotation]: failure } = metadata.annotations ?? {};
-    if (restored !== undefined) return io.out(`The claim ${name} is restored: ${restored}.\n`);
+    if (restored !== undefined) return `The claim ${name} is restored: ${restored}.\n`;
     if (failure !== undefined) throw new UsageError(`the claim ${name} is not restored: ${failure}`);
     if (metadata.annotations?.[copyingAnnotation] === undefined)
       throw new UsageError(`the restore of ${name} was called off: run this again`);
-    if (spec.volumeName === undefined && io.nowMs() - startMs > bindingMsMax)
-      return io.out(`The claim ${name} gets its data on the board of its first pod, which waits for it.\n`);
-    signal.throwIfAborted();
-    await io.pause(askEveryMs);
-  }
+    const waitsForPod = spec.volumeName === undefined && isLate();
+    return waitsForPod && `The claim ${name} gets its data on the board of its first pod, which waits for it.\n`;
+  });
+  io.out(outcome);
 }
 
 export async function isConnected(session: ObjectSession, name: string): Promise<boolean> {
   const node = await new ApiClient(session.api).find(nodeResource, { name });
-  return node !== undefined && isReady(node);
+  return node !== undefined && isNodeReady(node);
 }

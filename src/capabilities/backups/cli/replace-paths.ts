@@ -1,12 +1,11 @@
 /** Has the leader bring paths of a board back from a backup, and waits for it. */
-
 import { isMirrorPod } from "../../../api/kinds/mirror-pod.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { askEveryMs, insist, list, patch, read, requireReady } from "../../../cli/objects/typed-requests.ts";
+import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { requireReady } from "../../volumes/cli/copy-volume.ts";
-import { askEveryMs, insist, list, patch, read } from "../../volumes/cli/volume-requests.ts";
 import { requireMovable, type VolumeFlags } from "../../volumes/cli/without-pods.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { type BoardPath, isWithin, podsMounting } from "../contract/host-paths.ts";
@@ -59,17 +58,16 @@ async function replacePaths(
     patch(session, backupScheduleResource, { name }, { metadata: { annotations: { [restorePathsAnnotation]: text } } });
   const what = request.paths.join(", ");
   await ask(JSON.stringify(request));
-  for (;;) {
+  const outcome = await poll(session.io, { everyMs: askEveryMs }, async () => {
     const schedule = await insist(session, () => read(session, backupScheduleResource, name));
-    const outcome = pathRestoreOutcomeOf(schedule);
-    if (outcome?.id === request.id) {
-      if (outcome.failure !== undefined) throw new UsageError(`${what} is not restored: ${outcome.message}`);
-      return session.io.out(`The path is restored: ${outcome.message}.\n`);
-    }
+    const last = pathRestoreOutcomeOf(schedule);
+    if (last?.id === request.id) return last;
     if (pathRestoreOf(schedule)?.id !== request.id)
       throw new UsageError(`the restore of ${what} was called off: run this again`);
     if (signal.aborted) await ask(null);
     signal.throwIfAborted();
-    await session.io.pause(askEveryMs);
-  }
+    return undefined;
+  });
+  if (outcome.failure !== undefined) throw new UsageError(`${what} is not restored: ${outcome.message}`);
+  session.io.out(`The path is restored: ${outcome.message}.\n`);
 }

@@ -1,5 +1,4 @@
 /** `bramble backup restore claim`, `path` and `namespace`. The command marks the claims and the schedule, and the leader brings their data back. */
-
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import {
   type PersistentVolumeClaim,
@@ -11,12 +10,12 @@ import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { type ObjectSession, shownName } from "../../../cli/objects/object-session.ts";
 import { type PlainObject, plainList } from "../../../cli/objects/plain-object.ts";
+import { list } from "../../../cli/objects/typed-requests.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { objectKey, parseObjectKey } from "../../../client/object-cache.ts";
 import { isAlreadyExists } from "../../../client/refusal.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { list } from "../../volumes/cli/volume-requests.ts";
 import { claimGroupOf, claimGroups } from "../../volumes/contract/claim-groups.ts";
 import { backupObjectsPath, backupsUpTo, chooseBackup, momentAsOf } from "../contract/backup-catalogue.ts";
 import { handMadePathsOf, normalPath, parsePathKey, pathKey } from "../contract/host-paths.ts";

@@ -1,10 +1,10 @@
 /** Finds a BackupSchedule, lists its backups, starts one and releases one. */
-
 import type { CliContext } from "../../../cli/cli-actions.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { askEveryMs, insist, patch, read } from "../../../cli/objects/typed-requests.ts";
+import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { askEveryMs, insist, patch, read } from "../../volumes/cli/volume-requests.ts";
 import {
   type Backup,
   type BackupList,
@@ -61,7 +61,7 @@ export async function backUpNow(session: ObjectSession, scheduleName: string | u
   const annotations = { [backupNowAnnotation]: new Date(io.nowMs()).toISOString() };
   await patch(session, backupScheduleResource, { name }, { metadata: { annotations } });
   let said: string | undefined;
-  for (;;) {
+  const outcome = await poll(io, { everyMs: askEveryMs }, async () => {
     const schedule = await insist(session, () => read(session, backupScheduleResource, name));
     const { request, running, lastBackup } = schedule.status;
     const { status, reason, message } = decidingCondition(schedule) ?? {};
@@ -71,12 +71,13 @@ export async function backUpNow(session: ObjectSession, scheduleName: string | u
       (reason === "ClockNotSet" && running === undefined)
     ) {
       if (status !== "True") throw new UsageError(message ?? "the request was withdrawn");
-      return io.out(`Backup ${lastBackup}: ${message}.\n`);
+      return `Backup ${lastBackup}: ${message}.\n`;
     }
     if (running !== undefined && running !== said) io.err(`${running}\n`);
     said = running;
-    await io.pause(askEveryMs);
-  }
+    return undefined;
+  });
+  io.out(outcome);
 }
 
 /** Lets the schedule's rules remove a backup that stays for the sake of former data. Throws `UsageError`. */

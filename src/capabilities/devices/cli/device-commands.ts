@@ -1,11 +1,11 @@
 /** `bramble devices`: what is plugged into the boards, and the names by which pods ask for it. */
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
 import { nameValue } from "../../../cli/option-values.ts";
-import { type OutputFormat, outputValue, textTable } from "../../../cli/output.ts";
+import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
 import { administratorOptions } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { successBody } from "../../../client/reply.ts";
@@ -36,7 +36,7 @@ export function addDeviceCommands(program: Command, actions: CliActions, io: Cli
     devices.command("list", { isDefault: true }).description("show the boards' devices; the default"),
   )
     .option("--board <name>", "only those of this board")
-    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .addOption(formatOption())
     .action(async (flags: ListFlags) => list(await actions.connect(flags), flags, io));
   administratorOptions(devices.command("name").description("make a Device, which pods can ask for without privileges"))
     .argument("<name>", "as in zigbee", nameValue("the name"))

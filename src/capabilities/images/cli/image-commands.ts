@@ -1,12 +1,12 @@
 /** `bramble image`: gives images to the fleet, lists them, and forgets them. */
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import { fullImageName, shortDigest, shortImageName, withDigest } from "../../../api/rules/images/image-name.ts";
 import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { nameValue } from "../../../cli/option-values.ts";
-import { type OutputFormat, outputValue, textTable } from "../../../cli/output.ts";
+import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
 import { administratorOptions } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { byteText } from "../../../lib/byte-text.ts";
@@ -57,7 +57,7 @@ export function addImageCommands(program: Command, actions: CliActions, io: CliC
     });
   command("list", "show which boards have which images")
     .alias("ls")
-    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .addOption(formatOption())
     .action(async (flags: AdministratorFiles & { readonly output: OutputFormat }) => {
       const client = await clientOf(flags);
       const rows = imageRows((await client.list(loadedImageResource)).items, (await client.list(nodeResource)).items);

@@ -1,11 +1,11 @@
 /** `bramble image load`: sends each image to one board, names it in the fleet, and waits for its copies. */
-
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { findCondition, isConditionTrue } from "../../../api/meta/condition.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
 import { repositoryOf, shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
 import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
 import type { AdministratorFiles, CliContext, OpenedImages } from "../../../cli/cli-actions.ts";
+import { poll } from "../../../cli/poll.ts";
 import { ProgressBar } from "../../../cli/progress-bar.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { byteText } from "../../../lib/byte-text.ts";
@@ -134,15 +134,17 @@ function ageOrder({ metadata: one }: LoadedImage, { metadata: other }: LoadedIma
 
 /** The boards go on copying if this stops waiting. */
 async function reportCopies(client: ApiClient, written: LoadedImage, io: CliContext): Promise<void> {
-  const deadlineMs = io.nowMs() + waitMsMin + storedBytes(written) / slowBytesAMs;
-  for (; ; await io.pause(askEveryMs)) {
+  const timeoutMs = waitMsMin + storedBytes(written) / slowBytesAMs;
+  await poll(io, { everyMs: askEveryMs, timeoutMs }, async (isLate) => {
     const image = await client.get(loadedImageResource, written.metadata);
     const copied = findCondition(image.status.conditions, copiedCondition);
     const isCurrent = copied?.observedGeneration === image.metadata.generation;
-    if (isCurrent && copied?.status === "True") return io.out(`It is kept on ${holdersOf(image).join(", ")}.\n`);
-    if ((isCurrent && copied?.reason !== "Copying") || io.nowMs() > deadlineMs)
-      return io.err(
+    if (isCurrent && copied?.status === "True") io.out(`It is kept on ${holdersOf(image).join(", ")}.\n`);
+    else if ((isCurrent && copied?.reason !== "Copying") || isLate())
+      io.err(
         `Warning: too few copies so far (${copied?.message ?? "the leader has not chosen boards"}): see \`bramble image list\`\n`,
       );
-  }
+    else return false;
+    return true;
+  });
 }

@@ -6,6 +6,7 @@ import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
 import { apiVersionOfResource, type Resource } from "../../../api/resource.ts";
 import type { CliContext } from "../../../cli/cli-actions.ts";
+import { poll } from "../../../cli/poll.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { textOfBytes } from "../../../lib/text-of-bytes.ts";
@@ -82,16 +83,11 @@ export async function writeDestination<T extends ApiObject>(
 
 /** Resolves with the first answer of `read` that is defined. Throws `UsageError`. */
 export async function awaitLeader<T>(io: CliContext, read: () => Promise<T | undefined>): Promise<T> {
-  const deadlineMs = io.nowMs() + answerMsMax;
-  for (;;) {
-    const answer = await read();
-    if (answer !== undefined) return answer;
-    if (io.nowMs() > deadlineMs)
-      throw new UsageError(
-        `the leader has not tried it within ${answerMsMax / 1000} s: see \`bramble voters list\`, and check that it has this version`,
-      );
-    await io.pause(askEveryMs);
-  }
+  const timeoutError = () =>
+    new UsageError(
+      `the leader has not tried it within ${answerMsMax / 1000} s: see \`bramble voters list\`, and check that it has this version`,
+    );
+  return poll(io, { everyMs: askEveryMs, timeoutMs: answerMsMax, timeoutError }, read);
 }
 
 async function put<T extends ApiObject>(client: ApiClient, resource: Resource<T>, object: T): Promise<T> {

@@ -1,8 +1,7 @@
 /** `bramble hardware`: what this board or another one is made of. */
-
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
-import { type OutputFormat, outputValue, textTable } from "../../../cli/output.ts";
+import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
 import { administratorOptions } from "../../../cli/shared-options.ts";
 import { successBody } from "../../../client/reply.ts";
 import { oneLine } from "../../../lib/one-line.ts";
@@ -11,7 +10,7 @@ import { type BoardHardware, boardHardwareSchema, wifiText } from "../../../prot
 export function addHardwareCommand(program: Command, actions: CliActions, io: CliContext): void {
   administratorOptions(program.command("hardware").description("show a board's model, disks, USB devices and Wi-Fi"))
     .argument("[board]", "a board of the fleet; by default this machine")
-    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .addOption(formatOption())
     .action(async (board: string | undefined, flags: AdministratorFiles & { output: OutputFormat }) => {
       const hardware =
         board === undefined ? await actions.hardware() : await hardwareOf(await actions.connect(flags), board);

@@ -1,8 +1,8 @@
 /** `bramble uplink`: each board's bytes this month, by purpose. */
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { type OutputFormat, outputValue, textTable } from "../../../cli/output.ts";
+import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
 import { administratorOptions } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { successBody } from "../../../client/reply.ts";
@@ -22,7 +22,7 @@ export function addUplinkCommand(program: Command, actions: CliActions, io: CliC
     program.command("uplink").description("show the bytes that boards have moved over their uplinks this month"),
   )
     .argument("[board...]", "by default all")
-    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .addOption(formatOption())
     .action(async (named: string[], flags: AdministratorFiles & { readonly output: OutputFormat }) => {
       const { api } = await actions.connect(flags);
       const client = new ApiClient(api);

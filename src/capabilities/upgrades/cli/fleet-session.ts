@@ -3,6 +3,7 @@ import { ApiError } from "../../../api/api-error.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import type { Resource } from "../../../api/resource.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { poll, retry } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { isAlreadyExists, isNotFound } from "../../../client/refusal.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
@@ -62,27 +63,26 @@ export class FleetSession {
     { metadata }: T,
     isOver: (object: T) => boolean,
   ): Promise<T> {
-    for (; ; await this.io.pause(askEveryMs)) {
+    return poll(this.io, { everyMs: askEveryMs }, async () => {
       const object = await this.#persistently((client) => client.find(resource, { name: metadata.name }));
       if (object === undefined || object.metadata.uid !== metadata.uid)
         throw new UsageError(`somebody else has cancelled or replaced this ${resource.singular}`);
-      if (isOver(object)) return object;
-    }
+      return isOver(object) && object;
+    });
   }
 
   async #persistently<T>(ask: (client: ApiClient) => Promise<T>): Promise<T> {
-    const { io } = this;
-    const deadlineMs = io.nowMs() + silenceMsMax;
-    for (let failures = 1; ; failures += 1) {
-      try {
-        return await ask(this.client);
-      } catch (thrown) {
-        if ((thrown instanceof ApiError && thrown.code < 429) || io.nowMs() >= deadlineMs) throw thrown;
-        if (failures === 10) io.err(`waiting for a voter: ${messageOf(thrown)}\n`);
-      }
-      await io.pause(2 * askEveryMs);
-      this.client = await this.#connect().catch(() => this.client);
-    }
+    let failures = 0;
+    const isTemporary = (thrown: unknown) => {
+      if (thrown instanceof ApiError && thrown.code < 429) return false;
+      failures += 1;
+      if (failures === 10) this.io.err(`waiting for a voter: ${messageOf(thrown)}\n`);
+      return true;
+    };
+    return retry(this.io, { everyMs: 2 * askEveryMs, timeoutMs: silenceMsMax }, isTemporary, async () => {
+      if (failures > 0) this.client = await this.#connect().catch(() => this.client);
+      return ask(this.client);
+    });
   }
 }
 

@@ -1,8 +1,8 @@
 /** `bramble upgrade trust`: tells the fleet, or this board alone, whose releases it may install. */
-
 import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { upgradeReportOf, whyTakesNoOrders } from "../contract/board-report.ts";
 import { areSameKeys, type KeyList, keysMax, readKeyList } from "../contract/key-list.ts";
@@ -61,19 +61,18 @@ async function writeChange({ client }: FleetSession, before: ReleaseTrust | unde
 }
 
 async function reportBoards({ client, io }: FleetSession, keys: readonly string[]): Promise<void> {
-  const deadlineMs = io.nowMs() + waitMsMax;
   const names = (nodes: readonly Node[]) => nodes.map(({ metadata }) => metadata.name).join(", ");
-  for (; ; await io.pause(askEveryMs)) {
+  await poll(io, { everyMs: askEveryMs, timeoutMs: waitMsMax }, async (isLate) => {
     const { items } = await client.list(nodeResource);
     const lacking = items.filter((node) => !areSameKeys(upgradeReportOf(node).keys ?? [], keys));
     const awaited = lacking.filter((node) => isNodeReady(node) && whyTakesNoOrders(node) === undefined);
-    if (awaited.length > 0 && io.nowMs() < deadlineMs) continue;
+    if (awaited.length > 0 && !isLate()) return false;
     io.out(`${items.length - lacking.length} of ${items.length} boards have stored that.\n`);
     for (const node of lacking.filter((each) => !awaited.includes(each)))
       io.err(`${node.metadata.name}: ${whyTakesNoOrders(node) ?? "it follows when it is back"}\n`);
-    if (awaited.length === 0) return;
+    if (awaited.length === 0) return true;
     throw new UsageError(
       `${names(awaited)} did not take the keys: a board that has others needs a change signed by one of them, or \`bramble upgrade trust --local\` on the board`,
     );
-  }
+  });
 }

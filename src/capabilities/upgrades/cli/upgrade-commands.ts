@@ -3,7 +3,7 @@ import { type Command, Option } from "commander";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { nameValue } from "../../../cli/option-values.ts";
-import { type OutputFormat, outputValue } from "../../../cli/output.ts";
+import { formatOption, type OutputFormat } from "../../../cli/output.ts";
 import { administratorOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
@@ -59,7 +59,7 @@ export function addUpgradeCommands(program: Command, actions: CliActions, io: Cl
       if (started !== undefined && flags.wait) await followUpgrade(session, started);
     });
   command("status", "show how far the upgrade is")
-    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .addOption(formatOption())
     .option("--wait", "wait until it has ended; fails if it is refused or stopped")
     .action(async (flags: SteerFlags & { readonly output: OutputFormat }) => {
       const { session, found } = await current(flags);

@@ -4,14 +4,16 @@ import { type PersistentVolume, persistentVolumeResource } from "../../../api/ki
 import { findCondition } from "../../../api/meta/condition.ts";
 import { beginWithAnnotation, dataMissingCondition, emptyStartPrefix } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { annotate, askEveryMs, insist, list, read, requireReady } from "../../../cli/objects/typed-requests.ts";
+import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { copyPlanOf } from "../contract/copy-plan.ts";
+import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport } from "../contract/copy-report.ts";
 import { startedEmptyAnnotation } from "../contract/volume-names.ts";
 import { volumeReportOf } from "../contract/volume-report.ts";
 import { apartWarning } from "./claim-siblings.ts";
-import { assign, claimCalled, requireReady, volumeOf } from "./copy-volume.ts";
-import { annotate, askEveryMs, insist, list, read, request, requireReadablePlan } from "./volume-requests.ts";
+import { assign, claimCalled, volumeOf } from "./copy-volume.ts";
+import { request } from "./volume-requests.ts";
 import { podsOf } from "./without-pods.ts";
 
 const beginMsMax = 180_000;
@@ -90,20 +92,17 @@ export async function untilBegun(
   { board, id }: Beginning,
   signal: AbortSignal,
 ): Promise<void> {
-  const deadlineMs = session.io.nowMs() + beginMsMax;
-  for (;;) {
+  const timeoutError = () =>
+    new UsageError(
+      `${board} has not finished, but may have changed the volume already: check that it is online and has release 0.7.0 or later`,
+    );
+  await poll(session.io, { everyMs: askEveryMs, timeoutMs: beginMsMax, timeoutError, signal }, async () => {
     const { metadata } = await insist(session, () => read(session, persistentVolumeResource, name));
     // The leader removes it once the board is done. One of an earlier release does not.
-    if (metadata.annotations?.[beginWithAnnotation] === undefined) return;
+    if (metadata.annotations?.[beginWithAnnotation] === undefined) return true;
     const node = await insist(session, () => read(session, nodeResource, board));
     const answer = volumeReportOf(node)?.begun.find((each) => each.volume === name && each.id === id);
     if (answer?.problem !== undefined) throw new UsageError(`${board} cannot do that: ${answer.problem}`);
-    if (answer !== undefined) return;
-    if (session.io.nowMs() > deadlineMs)
-      throw new UsageError(
-        `${board} has not finished, but may have changed the volume already: check that it is online and has release 0.7.0 or later`,
-      );
-    signal.throwIfAborted();
-    await session.io.pause(askEveryMs);
-  }
+    return answer !== undefined;
+  });
 }

@@ -17,17 +17,19 @@ import {
   provisionedByAnnotation,
 } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { annotate, read, requireReady } from "../../../cli/objects/typed-requests.ts";
 import { defaultDataDir } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { requireReadablePlan } from "../contract/copy-plan.ts";
 import { isBeforeTrash } from "../contract/trash-time.ts";
 import type { VolumeOrigin } from "../contract/volume-origin.ts";
 import { beginWith, untilBegun } from "./begin-volume.ts";
 import { apartWarning } from "./claim-siblings.ts";
-import { type Copy, removeOldCopy, requireReady, volumeOf } from "./copy-volume.ts";
+import { type Copy, removeOldCopy, volumeOf } from "./copy-volume.ts";
 import type { OnBoard } from "./loose-directories.ts";
-import { annotate, read, request, requireReadablePlan } from "./volume-requests.ts";
+import { request } from "./volume-requests.ts";
 import { type VolumeFlags, withoutPods } from "./without-pods.ts";
 
 export interface ClaimFlags extends VolumeFlags {

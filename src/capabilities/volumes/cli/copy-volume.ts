@@ -1,6 +1,5 @@
 /** `bramble volume`: copies the data of claims between boards and files. Pods do not use the volume meanwhile. */
-
-import { nodeResource } from "../../../api/kinds/node.ts";
+import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import {
   type PersistentVolumeClaim,
@@ -11,22 +10,14 @@ import { notServedText, volumeOfClaim } from "../../../api/rules/volumes/volume-
 import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
 import type { CliActions, VolumeCopyRequest } from "../../../cli/cli-actions.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { annotate, askEveryMs, insist, list, patch, read, requireReady } from "../../../cli/objects/typed-requests.ts";
+import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { copyPlanAnnotation, firstPlan } from "../contract/copy-plan.ts";
+import { copyPlanAnnotation, firstPlan, requireReadablePlan } from "../contract/copy-plan.ts";
 import { movingTo, selectedNodeAnnotation } from "../contract/volume-names.ts";
 import type { BoundClaim } from "./claim-siblings.ts";
-import {
-  annotate,
-  askEveryMs,
-  insist,
-  isReady,
-  list,
-  patch,
-  patiently,
-  read,
-  requireReadablePlan,
-} from "./volume-requests.ts";
+import { patiently } from "./volume-requests.ts";
 import { type VolumeFlags, withoutPods, withoutPodsOfAll } from "./without-pods.ts";
 
 /** Copies data, and prints how far it is. */
@@ -123,7 +114,7 @@ export async function restoreVolume(
   session.io.out(`The volume of ${claimName} on ${to} has the content of ${file}.\n`);
   if (to === from) return;
   const nodes = await list(session, nodeResource, { fieldSelector: `metadata.name=${from}` });
-  if (nodes.some(isReady)) await removeOldCopy(session, name, from, copy);
+  if (nodes.some(isNodeReady)) await removeOldCopy(session, name, from, copy);
   else
     session.io.out(`If ${from} returns, it puts its data aside in a claim of its own. That may have newer changes.\n`);
 }
@@ -155,11 +146,6 @@ export async function volumeOf(
   );
 }
 
-export async function requireReady(session: ObjectSession, board: string): Promise<void> {
-  const node = await read(session, nodeResource, board);
-  if (!isReady(node)) throw new UsageError(`board ${board} is not connected: start it, then run this again`);
-}
-
 /** Throws `UsageError` if another command has released the claim during the copy. */
 async function requireHeld(session: ObjectSession, claim: PersistentVolumeClaim): Promise<void> {
   const { name, namespace } = claim.metadata;
@@ -180,7 +166,8 @@ export async function assign(
 ): Promise<void> {
   const from = metadata.labels?.[boardLabel] ?? board;
   const node = from === board ? undefined : await new ApiClient(session.api).find(nodeResource, { name: from });
-  const needsPlan = node !== undefined && !isReady(node) && metadata.annotations?.[copyPlanAnnotation] === undefined;
+  const needsPlan =
+    node !== undefined && !isNodeReady(node) && metadata.annotations?.[copyPlanAnnotation] === undefined;
   await patch(session, persistentVolumeResource, metadata, {
     metadata: {
       uid: metadata.uid,
@@ -198,17 +185,12 @@ async function bindTo(
   board: string,
 ): Promise<PersistentVolumeClaim> {
   await annotate(session, claim, { [selectedNodeAnnotation]: board });
-  const deadlineMs = session.io.nowMs() + bindingMsMax;
-  for (;;) {
-    const now = await claimCalled(session, claim.metadata.name);
-    if (now.status.phase === "Bound") return now;
-    if (session.io.nowMs() > deadlineMs) {
-      throw new UsageError(
-        `${claim.metadata.name} gets no volume: see \`bramble describe pvc ${claim.metadata.name}\``,
-      );
-    }
-    await session.io.pause(askEveryMs);
-  }
+  const { name } = claim.metadata;
+  const timeoutError = () => new UsageError(`${name} gets no volume: see \`bramble describe pvc ${name}\``);
+  return poll(session.io, { everyMs: askEveryMs, timeoutMs: bindingMsMax, timeoutError }, async () => {
+    const now = await claimCalled(session, name);
+    return now.status.phase === "Bound" && now;
+  });
 }
 
 /** The move is complete without this, so a failure is only a warning. */

@@ -2,10 +2,11 @@
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { discardAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { askEveryMs, insist, patch, read } from "../../../cli/objects/typed-requests.ts";
+import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { volumeReportOf } from "../contract/volume-report.ts";
 import { findStray, type OnBoard, readStrays, readTrash, trashTable } from "./loose-directories.ts";
-import { askEveryMs, insist, patch, read } from "./volume-requests.ts";
 
 export interface EmptyFlags {
   readonly board?: string;
@@ -65,20 +66,17 @@ async function untilDiscarded(
   ids: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
-  const deadlineMs = session.io.nowMs() + discardMsMax;
-  for (;;) {
+  await poll(session.io, { everyMs: askEveryMs, timeoutMs: discardMsMax, signal }, async (isLate) => {
     const node = await insist(session, () => read(session, nodeResource, board));
     const { trash = [], strays = [] } = volumeReportOf(node) ?? {};
-    if (![...trash, ...strays].some(({ id }) => ids.includes(id))) return;
-    if (session.io.nowMs() > deadlineMs)
-      throw new UsageError(`${board} still has the data: see \`bramble describe node ${board}\``);
+    if (![...trash, ...strays].some(({ id }) => ids.includes(id))) return true;
+    if (isLate()) throw new UsageError(`${board} still has the data: see \`bramble describe node ${board}\``);
     // Another command may have ended this order with its own, or have been killed and left its own.
     const ordered = node.metadata.annotations?.[discardAnnotation]?.split(",") ?? [];
     const unordered = ids.filter((id) => !ordered.includes(id));
     if (unordered.length > 0) await order(session, board, [...ordered, ...unordered].join(","));
-    signal.throwIfAborted();
-    await session.io.pause(askEveryMs);
-  }
+    return false;
+  });
 }
 
 function order(session: ObjectSession, board: string, ids: string | null): Promise<void> {

@@ -1,11 +1,13 @@
 /** The directories in the boards' trash, and the stray ones, as the commands list and find them. */
-import { nodeResource } from "../../../api/kinds/node.ts";
+import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { shortDuration } from "../../../api/printing.ts";
 import { boardLabel, localVolumeFinalizer } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { askEveryMs, list } from "../../../cli/objects/typed-requests.ts";
 import { textTable } from "../../../cli/output.ts";
+import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -19,7 +21,6 @@ import {
   type VolumeReport,
   volumeReportOf,
 } from "../contract/volume-report.ts";
-import { askEveryMs, isReady, list } from "./volume-requests.ts";
 
 export type OnBoard<T extends LooseDirectory = LooseDirectory> = T & {
   readonly board: string;
@@ -51,13 +52,12 @@ async function readFromBoards<T extends LooseDirectory>(
     }
     if (report.unlisted > 0)
       session.io.err(`Warning: ${board} has ${report.unlisted} more directories, which appear as others are removed\n`);
-    return listOf(report).map((directory) => ({ ...directory, board, isOnline: isReady(node) }));
+    return listOf(report).map((directory) => ({ ...directory, board, isOnline: isNodeReady(node) }));
   });
 }
 
 /** A claim that was deleted a moment ago is in the trash once its volume has gone. A board that is offline keeps that. */
 export async function untilTrashed(session: ObjectSession, claim: string, namespace: string): Promise<void> {
-  const deadlineMs = session.io.nowMs() + trashingMsMax;
   const claims = await list(session, persistentVolumeClaimResource, { fieldSelector: `metadata.name=${claim}` });
   const isLeaving = ({ metadata, spec }: PersistentVolume) =>
     spec.claimRef?.name === claim &&
@@ -65,16 +65,16 @@ export async function untilTrashed(session: ObjectSession, claim: string, namesp
     spec.persistentVolumeReclaimPolicy === "Delete" &&
     metadata.finalizers?.includes(localVolumeFinalizer) === true &&
     !claims.some(({ metadata: { uid } }) => uid === spec.claimRef?.uid);
-  for (;;) {
+  await poll(session.io, { everyMs: askEveryMs, timeoutMs: trashingMsMax }, async (isLate) => {
     const board = (await list(session, persistentVolumeResource)).find(isLeaving)?.metadata.labels?.[boardLabel];
-    // The board reports its trash right after the volume's end.
-    if (board === undefined) return session.io.pause(2 * askEveryMs);
-    if (session.io.nowMs() > deadlineMs)
+    if (board !== undefined && isLate())
       throw new UsageError(
         `${board} has not put ${claim} into its trash yet: start that board, or restore a copy by its ID from \`bramble volume trash list\``,
       );
-    await session.io.pause(askEveryMs);
-  }
+    return board === undefined;
+  });
+  // The board reports its trash right after the volume's end.
+  await session.io.pause(2 * askEveryMs);
 }
 
 /** For a claim that the trash lacks. Throws `UsageError` if the fleet still has its volume. */

@@ -2,20 +2,21 @@
  * Moves claims to another board. That board gets a copy while the pods run, and they stop only for the last pass. The
  * leader and the boards do the work (`docs/design/claim-copies.md`); this asks for it, stops the pods, and waits.
  */
-
-import { nodeResource } from "../../../api/kinds/node.ts";
+import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { askEveryMs, insist, list, read, requireReady } from "../../../cli/objects/typed-requests.ts";
+import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
-import { copyPlanOf } from "../contract/copy-plan.ts";
+import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../contract/copy-report.ts";
 import { forMove, isBeforeVerifiedCopies, isVerified } from "../contract/copy-verification.ts";
 import { moveToAnnotation, moveWithAnnotation, movingTo } from "../contract/volume-names.ts";
 import { type BoundClaim, namesOf, siblingsOf } from "./claim-siblings.ts";
-import { type Copy, claimCalled, moveAsArchives, requireReady, volumeOf } from "./copy-volume.ts";
-import { askEveryMs, insist, isReady, list, read, reportOn, request, requireReadablePlan } from "./volume-requests.ts";
+import { type Copy, claimCalled, moveAsArchives, volumeOf } from "./copy-volume.ts";
+import { reportOn, request } from "./volume-requests.ts";
 import { podsOf, release, requireMovable, type VolumeFlags, withoutPodsOfAll } from "./without-pods.ts";
 
 export interface Move extends VolumeFlags {
@@ -53,7 +54,7 @@ export async function moveVolume(
   }
   if (own.board === to) session.io.out(`The volume of ${name} is on ${to} already.\n`);
   else await requireReady(session, own.board);
-  const online = (await list(session, nodeResource)).filter(isReady).map(({ metadata }) => metadata.name);
+  const online = (await list(session, nodeResource)).filter(isNodeReady).map(({ metadata }) => metadata.name);
   const moving = group.filter(({ board }) => board !== to && (board === own.board || online.includes(board)));
   const others = moving.filter((one) => one !== own);
   if (others.length > 0) session.io.err(`also moving ${namesOf(others)}, which the same pods use\n`);
@@ -174,11 +175,8 @@ async function endEarlierMove(
   const isLeft = async () => (await reportOn(session, to, volume))?.copy?.verified?.includes(forMove) === true;
   if (!(await isLeft())) return;
   await request(session, volume, { [moveToAnnotation]: null });
-  const dueMs = session.io.nowMs() + answerMsMax;
-  while (session.io.nowMs() < dueMs && (await isLeft())) {
-    signal.throwIfAborted();
-    await session.io.pause(askEveryMs);
-  }
+  const polling = { everyMs: askEveryMs, timeoutMs: answerMsMax, signal };
+  await poll(session.io, polling, async (isLate) => isLate() || !(await isLeft()));
 }
 
 async function awaitLastPass(
@@ -215,7 +213,7 @@ async function watchMove<T>(
     const isLasting = io.nowMs() - (damagedSinceMs.get(claim) ?? 0) > repairMsMax;
     return isLasting ? `its copy on ${move.to} stays damaged (${damage}): check that board's disk` : undefined;
   };
-  for (;;) {
+  return poll(io, { everyMs: askEveryMs, signal }, async () => {
     const states = await insist(session, () => Promise.all(claims.map((each) => readMove(session, each, move))));
     const answer = judge(states);
     if (answer !== undefined) return answer;
@@ -230,9 +228,8 @@ async function watchMove<T>(
       if (isLate || !state.isTargetReady)
         throw new UsageError(`${move.to} has not finished taking ${state.claim} over: ${obstacle}`);
     }
-    signal.throwIfAborted();
-    await io.pause(askEveryMs);
-  }
+    return undefined;
+  });
 }
 
 async function readMove(session: ObjectSession, bound: BoundClaim, { from, to }: Move) {
@@ -240,7 +237,7 @@ async function readMove(session: ObjectSession, bound: BoundClaim, { from, to }:
   const volume = await read(session, persistentVolumeResource, name);
   const nodes = [await read(session, nodeResource, from), await read(session, nodeResource, to)];
   const [source, target] = nodes.map((node) => copyReportsOf(node).get(name));
-  const away = nodes.find((node) => !isReady(node))?.metadata.name;
+  const away = nodes.find((node) => !isNodeReady(node))?.metadata.name;
   const failure = source?.failures?.find(({ keeper }) => keeper === to)?.message ?? source?.problem ?? target?.problem;
   const isAsked = volume.metadata.annotations?.[moveToAnnotation] === to;
   const ended = isAsked ? undefined : "the move was called off: see the claim's events";

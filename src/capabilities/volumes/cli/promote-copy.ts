@@ -1,5 +1,5 @@
 /** `bramble volume promote`: copies become the volumes of a pod. The leader does that; the command says the cost, and waits. */
-import { nodeResource } from "../../../api/kinds/node.ts";
+import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
@@ -7,9 +7,11 @@ import { formatTime } from "../../../api/meta/time.ts";
 import { shortDuration } from "../../../api/printing.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { askEveryMs, insist, list, read } from "../../../cli/objects/typed-requests.ts";
+import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { ClaimOverview } from "../../../protocol/telemetry/overview.ts";
-import { copyPlanOf } from "../contract/copy-plan.ts";
+import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport, showOneMoment, unreadableReportText } from "../contract/copy-report.ts";
 import { asideClaimsOf, remedyWithoutCopy } from "../contract/lost-data.ts";
 import { canRun, ranked } from "../contract/suited-boards.ts";
@@ -17,7 +19,7 @@ import { promoteDamagedAnnotation, promoteToAnnotation } from "../contract/volum
 import { completeCopies, lackedText, readClaims } from "./claim-losses.ts";
 import { type BoundClaim, namesOf, type PlacedClaim, siblingsOf } from "./claim-siblings.ts";
 import { claimCalled, volumeOf } from "./copy-volume.ts";
-import { askEveryMs, insist, isReady, list, read, reportOn, request, requireReadablePlan } from "./volume-requests.ts";
+import { reportOn, request } from "./volume-requests.ts";
 import { podsOf } from "./without-pods.ts";
 
 export interface PromoteFlags {
@@ -180,7 +182,7 @@ async function whyNoCopy(
     const { problem } = copyReportsOf(node).get(volume.metadata.name) ?? {};
     if (problem !== undefined) return `${keeper} may have a copy of ${name}, but cannot read it: ${problem}`;
   }
-  const isOnline = (wanted: string) => nodes.some((node) => node.metadata.name === wanted && isReady(node));
+  const isOnline = (wanted: string) => nodes.some((node) => node.metadata.name === wanted && isNodeReady(node));
   if (to !== undefined) return `${to} has no complete copy of ${name}: see \`bramble volume status\``;
   const asides = asideClaimsOf(volume, await list(session, persistentVolumeResource));
   const aside = asides.find((one) => isOnline(one.board));
@@ -217,22 +219,21 @@ async function awaitPromotion(
   to: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const deadlineMs = session.io.nowMs() + promotionMsMax;
-  for (;;) {
+  const timeoutError = () =>
+    new UsageError(
+      `the copy on ${to} has not become the volume: see \`bramble describe pvc ${name} -n ${claim.metadata.namespace}\``,
+    );
+  await poll(session.io, { everyMs: askEveryMs, timeoutMs: promotionMsMax, timeoutError, signal }, async () => {
     const volume = await insist(session, () => read(session, persistentVolumeResource, metadata.name));
     const plan = copyPlanOf(volume);
-    if (plan?.source === to && plan.takeover === undefined) return;
+    if (plan?.source === to && plan.takeover === undefined) return true;
     const isRefused = plan?.source !== to && volume.metadata.annotations?.[promoteToAnnotation] === undefined;
     // The keeper checks its copy once more before it is promoted.
     for (const member of isRefused ? members : []) {
       const damage = (await reportOn(session, to, member.volume))?.copy?.damage;
       if (damage !== undefined) throw damagedCopy(member.name, to, damage);
     }
-    if (isRefused || session.io.nowMs() > deadlineMs)
-      throw new UsageError(
-        `the copy on ${to} has not become the volume: see \`bramble describe pvc ${name} -n ${claim.metadata.namespace}\``,
-      );
-    signal.throwIfAborted();
-    await session.io.pause(askEveryMs);
-  }
+    if (isRefused) throw timeoutError();
+    return false;
+  });
 }

@@ -1,7 +1,6 @@
 /** Moves all claims off a board that is drained or removed. Claims of the same pods go to the same board. */
-
 import { ApiError } from "../../../api/api-error.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
+import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
@@ -12,13 +11,13 @@ import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import type { CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
 import { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { list, read } from "../../../cli/objects/typed-requests.ts";
 import { Interruption, messageOf, UsageError } from "../../../lib/errors.ts";
 import { copyPlanOf } from "../contract/copy-plan.ts";
 import { canRun, isMetered, ranked, suitedBoards } from "../contract/suited-boards.ts";
 import { type BoundClaim, siblingsOf } from "./claim-siblings.ts";
 import type { Copy } from "./copy-volume.ts";
 import { moveClaims } from "./move-claims.ts";
-import { isReady, list, read } from "./volume-requests.ts";
 import { podsOf } from "./without-pods.ts";
 
 interface Group {
@@ -118,7 +117,7 @@ async function chooseBoard(
 ): Promise<string | Pick<StayingClaims, "cause" | "why">> {
   const nodes = await list(session, nodeResource);
   const source = nodes.find(({ metadata }) => metadata.name === from);
-  if (source === undefined || !isReady(source)) return { cause: "offline", why: `${from} is not connected` };
+  if (source === undefined || !isNodeReady(source)) return { cause: "offline", why: `${from} is not connected` };
   const volumes = await list(session, persistentVolumeResource);
   const classes = await list(session, storageClassResource);
   const [first = [], ...others] = claims.map(({ volume }) => {

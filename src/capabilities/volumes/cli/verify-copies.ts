@@ -1,16 +1,18 @@
 /** `bramble volume verify`: has each keeper compare its copy with the volume and repair it, and prints what they found. */
-import { type Node, nodeResource } from "../../../api/kinds/node.ts";
+import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { askEveryMs, insist, list, read, requireReady } from "../../../cli/objects/typed-requests.ts";
+import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { copyPlanOf } from "../contract/copy-plan.ts";
+import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../contract/copy-report.ts";
 import { isBeforeVerifiedCopies } from "../contract/copy-verification.ts";
 import { verifyAnnotation } from "../contract/volume-names.ts";
 import { type BoundClaim, siblingsOf } from "./claim-siblings.ts";
-import { claimCalled, requireReady, volumeOf } from "./copy-volume.ts";
-import { askEveryMs, insist, isReady, list, read, request, requireReadablePlan } from "./volume-requests.ts";
+import { claimCalled, volumeOf } from "./copy-volume.ts";
+import { request } from "./volume-requests.ts";
 
 interface Result {
   readonly isSound: boolean;
@@ -64,12 +66,9 @@ async function awaitResult(
   keeper: string,
   signal: AbortSignal,
 ): Promise<Result> {
-  for (;;) {
-    const result = await insist(session, () => readResult(session, question, keeper));
-    if (result !== undefined) return result;
-    signal.throwIfAborted();
-    await session.io.pause(2 * askEveryMs);
-  }
+  return poll(session.io, { everyMs: 2 * askEveryMs, signal }, () =>
+    insist(session, () => readResult(session, question, keeper)),
+  );
 }
 
 async function readResult(session: ObjectSession, question: Question, keeper: string): Promise<Result | undefined> {
@@ -82,7 +81,7 @@ async function readResult(session: ObjectSession, question: Question, keeper: st
   const target = await nodeNamed(keeper);
   const unchecked = (why: string) => ({ isSound: false, text: `The copy on ${keeper} was not checked: ${why}.` });
   if (plan?.keepers.includes(keeper) !== true) return { isSound: true, text: `${keeper} no longer keeps a copy.` };
-  if (target === undefined || !isReady(target)) return unchecked(`${keeper} is not connected`);
+  if (target === undefined || !isNodeReady(target)) return unchecked(`${keeper} is not connected`);
   const { copy, problem } = copyReportsOf(target).get(name) ?? {};
   if (copy?.verified?.includes(question.id)) {
     if (copy.damage !== undefined)
@@ -95,7 +94,7 @@ async function readResult(session: ObjectSession, question: Question, keeper: st
     return { isSound: true, text: `The copy on ${keeper} ${state}.` };
   }
   if (isBeforeVerifiedCopies(target)) return unchecked(`upgrade ${keeper} to release 0.7.0 or later`);
-  if (source === undefined || !isReady(source)) return unchecked(`${plan.source} is not connected`);
+  if (source === undefined || !isNodeReady(source)) return unchecked(`${plan.source} is not connected`);
   if (volume.metadata.annotations?.[verifyAnnotation] !== question.id) return unchecked("another check has begun");
   if (plan.stage !== undefined) return unchecked("another command holds the claim; try again when it has ended");
   const unreadable = [source, target].find((node) => hasUnreadableReport(node, name));

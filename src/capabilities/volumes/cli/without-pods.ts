@@ -1,5 +1,5 @@
 /** Stops the pods that use a claim while its data is copied. */
-import { nodeResource } from "../../../api/kinds/node.ts";
+import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
@@ -8,10 +8,12 @@ import { claimsOfPod } from "../../../api/pod-claims.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { plainList } from "../../../cli/objects/plain-object.ts";
+import { annotate, askEveryMs, insist, read } from "../../../cli/objects/typed-requests.ts";
+import { poll } from "../../../cli/poll.ts";
 import { isNotFound } from "../../../client/refusal.ts";
 import { objectPath } from "../../../client/resource-path.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { annotate, askEveryMs, insist, isReady, patiently, read } from "./volume-requests.ts";
+import { patiently } from "./volume-requests.ts";
 
 export interface VolumeFlags {
   /** Also stop pods that nobody starts again, and pods of boards that are away. */
@@ -111,7 +113,7 @@ async function isOnAbsentBoard(
   { force }: VolumeFlags,
 ): Promise<boolean> {
   const board = spec.nodeName === undefined ? undefined : await read(session, nodeResource, spec.nodeName);
-  const isAway = board !== undefined && !isReady(board);
+  const isAway = board !== undefined && !isNodeReady(board);
   if (isAway && !force) {
     const where = `pod ${name} is on board ${spec.nodeName}, which is not connected`;
     throw new UsageError(`${where}: start the board, or use --force if it will not come back`);
@@ -125,11 +127,9 @@ async function stopPod(session: ObjectSession, { metadata }: Pod, isAway: boolea
   const body = { preconditions: { uid }, ...(isAway && { gracePeriodSeconds: 0 }) };
   const reply = await session.reply({ method: "DELETE", path, body });
   if (reply.status >= 400 && reply.status !== 404) throw new UsageError(`pod ${name} cannot be stopped`);
-  for (;;) {
+  await poll(session.io, { everyMs: askEveryMs, signal }, async () => {
     const now = await session.reply({ method: "GET", path });
-    if (now.status === 404 || podResource.schema.safeParse(now.body).data?.metadata.uid !== uid) break;
-    signal.throwIfAborted();
-    await session.io.pause(askEveryMs);
-  }
+    return now.status === 404 || podResource.schema.safeParse(now.body).data?.metadata.uid !== uid;
+  });
   session.io.err(`pod/${name} stopped\n`);
 }

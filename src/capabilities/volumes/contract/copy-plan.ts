@@ -5,6 +5,7 @@
 import { z } from "zod";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
+import { UsageError } from "../../../lib/errors.ts";
 import { jsonOf } from "../../../lib/json-of.ts";
 import { memoize } from "../../../lib/memoize.ts";
 
@@ -106,4 +107,9 @@ export function whyWithheld(volume: PersistentVolume, board: string | undefined)
   if (owner !== board) return `is on the board ${owner} now`;
   if (plan.stage === "lastPass") return `is moving to ${plan.moveTo}`;
   return plan.takeover === undefined ? undefined : "is being made of its copy";
+}
+
+/** Before a command changes the volume's board or data. Throws `UsageError`. */
+export function requireReadablePlan(volume: PersistentVolume): void {
+  if (hasUnreadablePlan(volume)) throw new UsageError(unreadablePlanText(volume.metadata.name));
 }

@@ -1,7 +1,7 @@
 /** Registers `bramble values`. */
 import { type Command, Option } from "commander";
 import { type Flags, namespacedCommand, type Open } from "../../../../cli/objects/object-options.ts";
-import { outputValue } from "../../../../cli/output.ts";
+import { formatOption } from "../../../../cli/output.ts";
 import { type ChangeFlags, changeValues, parseAssignments } from "./change-values.ts";
 import { type ShowFlags, showValues } from "./show-values.ts";
 
@@ -17,7 +17,7 @@ export function addValuesCommands(program: Command, open: Open): void {
     .argument("[object]", `${objectText}; by default all that have variants`)
     .option("--board <board>", "show what this board gets, and from where")
     .option("--show-secrets", "print the values of Secrets", false)
-    .addOption(new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text"))
+    .addOption(formatOption())
     .action(async (object: string | undefined, flags: Flags & ShowFlags) =>
       showValues(await open(flags), object, flags),
     );

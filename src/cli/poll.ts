@@ -1,0 +1,50 @@
+/** How commands wait: they ask again and again, until there is an answer or the time is over. */
+import type { CliContext } from "./cli-actions.ts";
+
+type Timer = Pick<CliContext, "nowMs" | "pause">;
+
+export interface Polling {
+  /** The pause between two checks. */
+  readonly everyMs: number | (() => number);
+  /** No limit by default. */
+  readonly timeoutMs?: number;
+  /** Thrown after `timeoutMs`. Without it, the check must end the wait when `isLate()`. */
+  readonly timeoutError?: () => Error;
+  /** Ends the wait before the next pause. */
+  readonly signal?: AbortSignal;
+}
+
+/** Resolves with the first result of `check` that is neither undefined nor false. Checks at least once. */
+export async function poll<T>(
+  io: Timer,
+  { everyMs, timeoutMs = Number.POSITIVE_INFINITY, timeoutError, signal }: Polling,
+  check: (isLate: () => boolean) => Promise<T | undefined | false>,
+): Promise<T> {
+  const deadlineMs = io.nowMs() + timeoutMs;
+  const isLate = () => io.nowMs() >= deadlineMs;
+  for (;;) {
+    const result = await check(isLate);
+    if (result !== undefined && result !== false) return result;
+    if (timeoutError !== undefined && isLate()) throw timeoutError();
+    signal?.throwIfAborted();
+    await io.pause(typeof everyMs === "number" ? everyMs : everyMs());
+  }
+}
+
+/** Repeats `action` while it fails with a temporary error. After `timeoutMs`, throws that error. */
+export async function retry<T>(
+  io: Timer,
+  polling: Polling,
+  isTemporary: (thrown: unknown) => boolean,
+  action: () => Promise<T>,
+): Promise<T> {
+  const { result } = await poll(io, polling, async (isLate) => {
+    try {
+      return { result: await action() };
+    } catch (thrown) {
+      if (!isTemporary(thrown) || isLate()) throw thrown;
+      return undefined;
+    }
+  });
+  return result;
+}
