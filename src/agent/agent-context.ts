@@ -3,24 +3,19 @@
 import type { Pod } from "../api/kinds/pod.ts";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
 import type { BoardService } from "../api/services/board-service.ts";
-import type { PodDevices } from "../capabilities/devices/board/pod-devices.ts";
-import type { Downloads } from "../capabilities/images/board/downloads.ts";
-import type { FetchImage } from "../capabilities/images/board/ports.ts";
-import type { readinessCondition } from "../capabilities/rollouts/contract/next-version.ts";
 import type { PausedContainers } from "../capabilities/volumes/board/paused-containers.ts";
 import type { VolumeDirectories } from "../capabilities/volumes/board/volume-directories.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Logger } from "../lib/logger.ts";
 import type { Random } from "../lib/random.ts";
 import type { Semaphore } from "../lib/semaphore.ts";
-import type { ImageAnswer, ImageQuestion, ReportItem } from "../protocol/board-link.ts";
+import type { ReportItem } from "../protocol/board-link.ts";
 import type { Refusal } from "./admission/plan.ts";
 import type { ImageHistory } from "./disk/image-history.ts";
 import type { EventRecorder } from "./events/event-recorder.ts";
-import type { VoterQuestions } from "./link/voter-questions.ts";
 import type { AddressBook } from "./pod/address-book.ts";
-import type { Problem } from "./pod/container-status.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
+import type { PodHooks } from "./pod/pod-hooks.ts";
 import type { Archiver, CloneRepository, Mounts } from "./ports/files.ts";
 import type { PodNetwork } from "./ports/network.ts";
 import type { Runtime } from "./ports/runtime.ts";
@@ -52,13 +47,10 @@ export interface AgentContext {
   readonly starts: Semaphore;
   /** Removes unused images because there is no room for a new one, which needs these many bytes if that is known. */
   readonly makeSpace: (bytes: number) => Promise<void>;
-  /** Without it, the engine pulls. */
-  readonly fetchImage: FetchImage | undefined;
-  readonly imageQuestions: VoterQuestions<ImageQuestion, ImageAnswer>;
-  readonly downloads: Downloads;
   readonly onImagePulled: () => void;
   readonly tokens: PodTokens;
-  readonly devices: PodDevices;
+  /** The hooks of the agent's extensions. */
+  readonly hooks: readonly PodHooks<AgentContext>[];
   readonly paused: PausedContainers;
   readonly report: (item: ReportItem) => void;
   readonly slice: () => SliceView;
@@ -67,13 +59,9 @@ export interface AgentContext {
   readonly services: () => Iterable<BoardService>;
   /** Resolves once other boards send no new connections to a pod of this board; undefined if it is no endpoint. */
   readonly leavesServices: (uid: string) => Promise<void> | undefined;
-  /** Whether the pod must not start yet: another one of its name is still ending, or a stand-in is concerned. */
+  /** Whether the pod must not start yet: another one of its name is still ending, or an extension says so. */
   readonly waitsForOther: (uid: string) => boolean;
-  /** Why the images of a pod that waits for a stand-in's end are not there yet. */
-  readonly problemAhead: (uid: string) => Problem | undefined;
-  /** The board's answer to the announcement on this pod. */
-  readonly nextVersionAnswer: (uid: string) => ReturnType<typeof readinessCondition> | undefined;
-  /** Only for a stand-in: the image that the last good pod ran. */
+  /** Only for a pod that an extension has added: the image to run instead of the one that the pod names. */
   readonly keptImage?: (reference: string) => { readonly id: string; readonly digest?: string } | undefined;
   /** Whether a pod other than this one uses the PersistentVolume, and has not ended. */
   readonly isVolumeUsed: (volume: string, exceptPod: string) => boolean;

@@ -1,5 +1,6 @@
 /** The services that the agent shares with a board's other parts. */
-import { defineFeed, defineLatest, defineService } from "../lib/parts/part-service.ts";
+import { defineFeed, defineLatest, defineService, defineServiceList } from "../lib/parts/part-service.ts";
+import type { OpenExtension } from "./extension.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
 import type { Agent } from "./start-agent.ts";
 
@@ -15,6 +16,9 @@ export const claimUseService = defineService<ClaimUse>("use of claims");
 /** Removes expendable data until the file system of `path` has room for `bytes`, or there is no more. */
 export type MakeSpace = (path: string, bytes: number) => Promise<unknown>;
 export const makeSpaceService = defineService<MakeSpace>("making space");
+
+/** The agent calls the hooks of its extensions in the order in which their parts start. */
+export const agentExtensionList = defineServiceList<OpenExtension>("extensions of the agent");
 
 export const nameResolutionFeed = defineLatest<NameResolution>("name resolution", {
   clusterDns: undefined,

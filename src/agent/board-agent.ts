@@ -5,15 +5,10 @@ import type { Pod } from "../api/kinds/pod.ts";
 import { isPodFinished } from "../api/kinds/pod-state.ts";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
 import { claimsOfPod } from "../api/pod-claims.ts";
-import { nextVersionAnnotation } from "../api/pod-references.ts";
-import { type ImageUse, imageUsesOf } from "../api/rules/images/pod-images.ts";
+import { imageUsesOf } from "../api/rules/images/pod-images.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
 import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { afterCopyAnnotation } from "../api/volume-names.ts";
-import { buildInSlice } from "../capabilities/images/board/choose-build.ts";
-import type { BoardRollouts, BoardRolloutsOptions } from "../capabilities/rollouts/board/board-rollouts.ts";
-import { isStandIn } from "../capabilities/rollouts/board/stand-in-uid.ts";
-import { trialAnnotation } from "../capabilities/rollouts/contract/trial.ts";
 import type { ClaimHolds, HeldData } from "../capabilities/volumes/board/claim-holds.ts";
 import { VolumeReclaimer } from "../capabilities/volumes/board/reclaim.ts";
 import { copyPlanOf } from "../capabilities/volumes/contract/copy-plan.ts";
@@ -21,13 +16,16 @@ import type { Latest } from "../lib/feed.ts";
 import { planResize, type Refusal } from "./admission/plan.ts";
 import { PodAdmission } from "./admission/pod-admission.ts";
 import type { AgentContext } from "./agent-context.ts";
+import type { BoardContext } from "./board-context.ts";
 import type { DesiredState } from "./desired-state.ts";
 import { EngineStop } from "./engine/engine-stop.ts";
+import type { AgentExtension, ExtensionHost, OpenExtension } from "./extension.ts";
 import type { NodeReporter } from "./node/node-reporter.ts";
 import type { Eviction } from "./pod/eviction.ts";
-import { namesOfBuild } from "./pod/image.ts";
 import { type ObservedPod, observePods } from "./pod/observed-pod.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
+import { firstAnswer } from "./pod/pod-hooks.ts";
+import { namesOfBuilds } from "./pod/pod-image.ts";
 import { PodWorker } from "./pod/pod-worker.ts";
 import type { PolicyPublisher } from "./policies/policy-publisher.ts";
 import type { BoardFacts } from "./ports/machine.ts";
@@ -46,8 +44,9 @@ const promotionTimeoutMs = 300_000;
 /** On pods of StatefulSets: the name that no other pod may have at the same time. */
 const exclusiveNameLabel = "statefulset.kubernetes.io/pod-name";
 
-export interface BoardAgentOptions
-  extends Pick<BoardRolloutsOptions, "sliceStore" | "keptRecords" | "localTime" | "health"> {
+export interface BoardAgentOptions {
+  readonly board: BoardContext;
+  readonly extensions: readonly OpenExtension[];
   readonly desired: Pick<DesiredState, "slice" | "isInStep">;
   readonly ownNode: Pick<NodeReporter, "reported">;
   readonly facts: BoardFacts;
@@ -62,8 +61,6 @@ export interface BoardAgentOptions
   readonly mirrors: MirrorPods;
   /** The uids of pods that had files on the board when the agent started. */
   readonly uidsWithFiles: readonly string[];
-  /** The board is a voter that knows no leader. Its link to itself then leads nowhere. */
-  readonly lacksLeader: () => boolean;
 }
 
 type SharedContext = Omit<
@@ -73,8 +70,7 @@ type SharedContext = Omit<
   | "services"
   | "leavesServices"
   | "waitsForOther"
-  | "problemAhead"
-  | "nextVersionAnswer"
+  | "hooks"
   | "isVolumeUsed"
   | "mayBeReplaced"
   | "isEngineStopping"
@@ -84,10 +80,6 @@ type SharedContext = Omit<
   | "onPodAddressed"
 >;
 
-function isInRollout({ metadata: { annotations = {} } }: Pod): boolean {
-  return nextVersionAnnotation in annotations || trialAnnotation in annotations;
-}
-
 export class BoardAgent {
   readonly #options: BoardAgentOptions;
   readonly #context: AgentContext;
@@ -95,8 +87,7 @@ export class BoardAgent {
   readonly #reclaimer: VolumeReclaimer;
   readonly #workers = new Map<string, PodWorker>();
   readonly #engineStop: EngineStop;
-  #rollouts: BoardRollouts | undefined;
-  #hasLoadedRollouts = false;
+  readonly #extensions: AgentExtension[] = [];
   #holds: Promise<ClaimHolds> | undefined;
   #view: SliceView;
   #adopted = false;
@@ -134,8 +125,7 @@ export class BoardAgent {
       services: () => options.services.services,
       leavesServices: (uid) => options.services.leavesServices(uid),
       waitsForOther: (uid) => this.#waitsForOther(uid),
-      problemAhead: (uid) => this.#rollouts?.goingBack.problemAhead(uid),
-      nextVersionAnswer: (uid) => this.#rollouts?.nextVersions.answerOf(uid),
+      hooks: this.#extensions,
       isVolumeUsed: (volume, exceptPod) => this.isVolumeUsed(volume, exceptPod),
       mayBeReplaced: (pod) => this.#mayBeReplaced(pod),
       isEngineStopping: () => this.#engineStop.isUnderWay,
@@ -147,30 +137,23 @@ export class BoardAgent {
     this.#admission = new PodAdmission(shared, options.facts, () => this.#ensureWorkers());
     this.#reclaimer = new VolumeReclaimer(this.#context);
     this.#view = this.#readSlice();
+    const host: ExtensionHost = {
+      board: options.board,
+      context: this.#context,
+      wake: (uid) => this.#workers.get(uid)?.wake(),
+      isOnBoard: (uid) => this.#isOnBoard(uid),
+      readSliceAgain: () => this.sliceChanged(),
+    };
+    this.#extensions.push(...options.extensions.map((open) => open(host)));
   }
 
-  /** Loads the code for rollouts if the board needs it. At the agent's start, this must come before the engine. */
-  async openRollouts(): Promise<void> {
-    const { desired, lacksLeader, keptRecords } = this.#options;
-    if (this.#hasLoadedRollouts || (keptRecords.length === 0 && !this.#view.pods.values().some(isInRollout))) return;
-    this.#hasLoadedRollouts = true;
-    const { openRollouts } = await import("../capabilities/rollouts/board/board-rollouts.ts");
-    if (this.#ended) return;
-    const wake = (uid: string) => this.#workers.get(uid)?.wake();
-    const readAgain = () => this.sliceChanged();
-    this.#rollouts = openRollouts(this.#context, {
-      ...this.#options,
-      onAnswer: wake,
-      onProblemAhead: wake,
-      onTime: readAgain,
-      onDecision: readAgain,
-      slice: () => desired.slice.value,
-      isLinked: () => desired.isInStep.value && !lacksLeader(),
-      isOnBoard: (uid) => this.#workers.get(uid)?.isGone === false,
-    });
-    this.sliceChanged();
-    if (this.#adopted) this.#rollouts.goingBack.begin();
-    for (const worker of this.#workers.values()) if (worker.pod && isInRollout(worker.pod)) worker.wake();
+  /** Call it before the engine is connected. */
+  async startExtensions(): Promise<void> {
+    for (const extension of this.#extensions) await extension.start?.();
+  }
+
+  async dropCaches(): Promise<void> {
+    for (const extension of this.#extensions) await extension.dropCache?.();
   }
 
   /** See `Agent.holdStill`. */
@@ -200,7 +183,7 @@ export class BoardAgent {
   #readSlice(): SliceView {
     const { desired, staticPods } = this.#options;
     const view = withStaticPods(desired.slice.value.view, staticPods.pods);
-    return this.#rollouts?.goingBack.withStandIns(this.#rollouts.nextVersions.withOverduePods(view)) ?? view;
+    return this.#extensions.reduce((adjusted, extension) => extension.adjustSlice?.(adjusted) ?? adjusted, view);
   }
 
   get #isSliceKnown(): boolean {
@@ -211,19 +194,14 @@ export class BoardAgent {
     return this.#view;
   }
 
-  /** The slice or the static pods were loaded or have changed, or what rollouts make of them. */
+  /** The slice or the static pods were loaded or have changed, or an extension adjusts them differently. */
   sliceChanged(): void {
     if (this.#ended) return;
     this.#view = this.#readSlice();
-    this.openRollouts().catch((err: unknown) => {
-      this.#hasLoadedRollouts = false;
-      this.#context.log.error("cannot load the code for rollouts", { err });
-    });
     this.#options.services.podsWanted(this.#view.pods);
     this.#options.policies.sliceChanged(this.#view);
+    for (const extension of this.#extensions) extension.sliceChanged?.(this.#view);
     if (!this.#adopted) return;
-    this.#rollouts?.nextVersions.update(this.#view);
-    this.#rollouts?.goingBack.wake();
     this.#ensureWorkers();
     for (const [uid, worker] of this.#workers) {
       if (worker.isGone && !this.#view.pods.has(uid)) this.#workers.delete(uid);
@@ -235,7 +213,6 @@ export class BoardAgent {
 
   /** `isInStep`: a voter has confirmed that the slice is current. */
   linkChanged(isInStep: boolean): void {
-    this.#rollouts?.goingBack.wake();
     if (!isInStep) return;
     this.#reclaimVolumes();
     this.#startWaitingPods(Number.POSITIVE_INFINITY);
@@ -278,10 +255,9 @@ export class BoardAgent {
     this.#found = observePods(containers);
     for (const pod of this.#found.values()) this.#context.addresses.note(pod);
     this.#options.policies.engineWasRead();
-    this.#rollouts?.nextVersions.update(this.#view);
     this.#ensureWorkers();
     this.#recoverHolds(containers);
-    this.#rollouts?.goingBack.begin();
+    for (const extension of this.#extensions) extension.engineReady?.(containers);
     this.#beginServices(containers.some(({ state }) => state === "running"));
     this.#engineStop.engineIsBack();
     this.#compareAll();
@@ -339,16 +315,12 @@ export class BoardAgent {
       .flatMap((pod) => imageUsesOf(pod).map(({ image }) => image));
   }
 
-  /** The names under which the engine may have the builds that these pods are to run, and what rollouts keep. */
+  /** The names under which the engine may have the builds that these pods are to run, and the images that extensions need. */
   get neededBuilds(): readonly string[] {
-    const ofUse = (pod: Pod, use: ImageUse) => {
-      const build = buildInSlice(pod, use, this.#view);
-      return build === undefined ? [] : namesOfBuild(use.image, build);
-    };
     return Array.from(this.#view.pods.values())
       .filter((pod) => !isPodFinished(pod))
-      .flatMap((pod) => imageUsesOf(pod).flatMap((use) => ofUse(pod, use)))
-      .concat(this.#rollouts?.nextVersions.neededImages ?? [], this.#rollouts?.goingBack.neededImages ?? []);
+      .flatMap((pod) => namesOfBuilds(pod, this.#context))
+      .concat(this.#extensions.flatMap((extension) => extension.neededImages?.() ?? []));
   }
 
   /** Retries the tokens that pods still need. */
@@ -368,11 +340,6 @@ export class BoardAgent {
     this.#workers.get(podUid)?.evict(eviction);
   }
 
-  /** Plans a pod again. */
-  wake(podUid: string): void {
-    this.#workers.get(podUid)?.wake();
-  }
-
   containerChanged(podUid: string, change: ContainerChange): void {
     this.#workers.get(podUid)?.containerChanged(change);
   }
@@ -386,8 +353,7 @@ export class BoardAgent {
   /** Ends all pods as if they were deleted, but keeps their containers: they start again with the board. */
   async shutDown(): Promise<void> {
     this.#ended = true;
-    this.#rollouts?.nextVersions.end();
-    await this.#rollouts?.goingBack.end();
+    await Promise.allSettled(this.#extensions.map((extension) => extension.stop?.()));
     await (await this.#holds)?.end();
     await Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.shutDown()));
   }
@@ -405,9 +371,8 @@ export class BoardAgent {
     this.#cancelConfirmation();
     this.#engineStop.cancel();
     this.#admission.end();
-    this.#rollouts?.nextVersions.end();
     await Promise.all([
-      this.#rollouts?.goingBack.end(),
+      ...this.#extensions.map((extension) => extension.stop?.()),
       this.#holds?.then((holds) => holds.end()),
       ...Array.from(this.#workers.values(), (worker) => worker.end()),
     ]);
@@ -418,8 +383,8 @@ export class BoardAgent {
   #ensureWorkers(): void {
     const isOnBoard = (uid: string) =>
       this.#workers.has(uid) || this.#found.has(uid) || this.#uidsWithFiles.includes(uid);
-    // A stand-in has fitted before, and leaves its ports and its memory to the next pod.
-    const ofFleet = new Map(Array.from(this.#view.pods).filter(([uid]) => !isStandIn(uid)));
+    const isAdded = (uid: string) => this.#extensions.some((extension) => extension.hasAdded?.(uid));
+    const ofFleet = new Map(Array.from(this.#view.pods).filter(([uid]) => !isAdded(uid)));
     this.#admission.consider(ofFleet, this.#ownNode(), isOnBoard);
     // Without a slice it is unknown which pods may be removed.
     if (this.#isSliceKnown) {
@@ -435,7 +400,8 @@ export class BoardAgent {
 
   #ensureWorker(uid: string, observed?: ObservedPod): void {
     if (this.#workers.has(uid)) return;
-    const worker = new PodWorker(uid, this.#rollouts?.goingBack.contextFor(uid) ?? this.#context, observed);
+    const context = firstAnswer(this.#extensions, (extension) => extension.contextFor?.(uid));
+    const worker = new PodWorker(uid, context ?? this.#context, observed);
     this.#workers.set(uid, worker);
     worker.sliceChanged();
   }
@@ -454,20 +420,23 @@ export class BoardAgent {
     });
   }
 
-  /** A stand-in starts after the pods of its DaemonSet have ended, and the next of them after the stand-in. */
+  #isOnBoard(uid: string): boolean {
+    return this.#workers.get(uid)?.isGone === false;
+  }
+
   #waitsForOther(uid: string): boolean {
     const own = this.#workers.get(uid);
     return this.#workers.values().some((other) => {
       if (own === undefined || other === own || other.isGone || other.namespace !== own.namespace) return false;
       if (other.isEnding && other.name === own.name) return true;
-      return (isStandIn(uid) ? other.isEnding : isStandIn(other.uid)) && other.workload === own.workload;
+      return this.#extensions.some((extension) => extension.mustWait?.(own, other));
     });
   }
 
   #onPodSeen(uid: string, status: PodStatus | undefined): void {
     this.#options.services.podSeen(uid, status);
     const pod = this.#view.pods.get(uid);
-    if (pod !== undefined) this.#rollouts?.goingBack.podSeen(pod, status);
+    if (pod !== undefined) for (const extension of this.#extensions) extension.podSeen?.(pod, status);
   }
 
   #resizeRefusal(pod: Pod): Refusal | undefined {
@@ -479,7 +448,7 @@ export class BoardAgent {
   }
 
   #compareMirrors(): void {
-    this.#options.mirrors.compare(this.#view.mirrorPods, (uid) => this.#workers.get(uid)?.isGone === false);
+    this.#options.mirrors.compare(this.#view.mirrorPods, (uid) => this.#isOnBoard(uid));
   }
 
   #onPodGone(uid: string): void {
@@ -487,8 +456,7 @@ export class BoardAgent {
     this.#options.policies.podGone(uid);
     if (!this.#view.pods.has(uid)) this.#workers.delete(uid);
     this.#reclaimer.podGone(uid);
-    this.#context.devices.forget(uid);
-    this.#rollouts?.goingBack.podGone(uid);
+    for (const extension of this.#extensions) extension.podGone?.(uid);
     for (const worker of this.#workers.values())
       if (worker.isWaitingForName || worker.isWaitingForResources) worker.wake();
     this.#compareMirrors();

@@ -1,26 +1,19 @@
 /** The part of a board that runs its pods, with the parts that only it needs: the engine, the disks and the pods' links. */
 
 import { join } from "node:path";
-import { PodDevices } from "../capabilities/devices/board/pod-devices.ts";
-import type { DeviceFiles } from "../capabilities/devices/board/ports.ts";
-import { Downloads, type DownloadsOptions } from "../capabilities/images/board/downloads.ts";
-import type { FetchImage } from "../capabilities/images/board/ports.ts";
-import type { LocalTime } from "../capabilities/rollouts/board/next-versions.ts";
-import { timeZoneAnnotation } from "../capabilities/rollouts/contract/next-version.ts";
 import type { HeldData } from "../capabilities/volumes/board/claim-holds.ts";
 import { PausedContainers } from "../capabilities/volumes/board/paused-containers.ts";
 import type { VolumeDirectories } from "../capabilities/volumes/board/volume-directories.ts";
 import type { Latest } from "../lib/feed.ts";
 import { type Part, runPart } from "../lib/parts/part-loop.ts";
 import { Semaphore } from "../lib/semaphore.ts";
-import { imageAnswerSchema } from "../protocol/board-link.ts";
 import { BoardAgent } from "./board-agent.ts";
 import type { BoardContext } from "./board-context.ts";
 import { ImageHistory } from "./disk/image-history.ts";
 import { diskLimitsPart } from "./disk/keep-disk-limits.ts";
 import { type DiskSpaceOptions, diskSpacePart, makeSpace } from "./disk/watch-disk-space.ts";
 import { EnginePart } from "./engine/engine-part.ts";
-import { VoterQuestions } from "./link/voter-questions.ts";
+import type { OpenExtension } from "./extension.ts";
 import { ImageList, type NodeImages } from "./node/image-list.ts";
 import { AddressBook } from "./pod/address-book.ts";
 import type { Eviction } from "./pod/eviction.ts";
@@ -46,8 +39,6 @@ import { TokenRequester } from "./tokens/token-requester.ts";
  * once stall a board of 512 MB, and more than eight make no engine faster.
  */
 const startsAtOnce = (memoryBytes: number) => Math.min(8, Math.max(2, Math.round(memoryBytes / 256 / 1024 ** 2)));
-/** Longer than a voter waits for a registry. */
-const pinMsMax = 10_000;
 
 export interface AgentOptions {
   /** `/var/lib/bramble` */
@@ -60,8 +51,6 @@ export interface AgentOptions {
   readonly cloneRepository: CloneRepository | undefined;
   /** Without it, neither the board's volumes nor the files of images can be copied. */
   readonly archiver: Archiver | undefined;
-  /** Called when the board first needs them. */
-  readonly deviceFiles: () => Promise<DeviceFiles>;
   /** Without them, the board offers no logs, commands or forwarded ports. */
   readonly streams: StreamPorts | undefined;
   readonly manifests: readonly ManifestSource[];
@@ -73,19 +62,12 @@ export interface AgentOptions {
   readonly directoryUse: (directory: string) => Promise<DiskUse>;
   /** Removes the logs of deleted pods, when the disk is full. */
   readonly dropKeptLogs?: () => Promise<void>;
-  /** Without it, the engine pulls. */
-  readonly fetchImage: FetchImage | undefined;
-  /** Removes the blobs that the board has only for other boards' sake, when the disk fills up. */
-  readonly dropCachedBlobs?: () => Promise<void>;
-  readonly downloadTelemetry?: DownloadsOptions["telemetry"];
   /** At which pods find the API; undefined for that of `defaultServiceRange`. */
   readonly apiAddress: string | undefined;
   readonly nameResolution: Latest<NameResolution>;
   /** Nodes that this board cannot reach. Services do not use their endpoints while there are others. */
   readonly unreachable: Latest<ReadonlySet<string>>;
-  readonly localTime: LocalTime;
-  /** See `BoardAgentOptions`. */
-  readonly lacksLeader: () => boolean;
+  readonly extensions: readonly OpenExtension[];
 }
 
 /** Disposing of it leaves the pods running, and resolves when no step is in progress any more. */
@@ -113,7 +95,7 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
   const { signal } = stopping;
   const built = await buildAgent(context, options, signal);
   const { agent, staticPods, images, disk, paused } = built;
-  await agent.openRollouts();
+  await agent.startExtensions();
   subscribe(context, options, agent);
   const closeStreams = options.streams && openStreams({ ...context, ...options, ...options.streams, paused }, agent);
   const engine = startEngine(context, options, built);
@@ -134,7 +116,7 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
       engine.stop();
       closeStreams?.();
       images.end();
-      await Promise.all([agent.end(), built.devices.stop(), ...running]);
+      await Promise.all([agent.end(), ...running]);
     },
   };
 }
@@ -142,7 +124,6 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
 interface BuiltAgent {
   readonly agent: BoardAgent;
   readonly staticPods: StaticPods;
-  readonly devices: PodDevices;
   readonly paused: PausedContainers;
   readonly images: ImageList;
   readonly disk: DiskSpaceOptions;
@@ -164,7 +145,6 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
   const uidsWithFiles = await podsWithFiles(podsDirectory);
   const mirrors = new MirrorPods({ clock, report: reporter.report, staticPods: () => staticPods.pods });
   const addresses = new AddressBook();
-  const devices = new PodDevices({ ...all, podsDirectory, wake: (uid) => agent.wake(uid) });
   const paused = new PausedContainers();
   const agent: BoardAgent = new BoardAgent(
     {
@@ -174,7 +154,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
       staticPods,
       mirrors,
       uidsWithFiles,
-      keptRecords: await context.sliceStore.loadKept(),
+      board: context,
     },
     {
       ...all,
@@ -183,25 +163,17 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
       imageHistory,
       arch: facts.arch,
       events: reporter.events,
-      devices,
       paused,
       seccompDirectory: join(options.dataDir, "seccomp"),
       starts: new Semaphore(startsAtOnce(facts.memoryBytes)),
       makeSpace: async (bytes) => void (await makeSpace(disk, signal, { bytes })),
-      imageQuestions: new VoterQuestions({
-        ...context,
-        kind: "image",
-        answerSchema: imageAnswerSchema,
-        answerMsMax: pinMsMax,
-      }),
-      downloads: new Downloads({ clock, events: reporter.events, telemetry: options.downloadTelemetry }),
       onImagePulled: () => images.changed(),
       tokens: new PodTokens({ questions: new TokenRequester(link, clock, random), clock, log }),
       report: (item) => mirrors.report(item),
     },
   );
   const { images, disk } = openImages(context, options, agent, imageHistory);
-  return { agent, staticPods, devices, paused, images, disk };
+  return { agent, staticPods, paused, images, disk };
 }
 
 /** The list of images on the Node, and when unused ones are removed. */
@@ -216,6 +188,7 @@ function openImages(context: BoardContext, options: AgentOptions, agent: BoardAg
     ...options,
     history,
     trash: options.directories.trash,
+    dropCachedBlobs: () => agent.dropCaches(),
     neededImages: () => agent.neededImages?.concat(agent.neededBuilds),
     hasEnded: (uid) => agent.hasEnded(uid),
     marks: { percentMin: 100 - highPercent, percentEnough: 100 - lowPercent },
@@ -246,7 +219,6 @@ function openPublishers({ node, desired }: BoardContext, { unreachable }: AgentO
 }
 
 function subscribe({ desired, reporter, isConnected }: BoardContext, options: AgentOptions, agent: BoardAgent): void {
-  desired.slice.follow(() => reporter.node.annotate({ [timeZoneAnnotation]: options.localTime.zoneName() }));
   desired.slice.follow(() => agent.sliceChanged());
   desired.isInStep.subscribe((isInStep) => agent.linkChanged(isInStep));
   isConnected.subscribe((connected) => connected && agent.voterIsBack());

@@ -12,9 +12,9 @@ const latePackages =
   /^node_modules\/(@marcbachmann\/cel-js|@peculiar\/x509|aedes|jose|re2js|reflect-metadata|tar-stream|yaml)\//;
 /** Loaded when the board has an image to fetch or to serve. */
 const imageWork =
-  /^src\/(capabilities\/images\/(board\/(?!ports|choose-build|downloads)|linux\/(?!images-part|engines\/))|platform\/http\/)/;
+  /^src\/(capabilities\/images\/(board\/(?!ports|choose-build|downloads|agent-extension)|linux\/(?!images-part|engines\/))|platform\/http\/)/;
 /** Loaded when the board has a Device, or is asked for its devices. */
-const deviceWork = /^src\/capabilities\/devices\/(board\/(?!pod-devices|verdicts)|linux\/)/;
+const deviceWork = /^src\/capabilities\/devices\/(board|linux)\/(?!agent-extension|devices-part)/;
 /** Loaded when the board has a part in a volume's copies, or holds a claim still. */
 const copyWork = /^src\/capabilities\/volumes\/(board\/(transfer\/|copies\/(?!plan)|claim-holds)|linux\/copier\/)/;
 /** Loaded when the board has keys for releases, or is to reboot. */

@@ -16,6 +16,7 @@ import { podResource } from "../../src/api/kinds/pod.ts";
 import type { ApiObject } from "../../src/api/meta/object-meta.ts";
 import { claimsOfPod } from "../../src/api/pod-claims.ts";
 import type { Resource } from "../../src/api/resource.ts";
+import { loadedImage } from "../../src/capabilities/images/board/choose-build.ts";
 import { BlobStore } from "../../src/capabilities/images/board/store/blob-store.ts";
 import { Catalogue } from "../../src/capabilities/images/board/store/catalogue.ts";
 import { SimulatedAuthority } from "../../src/capabilities/ingress/leader/certificates/testing/simulated-authority.ts";
@@ -86,7 +87,7 @@ it("the copy is complete, and its board knows that it keeps it", async () => {
 
 it("both boards have every blob of the loaded image", async () => {
   for (const dataDir of [b1, b2]) {
-    const [build] = (await sliceOn(dataDir)).loadedImages.get("docker.io/library/idle:1")?.builds ?? [];
+    const [build] = loadedImage(await sliceOn(dataDir), "docker.io/library/idle:1")?.builds ?? [];
     const store = new BlobStore(join(dataDir, "image-blobs/blobs"));
     const catalogue = new Catalogue(join(dataDir, "image-blobs/catalogue.json"));
     await catalogue.load(log);

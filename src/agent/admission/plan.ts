@@ -5,6 +5,7 @@
  * scheduler.
  */
 
+import { isBoardResource } from "../../api/board-resources.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { containersOf } from "../../api/kinds/pod-state.ts";
@@ -13,7 +14,6 @@ import { parseTime } from "../../api/meta/time.ts";
 import { hasHostPortConflict } from "../../api/rules/scheduling/host-port-conflict.ts";
 import { matchesNodeSelectorAndAffinity } from "../../api/rules/scheduling/node-affinity.ts";
 import { type Shortage, shortages } from "../../api/rules/scheduling/shortages.ts";
-import { isDeviceResource } from "../../capabilities/devices/contract/pod-devices.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { appArmorOf } from "../pod/container-security.ts";
 import type { BoardFacts } from "../ports/machine.ts";
@@ -66,9 +66,9 @@ function refusalOf(pod: Pod, node: Node, others: readonly Pod[], { hasAppArmor }
       reason: "AppArmor",
       message: `Cannot enforce AppArmor: AppArmor is not enabled on the host, and a container needs the profile ${profile}`,
     };
-  // A pod waits for its Devices: its successor would only be refused again.
+  // A pod waits for the board's own resources: its successor would only be refused again.
   const shortage = shortages(pod, node, others).find(
-    ({ name }) => !isUnknownDevice(name, node) && !isDeviceResource(name),
+    ({ name }) => !isUnknownDevice(name, node) && !isBoardResource(name),
   );
   if (shortage !== undefined) return { reason: `OutOf${shortage.name}`, message: shortageText(shortage) };
   if (!matchesNodeSelectorAndAffinity(pod.spec, node))
@@ -83,7 +83,7 @@ function refusalOf(pod: Pod, node: Node, others: readonly Pod[], { hasAppArmor }
  * (`Deferred`).
  */
 export function planResize(node: Node, others: readonly Pod[], pod: Pod): Refusal | undefined {
-  const shortage = shortages(pod, node, others).find(({ name }) => !isDeviceResource(name));
+  const shortage = shortages(pod, node, others).find(({ name }) => !isBoardResource(name));
   if (shortage === undefined) return undefined;
   const isHopeless = shortages(pod, node, []).length > 0;
   return { reason: isHopeless ? "Infeasible" : "Deferred", message: shortageText(shortage) };

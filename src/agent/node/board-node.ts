@@ -25,8 +25,8 @@ export interface BoardState {
   /** Undefined while the engine has not listed them. */
   readonly images: NodeStatus["images"];
   readonly annotations: Readonly<Record<string, string>>;
-  /** The Devices that the board offers, as resources. */
-  readonly devices?: Readonly<Record<string, string>>;
+  /** Amounts of extended resources; see `isBoardResource`. */
+  readonly resources?: Readonly<Record<string, string>>;
 }
 
 export interface BoardNode {
@@ -48,7 +48,7 @@ export function boardNode(state: BoardState, previous: readonly NodeCondition[],
     memory: `${Math.floor(facts.memoryBytes / 1024)}Ki`,
     "ephemeral-storage": `${Math.floor(facts.storageBytes / 1024)}Ki`,
     pods: `${podCidr === undefined ? podsMax : Math.min(podsMax, addressCount(podCidr))}`,
-    ...state.devices,
+    ...state.resources,
   };
   const allocatable = allocatableBytes(facts, state.upkeep);
   return {

@@ -1,10 +1,10 @@
 /** Reports the board's Node whenever it has changed. */
 
+import { isBoardResource } from "../../api/board-resources.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { NodeCondition } from "../../api/kinds/node-status.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import { healthAnnotation, healthText } from "../../api/rules/board-health.ts";
-import { deviceAmounts } from "../../capabilities/devices/contract/pod-devices.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { FaultCondition } from "../../lib/parts/fault.ts";
 import type { HealthTable } from "../../lib/parts/health-table.ts";
@@ -29,7 +29,7 @@ export class NodeReporter {
   #annotations: Readonly<Record<string, string>> = {};
   #engine: string | undefined;
   #images: NodeImages | undefined;
-  #devices: BoardState["devices"];
+  #resources: BoardState["resources"];
 
   constructor(options: NodeReporterOptions) {
     this.#options = options;
@@ -69,9 +69,10 @@ export class NodeReporter {
     this.update();
   }
 
-  setDevices(devices: NonNullable<BoardState["devices"]>): void {
-    if (sameJson(devices, this.#devices)) return;
-    this.#devices = devices;
+  /** Until the first call, the Node keeps the amounts that an earlier process has reported. */
+  setResources(resources: NonNullable<BoardState["resources"]>): void {
+    if (sameJson(resources, this.#resources)) return;
+    this.#resources = resources;
     this.update();
   }
 
@@ -97,7 +98,9 @@ export class NodeReporter {
       engine: this.#engine ?? status?.nodeInfo.containerRuntimeVersion,
       health: rows,
       images: this.#images ?? status?.images,
-      devices: this.#devices ?? deviceAmounts(status?.capacity),
+      resources:
+        this.#resources ??
+        Object.fromEntries(Object.entries(status?.capacity ?? {}).filter(([name]) => isBoardResource(name))),
     };
     const next = boardNode(state, this.#conditions, clock.nowMs());
     if (sameJson(next, this.#reported)) return;

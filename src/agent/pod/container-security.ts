@@ -4,14 +4,15 @@ import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { dottedSysctl } from "../../api/kinds/pod-sysctls.ts";
 import { appArmorAnnotation } from "../../api/kinds/security-context.ts";
-import { userAnnotation } from "../../capabilities/compose/contract/annotations.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { RuntimeContainerSpec } from "../ports/runtime.ts";
 import { configError } from "./step-error.ts";
 
-/** Throws `StepError` if the container would run as root although `runAsNonRoot` forbids it. */
-export function userOf(pod: Pod, container: Container, ofImage: string): string | undefined {
-  const named = ownValue(pod.metadata.annotations, userAnnotation(container.name));
+/**
+ * `named` replaces the `USER` of the image. Throws `StepError` if the container would run as root although `runAsNonRoot`
+ * forbids it.
+ */
+export function userOf(pod: Pod, container: Container, ofImage: string, named?: string): string | undefined {
   const imageUser = named ?? ofImage;
   const own = container.securityContext;
   const ofPod = pod.spec.securityContext;

@@ -105,24 +105,21 @@ export interface ContainerContext {
   readonly group?: string | undefined;
   readonly bootId: string;
   readonly logFileBytesMax?: number | undefined;
+  readonly additions?: readonly ContainerAdditions[];
+}
+
+/** An extension's additions to a container. */
+export interface ContainerAdditions {
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly devices?: readonly RuntimeDevice[];
+  readonly groups?: readonly string[];
+  /** Replaces the `USER` of the image. */
+  readonly user?: string | undefined;
 }
 
 /** Converts one of the pod's own containers. Throws `StepError` if the security context cannot be applied. */
-export function containerSpec(
-  pod: Pod,
-  start: ContainerStart,
-  {
-    variables,
-    mounts,
-    devices,
-    image,
-    seccompProfile,
-    boardMemoryBytes,
-    group,
-    bootId,
-    logFileBytesMax,
-  }: ContainerContext,
-): RuntimeContainerSpec {
+export function containerSpec(pod: Pod, start: ContainerStart, context: ContainerContext): RuntimeContainerSpec {
+  const { variables, mounts, image, group, bootId, logFileBytesMax, additions = [] } = context;
   const { container, role, sandbox, attempt, backoffLevel, boardRestarts, targetId } = start;
   const { hostNetwork, hostIPC, hostPID, shareProcessNamespace } = pod.spec;
   const runtime = ownValue(pod.metadata.annotations, runtimeHandlerAnnotation);
@@ -132,6 +129,8 @@ export function containerSpec(
   const ownProcesses = targetId === undefined ? "own" : { sandbox: targetId };
   const args = container.args?.map((argument) => expand(argument, variables));
   const command = container.command?.map((argument) => expand(argument, variables));
+  const devices = [...context.devices, ...additions.flatMap((added) => added.devices ?? [])];
+  const security = containerSecurity(pod, container, context.seccompProfile);
   return {
     name: engineName(pod, container.name, attempt),
     image: image.name,
@@ -147,12 +146,13 @@ export function containerSpec(
       [label.limits]: limitsText(pod, container),
       ...(boardRestarts > 0 && { [label.boardRestarts]: `${boardRestarts}` }),
       ...(group !== undefined && { [label.group]: group }),
+      ...Object.fromEntries(additions.flatMap(({ labels = {} }) => Object.entries(labels))),
     },
     command: command?.length === 0 ? undefined : command,
     args: args?.length === 0 ? undefined : args,
     env: Array.from(variables, ([name, value]) => `${name}=${value}`),
     workingDir: container.workingDir,
-    user: userOf(pod, container, image.user),
+    user: userOf(pod, container, image.user, additions.find(({ user }) => user !== undefined)?.user),
     hostname: undefined,
     stdin: container.stdin === true,
     stdinOnce: container.stdinOnce === true,
@@ -165,11 +165,11 @@ export function containerSpec(
     ...(logFileBytesMax !== undefined && { logFileBytesMax }),
     stopSeconds: pod.spec.terminationGracePeriodSeconds,
     ...(container.lifecycle?.stopSignal !== undefined && { stopSignal: container.lifecycle.stopSignal }),
-    resources: containerLimits(pod, container, boardMemoryBytes),
+    resources: containerLimits(pod, container, context.boardMemoryBytes),
     ...(runtime !== undefined && { runtime }),
     ...(group !== undefined && { group }),
     ...(shim !== undefined && { shim }),
-    security: containerSecurity(pod, container, seccompProfile),
+    security: { ...security, groups: [...security.groups, ...additions.flatMap(({ groups = [] }) => groups)] },
   };
 }
 

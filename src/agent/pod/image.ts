@@ -23,7 +23,20 @@ export interface LocalImage extends FoundImage {
   readonly message: string;
 }
 
-/** Additional options of a pull. */
+export interface ImageOccasion {
+  /** The container has run in this pod before. */
+  readonly isRestart: boolean;
+  /** Called whenever new bytes have arrived. */
+  readonly onBytes?: () => void;
+  /** The pod has not begun, and its images are fetched ahead. */
+  readonly ahead?: {
+    /** Of a pod that is only announced. */
+    readonly nextVersion: string | undefined;
+    /** May throw to prevent the pull. */
+    beforePull(): void;
+  };
+}
+
 export interface PullOptions {
   readonly signal: AbortSignal;
   /** Called only if the image is pulled. */
@@ -35,7 +48,7 @@ export interface PullOptions {
   /** The container has run in this pod before. */
   readonly isRestart?: boolean;
   /** The build that the fleet wants, if any. `named` is what the engine has under the image's name. */
-  readonly chooseBuild?: (named: EngineImage | undefined) => Promise<ImageBuild | undefined>;
+  readonly chooseBuild?: ((named: EngineImage | undefined) => Promise<ImageBuild | undefined>) | undefined;
   /** The agent's own pull. Without it, and where it gets no further, the engine pulls. */
   readonly fetch?: ((build: ImageBuild | undefined) => Promise<FetchedImage>) | undefined;
   /** The pod is only announced. Called before a pull, which it prevents by throwing. */

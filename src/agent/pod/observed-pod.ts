@@ -26,8 +26,6 @@ export const label = {
   group: "bramble.io/group",
   /** On a sandbox: the shim that it shares with its containers. */
   shim: "bramble.io/shim",
-  /** The files that it got for its Devices, as JSON. */
-  devices: "bramble.io/devices",
 } as const;
 
 /** The value of `label.workload`. */

@@ -6,8 +6,8 @@
 import type { Container, EphemeralContainer } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isSidecar } from "../../api/kinds/pod-state.ts";
-import type { DeviceStopReason, DeviceVerdicts } from "../../capabilities/devices/board/verdicts.ts";
 import { boardRestartsAfter } from "./board-restart.ts";
+import type { Problem } from "./container-status.ts";
 import type { Eviction } from "./eviction.ts";
 import type { ContainerRole, ObservedPod, PodContainer } from "./observed-pod.ts";
 import { latest } from "./observed-pod.ts";
@@ -42,13 +42,24 @@ export interface PodMemory {
   readonly resizes: ReadonlyMap<string, "inPlace" | "restart">;
   /** When a failed step may be repeated, by container name; the empty name stands for the pod. */
   readonly retryAtMs: ReadonlyMap<string, number>;
-  /** Whether the pod waits for another: one of its name that still ends, or one of its DaemonSet (`rollout/`). */
+  /** Whether the pod waits for another: one of its name that still ends, or one that an extension names. */
   readonly nameTaken: boolean;
   /** Another board may run a pod of this name by now: one that runs here goes on, but none is started. */
   readonly mayBeReplaced: boolean;
   readonly filesGone: boolean;
-  readonly devices?: DeviceVerdicts;
+  readonly verdicts?: ContainerVerdicts;
 }
+
+/** An extension's decision about a container. */
+export type ContainerVerdict =
+  | { readonly type: "wait"; readonly problem: Problem }
+  /** The next start skips the back-off. */
+  | { readonly type: "startAtOnce" }
+  /** `message` is the text of the event. */
+  | { readonly type: "stop"; readonly message: string; readonly graceSeconds: number };
+
+/** By container name. */
+export type ContainerVerdicts = ReadonlyMap<string, ContainerVerdict>;
 
 export type PodStep =
   | { readonly type: "prepareFiles" }
@@ -70,7 +81,7 @@ export type PodStep =
       readonly type: "stop";
       readonly containers: readonly PodContainer[];
       readonly graceSeconds: number;
-      readonly why: StopReason;
+      readonly why: StopReason | { readonly message: string };
     }
   | { readonly type: "resize"; readonly target: PodContainer; readonly container: Container }
   | { readonly type: "remove"; readonly containers: readonly PodContainer[] }
@@ -83,7 +94,6 @@ export type StopReason =
   | "unhealthy"
   | "imageChanged"
   | "resized"
-  | DeviceStopReason
   | "sandboxLost"
   | "boardStops"
   | "engineStops"
@@ -249,10 +259,16 @@ function planContainer(
 ): PodPlan {
   const { observed, memory, nowMs, bootId } = view;
   const newest = latest(observed, role, container.name);
-  const verdict = memory.devices?.get(container.name);
+  const verdict = memory.verdicts?.get(container.name);
   if (verdict?.type === "wait") return settled;
   if (newest?.state === "running") {
-    if (verdict?.type === "stop") return { ...verdict, containers: [newest] };
+    if (verdict?.type === "stop")
+      return {
+        type: "stop",
+        containers: [newest],
+        graceSeconds: verdict.graceSeconds,
+        why: { message: verdict.message },
+      };
     const graceSeconds = pod.spec.terminationGracePeriodSeconds;
     if (memory.unhealthy.has(newest.id)) {
       const isStarting = memory.starting.has(newest.id);

@@ -3,31 +3,13 @@ import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Secret } from "../../api/kinds/secret.ts";
 import type { ImageBuild } from "../../api/rules/images/image-build.ts";
-import { fullImageName } from "../../api/rules/images/image-name.ts";
-import type { ImageUse } from "../../api/rules/images/pod-images.ts";
-import { asksVoter, buildInSlice } from "../../capabilities/images/board/choose-build.ts";
-import type { ImageRequest } from "../../capabilities/images/board/ports.ts";
-import { takesAnyArchitecture } from "../../capabilities/images/contract/architectures.ts";
+import { type ImageUse, imageUsesOf } from "../../api/rules/images/pod-images.ts";
 import type { AgentContext } from "../agent-context.ts";
-import type { EngineImage } from "../ports/runtime.ts";
 import type { ImageSource } from "../volumes/image-volume.ts";
 import { imageHolderSpec } from "./container-spec.ts";
-import { ensureImage, findBuild, type LocalImage } from "./image.ts";
+import { ensureImage, type ImageOccasion, type LocalImage, namesOfBuild } from "./image.ts";
+import { firstAnswer } from "./pod-hooks.ts";
 import { pullCredentials } from "./pull-credentials.ts";
-
-export interface ImageOccasion {
-  /** The container has run in this pod before. */
-  readonly isRestart: boolean;
-  /** Called whenever new bytes have arrived. */
-  readonly onBytes?: () => void;
-  /** The pod has not begun, and its images are fetched ahead. */
-  readonly ahead?: {
-    /** Of a pod that is only announced. */
-    readonly nextVersion: string | undefined;
-    /** May throw to prevent the pull. */
-    beforePull(): void;
-  };
-}
 
 /** Throws `StepError` as `ensureImage` does. */
 export async function ensurePodImage(
@@ -37,7 +19,7 @@ export async function ensurePodImage(
   context: AgentContext,
   signal: AbortSignal,
 ): Promise<LocalImage> {
-  const { runtime, arch, makeSpace, fetchImage, log } = context;
+  const { runtime, arch, makeSpace, log } = context;
   const { image: reference = "", imagePullPolicy: policy = "IfNotPresent" } = container;
   const { isRestart, ahead } = occasion;
   const kept = context.keptImage?.(reference);
@@ -49,34 +31,18 @@ export async function ensurePodImage(
     secrets ??= pullSecretsOf(pod, context);
     return pullCredentials(name, secrets);
   };
-  using download = context.downloads.begin(pod, container.name, reference);
-  let firstBytes: number | undefined;
-  const requestFor = (build: ImageBuild | undefined): ImageRequest => ({
-    reference,
-    build,
-    credentials,
-    makeSpace,
-    onProgress(progress) {
-      download.progress(progress);
-      // The first report counts what earlier attempts have left.
-      firstBytes ??= progress.bytes;
-      if (progress.bytes > firstBytes) occasion.onBytes?.();
-    },
-    takesAnyArchitecture: takesAnyArchitecture(pod),
-    holders() {
-      const builds = context.slice().loadedImages.get(fullImageName(reference))?.builds ?? [];
-      return builds.find(({ digest }) => digest === build?.digest)?.holders ?? [];
-    },
-  });
+  const use = { image: reference, policy };
+  const request = { ...occasion, pod, containerName: container.name, use, credentials, signal };
+  using pull = firstAnswer(context.hooks, (hooks) => hooks.beginPull?.(request));
   const local = await ensureImage(container, runtime, {
     signal,
     credentials,
     arch,
     isRestart,
     makeSpace: () => makeSpace(0),
-    chooseBuild: (named) => chooseBuild(pod, { image: reference, policy }, { named, ...occasion }, context),
+    chooseBuild: pull?.chooseBuild,
     beforePullAhead: ahead?.beforePull,
-    fetch: fetchImage && ((build) => fetchImage(requestFor(build), signal)),
+    fetch: pull?.fetch,
     onFallback: (why) => log.debug("the engine pulls this image", { image: reference, why }),
   });
   await context.imageHistory.noteUse(local.id, local.isPulled === true);
@@ -84,24 +50,17 @@ export async function ensurePodImage(
   return local;
 }
 
-async function chooseBuild(
-  pod: Pod,
-  use: ImageUse,
-  { named, isRestart, ahead }: ImageOccasion & { readonly named: EngineImage | undefined },
-  { slice, runtime, imageHistory, imageQuestions }: AgentContext,
-): Promise<ImageBuild | undefined> {
-  const known = buildInSlice(pod, use, slice());
-  const isPulled = named !== undefined && (named.isFromRegistry === true || imageHistory.isPulled(named.id));
-  // A person has put this one into the engine, to be used.
-  if (named !== undefined && !isPulled && use.policy !== "Always" && known?.origin !== "loaded") return undefined;
-  const hasBuild = known !== undefined && (await findBuild(use.image, known, runtime)) !== undefined;
-  if (!asksVoter(pod, use, slice(), { named: named && (isPulled ? "pulled" : "other"), hasBuild, isRestart }))
-    return known;
-  const { namespace = "", name, uid = "" } = pod.metadata;
-  const announced = ahead?.nextVersion !== undefined && { nextVersion: ahead.nextVersion };
-  // Without an answer, the board goes by its slice or asks the registry itself.
-  const answer = await imageQuestions.ask({ namespace, name, uid, ...use, ...announced }).catch(() => undefined);
-  return answer?.build ?? buildInSlice(pod, use, slice());
+/** The build that the slice assigns to the pod, if any. */
+export function buildOf(pod: Pod, use: ImageUse, context: AgentContext): ImageBuild | undefined {
+  return firstAnswer(context.hooks, (hooks) => hooks.buildOf?.(pod, use, context.slice()));
+}
+
+/** The names under which the engine may have the builds that the pod is to run. */
+export function namesOfBuilds(pod: Pod, context: AgentContext): readonly string[] {
+  return imageUsesOf(pod).flatMap((use) => {
+    const build = buildOf(pod, use, context);
+    return build === undefined ? [] : namesOfBuild(use.image, build);
+  });
 }
 
 /**

@@ -4,19 +4,16 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { boardRestarted, endedByBoard } from "../../api/kinds/pod-disruption.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import { type PodCondition, type PodStatus, resizeConditions } from "../../api/kinds/pod-status.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { type ImageVolume, imageVolumesKeptCondition } from "../../capabilities/compose/contract/image-volumes.ts";
-import { nextVersionCondition } from "../../capabilities/rollouts/contract/next-version.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { ContainerFacts } from "./container-status.ts";
 import type { Eviction } from "./eviction.ts";
 import type { ObservedPod } from "./observed-pod.ts";
+import type { AddedCondition } from "./pod-hooks.ts";
 import { podStatus } from "./status.ts";
 
 interface Found extends Omit<ContainerFacts, "nowMs"> {
   readonly eviction?: Eviction | undefined;
-  readonly unkeptVolumes?: readonly ImageVolume[];
   /** A container is about to be stopped, so the status will change soon. */
   readonly isStopping: boolean;
 }
@@ -51,7 +48,8 @@ export class PodReporter {
   report(pod: Pod, { isStopping, ...found }: Found): PodStatus {
     const before = this.#last ?? pod.status;
     if (isSettled(before, found.observed)) return before;
-    const { board, clock, report } = this.#context;
+    const { board, clock, report, hooks } = this.#context;
+    const added = hooks.flatMap(({ condition }) => condition ?? []);
     const { hostAddress, bootId } = board();
     const { sandboxes } = found.observed;
     const live = sandboxes.find(({ state }) => state === "running");
@@ -59,12 +57,13 @@ export class PodReporter {
       ...found,
       hostAddress,
       bootId,
-      nextVersion: this.#context.nextVersionAnswer(pod.metadata.uid ?? ""),
+      addedConditions: added.flatMap((condition) => condition.of(pod) ?? []),
+      passingTypes: added.filter(({ isLasting }) => !isLasting).map(({ type }) => type),
       podAddress: pod.spec.hostNetwork === true ? hostAddress : live?.address,
       firstSeenMs: Math.min(this.#firstSeenMs, ...sandboxes.map(({ createdAtMs }) => createdAtMs)),
       nowMs: clock.nowMs(),
     };
-    const previous = withForeignConditions(before, pod.status);
+    const previous = withForeignConditions(before, pod.status, added);
     const statusOf = (generation: number | undefined) => podStatus(pod, { ...facts, generation }, previous);
     // A deletion or a new image counts as a generation. To save a write, that is reported with the change that follows.
     if ((isTerminating(pod) || isStopping) && sameJson(statusOf(before.observedGeneration), before)) return before;
@@ -72,19 +71,13 @@ export class PodReporter {
     if (sameJson(status, before)) return before;
     this.#last = status;
     this.#recordBackOffs(pod, status, before);
-    this.#recordUnkeptVolumes(pod, status, before);
+    for (const each of hooks) each.statusChanged?.(pod, status, before);
     const { reason, message = "" } = status;
     if (reason === "DeadlineExceeded" && before.reason !== reason)
       this.#context.events.record(pod, "Normal", reason, message);
     const { namespace = "default", name, uid = "" } = pod.metadata;
     report({ type: "podStatus", namespace, name, uid, status });
     return status;
-  }
-
-  #recordUnkeptVolumes(pod: Pod, status: PodStatus, before: PodStatus): void {
-    const message = findCondition(status.conditions, imageVolumesKeptCondition)?.message;
-    if (message !== undefined && message !== findCondition(before.conditions, imageVolumesKeptCondition)?.message)
-      this.#context.events.record(pod, "Warning", "ImageVolumeNotKept", message);
   }
 
   /** Records one event each time that a container starts to wait. */
@@ -110,20 +103,13 @@ function all({ initContainerStatuses = [], containerStatuses = [] }: PodStatus) 
   return [...initContainerStatuses, ...containerStatuses];
 }
 
-const ownTypes = new Set([
-  ...resizeConditions,
-  nextVersionCondition,
-  imageVolumesKeptCondition,
-  "PodReadyToStartContainers",
-  "Initialized",
-  "ContainersReady",
-  "Ready",
-]);
+const ownTypes = new Set([...resizeConditions, "PodReadyToStartContainers", "Initialized", "ContainersReady", "Ready"]);
 const ownReasons: ReadonlySet<string | undefined> = new Set([boardRestarted, endedByBoard]);
-const isOwn = ({ type, reason }: PodCondition) => ownTypes.has(type) || ownReasons.has(reason);
 
 /** Keeps conditions that others have set (PodScheduled, readiness gates). */
-function withForeignConditions(own: PodStatus, recorded: PodStatus): PodStatus {
+function withForeignConditions(own: PodStatus, recorded: PodStatus, added: readonly AddedCondition[]): PodStatus {
+  const isOwn = ({ type, reason }: PodCondition) =>
+    ownTypes.has(type) || ownReasons.has(reason) || added.some((condition) => condition.type === type);
   const kept = (own.conditions ?? []).filter(isOwn);
   const foreign = (recorded.conditions ?? []).filter((condition) => !isOwn(condition));
   const scheduled = foreign.some(({ type }) => type === "PodScheduled")

@@ -6,25 +6,27 @@ import { join, relative } from "node:path";
 import type { Container } from "../../api/kinds/container.ts";
 import { hostPortsOf } from "../../api/kinds/host-ports.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
-import { copyAnnotation, fillAnnotation } from "../../capabilities/compose/contract/annotations.ts";
-import { imageVolumesAnnotation } from "../../capabilities/compose/contract/image-volumes.ts";
-import { withGrant } from "../../capabilities/devices/board/pod-devices.ts";
-import { hostPathDeviceWarnings } from "../../capabilities/devices/contract/host-path-devices.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { ensurePauseImage } from "../pause-image/pause-image.ts";
-import { type Runtime, type RuntimeContainerSpec, RuntimeUnavailableError } from "../ports/runtime.ts";
+import {
+  type Runtime,
+  type RuntimeContainerSpec,
+  type RuntimeMount,
+  RuntimeUnavailableError,
+} from "../ports/runtime.ts";
 import { makeDirectories } from "../volumes/make-path.ts";
 import { prepareVolume } from "../volumes/prepare-volume.ts";
 import { removePlaces } from "../volumes/sub-path.ts";
 import { giveVolumesToGroup } from "../volumes/volume-group.ts";
 import { containerLimits, podLimits } from "./container-limits.ts";
 import { localSeccompProfile } from "./container-security.ts";
-import { containerSpec, sandboxSpec } from "./container-spec.ts";
+import { type ContainerAdditions, type ContainerContext, containerSpec, sandboxSpec } from "./container-spec.ts";
 import { environment } from "./environment.ts";
 import { label, type PodContainer } from "./observed-pod.ts";
 import type { PodStep } from "./plan.ts";
 import { hasOwnHostname, hasOwnHosts, hostsFile, leftOutEntries, podHostname, resolvConf } from "./pod-files.ts";
+import type { StartingContainer } from "./pod-hooks.ts";
 import { ensurePodImage } from "./pod-image.ts";
 import { devicesOf, mountsOf, podDirectory, podPlace, volumeContext } from "./pod-mounts.ts";
 import { runHook } from "./run-hook.ts";
@@ -117,19 +119,12 @@ export async function startContainer(
   // Not with the sandbox, which an earlier release may have started without this file.
   if (hasOwnHostname(pod))
     await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${podHostname(pod)}\n`);
-  const keepsVolumes = step.role === "app" && pod.metadata.annotations?.[imageVolumesAnnotation] !== undefined;
-  const imageVolumes = keepsVolumes ? await import("./image-volume-mounts.ts") : undefined;
-  const mounting = imageVolumes?.withoutFormerVolumes(container, image) ?? container;
-  const unclaimed = (await imageVolumes?.imageVolumeMounts(pod, mounting, image, context, signal)) ?? [];
-  const mounts = [...(await mountsOf(pod, { ...step, container: mounting }, variables, context)), ...unclaimed];
-  if ([fillAnnotation, copyAnnotation].some((key) => pod.metadata.annotations?.[key] !== undefined))
-    await (await import("./claim-contents.ts")).addClaimContents(pod, mounting, image.id, context, signal);
-  const grant = await context.devices.grant(pod, container);
-  for (const message of hostPathDeviceWarnings(pod.spec, container))
-    events.record(pod, "Warning", "DeviceNotAccessible", message, container.name);
+  const start = { pod, container, role: step.role, image, context, signal };
+  const { mounts, additions } = await prepareContainer(start, step, variables);
   const spec = containerSpec(pod, step, {
     variables,
     mounts,
+    additions,
     devices: await devicesOf(pod, container, context),
     image,
     seccompProfile: await readSeccompProfile(localSeccompProfile(pod, container), context),
@@ -140,11 +135,31 @@ export async function startContainer(
   });
   await reportIgnoredLimit(pod, container, context);
   // Before other pods' sandboxes, so that the first pods are Ready long before the last ones.
-  const id = await context.starts.run(() => createAndStart(withGrant(spec, grant), runtime), { isUrgent: true });
+  const id = await context.starts.run(() => createAndStart(spec, runtime), { isUrgent: true });
   events.record(pod, "Normal", "Created", `Created container ${container.name}`, container.name);
   await afterStart(pod, container, id, context, signal);
   events.record(pod, "Normal", "Started", `Started container ${container.name}`, container.name);
   return id;
+}
+
+/** Prepares the container's mounts, and collects the additions of the extensions. */
+async function prepareContainer(
+  start: StartingContainer<AgentContext>,
+  step: Step<"startContainer">,
+  variables: ContainerContext["variables"],
+): Promise<{ readonly mounts: readonly RuntimeMount[]; readonly additions: readonly ContainerAdditions[] }> {
+  const { pod, context } = start;
+  let { container } = start;
+  const addedMounts: RuntimeMount[] = [];
+  for (const hooks of context.hooks) {
+    const changed = await hooks.changeMounts?.({ ...start, container });
+    container = changed?.container ?? container;
+    addedMounts.push(...(changed?.mounts ?? []));
+  }
+  const mounts = [...(await mountsOf(pod, { ...step, container }, variables, context)), ...addedMounts];
+  const additions: ContainerAdditions[] = [];
+  for (const hooks of context.hooks) additions.push((await hooks.prepareContainer?.({ ...start, container })) ?? {});
+  return { mounts, additions };
 }
 
 /** Records an event if the container has a memory limit that this board cannot enforce. It runs nevertheless. */

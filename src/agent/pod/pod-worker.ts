@@ -2,8 +2,6 @@
 
 import type { Pod } from "../../api/kinds/pod.ts";
 import { containersOf, isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import { asksForDevices } from "../../capabilities/devices/board/pod-devices.ts";
-import { noVerdicts, withDeviceProblems } from "../../capabilities/devices/board/verdicts.ts";
 import { assert } from "../../lib/assert.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Refusal } from "../admission/plan.ts";
@@ -13,10 +11,12 @@ import { PodProbes } from "../probes/pod-probes.ts";
 import { runProbeAction } from "../probes/probe-action.ts";
 import { containerLimits } from "./container-limits.ts";
 import { ContainerResizes, type Resize } from "./container-resizes.ts";
+import type { Problem } from "./container-status.ts";
 import type { Eviction } from "./eviction.ts";
 import { label, type ObservedPod, observePod, workloadOf } from "./observed-pod.ts";
-import { type PodPlan, type PodStep, type PodView, planPod } from "./plan.ts";
+import { type ContainerVerdicts, type PodPlan, type PodStep, type PodView, planPod } from "./plan.ts";
 import { PodContainers } from "./pod-containers.ts";
+import { firstAnswer } from "./pod-hooks.ts";
 import { PodReporter } from "./pod-reporter.ts";
 import {
   attachNetwork,
@@ -35,7 +35,6 @@ import { eventReason, isTeardown, stepProblem } from "./step-failure.ts";
 import { StepRetries } from "./step-retries.ts";
 import { stopContainers } from "./stop-containers.ts";
 import { TerminationMessages } from "./termination-messages.ts";
-import { UnkeptVolumes } from "./unkept-volumes.ts";
 
 /** Far more steps than any pod needs. The limit keeps a bug in the plan from using the board's whole CPU. */
 const stepsPerWakeMax = 200;
@@ -57,14 +56,13 @@ export class PodWorker {
   readonly #reporter: PodReporter;
   readonly #terminationMessages: TerminationMessages;
   readonly #resizes = new ContainerResizes();
-  readonly #unkeptVolumes = new UnkeptVolumes();
   /** The pod as it last was in the slice. Its hooks and events need it after it has been removed from there. */
   #lastPod: Pod | undefined;
   #observedName: PodName = { namespace: "", name: "" };
   #isWaitingForName = false;
   #isWaitingForFleet = false;
   #resizeRefusal: Refusal | undefined;
-  #deviceVerdicts = noVerdicts;
+  #verdicts: ContainerVerdicts = new Map();
   #filesReady = false;
   #filesGone = false;
   #attachedSandbox: string | undefined;
@@ -176,8 +174,7 @@ export class PodWorker {
 
   /** The slice has changed. Wakes the worker only if this concerns the pod. */
   sliceChanged(): void {
-    const { slice, node } = this.#context;
-    const fingerprint = sliceFingerprint(this.pod, slice(), node);
+    const fingerprint = sliceFingerprint(this.pod, this.#context);
     if (fingerprint === this.#fingerprint) return;
     this.#isStale = this.#fingerprint !== undefined;
     this.#fingerprint = fingerprint;
@@ -301,11 +298,10 @@ export class PodWorker {
 
   /** Compares once and takes one step. Returns false if nothing more can be done for now. */
   async #advance(): Promise<boolean> {
-    const { clock, addresses, devices } = this.#context;
+    const { clock, addresses, hooks } = this.#context;
     const observed = this.#withInterruptions(observePod(this.uid, await this.#containers.read()));
     addresses.note(observed);
-    const asking = this.isEnding ? undefined : this.pod;
-    this.#deviceVerdicts = asking && asksForDevices(asking) ? await devices.judge(asking, observed) : noVerdicts;
+    this.#verdicts = await this.#judge(observed);
     const { pod } = this;
     if (pod !== undefined) this.#lastPod = pod;
     this.#probes.update(pod, observed);
@@ -314,7 +310,7 @@ export class PodWorker {
     const plan = planPod(this.#view(pod, observed, resizes));
     if (pod !== undefined) {
       await this.#terminationMessages.update(pod, observed);
-      await this.#unkeptVolumes.update(pod, observed, this.#context.runtime);
+      for (const each of hooks) await each.podObserved?.(pod, observed);
       this.#reportStatus(pod, plan, observed, resizes);
     }
     if (plan.type === "gone") {
@@ -326,6 +322,22 @@ export class PodWorker {
     this.#renewLater();
     if (plan.untilMs !== undefined) this.#wakeAfter(plan.untilMs - clock.nowMs());
     return this.#isDirty;
+  }
+
+  async #judge(observed: ObservedPod): Promise<ContainerVerdicts> {
+    const { pod } = this;
+    if (pod === undefined || isTerminating(pod)) return new Map();
+    const verdicts = await Promise.all(this.#context.hooks.map((hooks) => hooks.judge?.(pod, observed)));
+    return new Map(verdicts.flatMap((each) => [...(each ?? [])]));
+  }
+
+  /** Why containers wait, by their names. */
+  #problems(pod: Pod): ReadonlyMap<string, Problem> {
+    const ofAll = firstAnswer(this.#context.hooks, (hooks) => hooks.waitReason?.(this.uid));
+    if (ofAll !== undefined) return new Map(containersOf(pod).map(({ name }) => [name, ofAll]));
+    const problems = new Map(this.#retries.problems);
+    for (const [name, verdict] of this.#verdicts) if (verdict.type === "wait") problems.set(name, verdict.problem);
+    return problems;
   }
 
   /** For Jobs, which count failures, a stop of the engine is like a restart of the board. */
@@ -343,17 +355,13 @@ export class PodWorker {
     if (undecided.size > 0) return;
     if (plan === undefined || isWorthReporting(plan, observed)) {
       const { byContainer: terminationMessages } = this.#terminationMessages;
-      const ahead = this.#context.problemAhead(this.uid);
-      const names = ahead === undefined ? [] : containersOf(pod).map(({ name }) => [name, ahead] as const);
-      const problems =
-        ahead === undefined ? withDeviceProblems(this.#retries.problems, this.#deviceVerdicts) : new Map(names);
+      const problems = this.#problems(pod);
       const resize = {
         waiting: new Set(resizes.map(({ container }) => container.name)),
         refusal: this.#resizeRefusal,
       };
       const eviction = this.#eviction;
-      const unkeptVolumes = this.#unkeptVolumes.all;
-      const facts = { observed, starting, unready, terminationMessages, problems, resize, eviction, unkeptVolumes };
+      const facts = { observed, starting, unready, terminationMessages, problems, resize, eviction };
       this.#context.onPodSeen(this.uid, this.#reporter.report(pod, { ...facts, isStopping: plan?.type === "stop" }));
     } else if (observed.containers.every(({ state }) => state !== "running")) {
       this.#context.onPodSeen(this.uid, undefined);
@@ -381,7 +389,7 @@ export class PodWorker {
         retryAtMs: this.#retries.retryAtMs,
         nameTaken: this.#isWaitingForName,
         mayBeReplaced: this.#isWaitingForFleet,
-        devices: this.#deviceVerdicts,
+        verdicts: this.#verdicts,
       },
     };
   }

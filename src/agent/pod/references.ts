@@ -2,15 +2,14 @@
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { referencesOf } from "../../api/pod-references.ts";
-import { fullImageName } from "../../api/rules/images/image-name.ts";
-import { imageUsesOf } from "../../api/rules/images/pod-images.ts";
-import type { SliceView } from "../slice/slice-view.ts";
+import type { AgentContext } from "../agent-context.ts";
 
 /** A text that changes if and only if the pod or an object that it refers to changes in the slice. */
-export function sliceFingerprint(pod: Pod | undefined, slice: SliceView, node: string): string {
+export function sliceFingerprint(pod: Pod | undefined, context: AgentContext): string {
   if (pod === undefined) return "";
+  const slice = context.slice();
   const namespace = pod.metadata.namespace ?? "";
-  const versions = [pod.metadata.resourceVersion, slice.node(node)?.spec.podCIDR];
+  const versions = [pod.metadata.resourceVersion, slice.node(context.node)?.spec.podCIDR];
   const add = (object: Pick<ApiObject, "metadata"> | undefined) => versions.push(object?.metadata.resourceVersion);
   for (const { kind, name } of referencesOf(pod)) {
     switch (kind) {
@@ -27,9 +26,6 @@ export function sliceFingerprint(pod: Pod | undefined, slice: SliceView, node: s
       }
     }
   }
-  for (const { image } of slice.loadedImages.size === 0 ? [] : imageUsesOf(pod)) {
-    const builds = slice.loadedImages.get(fullImageName(image))?.builds ?? [];
-    versions.push(...builds.flatMap(({ digest, holders }) => [digest, ...holders]));
-  }
+  for (const hooks of context.hooks) versions.push(...(hooks.fingerprint?.(pod, slice) ?? []));
   return versions.join(" ");
 }

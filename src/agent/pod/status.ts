@@ -11,8 +11,6 @@ import { sidecarsOf } from "../../api/kinds/pod-state.ts";
 import type { PodCondition, PodPhase, PodStatus } from "../../api/kinds/pod-status.ts";
 import { findCondition, withCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import { type ImageVolume, unkeptCondition } from "../../capabilities/compose/contract/image-volumes.ts";
-import { nextVersionCondition } from "../../capabilities/rollouts/contract/next-version.ts";
 import { boardRestartConditions } from "./board-restart.ts";
 import { withResizeConditions, withResources } from "./container-resizes.ts";
 import { type ContainerFacts, containerStatus } from "./container-status.ts";
@@ -32,9 +30,10 @@ export interface PodFacts extends ContainerFacts {
   /** The board's current boot. */
   readonly bootId: string;
   readonly eviction?: Eviction | undefined;
-  readonly unkeptVolumes?: readonly ImageVolume[];
-  /** The answer to the announcement of the pod's next version. */
-  readonly nextVersion?: PodCondition | undefined;
+  /** The conditions that extensions add. */
+  readonly addedConditions: readonly PodCondition[];
+  /** Conditions of these types leave the status unless they are among `addedConditions`. */
+  readonly passingTypes: readonly string[];
 }
 
 /** The status to report. `previous` provides the transition times of unchanged conditions. */
@@ -153,12 +152,11 @@ function conditionsOf(pod: Pod, facts: PodFacts, findings: Findings, previous: P
   const gatesOpen = (pod.spec.readinessGates ?? []).every(
     ({ conditionType }) => findCondition(pod.status.conditions, conditionType)?.status === "True",
   );
-  const { eviction, nextVersion } = facts;
-  if (nextVersion === undefined) conditions = conditions.filter(({ type }) => type !== nextVersionCondition);
-  const unkept = unkeptCondition(pod, facts.unkeptVolumes ?? []);
+  const { eviction, addedConditions, passingTypes } = facts;
+  const isAdded = (type: string) => addedConditions.some((added) => added.type === type);
+  conditions = conditions.filter(({ type }) => !passingTypes.includes(type) || isAdded(type));
   for (const next of [
-    ...(unkept === undefined ? [] : [unkept]),
-    ...(nextVersion === undefined ? [] : [nextVersion]),
+    ...addedConditions,
     ...(eviction === undefined ? [] : [disruption(endedByBoard, eviction.message)]),
     ...boardRestartConditions(pod, facts.observed, findings.phase, facts.bootId),
     { type: "PodReadyToStartContainers", status: hasSandbox ? "True" : "False" } as const,

@@ -8,7 +8,7 @@ import { containersOf, sidecarsOf } from "../../api/kinds/pod-state.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { leaveServices, settledWithin } from "./leave-services.ts";
 import type { PodContainer } from "./observed-pod.ts";
-import type { PodStep } from "./plan.ts";
+import type { PodStep, StopReason } from "./plan.ts";
 import { runHook } from "./run-hook.ts";
 
 type StopStep = Extract<PodStep, { readonly type: "stop" }>;
@@ -51,8 +51,8 @@ async function stopContainer(
   context: AgentContext,
 ): Promise<void> {
   const { runtime, clock, events } = context;
-  if (pod !== undefined)
-    events.record(pod, "Normal", "Killing", stopMessages[step.why](container.name), container.name);
+  const message = typeof step.why === "string" ? stopMessages[step.why](container.name) : step.why.message;
+  if (pod !== undefined) events.record(pod, "Normal", "Killing", message, container.name);
   const spec = pod && containersOf(pod).find(({ name }) => name === container.name);
   if (pod !== undefined && spec !== undefined && step.graceSeconds > 0) {
     await runPreStop(pod, spec, container.id, step.graceSeconds * 1_000, context);
@@ -77,15 +77,12 @@ async function runPreStop(
   if (!ok) context.events.record(pod, "Warning", "FailedPreStopHook", `PreStopHook failed: ${message}`, container.name);
 }
 
-const stopMessages: Readonly<Record<StopStep["why"], (name: string) => string>> = {
+const stopMessages: Readonly<Record<StopReason, (name: string) => string>> = {
   deleted: (name) => `Stopping container ${name}`,
   notStarted: (name) => `Container ${name} failed startup probe, will be restarted`,
   unhealthy: (name) => `Container ${name} failed liveness probe, will be restarted`,
   imageChanged: (name) => `Container ${name} definition changed, will be restarted`,
   resized: (name) => `Container ${name} gets other resources, will be restarted`,
-  deviceGone: (name) => `A device of container ${name} was unplugged; stopping the container until it is back`,
-  deviceBack: (name) => `A device of container ${name} was plugged in again; the container will be restarted`,
-  deviceDenied: (name) => `Container ${name} may no longer use one of its devices; stopping it`,
   boardStops: (name) => `The board shuts down; stopping container ${name}`,
   engineStops: (name) => `The container engine is about to stop; stopping container ${name}`,
   sandboxLost: (name) => `The pod's sandbox has ended; stopping container ${name}`,

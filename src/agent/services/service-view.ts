@@ -15,8 +15,6 @@ import {
   endpointState,
   isSelected,
 } from "../../api/services/service-endpoint.ts";
-import { aliasesAnnotation, annotationItems } from "../../capabilities/compose/contract/annotations.ts";
-import { guardsOfService } from "../../capabilities/ingress/contract/foreign-guards.ts";
 import { sameJson } from "../../lib/same-json.ts";
 
 const serviceNameLabel = "kubernetes.io/service-name";
@@ -212,8 +210,6 @@ function endpointsOfSlice({ endpoints, ports, addressType }: EndpointSlice, self
 function boardService(service: Service, endpoints: readonly BoardServiceEndpoint[]): BoardService {
   const { metadata, spec, status } = service;
   const lanAddress = lanAddressOf(service);
-  const guards = guardsOfService(metadata.annotations);
-  const aliases = annotationItems(metadata, aliasesAnnotation);
   return {
     namespace: metadata.namespace ?? "",
     name: metadata.name,
@@ -235,8 +231,7 @@ function boardService(service: Service, endpoints: readonly BoardServiceEndpoint
     externalLocal: spec.externalTrafficPolicy === "Local",
     healthCheckNodePort: spec.healthCheckNodePort === 0 ? undefined : spec.healthCheckNodePort,
     sourceRanges: spec.loadBalancerSourceRanges ?? [],
-    ...(guards.length > 0 && { guards }),
-    ...(aliases.length > 0 && { aliases }),
+    ...(metadata.annotations !== undefined && { annotations: metadata.annotations }),
     endpoints,
   };
 }

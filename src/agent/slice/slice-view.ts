@@ -9,8 +9,6 @@ import { type PersistentVolume, persistentVolumeSchema } from "../../api/kinds/p
 import { type PersistentVolumeClaim, persistentVolumeClaimSchema } from "../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podSchema } from "../../api/kinds/pod.ts";
 import { type Secret, secretSchema } from "../../api/kinds/secret.ts";
-import type { ImageBuild } from "../../api/rules/images/image-build.ts";
-import { type SliceImage, sliceImageSchema, slicePinSchema } from "../../capabilities/images/contract/slice-images.ts";
 import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 
 export interface SliceView {
@@ -30,9 +28,10 @@ export interface SliceView {
   persistentVolume(name: string): PersistentVolume | undefined;
   /** Whether the fleet has other boards. */
   readonly hasPeers: boolean;
-  /** Those that the board keeps or that its pods name, by their full names. */
-  readonly loadedImages: ReadonlyMap<string, SliceImage>;
-  imagePin(namespace: string, name: string): ImageBuild | undefined;
+  /** An object of a kind that the agent does not know. Each kind must always be read with the same schema. */
+  find<Parsed>(schema: z.ZodType<Parsed>, kind: string, namespace: string, name: string): Parsed | undefined;
+  /** All objects of such a kind. */
+  list<Parsed>(schema: z.ZodType<Parsed>, kind: string): readonly Parsed[];
 }
 
 export type SliceObjects = ReadonlyMap<string, SliceObject>;
@@ -68,7 +67,7 @@ export function viewSlice(objects: SliceObjects, node: string, onBad: (key: stri
   const mirrorPods: Pod[] = [];
   const persistentVolumes: PersistentVolume[] = [];
   const networkPolicies: NetworkPolicy[] = [];
-  const loadedImages = new Map<string, SliceImage>();
+  const lists = new Map<string, readonly unknown[]>();
   let hasPeers = false;
   for (const object of objects.values()) {
     hasPeers ||= object.kind === "Node" && object.metadata.name !== node;
@@ -83,9 +82,6 @@ export function viewSlice(objects: SliceObjects, node: string, onBad: (key: stri
     } else if (object.kind === "NetworkPolicy") {
       const policy = parse(networkPolicyResource.schema, object);
       if (policy !== undefined) networkPolicies.push(policy);
-    } else if (object.kind === "LoadedImage") {
-      const loaded = parse(sliceImageSchema, object)?.spec;
-      if (loaded !== undefined) loadedImages.set(loaded.image, loaded);
     }
   }
   return {
@@ -94,8 +90,13 @@ export function viewSlice(objects: SliceObjects, node: string, onBad: (key: stri
     persistentVolumes,
     networkPolicies,
     hasPeers,
-    loadedImages,
-    imagePin: (namespace, name) => find(slicePinSchema, "ImagePin", namespace, name)?.spec,
+    find,
+    list<Parsed>(schema: z.ZodType<Parsed>, kind: string) {
+      const read = () =>
+        [...objects.values()].flatMap((object) => (object.kind === kind && parse(schema, object)) || []);
+      if (!lists.has(kind)) lists.set(kind, read());
+      return lists.get(kind) as readonly Parsed[];
+    },
     namespace: (name) => find(namespaceResource.schema, "Namespace", "", name),
     node: (name) => find(nodeSchema, "Node", "", name),
     configMap: (namespace, name) => find(configMapSchema, "ConfigMap", namespace, name),

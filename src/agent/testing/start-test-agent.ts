@@ -3,19 +3,33 @@
 import { join } from "node:path";
 import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import { composeExtension } from "../../capabilities/compose/board/agent-extension.ts";
+import { devicesExtension } from "../../capabilities/devices/board/agent-extension.ts";
+import type { DeviceFiles } from "../../capabilities/devices/board/ports.ts";
 import { SimulatedDevices } from "../../capabilities/devices/board/testing/simulated-devices.ts";
+import { imagesExtension } from "../../capabilities/images/board/agent-extension.ts";
+import type { FetchImage } from "../../capabilities/images/board/ports.ts";
+import { rolloutsExtension } from "../../capabilities/rollouts/board/agent-extension.ts";
+import type { RolloutsOptions } from "../../capabilities/rollouts/board/board-rollouts.ts";
 import type { VolumeDirectories } from "../../capabilities/volumes/board/volume-directories.ts";
 import { Latest } from "../../lib/feed.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { boardDiskCalls } from "../../platform/host/volumes/board-disk-calls.ts";
 import { type BoardContext, type BoardContextOptions, openBoardContext } from "../board-context.ts";
+import type { OpenExtension } from "../extension.ts";
 import type { NameResolution } from "../pod/pod-files.ts";
 import { type Agent, type AgentOptions, startAgent } from "../start-agent.ts";
 import { testDirectories } from "../volumes/testing/test-directories.ts";
 
 type Needed = "node" | "facts" | "link" | "sliceStore" | "clock" | "dataDir" | "runtime" | "mounts";
-type AllOptions = BoardContextOptions & Omit<AgentOptions, "directories">;
+type AllOptions = BoardContextOptions & Omit<AgentOptions, "directories" | "extensions"> & ExtensionOptions;
+
+interface ExtensionOptions extends RolloutsOptions {
+  readonly fetchImage: FetchImage | undefined;
+  readonly deviceFiles: () => Promise<DeviceFiles>;
+}
+
 export type TestAgentOptions = Pick<AllOptions, Needed> & Partial<AllOptions>;
 
 export interface TestAgent extends Agent {
@@ -41,7 +55,7 @@ export async function startTestAgent(
     },
     volumes: () => context.desired.slice.value.view.persistentVolumes,
   });
-  const agent = await startAgent(context, { ...options, directories });
+  const agent = await startAgent(context, { ...options, directories, extensions: extensions(options) });
   return {
     ...agent,
     context,
@@ -52,6 +66,15 @@ export async function startTestAgent(
       await agent[Symbol.asyncDispose]();
     },
   };
+}
+
+function extensions(options: ExtensionOptions): readonly OpenExtension[] {
+  return [
+    (host) => imagesExtension(host, { fetch: options.fetchImage, dropCache: async () => {} }),
+    composeExtension,
+    (host) => devicesExtension(host, options.deviceFiles),
+    (host) => rolloutsExtension(host, options),
+  ];
 }
 
 function defaults({ facts, clock }: TestAgentOptions): Omit<AllOptions, Needed> {

@@ -63,10 +63,8 @@ export interface BoardService {
   readonly healthCheckNodePort: number | undefined;
   /** Prefixes that may use the load balancer's addresses; everybody where empty. */
   readonly sourceRanges: readonly string[];
-  /** Keys of its annotations that ask a proxy to restrict access. Ingresses refuse its requests. */
-  readonly guards?: readonly string[];
-  /** Further names in its namespace, as a person wrote them. */
-  readonly aliases?: readonly string[];
+  /** Only the annotations that boards need; the leader leaves out all others. */
+  readonly annotations?: Readonly<Record<string, string>>;
   /** Those that this board can reach, or all of them where it can reach none. */
   readonly endpoints: readonly BoardServiceEndpoint[];
 }

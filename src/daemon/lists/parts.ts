@@ -1,8 +1,12 @@
 /** The parts of a board. They start in this order and stop in reverse; `startParts` checks it against their declarations. */
+
+import { composePart } from "../../capabilities/compose/linux/compose-part.ts";
+import { devicesPart } from "../../capabilities/devices/linux/devices-part.ts";
 import { imagesPart } from "../../capabilities/images/linux/images-part.ts";
 import { ingressPart } from "../../capabilities/ingress/linux/ingress-part.ts";
 import { uplinkPart } from "../../capabilities/monitoring/linux/uplink-part.ts";
 import { namesPart } from "../../capabilities/names/linux/names-part.ts";
+import { rolloutsPart } from "../../capabilities/rollouts/linux/rollouts-part.ts";
 import { upgradePart } from "../../capabilities/upgrades/linux/upgrade-part.ts";
 import { copiesPart } from "../../capabilities/volumes/linux/copies-part.ts";
 import { directoriesPart } from "../../capabilities/volumes/linux/directories-part.ts";
@@ -31,6 +35,9 @@ export const boardParts: readonly BoardPart[] = [
   directoriesPart,
   imagesPart,
   volumesPart,
+  composePart,
+  devicesPart,
+  rolloutsPart,
   podsPart,
   copiesPart,
   homePart,

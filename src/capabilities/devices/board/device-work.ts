@@ -2,8 +2,10 @@
 import { join } from "node:path";
 import { z } from "zod";
 import type { BoardContext } from "../../../agent/board-context.ts";
+import type { ContainerAdditions } from "../../../agent/pod/container-spec.ts";
 import type { Problem } from "../../../agent/pod/container-status.ts";
 import { label, latest, type ObservedPod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
+import type { ContainerVerdict, ContainerVerdicts } from "../../../agent/pod/plan.ts";
 import { isOver } from "../../../agent/pod/progress.ts";
 import { policyOf } from "../../../agent/pod/restart.ts";
 import { StepError } from "../../../agent/pod/step-error.ts";
@@ -20,11 +22,23 @@ import { DeviceWatch } from "./device-watch.ts";
 import { type GivenFile, givenFiles } from "./match.ts";
 import { type DeviceUse, planRunning, planSuccessor } from "./plan.ts";
 import type { DeviceFiles } from "./ports.ts";
-import { eventReasonOf, inUse, keepsResetting, missing, refused, samePath } from "./problems.ts";
-import type { DeviceVerdict } from "./verdicts.ts";
+import {
+  deniedMessage,
+  eventReasonOf,
+  inUse,
+  keepsResetting,
+  missing,
+  refused,
+  repluggedMessage,
+  samePath,
+  unpluggedMessage,
+} from "./problems.ts";
 
 /** A program without its device has little to finish, and its successor is waiting. */
 const graceSecondsMax = 2;
+
+/** On a container: the files that it got for its Devices, as JSON. */
+const devicesLabel = "bramble.io/devices";
 
 const givenFileSchema = z.object({
   target: z.string(),
@@ -33,21 +47,13 @@ const givenFileSchema = z.object({
   instance: z.string(),
   group: z.number(),
 });
-/** The value of `label.devices`. */
+/** The value of `devicesLabel`. */
 const recordSchema = z.object({ resets: z.number(), given: z.array(z.tuple([z.string(), z.array(givenFileSchema)])) });
 
-/** What a new container gets. */
-export interface DeviceGrant {
-  readonly devices: readonly RuntimeDevice[];
-  readonly groups: readonly string[];
-  readonly labels: Readonly<Record<string, string>>;
-}
-
-export interface PodDevicesOptions extends BoardContext {
+interface PodDevicesOptions extends BoardContext {
   readonly podsDirectory: string;
   readonly runtime: Runtime;
-  readonly deviceFiles: () => Promise<DeviceFiles>;
-  /** Has a pod planned again. */
+  /** Plans a pod again. */
   readonly wake: (uid: string) => void;
 }
 
@@ -77,7 +83,7 @@ export class DeviceWork {
       files,
       objects: () => options.desired.slice.value.objects.filter(({ kind }) => kind === "Device"),
       isWanted: (name) => this.#pods.values().some(({ held }) => held.has(name)),
-      onAmounts: (amounts) => options.reporter.node.setDevices(amounts),
+      onAmounts: (amounts) => options.reporter.node.setResources(amounts),
       onChange: () => this.#wakePods(),
     });
     this.#loop = new PartLoop(this.#watch, options);
@@ -91,13 +97,14 @@ export class DeviceWork {
     return this.#loop.stop();
   }
 
+  /** Nothing of the pod is left, so other pods may have its devices. */
   forget(uid: string): void {
     if (this.#pods.delete(uid)) this.#wakePods();
   }
 
-  async judge(pod: Pod, observed: ObservedPod): Promise<ReadonlyMap<string, DeviceVerdict>> {
+  async judge(pod: Pod, observed: ObservedPod): Promise<ContainerVerdicts> {
     await this.#adopt();
-    const verdicts = new Map<string, DeviceVerdict>();
+    const verdicts = new Map<string, ContainerVerdict>();
     // Without a sandbox the pod may be waiting for the end of one that needs the device until then.
     if (isOver(pod, observed) || observed.sandboxes.length === 0) {
       if (observed.containers.every(({ state }) => state !== "running")) this.forget(observed.uid);
@@ -122,14 +129,14 @@ export class DeviceWork {
   }
 
   /** Throws `StepError` if the container cannot have its devices now. */
-  async grant(pod: Pod, container: Container): Promise<DeviceGrant> {
+  async grant(pod: Pod, container: Container): Promise<ContainerAdditions> {
     await this.#watch.refresh();
     const problem = this.#startProblem(pod, container);
     if (problem !== undefined) throw new StepError(problem.reason, problem.message);
     const uid = pod.metadata.uid ?? "";
     const given = devicesOfContainer(container).map((name) => [name, this.#current(pod, name)] as const);
     const directory = join(this.#options.podsDirectory, uid, "devices");
-    const devices = [] as DeviceGrant["devices"][number][];
+    const devices = [] as RuntimeDevice[];
     const groups = new Set<string>();
     for (const file of given.flatMap(([, files]) => files)) {
       const copy = await this.#files.copy(file, directory).catch((thrown: unknown) => {
@@ -139,27 +146,27 @@ export class DeviceWork {
       devices.push({ source: copy ?? file.path, target: file.target, readOnly: false });
     }
     const resets = this.#stateOf(uid).resets.get(container.name) ?? 0;
-    return { devices, groups: [...groups], labels: { [label.devices]: JSON.stringify({ resets, given }) } };
+    return { devices, groups: [...groups], labels: { [devicesLabel]: JSON.stringify({ resets, given }) } };
   }
 
   /** After a restart of the agent, the engine shows who has which device. */
   async #adopt(): Promise<void> {
     if (this.#isAdopted) return;
-    const containers = await this.#options.runtime.list(label.devices);
+    const containers = await this.#options.runtime.list(devicesLabel);
     if (this.#isAdopted) return;
     this.#isAdopted = true;
     for (const container of containers.filter(({ state }) => state === "running"))
       for (const [name] of recordOf(container).given) this.#stateOf(container.labels[label.uid] ?? "").held.add(name);
   }
 
-  async #judgeRunning(pod: Pod, container: Container, running: PodContainer): Promise<DeviceVerdict | undefined> {
+  async #judgeRunning(pod: Pod, container: Container, running: PodContainer): Promise<ContainerVerdict | undefined> {
     const isRestarted = policyOf(pod, container, running.role) === "Always";
     // A program that ends politely would otherwise count as having succeeded.
     const fullSeconds = isRestarted ? pod.spec.terminationGracePeriodSeconds : 0;
     // The container of an earlier release got nothing, and an upgrade restarts no pod.
     for (const [name, given] of recordOf(running).given) {
       if (this.#refusal(pod, name) !== undefined)
-        return { type: "stop", why: "deviceDenied", graceSeconds: fullSeconds };
+        return { type: "stop", message: deniedMessage(container.name), graceSeconds: fullSeconds };
       const use = this.#use(pod, name, running, given);
       const rivals = this.#watch.get(name)?.match.rivals ?? [];
       const isIntact = given.every((file) =>
@@ -167,9 +174,9 @@ export class DeviceWork {
       );
       const decision = planRunning({ ...use, isIntact, isRestarted, isNumberTaken: await this.#isNumberTaken(use) });
       const graceSeconds = Math.min(fullSeconds, graceSecondsMax);
-      if (decision === "replaced") return { type: "stop", why: "deviceGone", graceSeconds: 0 };
-      if (decision === "unplugged") return { type: "stop", why: "deviceGone", graceSeconds };
-      if (decision === "replugged") return { type: "stop", why: "deviceBack", graceSeconds };
+      if (decision === "replaced") return { type: "stop", message: unpluggedMessage(container.name), graceSeconds: 0 };
+      if (decision === "unplugged") return { type: "stop", message: unpluggedMessage(container.name), graceSeconds };
+      if (decision === "replugged") return { type: "stop", message: repluggedMessage(container.name), graceSeconds };
       if (decision === "giveUp") this.#warn(pod, container, keepsResetting(name));
     }
     return undefined;
@@ -182,7 +189,7 @@ export class DeviceWork {
     return contents.some((content, index) => content.type === "file" && content.file.number === lost[index]?.number);
   }
 
-  #judgeStart(pod: Pod, container: Container, ended: PodContainer | undefined): DeviceVerdict | undefined {
+  #judgeStart(pod: Pod, container: Container, ended: PodContainer | undefined): ContainerVerdict | undefined {
     const problem = this.#startProblem(pod, container);
     const { resets, warnings } = this.#stateOf(pod.metadata.uid ?? "");
     if (problem !== undefined) {
@@ -277,7 +284,7 @@ export class DeviceWork {
 
 function recordOf({ labels }: RuntimeContainer): z.infer<typeof recordSchema> {
   try {
-    return recordSchema.parse(JSON.parse(labels[label.devices] ?? ""));
+    return recordSchema.parse(JSON.parse(labels[devicesLabel] ?? ""));
   } catch {
     return { resets: 0, given: [] };
   }

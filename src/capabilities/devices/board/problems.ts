@@ -46,3 +46,12 @@ export function keepsResetting(name: string): Problem {
     message: `the Device ${name} came back under another number after more than ${resetsMax} starts in a row, so the container now runs without it. Switch off the program's reset of the device (Z-Wave JS: "soft reset") or check the power supply, and delete the pod`,
   };
 }
+
+export const unpluggedMessage = (name: string): string =>
+  `A device of container ${name} was unplugged; stopping the container until it is back`;
+
+export const repluggedMessage = (name: string): string =>
+  `A device of container ${name} was plugged in again; the container will be restarted`;
+
+export const deniedMessage = (name: string): string =>
+  `Container ${name} may no longer use one of its devices; stopping it`;

@@ -10,11 +10,6 @@ export function isDeviceResource(name: string): boolean {
   return name.startsWith(devicePrefix);
 }
 
-/** The amounts of Devices among those of a Node or a container. */
-export function deviceAmounts(amounts: Amounts = {}): Amounts {
-  return Object.fromEntries(Object.entries(amounts).filter(([name]) => isDeviceResource(name)));
-}
-
 /** The names of the Devices of which there is at least one in `amounts`. */
 function devicesIn(amounts: Amounts = {}): readonly string[] {
   return Object.keys(amounts).flatMap((name) =>

@@ -6,12 +6,23 @@ import { controllerOf } from "../../../api/meta/owner.ts";
 import type { ImageBuild } from "../../../api/rules/images/image-build.ts";
 import { fullImageName } from "../../../api/rules/images/image-name.ts";
 import { type ImageUse, imagePinName } from "../../../api/rules/images/pod-images.ts";
+import { type SliceImage, sliceImageSchema, slicePinSchema } from "../contract/slice-images.ts";
+
+/** The loaded images that the board keeps, or that its pods name. */
+export function loadedImages(slice: SliceView): readonly SliceImage[] {
+  return slice.list(sliceImageSchema, "LoadedImage").map(({ spec }) => spec);
+}
+
+export function loadedImage(slice: SliceView, reference: string): SliceImage | undefined {
+  return loadedImages(slice).findLast(({ image }) => image === fullImageName(reference));
+}
 
 /** The build that the slice names: that of the pod's pin, or else the last one that was loaded. */
 export function buildInSlice(pod: Pod, use: ImageUse, slice: SliceView): ImageBuild | undefined {
-  const loaded = slice.loadedImages.get(fullImageName(use.image))?.builds[0];
+  const loaded = loadedImage(slice, use.image)?.builds[0];
   if (loaded === undefined && use.policy === "Never") return undefined;
-  const pinned = slice.imagePin(pod.metadata.namespace ?? "", imagePinName(pod, use, loaded ? "loaded" : "pulled"));
+  const pinName = imagePinName(pod, use, loaded ? "loaded" : "pulled");
+  const pinned = slice.find(slicePinSchema, "ImagePin", pod.metadata.namespace ?? "", pinName)?.spec;
   return pinned ?? (loaded && { origin: "loaded", digest: loaded.digest, size: loaded.size });
 }
 
@@ -32,7 +43,7 @@ export function asksVoter(
   { named, hasBuild, isRestart }: LocalFacts,
 ): boolean {
   const kind = controllerOf(pod)?.kind ?? "Node";
-  const isLoaded = slice.loadedImages.has(fullImageName(use.image));
+  const isLoaded = loadedImage(slice, use.image) !== undefined;
   // A pod without a controller has no others to agree with.
   if (kind === "Node" || (use.policy === "Never" && !isLoaded)) return false;
   if (isRestart) return !hasBuild && named === undefined;

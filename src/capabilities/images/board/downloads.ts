@@ -1,4 +1,4 @@
-/** Tells of the images that pods are waiting for: as a few events, and often in the pods' topics, which are never stored. */
+/** Reports the progress of downloads: in a few events, and often in the pods' topics, which are never stored. */
 
 import type { EventRecorder } from "../../../agent/events/event-recorder.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
@@ -10,7 +10,7 @@ import type { FetchProgress } from "./ports.ts";
 export interface DownloadsOptions {
   readonly clock: Clock;
   readonly events: EventRecorder;
-  /** Gets all of them, at most once in `everyMs`. */
+  /** Gets all current downloads, at most once in `everyMs`. */
   readonly telemetry?: { readonly everyMs: number; send(downloads: PodDownload[]): void } | undefined;
 }
 
@@ -25,7 +25,7 @@ export class Downloads {
   readonly #options: DownloadsOptions;
   readonly #current = new Map<Download, PodDownload>();
   #isDue = false;
-  #hasTold = false;
+  #hasSent = false;
 
   constructor(options: DownloadsOptions) {
     this.#options = options;
@@ -36,7 +36,7 @@ export class Downloads {
     return this.#current.values().some((download) => download.namespace === namespace && download.pod === name);
   }
 
-  /** Tells nothing before the first progress. */
+  /** Reports nothing before the first progress. */
   begin(pod: Pod, container: string, image: string): Download {
     const { clock, events } = this.#options;
     const { namespace = "", name } = pod.metadata;
@@ -62,23 +62,23 @@ export class Downloads {
           );
         wasInterrupted ||= problem !== undefined;
         this.#current.set(download, { namespace, pod: name, image, ...progress });
-        this.#tellSoon();
+        this.#sendSoon();
       },
       [Symbol.dispose]: () => {
-        if (this.#current.delete(download)) this.#tellSoon();
+        if (this.#current.delete(download)) this.#sendSoon();
       },
     };
     return download;
   }
 
-  #tellSoon(): void {
+  #sendSoon(): void {
     const { clock, telemetry } = this.#options;
     if (this.#isDue || telemetry === undefined) return;
     this.#isDue = true;
     clock.after(telemetry.everyMs, () => {
       this.#isDue = false;
-      if (this.#hasTold || this.#current.size > 0) telemetry.send([...this.#current.values()]);
-      this.#hasTold = this.#current.size > 0;
+      if (this.#hasSent || this.#current.size > 0) telemetry.send([...this.#current.values()]);
+      this.#hasSent = this.#current.size > 0;
     });
   }
 }

@@ -128,8 +128,5 @@ export type FetchImage = (request: ImageRequest, signal: AbortSignal) => Promise
 
 /** The work with images that the agent asks for. */
 export const imageService = defineService<{
-  readonly fetch: FetchImage;
   readonly receive: (link: UploadLink, signal: AbortSignal) => Promise<void>;
-  /** Called when the disk is filling up. */
-  readonly dropCache: () => Promise<void>;
 }>("images");

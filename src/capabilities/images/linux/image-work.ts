@@ -23,6 +23,7 @@ import { bufferCollector } from "../../../platform/host/heap-tuning.ts";
 import { lanLinks } from "../../../platform/host/network/own-address.ts";
 import type { BoardView } from "../board/board-blobs.ts";
 import { BoardImages } from "../board/board-images.ts";
+import { loadedImages } from "../board/choose-build.ts";
 import type { FetchImage } from "../board/ports.ts";
 import type { UploadLink } from "../board/upload/upload-link.ts";
 import { imageSettingsMap, keptAnnotation, readImageSettings, sharesImages } from "../contract/image-settings.ts";
@@ -219,7 +220,7 @@ function readSlice({ objects, view }: BoardSlice, { node, board }: Context) {
     address: own?.spec.podCIDR === undefined ? undefined : gatewayOf(own.spec.podCIDR).address,
     reported: annotations?.[keptAnnotation],
     faults: faults.slice(0, 1).map(({ key, why }) => settingIgnored(key, why)),
-    kept: Array.from(view.loadedImages.values())
+    kept: loadedImages(view)
       .filter(({ keepers }) => keepers.includes(node))
       .flatMap(({ image, builds }) => builds.map((build) => ({ ...build, image })))
       // An earlier build that no board has any more cannot be copied.

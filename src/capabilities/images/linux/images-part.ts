@@ -2,10 +2,15 @@
 
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { makeSpaceService, trafficFeed } from "../../../agent/agent-services.ts";
+import { agentExtensionList, makeSpaceService, type Traffic, trafficFeed } from "../../../agent/agent-services.ts";
+import type { Feed } from "../../../lib/feed.ts";
 import { Lazy } from "../../../lib/lazy.ts";
 import { optional } from "../../../lib/parts/part-service.ts";
-import { definePart } from "../../../platform/board/board-part.ts";
+import { type BoardPartContext, definePart } from "../../../platform/board/board-part.ts";
+import type { BoardTelemetry } from "../../../protocol/telemetry/carriers.ts";
+import { imagesExtension } from "../board/agent-extension.ts";
+import { loadedImages } from "../board/choose-build.ts";
+import type { DownloadsOptions } from "../board/downloads.ts";
 import { imageService } from "../board/ports.ts";
 import { findBlobService } from "../contract/blob-service.ts";
 import { keptAnnotation, meteredAnnotation } from "../contract/image-settings.ts";
@@ -13,7 +18,7 @@ import { keptAnnotation, meteredAnnotation } from "../contract/image-settings.ts
 export const imagesPart = definePart({
   name: "images",
   needs: { traffic: trafficFeed, makeSpace: optional(makeSpaceService) },
-  gives: { images: imageService, findBlob: findBlobService },
+  gives: { extension: agentExtensionList, images: imageService, findBlob: findBlobService },
   async start(context) {
     const { node, board, desired, reporter, onError } = context;
     const directory = join(board.directory.path, "image-blobs");
@@ -23,18 +28,36 @@ export const imagesPart = definePart({
       const { metered } = board.telemetry;
       if (metered || annotations?.[meteredAnnotation] === "true")
         reporter.node.annotate({ [meteredAnnotation]: `${metered}` });
-      const isKeeper = view.loadedImages.values().some(({ keepers }) => keepers.includes(node));
+      const isKeeper = loadedImages(view).some(({ keepers }) => keepers.includes(node));
       if (isKeeper || annotations?.[keptAnnotation]) work.start(onError);
     });
     if ((await readdir(join(directory, "blobs")).catch(() => [])).length > 0) work.start(onError);
     return {
-      images: {
-        fetch: async (request, signal) => (await work.get()).fetch(request, signal),
-        receive: async (link, signal) => (await work.get()).receive(link, signal),
-        dropCache: async () => (await work.started)?.dropCache(),
-      },
+      extension: (host) =>
+        imagesExtension(host, {
+          fetch: async (request, signal) => (await work.get()).fetch(request, signal),
+          dropCache: async () => (await work.started)?.dropCache(),
+          telemetry: downloadTelemetry(context),
+        }),
+      images: { receive: async (link, signal) => (await work.get()).receive(link, signal) },
       findBlob: async (digest) => (await work.started)?.findBlob(digest),
       stop: () => work.stop(),
     };
   },
 });
+
+function downloadTelemetry({
+  board,
+  link,
+  services,
+}: BoardPartContext<{ readonly traffic: Feed<Traffic> }>): DownloadsOptions["telemetry"] {
+  if (board.telemetry.telemetryIntervalMs === 0) return undefined;
+  return {
+    everyMs: board.telemetry.metered ? 30_000 : 2_000,
+    send(downloads) {
+      const payload = Buffer.from(JSON.stringify({ downloads } satisfies BoardTelemetry));
+      services.traffic.send({ kind: "telemetry", bytes: payload.length });
+      link.sendTelemetry(payload);
+    },
+  };
+}

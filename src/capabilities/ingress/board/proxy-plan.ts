@@ -8,6 +8,7 @@ import { canonicalJson } from "../../../lib/canonical-json.ts";
 import { hashName } from "../../../lib/hash-name.ts";
 import type { ClassSettings } from "../contract/class-settings.ts";
 import { classSettings } from "../contract/class-settings.ts";
+import { guardsOfService } from "../contract/foreign-guards.ts";
 import { classOf } from "../contract/ingress-class.ts";
 import { certifiedHosts, type IngressRoute, ingressRoutes, nameOf } from "../contract/ingress-routes.ts";
 import { type IngressSettings, usualSettings } from "../contract/ingress-settings.ts";
@@ -118,7 +119,7 @@ export function planProxy(
   const { services, classes = [] } = sources;
   const kept = ingresses.filter((ingress) => !leftOut.has(nameOf(ingress)));
   const guardsOf = ({ metadata }: Ingress, name: string) =>
-    services.get(`${metadata.namespace ?? ""}/${name}`)?.guards ?? [];
+    guardsOfService(services.get(`${metadata.namespace ?? ""}/${name}`)?.annotations);
   const { routes } = ingressRoutes(ingresses, guardsOf);
   const pools = new Map<string, ProxyPool>();
   const passwords = new Map<string, Passwords>();

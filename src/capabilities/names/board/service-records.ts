@@ -1,5 +1,6 @@
 /** The DNS records of one Service, as defined by Kubernetes' specification of DNS-based service discovery (1.1.0). */
 import type { BoardService, BoardServiceEndpoint } from "../../../api/services/board-service.ts";
+import { aliasesAnnotation, annotationItems } from "../../compose/contract/annotations.ts";
 
 /** In the format of a zone file, without TTL and class: `web.default.svc.cluster.local. A 10.43.0.7`. */
 export type ZoneRecord = string;
@@ -14,7 +15,9 @@ export function serviceRecords(service: BoardService, domain: string): readonly 
   const own = ownRecords(service, domain);
   const suffix = `${service.namespace}.svc.${domain}`;
   const start = `${service.name}.${suffix}. A `;
-  const aliases = (service.aliases ?? []).slice(0, aliasesMax).map((alias) => `${alias.toLowerCase()}.${suffix}`);
+  const aliases = annotationItems(service, aliasesAnnotation)
+    .slice(0, aliasesMax)
+    .map((alias) => `${alias.toLowerCase()}.${suffix}`);
   const addresses = (alias: string) =>
     own.flatMap((record) => (record.startsWith(start) ? `${alias}. A ${record.slice(start.length)}` : []));
   return [...own, ...aliases.filter(isDomainName).flatMap(addresses)];

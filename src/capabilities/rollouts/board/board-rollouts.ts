@@ -1,27 +1,32 @@
 /** A board's share of rollouts. Its code is loaded when the board first has a pod with one of their annotations. */
 
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import type { KeptStore } from "../../../agent/ports/slice-store.ts";
+import type { ExtensionHost } from "../../../agent/extension.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
-import { GoingBack, type GoingBackOptions } from "./going-back.ts";
+import { GoingBack } from "./going-back.ts";
 import { KeptSets } from "./kept-sets.ts";
-import { NextVersions, type NextVersionsOptions } from "./next-versions.ts";
+import { type LocalTime, NextVersions } from "./next-versions.ts";
 
 export interface BoardRollouts {
   readonly nextVersions: NextVersions;
   readonly goingBack: GoingBack;
 }
 
-export interface BoardRolloutsOptions extends NextVersionsOptions, Omit<GoingBackOptions, "keptSets"> {
-  readonly sliceStore: KeptStore;
-  /** As the store had them when the agent started. */
-  readonly keptRecords: readonly SliceObject[];
+export interface RolloutsOptions {
+  readonly localTime: LocalTime;
+  /** The board is a voter that knows no leader. Its link to itself then leads nowhere. */
+  readonly lacksLeader: () => boolean;
 }
 
-export function openRollouts(context: AgentContext, options: BoardRolloutsOptions): BoardRollouts {
-  const keptSets = new KeptSets(options.sliceStore, options.keptRecords);
+/** `keptRecords`: the contents of the board's `KeptStore` when the agent started. */
+export function openRollouts(
+  host: ExtensionHost,
+  options: RolloutsOptions,
+  keptRecords: readonly SliceObject[],
+): BoardRollouts {
+  const { desired, sliceStore } = host.board;
+  const isLinked = () => desired.isInStep.value && !options.lacksLeader();
   return {
-    nextVersions: new NextVersions(context, options),
-    goingBack: new GoingBack(context, { ...options, keptSets }),
+    nextVersions: new NextVersions(host, options.localTime),
+    goingBack: new GoingBack(host, new KeptSets(sliceStore, keptRecords), isLinked),
   };
 }

@@ -1,8 +1,8 @@
 /** The part that keeps the last good pods of DaemonSets, and runs them as stand-ins when `planStanding` says so. */
 
 import type { AgentContext } from "../../../agent/agent-context.ts";
-import type { BoardSlice } from "../../../agent/desired-state.ts";
 import { isEngineAway } from "../../../agent/engine/engine-away.ts";
+import type { ExtensionHost } from "../../../agent/extension.ts";
 import type { Problem } from "../../../agent/pod/container-status.ts";
 import { label, observePod } from "../../../agent/pod/observed-pod.ts";
 import { readLogEnd } from "../../../agent/pod/termination-messages.ts";
@@ -12,7 +12,7 @@ import type { PodStatus } from "../../../api/kinds/pod-status.ts";
 import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
 import { pulseMs, untilNext } from "../../../lib/clock.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
-import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
+import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { trialOf } from "../contract/trial.ts";
 import { daemonSetOf, withKeptValues, withStandIn } from "./good-pod.ts";
@@ -23,25 +23,15 @@ import { PodCourses } from "./pod-courses.ts";
 import { standInUid } from "./stand-in-uid.ts";
 import { imagesProblem, verdictStatus } from "./statuses.ts";
 
-export interface GoingBackOptions extends Pick<PartContext, "health"> {
-  readonly keptSets: KeptSets;
-  readonly slice: () => BoardSlice;
-  /** Whether a voter has confirmed the slice, and can reach the fleet's leader as far as this board knows. */
-  readonly isLinked: () => boolean;
-  /** Whether something of the pod is on the board. */
-  readonly isOnBoard: (uid: string) => boolean;
-  /** Must call `withStandIns`. */
-  readonly onDecision: () => void;
-  readonly onProblemAhead: (uid: string) => void;
-}
-
 const checkMs = 3 * pulseMs;
 const logLinesMax = 10;
 const logBytesMax = 2_048;
 
 export class GoingBack {
   readonly #context: AgentContext;
-  readonly #options: GoingBackOptions;
+  readonly #host: ExtensionHost;
+  readonly #keptSets: KeptSets;
+  readonly #isLinked: () => boolean;
   readonly #loop: PartLoop;
   readonly #courses: PodCourses;
   /** In effect; the same as on the disk, unless that takes no writes. */
@@ -57,13 +47,17 @@ export class GoingBack {
   #wasEverLinked = false;
   #hasBegun = false;
 
-  constructor(context: AgentContext, options: GoingBackOptions) {
+  /** `isLinked`: a voter has confirmed the slice, and can reach the fleet's leader as far as this board knows. */
+  constructor(host: ExtensionHost, keptSets: KeptSets, isLinked: () => boolean) {
+    const { context, board } = host;
     this.#context = context;
-    this.#options = options;
-    this.#sets = options.keptSets.stored;
-    this.#courses = new PodCourses(context, options.slice);
+    this.#host = host;
+    this.#keptSets = keptSets;
+    this.#isLinked = isLinked;
+    this.#sets = keptSets.stored;
+    this.#courses = new PodCourses(context, () => board.desired.slice.value);
     const part = { name: "rollouts", failure, isReportedElsewhere: isEngineAway, reconcile: () => this.#reconcile() };
-    this.#loop = new PartLoop(part, { ...context, health: options.health });
+    this.#loop = new PartLoop(part, { ...context, health: board.health });
   }
 
   /** The view with the stand-ins, and without the pods that the board has ended. */
@@ -78,11 +72,11 @@ export class GoingBack {
     return shown;
   }
 
-  /** The context for a pod's worker: a stand-in has its own values and images. */
-  contextFor(uid: string): AgentContext {
+  /** The context for a stand-in's worker, with its own values and images. */
+  contextFor(uid: string): AgentContext | undefined {
     const { good } =
       this.#sets.values().find((set) => standInUid(set.good.pod.metadata.uid, set.standing.standIns) === uid) ?? {};
-    if (good === undefined) return this.#context;
+    if (good === undefined) return undefined;
     return {
       ...this.#context,
       slice: () => withKeptValues(this.#context.slice(), good),
@@ -101,7 +95,7 @@ export class GoingBack {
 
   /** The slice, the link or the pods on the board have changed. */
   wake(): void {
-    if (this.#hasBegun && this.#sets.size + this.#options.keptSets.stored.size > 0) this.#loop.wake();
+    if (this.#hasBegun && this.#sets.size + this.#keptSets.stored.size > 0) this.#loop.wake();
   }
 
   podSeen(pod: Pod, status: PodStatus | undefined): void {
@@ -139,7 +133,7 @@ export class GoingBack {
     const known = this.#pods;
     const sets = await this.#decide(await this.#withGoodPods());
     try {
-      await this.#options.keptSets.save(sets);
+      await this.#keptSets.save(sets);
     } finally {
       // A pod that has arrived meanwhile may have started, and no stand-in must start beside it.
       if (known !== this.#pods) this.#loop.wake();
@@ -177,7 +171,7 @@ export class GoingBack {
       if (holds) sinceMs.set(state, earlier.get(state) ?? nowMs);
       return nowMs - (sinceMs.get(state) ?? nowMs);
     };
-    const isUp = this.#options.isLinked();
+    const isUp = this.#isLinked();
     this.#wasEverLinked ||= isUp;
     const link = { isUp, wasEverUp: this.#wasEverLinked, forMs: lastedMs(isUp ? "linked" : "away") };
     const sets = new Map<string, KeptSet>();
@@ -190,7 +184,7 @@ export class GoingBack {
         pods,
         link,
         vacantMs: lastedMs(`vacant ${name}`, pods.length === 0),
-        backMs: lastedMs(`back ${name}`, verdict !== undefined && !this.#options.isOnBoard(verdict.uid)),
+        backMs: lastedMs(`back ${name}`, verdict !== undefined && !this.#host.isOnBoard(verdict.uid)),
         courseOf: (pod) => courses.get(pod) ?? this.#courses.courseOf(pod, false),
         hasImages: ({ metadata }) => this.#ahead.get(metadata.uid ?? "")?.state === "there",
       };
@@ -221,7 +215,7 @@ export class GoingBack {
     this.#reportVerdicts([...sets.values(), ...this.#sets.values()]);
     this.#sets = sets;
     this.#fetchForSuccessors();
-    if (isNews) this.#options.onDecision();
+    if (isNews) this.#host.readSliceAgain();
   }
 
   #fetchForSuccessors(): void {
@@ -236,7 +230,7 @@ export class GoingBack {
     for (const pod of waiting) {
       const { uid = "" } = pod.metadata;
       const onChange = () => {
-        this.#options.onProblemAhead(uid);
+        this.#host.wake(uid);
         this.wake();
       };
       const images = this.#ahead.get(uid) ?? new ImagesAhead(this.#context, undefined, onChange);
@@ -250,9 +244,9 @@ export class GoingBack {
     const { report, events, clock } = this.#context;
     const reported = new Set<string>();
     for (const { verdict } of sets.map(({ standing }) => standing)) {
-      if (verdict?.reason === undefined || this.#options.isOnBoard(verdict.uid)) continue;
+      if (verdict?.reason === undefined || this.#host.isOnBoard(verdict.uid)) continue;
       const { uid, reason } = verdict;
-      const pod = this.#options.slice().view.pods.get(uid);
+      const pod = this.#host.board.desired.slice.value.view.pods.get(uid);
       const isDone = reported.has(uid) || this.#reported.has(uid);
       reported.add(uid);
       if (pod === undefined || isDone) continue;

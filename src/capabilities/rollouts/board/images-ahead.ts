@@ -1,7 +1,7 @@
 /** Gets the images of a pod that has not begun, as that pod itself will, and tries again after failures. */
 
 import type { AgentContext } from "../../../agent/agent-context.ts";
-import { ensurePodImage } from "../../../agent/pod/pod-image.ts";
+import { buildOf, ensurePodImage } from "../../../agent/pod/pod-image.ts";
 import { isFaultOfImage } from "../../../agent/pod/pull-failure.ts";
 import { sliceFingerprint } from "../../../agent/pod/references.ts";
 import { StepError } from "../../../agent/pod/step-error.ts";
@@ -9,7 +9,6 @@ import type { Pod } from "../../../api/kinds/pod.ts";
 import { type ImageUse, imageUsesOf } from "../../../api/rules/images/pod-images.ts";
 import { type BackoffLimits, backoffMs } from "../../../lib/backoff.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import { buildInSlice } from "../../images/board/choose-build.ts";
 import type { Readiness } from "../contract/next-version.ts";
 
 const retry: BackoffLimits = { delayMsMin: 10_000, delayMsMax: 300_000 };
@@ -46,9 +45,8 @@ export class ImagesAhead {
 
   /** Begins, and looks again whenever the pod's builds or Secrets change. A download pauses unless the board `mayFetch`. */
   update(pod: Pod, mayFetch: boolean): void {
-    const { slice, node } = this.#context;
-    const builds = imageUsesOf(pod).map((use) => buildInSlice(pod, use, slice())?.digest);
-    const fingerprint = [sliceFingerprint(pod, slice(), node), ...builds].join(" ");
+    const builds = imageUsesOf(pod).map((use) => buildOf(pod, use, this.#context)?.digest);
+    const fingerprint = [sliceFingerprint(pod, this.#context), ...builds].join(" ");
     const haveHoursChanged = mayFetch !== this.#mayFetch && this.#state !== "there";
     if (!mayFetch && this.#mayFetch) this.#attempt?.abort(mustWait);
     const isInterrupted = this.#attempt?.signal.aborted === true;

@@ -1,6 +1,6 @@
 /** Answers the announcements on this board's pods: fetches their next images, and keeps to the hours of their rollouts. */
 
-import type { AgentContext } from "../../../agent/agent-context.ts";
+import type { ExtensionHost } from "../../../agent/extension.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
@@ -29,14 +29,6 @@ export interface LocalTime {
   readonly zones: TimeZones;
 }
 
-export interface NextVersionsOptions {
-  readonly localTime: LocalTime;
-  /** The answer on this pod has changed. */
-  readonly onAnswer: (uid: string) => void;
-  /** Hours may have begun or ended. Must call `withOverduePods` and `update`. */
-  readonly onTime: () => void;
-}
-
 /** The clock may be set, and the zone's offset may change. */
 const checkMsMax = 60_000;
 const untrustedCheckMs = 8_000;
@@ -50,8 +42,8 @@ interface Announced {
 }
 
 export class NextVersions {
-  readonly #context: AgentContext;
-  readonly #options: NextVersionsOptions;
+  readonly #host: ExtensionHost;
+  readonly #localTime: LocalTime;
   readonly #announced = new Map<string, Announced>();
   /** Pods that have begun to end do not start again when the hours close meanwhile. */
   #ending: ReadonlySet<string> = new Set();
@@ -59,9 +51,9 @@ export class NextVersions {
   #fetched: readonly { readonly ids: readonly string[]; readonly untilMs: number }[] = [];
   #cancelTimer = () => {};
 
-  constructor(context: AgentContext, options: NextVersionsOptions) {
-    this.#context = context;
-    this.#options = options;
+  constructor(host: ExtensionHost, localTime: LocalTime) {
+    this.#host = host;
+    this.#localTime = localTime;
   }
 
   /** The view in which pods that must outlast their deletion (`isSwitchOverdue`) are not deleted. */
@@ -88,7 +80,8 @@ export class NextVersions {
       againMs = Math.min(againMs, this.#answer(uid, next, nextPod));
     }
     this.#cancelTimer();
-    if (Number.isFinite(againMs)) this.#cancelTimer = this.#context.clock.after(againMs, this.#options.onTime);
+    if (Number.isFinite(againMs))
+      this.#cancelTimer = this.#host.context.clock.after(againMs, this.#host.readSliceAgain);
   }
 
   answerOf(uid: string): ReturnType<typeof readinessCondition> | undefined {
@@ -99,7 +92,7 @@ export class NextVersions {
 
   /** Ids of fetched images that no pod names yet. */
   get neededImages(): readonly string[] {
-    const nowMs = this.#context.clock.monotonicMs();
+    const nowMs = this.#host.context.clock.monotonicMs();
     this.#fetched = this.#fetched.filter(({ untilMs }) => untilMs > nowMs);
     const announced = Array.from(this.#announced.values()).flatMap(({ images }) => [...images.imageIds]);
     return [...announced, ...this.#fetched.flatMap(({ ids }) => ids)];
@@ -112,11 +105,11 @@ export class NextVersions {
 
   /** Returns when the hours are to be judged again. */
   #answer(uid: string, next: NextVersion, nextPod: Pod): number {
-    const onChange = () => this.#options.onAnswer(uid);
+    const onChange = () => this.#host.wake(uid);
     const announced = this.#announced.get(uid) ?? {
       next,
       waits: {},
-      images: new ImagesAhead(this.#context, next.version, onChange),
+      images: new ImagesAhead(this.#host.context, next.version, onChange),
     };
     this.#announced.set(uid, announced);
     const { againMs, ...waits } = this.#judgeHours(next.hours);
@@ -143,9 +136,9 @@ export class NextVersions {
     };
   }
 
-  /** Or why there is none. */
+  /** Returns a message instead if the time zone is unknown. */
   #timeFor({ timeZone }: RolloutHours): BoardTime | string {
-    const { localTime } = this.#options;
+    const localTime = this.#localTime;
     const name = timeZone ?? localTime.zoneName();
     try {
       const zone = localTime.zones(name);
@@ -177,7 +170,7 @@ export class NextVersions {
     const images = this.#announced.get(uid)?.images;
     this.#announced.delete(uid);
     images?.end();
-    const nowMs = this.#context.clock.monotonicMs();
+    const nowMs = this.#host.context.clock.monotonicMs();
     const earlier = this.#fetched.filter(({ untilMs }) => untilMs > nowMs);
     this.#fetched = [...earlier, { ids: [...(images?.imageIds ?? [])], untilMs: nowMs + gapMs }];
   }

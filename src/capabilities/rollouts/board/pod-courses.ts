@@ -57,7 +57,7 @@ export class PodCourses {
     const { status, begunAtMs } = course;
     const nowMs = this.#context.clock.monotonicMs();
     const isFetching =
-      this.#context.downloads.isUnderWay(pod) ||
+      this.#context.hooks.some((hooks) => hooks.isDownloading?.(pod)) ||
       containersIn(status).some(({ state }) => waitsForImage.has(state.waiting?.reason));
     course.unreadyAtMs = isReady(status) || isFetching || isWaiting ? undefined : (course.unreadyAtMs ?? nowMs);
     const begunMs = begunAtMs === undefined ? undefined : nowMs - begunAtMs;

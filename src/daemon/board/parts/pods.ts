@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import {
+  agentExtensionList,
   awaitsNamesFeed,
   type ClaimUse,
   claimUseService,
@@ -20,7 +21,6 @@ import { VolumeGauge } from "../../../agent/telemetry/volume-gauge.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
 import type { BackupJobServer } from "../../../capabilities/backups/linux/serve-backup-job.ts";
-import type { DownloadsOptions } from "../../../capabilities/images/board/downloads.ts";
 import { imageService } from "../../../capabilities/images/board/ports.ts";
 import { uplinkService } from "../../../capabilities/monitoring/contract/uplink-service.ts";
 import { directoriesService } from "../../../capabilities/volumes/board/volume-directories.ts";
@@ -34,7 +34,6 @@ import { meshGauge } from "../../../platform/board/read-slice.ts";
 import { keptLogsDirectory } from "../../../platform/docker/docker-runtime.ts";
 import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
 import { openRuntime } from "../../../platform/docker/open-runtime.ts";
-import { boardTimeZones } from "../../../platform/host/board-time-zones.ts";
 import { serveLocalCommands } from "../../../platform/host/local-commands.ts";
 import { readBoardCapacity } from "../../../platform/host/measurements/board-capacity.ts";
 import { boardGauge } from "../../../platform/host/measurements/board-gauge.ts";
@@ -43,7 +42,6 @@ import { boardMetrics } from "../../../platform/host/measurements/board-metrics.
 import { readDiskSpace, readLocalDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
 import { hardwareReader } from "../../../platform/host/measurements/hardware-reader.ts";
 import { podDialler } from "../../../platform/host/network/pod-dialler.ts";
-import { ownTimeZone } from "../../../platform/host/own-time-zone.ts";
 import { boardMounts } from "../../../platform/host/volumes/board-mounts.ts";
 import { cloneRepository, removeInterruptedClones } from "../../../platform/host/volumes/clone-repository.ts";
 import { directoryUse } from "../../../platform/host/volumes/directory-use.ts";
@@ -51,7 +49,7 @@ import { tarArchiver } from "../../../platform/host/volumes/tar-archiver.ts";
 import { manifestFolder } from "../../../platform/manifests/manifest-folder.ts";
 import { manifestUrl } from "../../../platform/manifests/manifest-url.ts";
 import type { HomeStreamCarrier } from "../../../protocol/board-streams/stream-carriers.ts";
-import type { BoardTelemetry, HomeTelemetryCarrier } from "../../../protocol/telemetry/carriers.ts";
+import type { HomeTelemetryCarrier } from "../../../protocol/telemetry/carriers.ts";
 
 /** A pod waits no longer for names: it may need none. */
 const namesMsMax = 5_000;
@@ -60,6 +58,7 @@ const deviceFiles = async () =>
   (await import("../../../capabilities/devices/linux/device-files.ts")).boardDeviceFiles();
 
 const needs = {
+  extensions: agentExtensionList,
   network: networkService,
   unreachable: unreachableFeed,
   nameResolution: nameResolutionFeed,
@@ -117,10 +116,6 @@ async function startPods(context: Context) {
       runtime: logs.runtime,
       dropKeptLogs: () => logs.dropKept(),
       network: networkAfterNames(context),
-      fetchImage: images.fetch,
-      dropCachedBlobs: images.dropCache,
-      downloadTelemetry: downloadTelemetry(board, carrier),
-      deviceFiles,
       streams: {
         devices: async () => JSON.stringify({ devices: await (await deviceFiles()).scan() }),
         carrier,
@@ -137,8 +132,7 @@ async function startPods(context: Context) {
       dataSpace: () => readDiskSpace(dataDir),
       boardCapacity: async () => readBoardCapacity(),
       apiAddress: serviceRangeOf(board.identity.serviceCidr).apiAddress,
-      localTime: { trustedMs: () => board.time.certainMs, zoneName: ownTimeZone, zones: boardTimeZones() },
-      lacksLeader: context.lacksLeader,
+      extensions: services.extensions,
     },
   );
   claimUse = agent;
@@ -173,14 +167,6 @@ function countingCarrier({ link, services: { traffic } }: Context): Carrier {
       traffic.send({ kind: "telemetry", bytes: payload.length });
       link.sendTelemetry(payload);
     },
-  };
-}
-
-function downloadTelemetry({ telemetry }: Board, carrier: Carrier): DownloadsOptions["telemetry"] {
-  if (telemetry.telemetryIntervalMs === 0) return undefined;
-  return {
-    everyMs: telemetry.metered ? 30_000 : 2_000,
-    send: (downloads) => carrier.sendTelemetry(Buffer.from(JSON.stringify({ downloads } satisfies BoardTelemetry))),
   };
 }
 

@@ -1,0 +1,57 @@
+/** A capability adds to the agent with one `AgentExtension`. Its part gives that to `agentExtensionList`. */
+
+import type { Pod } from "../api/kinds/pod.ts";
+import type { PodStatus } from "../api/kinds/pod-status.ts";
+import type { AgentContext } from "./agent-context.ts";
+import type { BoardContext } from "./board-context.ts";
+import type { PodHooks } from "./pod/pod-hooks.ts";
+import type { RuntimeContainer } from "./ports/runtime.ts";
+import type { SliceView } from "./slice/slice-view.ts";
+
+export type OpenExtension = (host: ExtensionHost) => AgentExtension;
+
+/** The agent, as its extensions see it. */
+export interface ExtensionHost {
+  readonly board: BoardContext;
+  readonly context: AgentContext;
+  /** Plans the pod again. */
+  readonly wake: (uid: string) => void;
+  /** Whether the pod has a worker that has not finished removing it. */
+  readonly isOnBoard: (uid: string) => boolean;
+  /** Call it when the result of `adjustSlice` would change. */
+  readonly readSliceAgain: () => void;
+}
+
+/** Hooks on the board's set of pods, and `PodHooks` on each of them. The agent calls them in the order of the list. */
+export interface AgentExtension extends PodHooks<AgentContext> {
+  /** The agent waits for this before it starts or removes any pod. */
+  start?(): Promise<void>;
+  /** Adds pods to the slice, or changes or hides some. */
+  adjustSlice?(view: SliceView): SliceView;
+  /** Whether `adjustSlice` has added the pod. Such a pod skips admission, and leaves its resources to others. */
+  hasAdded?(uid: string): boolean;
+  /** A context for the worker of this pod, instead of the usual one. */
+  contextFor?(uid: string): AgentContext | undefined;
+  /** Whether `pod` must not start until `other`, a pod of its namespace, is gone. */
+  mustWait?(pod: PodOnBoard, other: PodOnBoard): boolean;
+  /** Names or ids of images that the disk's clean-up must keep. */
+  neededImages?(): readonly string[];
+  /** Frees disk space before unused images are removed. */
+  dropCache?(): Promise<void>;
+  sliceChanged?(view: SliceView): void;
+  /** The engine answers, for the first time or again, and each pod on the board has a worker. */
+  engineReady?(containers: readonly RuntimeContainer[]): void;
+  /** A worker has compared its pod. The status is undefined if nothing of the pod runs. */
+  podSeen?(pod: Pod, status: PodStatus | undefined): void;
+  /** Nothing of the pod is left on the board. */
+  podGone?(uid: string): void;
+  /** Called when the board shuts down and when the agent stops, so it may be called twice. */
+  stop?(): Promise<void>;
+}
+
+export interface PodOnBoard {
+  readonly uid: string;
+  /** `daemonsets/sensor` */
+  readonly workload: string | undefined;
+  readonly isEnding: boolean;
+}

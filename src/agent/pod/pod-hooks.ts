@@ -1,0 +1,85 @@
+/** The hooks of an `AgentExtension` on one pod: on its images, its containers and its status. */
+
+import type { Container } from "../../api/kinds/container.ts";
+import type { Pod } from "../../api/kinds/pod.ts";
+import type { PodCondition, PodStatus } from "../../api/kinds/pod-status.ts";
+import type { ImageBuild } from "../../api/rules/images/image-build.ts";
+import type { ImageUse } from "../../api/rules/images/pod-images.ts";
+import type { Credentials } from "../ports/images.ts";
+import type { EngineImage, RuntimeMount } from "../ports/runtime.ts";
+import type { SliceView } from "../slice/slice-view.ts";
+import type { ContainerAdditions } from "./container-spec.ts";
+import type { Problem } from "./container-status.ts";
+import type { ImageOccasion, PullOptions } from "./image.ts";
+import type { ContainerRole, ObservedPod } from "./observed-pod.ts";
+import type { ContainerVerdicts } from "./plan.ts";
+
+/** `Context` is the `AgentContext`, which itself contains the hooks. */
+export interface PodHooks<Context> {
+  /** The pod is planned again when one of these texts changes. */
+  fingerprint?(pod: Pod, slice: SliceView): readonly string[];
+  /** The build of an image that the slice assigns to the pod. */
+  buildOf?(pod: Pod, use: ImageUse, slice: SliceView): ImageBuild | undefined;
+  /** Chooses and fetches the build of an image. Without this hook, the engine pulls the image by its name. */
+  beginPull?(pull: PodPull): Pick<PullOptions, "chooseBuild" | "fetch"> & Disposable;
+  isDownloading?(pod: Pod): boolean;
+
+  /** Called before each plan of a pod that is not ending. */
+  judge?(pod: Pod, observed: ObservedPod): Promise<ContainerVerdicts> | undefined;
+  /** Returns the container with other `volumeMounts`, and further mounts. Throws `StepError`. */
+  changeMounts?(start: StartingContainer<Context>): Promise<ChangedMounts | undefined>;
+  /** Called when the container's volumes exist, just before it is created. Throws `StepError`. */
+  prepareContainer?(start: StartingContainer<Context>): Promise<ContainerAdditions | undefined>;
+
+  /** Called before each computation of the pod's status. */
+  podObserved?(pod: Pod, observed: ObservedPod): Promise<void>;
+  /** Why all containers of the pod wait. It replaces their own problems in the status. */
+  waitReason?(uid: string): Problem | undefined;
+  readonly condition?: AddedCondition;
+  /** Called just before the new status is reported. */
+  statusChanged?(pod: Pod, status: PodStatus, before: PodStatus): void;
+}
+
+export interface PodPull extends ImageOccasion {
+  readonly pod: Pod;
+  /** Empty unless the image is a container's. */
+  readonly containerName: string;
+  readonly use: ImageUse;
+  readonly credentials: Credentials;
+  readonly signal: AbortSignal;
+}
+
+export interface StartingContainer<Context> {
+  readonly pod: Pod;
+  readonly container: Container;
+  readonly role: ContainerRole;
+  readonly image: EngineImage;
+  /** The context of the pod's worker. */
+  readonly context: Context;
+  readonly signal: AbortSignal;
+}
+
+export interface ChangedMounts {
+  readonly container: Container;
+  readonly mounts: readonly RuntimeMount[];
+}
+
+/** A condition that an extension maintains in the status of pods. */
+export interface AddedCondition {
+  readonly type: string;
+  /** Whether a reported condition stays in the status when `of` returns undefined. */
+  readonly isLasting: boolean;
+  of(pod: Pod): PodCondition | undefined;
+}
+
+/** Asks the hooks in their order, and returns the first answer. */
+export function firstAnswer<Hooks, Answer>(
+  all: readonly Hooks[],
+  ask: (hooks: Hooks) => Answer | undefined,
+): Answer | undefined {
+  for (const hooks of all) {
+    const answer = ask(hooks);
+    if (answer !== undefined) return answer;
+  }
+  return undefined;
+}

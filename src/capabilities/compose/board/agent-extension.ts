@@ -1,0 +1,48 @@
+/** Adds Compose's annotations to the agent: the user of a container, the `VOLUME`s of its image, and the contents of claims. */
+
+import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
+import { UnkeptVolumes } from "../../../agent/pod/unkept-volumes.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
+import { ownValue } from "../../../lib/own-value.ts";
+import { copyAnnotation, fillAnnotation, userAnnotation } from "../contract/annotations.ts";
+import { imageVolumesAnnotation, imageVolumesKeptCondition, unkeptCondition } from "../contract/image-volumes.ts";
+
+const has = ({ metadata }: Pod, annotation: string): boolean => metadata.annotations?.[annotation] !== undefined;
+
+export function composeExtension({ context: { runtime, events } }: ExtensionHost): AgentExtension {
+  /** By the pod's uid. */
+  const unkept = new Map<string, UnkeptVolumes>();
+  return {
+    async changeMounts({ pod, container, role, image, context, signal }) {
+      if (role !== "app" || !has(pod, imageVolumesAnnotation)) return undefined;
+      const { withoutFormerVolumes, imageVolumeMounts } = await import("../../../agent/pod/image-volume-mounts.ts");
+      const changed = withoutFormerVolumes(container, image);
+      return { container: changed, mounts: await imageVolumeMounts(pod, changed, image, context, signal) };
+    },
+    async prepareContainer({ pod, container, image, context, signal }) {
+      if (has(pod, fillAnnotation) || has(pod, copyAnnotation)) {
+        const { addClaimContents } = await import("../../../agent/pod/claim-contents.ts");
+        await addClaimContents(pod, container, image.id, context, signal);
+      }
+      return { user: ownValue(pod.metadata.annotations, userAnnotation(container.name)) };
+    },
+    async podObserved(pod, observed) {
+      if (!has(pod, imageVolumesAnnotation)) return;
+      const volumes = unkept.get(observed.uid) ?? new UnkeptVolumes();
+      unkept.set(observed.uid, volumes);
+      await volumes.update(pod, observed, runtime);
+    },
+    condition: {
+      type: imageVolumesKeptCondition,
+      isLasting: true,
+      of: (pod) => unkeptCondition(pod, unkept.get(pod.metadata.uid ?? "")?.all ?? []),
+    },
+    statusChanged(pod, status, before) {
+      const message = findCondition(status.conditions, imageVolumesKeptCondition)?.message;
+      if (message !== undefined && message !== findCondition(before.conditions, imageVolumesKeptCondition)?.message)
+        events.record(pod, "Warning", "ImageVolumeNotKept", message);
+    },
+    podGone: (uid) => void unkept.delete(uid),
+  };
+}

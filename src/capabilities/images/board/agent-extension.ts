@@ -1,0 +1,100 @@
+/** Adds images to the agent: the pods of a workload run the same build, and the board fetches it itself. */
+
+import type { AgentContext } from "../../../agent/agent-context.ts";
+import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
+import { VoterQuestions } from "../../../agent/link/voter-questions.ts";
+import { findBuild } from "../../../agent/pod/image.ts";
+import type { PodPull } from "../../../agent/pod/pod-hooks.ts";
+import type { EngineImage } from "../../../agent/ports/runtime.ts";
+import type { ImageBuild } from "../../../api/rules/images/image-build.ts";
+import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
+import { type ImageAnswer, type ImageQuestion, imageAnswerSchema } from "../../../protocol/board-link.ts";
+import { takesAnyArchitecture } from "../contract/architectures.ts";
+import { asksVoter, buildInSlice, loadedImage } from "./choose-build.ts";
+import { type Download, Downloads, type DownloadsOptions } from "./downloads.ts";
+import type { FetchImage, ImageRequest } from "./ports.ts";
+
+/** Longer than a voter waits for a registry. */
+const answerMsMax = 10_000;
+
+export interface ImagesExtensionOptions extends Pick<DownloadsOptions, "telemetry"> {
+  /** Without it, the engine pulls. */
+  readonly fetch: FetchImage | undefined;
+  /** Removes the blobs that the board keeps only for other boards. */
+  readonly dropCache: () => Promise<void>;
+}
+
+export function imagesExtension({ board, context }: ExtensionHost, options: ImagesExtensionOptions): AgentExtension {
+  const { fetch, dropCache, telemetry } = options;
+  const questions: BuildQuestions = new VoterQuestions({
+    ...board,
+    kind: "image",
+    answerSchema: imageAnswerSchema,
+    answerMsMax,
+  });
+  const downloads = new Downloads({ ...context, telemetry });
+  return {
+    dropCache,
+    buildOf: buildInSlice,
+    isDownloading: (pod) => downloads.isUnderWay(pod),
+    fingerprint: (pod, slice) =>
+      imageUsesOf(pod)
+        .flatMap(({ image }) => loadedImage(slice, image)?.builds ?? [])
+        .flatMap(({ digest, holders }) => [digest, ...holders]),
+    beginPull(pull) {
+      const download = downloads.begin(pull.pod, pull.containerName, pull.use.image);
+      const requestFor = imageRequests(pull, download, context);
+      return {
+        chooseBuild: (named) => chooseBuild(pull, named, questions, context),
+        fetch: fetch && ((build) => fetch(requestFor(build), pull.signal)),
+        [Symbol.dispose]: download[Symbol.dispose],
+      };
+    },
+  };
+}
+
+type BuildQuestions = VoterQuestions<ImageQuestion, ImageAnswer>;
+
+/** `named`: the image that the engine has under this name. */
+async function chooseBuild(
+  { pod, use, isRestart, ahead }: PodPull,
+  named: EngineImage | undefined,
+  questions: BuildQuestions,
+  { slice, runtime, imageHistory }: AgentContext,
+): Promise<ImageBuild | undefined> {
+  const known = buildInSlice(pod, use, slice());
+  const isPulled = named !== undefined && (named.isFromRegistry === true || imageHistory.isPulled(named.id));
+  // A person has put this image into the engine, to be used.
+  if (named !== undefined && !isPulled && use.policy !== "Always" && known?.origin !== "loaded") return undefined;
+  const hasBuild = known !== undefined && (await findBuild(use.image, known, runtime)) !== undefined;
+  if (!asksVoter(pod, use, slice(), { named: named && (isPulled ? "pulled" : "other"), hasBuild, isRestart }))
+    return known;
+  const { namespace = "", name, uid = "" } = pod.metadata;
+  const announced = ahead?.nextVersion !== undefined && { nextVersion: ahead.nextVersion };
+  // Without an answer, the board goes by its slice or asks the registry itself.
+  const answer = await questions.ask({ namespace, name, uid, ...use, ...announced }).catch(() => undefined);
+  return answer?.build ?? buildInSlice(pod, use, slice());
+}
+
+function imageRequests(
+  { pod, use, credentials, onBytes }: PodPull,
+  download: Download,
+  { slice, makeSpace }: AgentContext,
+): (build: ImageBuild | undefined) => ImageRequest {
+  let firstBytes: number | undefined;
+  return (build) => ({
+    reference: use.image,
+    build,
+    credentials,
+    makeSpace,
+    onProgress(progress) {
+      download.progress(progress);
+      // The first report counts the bytes of earlier attempts.
+      firstBytes ??= progress.bytes;
+      if (progress.bytes > firstBytes) onBytes?.();
+    },
+    takesAnyArchitecture: takesAnyArchitecture(pod),
+    holders: () =>
+      loadedImage(slice(), use.image)?.builds.find(({ digest }) => digest === build?.digest)?.holders ?? [],
+  });
+}

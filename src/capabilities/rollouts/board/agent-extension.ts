@@ -1,0 +1,79 @@
+/** Adds rollouts to the agent. The code behind it is loaded when the board has a pod in a rollout, or has kept one. */
+
+import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { nextVersionAnnotation } from "../../../api/pod-references.ts";
+import type { SliceObject } from "../../../protocol/board-link.ts";
+import { nextVersionCondition, timeZoneAnnotation } from "../contract/next-version.ts";
+import { trialAnnotation } from "../contract/trial.ts";
+import type { BoardRollouts, RolloutsOptions } from "./board-rollouts.ts";
+import { isStandIn } from "./stand-in-uid.ts";
+
+function isInRollout({ metadata: { annotations = {} } }: Pod): boolean {
+  return nextVersionAnnotation in annotations || trialAnnotation in annotations;
+}
+
+export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions): AgentExtension {
+  const { board, context } = host;
+  let keptRecords: readonly SliceObject[] = [];
+  let rollouts: BoardRollouts | undefined;
+  let hasBegunLoading = false;
+  let hasEngine = false;
+  let hasStopped = false;
+
+  async function loadIfNeeded(): Promise<void> {
+    if (hasBegunLoading || (keptRecords.length === 0 && !context.slice().pods.values().some(isInRollout))) return;
+    hasBegunLoading = true;
+    const { openRollouts } = await import("./board-rollouts.ts");
+    if (hasStopped) return;
+    rollouts = openRollouts(host, options, keptRecords);
+    host.readSliceAgain();
+    if (hasEngine) rollouts.goingBack.begin();
+    for (const [uid, pod] of context.slice().pods) if (isInRollout(pod)) host.wake(uid);
+  }
+
+  board.desired.slice.follow(() =>
+    board.reporter.node.annotate({ [timeZoneAnnotation]: options.localTime.zoneName() }),
+  );
+  board.desired.isInStep.subscribe(() => rollouts?.goingBack.wake());
+  return {
+    async start() {
+      keptRecords = await board.sliceStore.loadKept();
+      await loadIfNeeded();
+    },
+    adjustSlice: (view) => rollouts?.goingBack.withStandIns(rollouts.nextVersions.withOverduePods(view)) ?? view,
+    hasAdded: isStandIn,
+    contextFor: (uid) => rollouts?.goingBack.contextFor(uid),
+    // A stand-in starts after the pods of its DaemonSet have ended, and the next of them after the stand-in.
+    mustWait: (pod, other) =>
+      (isStandIn(pod.uid) ? other.isEnding : isStandIn(other.uid)) && other.workload === pod.workload,
+    waitReason: (uid) => rollouts?.goingBack.problemAhead(uid),
+    condition: {
+      type: nextVersionCondition,
+      isLasting: false,
+      of: (pod) => rollouts?.nextVersions.answerOf(pod.metadata.uid ?? ""),
+    },
+    neededImages: () => (rollouts ? [...rollouts.nextVersions.neededImages, ...rollouts.goingBack.neededImages] : []),
+    sliceChanged(view) {
+      loadIfNeeded().catch((err: unknown) => {
+        hasBegunLoading = false;
+        context.log.error("cannot load the code for rollouts", { err });
+      });
+      if (!hasEngine) return;
+      rollouts?.nextVersions.update(view);
+      rollouts?.goingBack.wake();
+    },
+    engineReady() {
+      hasEngine = true;
+      rollouts?.nextVersions.update(context.slice());
+      rollouts?.goingBack.begin();
+    },
+    podSeen: (pod, status) => rollouts?.goingBack.podSeen(pod, status),
+    podGone: (uid) => rollouts?.goingBack.podGone(uid),
+    async stop() {
+      hasStopped = true;
+      rollouts?.nextVersions.end();
+      await rollouts?.goingBack.end();
+    },
+  };
+}
