@@ -3,8 +3,6 @@
 import type { Pod } from "../api/kinds/pod.ts";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
 import type { BoardService } from "../api/services/board-service.ts";
-import type { PausedContainers } from "../capabilities/volumes/board/paused-containers.ts";
-import type { VolumeDirectories } from "../capabilities/volumes/board/volume-directories.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Logger } from "../lib/logger.ts";
 import type { Random } from "../lib/random.ts";
@@ -14,6 +12,7 @@ import type { Refusal } from "./admission/plan.ts";
 import type { ImageHistory } from "./disk/image-history.ts";
 import type { EventRecorder } from "./events/event-recorder.ts";
 import type { AddressBook } from "./pod/address-book.ts";
+import type { PausedContainers } from "./pod/paused-containers.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
 import type { PodHooks } from "./pod/pod-hooks.ts";
 import type { Archiver, CloneRepository, Mounts } from "./ports/files.ts";
@@ -21,17 +20,18 @@ import type { PodNetwork } from "./ports/network.ts";
 import type { Runtime } from "./ports/runtime.ts";
 import type { SliceView } from "./slice/slice-view.ts";
 import type { PodTokens } from "./tokens/pod-tokens.ts";
+import type { ClaimDriver } from "./volumes/claim-driver.ts";
 
 export interface AgentContext {
   readonly node: string;
   /** `<data directory>/pods` */
   readonly podsDirectory: string;
-  readonly directories: VolumeDirectories;
+  readonly claims: ClaimDriver | undefined;
   readonly runtime: Runtime;
   readonly network: PodNetwork;
   readonly mounts: Mounts;
   readonly cloneRepository: CloneRepository | undefined;
-  /** Without it, the board cannot copy files from images and volumes. */
+  /** Without it, the board cannot copy files from images. */
   readonly archiver: Archiver | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -63,8 +63,6 @@ export interface AgentContext {
   readonly waitsForOther: (uid: string) => boolean;
   /** Only for a pod that an extension has added: the image to run instead of the one that the pod names. */
   readonly keptImage?: (reference: string) => { readonly id: string; readonly digest?: string } | undefined;
-  /** Whether a pod other than this one uses the PersistentVolume, and has not ended. */
-  readonly isVolumeUsed: (volume: string, exceptPod: string) => boolean;
   /** Whether another board may run a pod of this name by now, since no voter has been heard yet. */
   readonly mayBeReplaced: (pod: Pod) => boolean;
   /** Pods have ended, or are ending, because the engine is about to stop: until it is back, no step is taken. */

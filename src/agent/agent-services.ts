@@ -1,8 +1,13 @@
 /** The services that the agent shares with a board's other parts. */
 import { defineFeed, defineLatest, defineService, defineServiceList } from "../lib/parts/part-service.ts";
+import type { VolumeUse } from "../protocol/telemetry/carriers.ts";
+import type { UplinkUse } from "../protocol/telemetry/node-telemetry.ts";
+import type { SpareSpace } from "./disk/spare-space.ts";
 import type { OpenExtension } from "./extension.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
 import type { Agent } from "./start-agent.ts";
+import type { StreamServers } from "./streams/stream-servers.ts";
+import type { ClaimDriver } from "./volumes/claim-driver.ts";
 
 /**
  * The agent sends all Services and policies once, soon after its start, and then only changes. So a part that subscribes to
@@ -10,8 +15,15 @@ import type { Agent } from "./start-agent.ts";
  */
 export const podsService = defineService<Pick<Agent, "shutDownPods">>("pods");
 
-export type ClaimUse = Pick<Agent, "holdStill" | "isVolumeUsed">;
-export const claimUseService = defineService<ClaimUse>("use of claims");
+export const claimDriverService = defineService<ClaimDriver>("claim driver");
+
+export const spareSpaceService = defineService<SpareSpace>("spare space");
+
+export const streamServersList = defineServiceList<StreamServers>("stream servers");
+
+/** Further figures for the board's measurements. */
+export const volumeUseService = defineService<() => Promise<readonly VolumeUse[]>>("use of volumes");
+export const uplinkUseService = defineService<() => UplinkUse>("use of the uplink");
 
 /** Removes expendable data until the file system of `path` has room for `bytes`, or there is no more. */
 export type MakeSpace = (path: string, bytes: number) => Promise<unknown>;

@@ -4,14 +4,8 @@ import type { Node } from "../api/kinds/node.ts";
 import type { Pod } from "../api/kinds/pod.ts";
 import { isPodFinished } from "../api/kinds/pod-state.ts";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
-import { claimsOfPod } from "../api/pod-claims.ts";
 import { imageUsesOf } from "../api/rules/images/pod-images.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
-import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
-import { afterCopyAnnotation } from "../api/volume-names.ts";
-import type { ClaimHolds, HeldData } from "../capabilities/volumes/board/claim-holds.ts";
-import { VolumeReclaimer } from "../capabilities/volumes/board/reclaim.ts";
-import { copyPlanOf } from "../capabilities/volumes/contract/copy-plan.ts";
 import type { Latest } from "../lib/feed.ts";
 import { planResize, type Refusal } from "./admission/plan.ts";
 import { PodAdmission } from "./admission/pod-admission.ts";
@@ -39,8 +33,8 @@ import type { StaticPods } from "./static-pods/static-pods.ts";
 const resyncMs = 300_000;
 /** How long the rules of an earlier process stay while no voter sends the current Services. */
 const fleetTimeoutMs = 15_000;
-/** How long a pod waits for a voter if a copy of its claim may have been promoted while the board was off. */
-const promotionTimeoutMs = 300_000;
+/** How long a pod waits for a voter if its claim may have gone to another board while this one was off. */
+const claimTimeoutMs = 300_000;
 /** On pods of StatefulSets: the name that no other pod may have at the same time. */
 const exclusiveNameLabel = "statefulset.kubernetes.io/pod-name";
 
@@ -71,7 +65,6 @@ type SharedContext = Omit<
   | "leavesServices"
   | "waitsForOther"
   | "hooks"
-  | "isVolumeUsed"
   | "mayBeReplaced"
   | "isEngineStopping"
   | "resizeRefusal"
@@ -84,11 +77,9 @@ export class BoardAgent {
   readonly #options: BoardAgentOptions;
   readonly #context: AgentContext;
   readonly #admission: PodAdmission;
-  readonly #reclaimer: VolumeReclaimer;
   readonly #workers = new Map<string, PodWorker>();
   readonly #engineStop: EngineStop;
   readonly #extensions: AgentExtension[] = [];
-  #holds: Promise<ClaimHolds> | undefined;
   #view: SliceView;
   #adopted = false;
   /** Pods that the engine had when the agent connected to it, until each has a worker. */
@@ -126,7 +117,6 @@ export class BoardAgent {
       leavesServices: (uid) => options.services.leavesServices(uid),
       waitsForOther: (uid) => this.#waitsForOther(uid),
       hooks: this.#extensions,
-      isVolumeUsed: (volume, exceptPod) => this.isVolumeUsed(volume, exceptPod),
       mayBeReplaced: (pod) => this.#mayBeReplaced(pod),
       isEngineStopping: () => this.#engineStop.isUnderWay,
       resizeRefusal: (pod) => this.#resizeRefusal(pod),
@@ -135,8 +125,9 @@ export class BoardAgent {
       onPodAddressed: () => options.policies.podsChanged(),
     };
     this.#admission = new PodAdmission(shared, options.facts, () => this.#ensureWorkers());
-    this.#reclaimer = new VolumeReclaimer(this.#context);
     this.#view = this.#readSlice();
+    const knownPods = () => Array.from(this.#workers.values()).flatMap((worker) => worker.knownPod ?? []);
+    shared.claims?.attach({ ...this.#context, knownPods });
     const host: ExtensionHost = {
       board: options.board,
       context: this.#context,
@@ -154,30 +145,6 @@ export class BoardAgent {
 
   async dropCaches(): Promise<void> {
     for (const extension of this.#extensions) await extension.dropCache?.();
-  }
-
-  /** See `Agent.holdStill`. */
-  async holdStill<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
-    if (!this.#adopted || this.#ended) throw new Error("the board's containers are not known at the moment");
-    return (await this.#openHolds()).hold(claims, lastPass);
-  }
-
-  #openHolds(): Promise<ClaimHolds> {
-    const pods = () => Array.from(this.#workers.values()).flatMap((worker) => worker.knownPod ?? []);
-    this.#holds ??= import("../capabilities/volumes/board/claim-holds.ts").then(
-      ({ ClaimHolds }) => new ClaimHolds(this.#context, pods),
-    );
-    return this.#holds;
-  }
-
-  /** An earlier process may have ended while it held a claim still. */
-  #recoverHolds(containers: readonly RuntimeContainer[]): void {
-    const hasHook = ({ metadata }: Pod) => metadata.annotations?.[afterCopyAnnotation] !== undefined;
-    const mayBeLeft = containers.some(({ isPaused }) => isPaused) || this.#view.pods.values().some(hasHook);
-    if (!mayBeLeft || containers.length === 0) return;
-    this.#openHolds()
-      .then((holds) => holds.recover(containers))
-      .catch((err: unknown) => this.#context.log.error("cannot resume paused containers", { err }));
   }
 
   #readSlice(): SliceView {
@@ -208,24 +175,20 @@ export class BoardAgent {
       else worker.sliceChanged();
     }
     this.#compareMirrors();
-    this.#reclaimVolumes();
+    this.#updateClaims();
   }
 
   /** `isInStep`: a voter has confirmed that the slice is current. */
   linkChanged(isInStep: boolean): void {
     if (!isInStep) return;
-    this.#reclaimVolumes();
+    this.#updateClaims();
     this.#startWaitingPods(Number.POSITIVE_INFINITY);
   }
 
   #mayBeReplaced(pod: Pod): boolean {
-    if (this.#waitedMs >= promotionTimeoutMs) return false;
+    if (this.#waitedMs >= claimTimeoutMs) return false;
     if (this.#waitedMs < fleetTimeoutMs && pod.metadata.labels?.[exclusiveNameLabel] !== undefined) return true;
-    return claimsOfPod(pod).some(({ name }) => {
-      const claim = this.#view.claim(pod.metadata.namespace ?? "", name);
-      const volume = volumeOfClaim(claim, (named) => this.#view.persistentVolume(named));
-      return volume !== undefined && (copyPlanOf(volume)?.keepers.length ?? 0) > 0;
-    });
+    return this.#context.claims?.mayHaveMoved(pod) === true;
   }
 
   /** Pods that wait no longer than this for a voter may start. */
@@ -233,13 +196,13 @@ export class BoardAgent {
     if (waitedMs <= this.#waitedMs) return;
     this.#cancelConfirmation();
     this.#waitedMs = waitedMs;
-    if (waitedMs < promotionTimeoutMs) {
+    if (waitedMs < claimTimeoutMs) {
       if (this.#view.pods.values().some((pod) => this.#mayBeReplaced(pod)))
         this.#context.log.warn(
           "no voter answers: pods of claims with copies are started when one does, or in 5 minutes",
         );
-      const rest = () => this.#startWaitingPods(promotionTimeoutMs);
-      this.#cancelConfirmation = this.#context.clock.after(promotionTimeoutMs - waitedMs, rest);
+      const rest = () => this.#startWaitingPods(claimTimeoutMs);
+      this.#cancelConfirmation = this.#context.clock.after(claimTimeoutMs - waitedMs, rest);
     }
     for (const worker of this.#workers.values()) if (worker.isWaitingForFleet) worker.wake();
   }
@@ -256,12 +219,12 @@ export class BoardAgent {
     for (const pod of this.#found.values()) this.#context.addresses.note(pod);
     this.#options.policies.engineWasRead();
     this.#ensureWorkers();
-    this.#recoverHolds(containers);
+    this.#context.claims?.engineReady(containers);
     for (const extension of this.#extensions) extension.engineReady?.(containers);
     this.#beginServices(containers.some(({ state }) => state === "running"));
     this.#engineStop.engineIsBack();
     this.#compareAll();
-    this.#reclaimVolumes();
+    this.#updateClaims();
     this.#resyncLater();
   }
 
@@ -291,14 +254,6 @@ export class BoardAgent {
   get disconnected(): readonly PodWorker[] {
     const { network } = this.#context;
     return Array.from(this.#workers.values()).filter(({ uid, isAttached }) => isAttached && !network.isAttached(uid));
-  }
-
-  /** Whether a pod uses the PersistentVolume that has not ended yet, also one that is no longer in the slice. */
-  isVolumeUsed(name: string, exceptPod?: string): boolean {
-    return this.#reclaimer.isUsed(name, (uid) => {
-      const pod = this.#view.pods.get(uid);
-      return uid !== exceptPod && (pod === undefined || !isPodFinished(pod));
-    });
   }
 
   /** Whether the pod has succeeded or failed, and is still in the slice. */
@@ -354,7 +309,7 @@ export class BoardAgent {
   async shutDown(): Promise<void> {
     this.#ended = true;
     await Promise.allSettled(this.#extensions.map((extension) => extension.stop?.()));
-    await (await this.#holds)?.end();
+    await this.#context.claims?.releasePods();
     await Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.shutDown()));
   }
 
@@ -373,10 +328,10 @@ export class BoardAgent {
     this.#admission.end();
     await Promise.all([
       ...this.#extensions.map((extension) => extension.stop?.()),
-      this.#holds?.then((holds) => holds.end()),
+      this.#context.claims?.releasePods(),
       ...Array.from(this.#workers.values(), (worker) => worker.end()),
     ]);
-    await this.#reclaimer.settled();
+    await this.#context.claims?.settled();
   }
 
   /** Pods that do not fit on the board get no worker. */
@@ -415,7 +370,7 @@ export class BoardAgent {
     this.#cancelResync = this.#context.clock.after(resyncMs, () => {
       this.#compareAll();
       this.#compareMirrors();
-      this.#reclaimVolumes();
+      this.#updateClaims();
       this.#resyncLater();
     });
   }
@@ -455,22 +410,20 @@ export class BoardAgent {
     this.#options.services.podGone(uid);
     this.#options.policies.podGone(uid);
     if (!this.#view.pods.has(uid)) this.#workers.delete(uid);
-    this.#reclaimer.podGone(uid);
+    this.#context.claims?.podGone(uid);
     for (const extension of this.#extensions) extension.podGone?.(uid);
     for (const worker of this.#workers.values())
       if (worker.isWaitingForName || worker.isWaitingForResources) worker.wake();
     this.#compareMirrors();
-    this.#reclaimVolumes();
+    this.#updateClaims();
   }
 
-  #reclaimVolumes(): void {
+  #updateClaims(): void {
     if (!this.#isSliceKnown || !this.#adopted) return;
-    for (const [uid, pod] of this.#view.pods) {
-      if (this.#workers.get(uid)?.isGone !== true) this.#reclaimer.note(pod, this.#view);
-    }
+    const present = Array.from(this.#view.pods).flatMap(([uid, pod]) => (this.#workers.get(uid)?.isGone ? [] : pod));
     // A pod that was not in the slice since this process started may use any volume.
-    const isClear = [...this.#workers.values()].every(({ isGone, wasNeverInSlice }) => isGone || !wasNeverInSlice);
-    if (isClear) this.#reclaimer.check(this.#view, this.#options.desired.isInStep.value);
+    const areAllKnown = this.#workers.values().every(({ isGone, wasNeverInSlice }) => isGone || !wasNeverInSlice);
+    this.#context.claims?.podsChanged(present, areAllKnown);
   }
 
   /** The Node as it is registered, with the board's own resources. */

@@ -1,9 +1,6 @@
 /** The part of a board that runs its pods, with the parts that only it needs: the engine, the disks and the pods' links. */
 
 import { join } from "node:path";
-import type { HeldData } from "../capabilities/volumes/board/claim-holds.ts";
-import { PausedContainers } from "../capabilities/volumes/board/paused-containers.ts";
-import type { VolumeDirectories } from "../capabilities/volumes/board/volume-directories.ts";
 import type { Latest } from "../lib/feed.ts";
 import { type Part, runPart } from "../lib/parts/part-loop.ts";
 import { Semaphore } from "../lib/semaphore.ts";
@@ -11,12 +8,14 @@ import { BoardAgent } from "./board-agent.ts";
 import type { BoardContext } from "./board-context.ts";
 import { ImageHistory } from "./disk/image-history.ts";
 import { diskLimitsPart } from "./disk/keep-disk-limits.ts";
+import type { SpareSpace } from "./disk/spare-space.ts";
 import { type DiskSpaceOptions, diskSpacePart, makeSpace } from "./disk/watch-disk-space.ts";
 import { EnginePart } from "./engine/engine-part.ts";
 import type { OpenExtension } from "./extension.ts";
 import { ImageList, type NodeImages } from "./node/image-list.ts";
 import { AddressBook } from "./pod/address-book.ts";
 import type { Eviction } from "./pod/eviction.ts";
+import { PausedContainers } from "./pod/paused-containers.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
 import { podLinksPart } from "./pod/pod-links-part.ts";
 import { podsWithFiles } from "./pod/pods-with-files.ts";
@@ -33,6 +32,7 @@ import { StaticPods } from "./static-pods/static-pods.ts";
 import { openStreams, type StreamPorts } from "./streams/open-streams.ts";
 import { PodTokens } from "./tokens/pod-tokens.ts";
 import { TokenRequester } from "./tokens/token-requester.ts";
+import type { ClaimDriver } from "./volumes/claim-driver.ts";
 
 /**
  * Each start needs memory for a moment: runc runs several times, from a copy of its 10 MB that the kernel cannot drop. Eight at
@@ -46,10 +46,11 @@ export interface AgentOptions {
   readonly runtime: Runtime;
   readonly network: PodNetwork;
   readonly mounts: Mounts;
-  readonly directories: VolumeDirectories;
+  readonly claims: ClaimDriver | undefined;
+  readonly spareSpace: SpareSpace | undefined;
   /** Without it, the board does not run pods with `gitRepo` volumes. */
   readonly cloneRepository: CloneRepository | undefined;
-  /** Without it, neither the board's volumes nor the files of images can be copied. */
+  /** Without it, the files of images cannot be copied. */
   readonly archiver: Archiver | undefined;
   /** Without them, the board offers no logs, commands or forwarded ports. */
   readonly streams: StreamPorts | undefined;
@@ -79,14 +80,6 @@ export interface Agent extends AsyncDisposable {
   shutDownPods(onBegin: (graceMsMax: number) => Promise<void>): Promise<void>;
   /** See `EngineStop`. */
   endPodsBeforeEngine(): Promise<void>;
-  /**
-   * Runs `lastPass` while no container writes to any of the claims or paths: after each pod's hooks, with all writers in
-   * one pause. They go on afterwards, whatever happens. Rejects if a hook fails, if a writer has started meanwhile, or after
-   * a pause of 60 s, without waiting for `lastPass`: what that has read counts only if this resolves.
-   */
-  holdStill<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T>;
-  /** Whether a pod of the board uses the PersistentVolume, also one that is still ending. */
-  isVolumeUsed(volume: string): boolean;
 }
 
 /** From now on the pods of the slice are kept running as soon as the engine answers, with or without a voter. */
@@ -109,8 +102,6 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
       await agent.shutDown();
     },
     endPodsBeforeEngine: () => agent.endBeforeEngine(),
-    isVolumeUsed: (volume) => agent.isVolumeUsed(volume),
-    holdStill: (claims, lastPass) => agent.holdStill(claims, lastPass),
     async [Symbol.asyncDispose]() {
       stopping.abort(new Error("the agent is stopping"));
       engine.stop();
@@ -187,7 +178,7 @@ function openImages(context: BoardContext, options: AgentOptions, agent: BoardAg
     ...context,
     ...options,
     history,
-    trash: options.directories.trash,
+    spareSpace: options.spareSpace,
     dropCachedBlobs: () => agent.dropCaches(),
     neededImages: () => agent.neededImages?.concat(agent.neededBuilds),
     hasEnded: (uid) => agent.hasEnded(uid),
@@ -265,7 +256,7 @@ function evictionParts(
       ...shared,
       thresholds: upkeep.evictionHard,
       volumesOf: (uid) => useOf(uid),
-      trash: options.directories.trash,
+      spareSpace: options.spareSpace,
       freeDisk: async () => void (await makeSpace(disk, signal)),
       isPressed: (pressure) => reporter.node.has(pressure),
       onCalm: () => isConnected.value || agent.undoEvictions(),

@@ -21,7 +21,7 @@ const copyWork = /^src\/capabilities\/volumes\/(board\/(transfer\/|copies\/(?!pl
 const upgradeWork = /^src\/capabilities\/upgrades\/(board\/|linux\/(?!upgrade-part))/;
 /** Loaded when a command or a ManifestSource sees a Compose file, or a board a pod that was made of one. */
 const composeWork =
-  /^src\/(capabilities\/compose\/contract\/(convert\/|load\/|notes|project-files|units|value)|agent\/pod\/claim-contents)/;
+  /^src\/(capabilities\/compose\/contract\/(convert\/|load\/|notes|project-files|units|value)|capabilities\/compose\/board\/claim-contents)/;
 /** `bramble run` needs one of the commands. */
 const otherCommands = /^src\/cli\/(objects\/.*-commands?|program|configuration)\.ts$/;
 /** What `scripts/lean-packages.ts` leaves out. */

@@ -5,7 +5,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, it } from "vitest";
 import { viewSlice } from "../../src/agent/slice/slice-view.ts";
-import { ownDirectory } from "../../src/agent/volumes/own-directory.ts";
 import { controllerRevisionResource } from "../../src/api/kinds/apps/controller-revision.ts";
 import { type DaemonSet, daemonSetResource } from "../../src/api/kinds/apps/daemon-set.ts";
 import { type Deployment, deploymentResource } from "../../src/api/kinds/apps/deployment.ts";
@@ -21,6 +20,7 @@ import { BlobStore } from "../../src/capabilities/images/board/store/blob-store.
 import { Catalogue } from "../../src/capabilities/images/board/store/catalogue.ts";
 import { SimulatedAuthority } from "../../src/capabilities/ingress/leader/certificates/testing/simulated-authority.ts";
 import { volumeRecordSchema } from "../../src/capabilities/volumes/board/copies/ports.ts";
+import { ownDirectory } from "../../src/capabilities/volumes/board/own-directory.ts";
 import { boundVolume } from "../../src/capabilities/volumes/board/persistent-volume.ts";
 import { copyPlanOf } from "../../src/capabilities/volumes/contract/copy-plan.ts";
 import { Place } from "../../src/capabilities/volumes/linux/copier/target/place.ts";

@@ -8,11 +8,11 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { testDirectories } from "../../src/agent/volumes/testing/test-directories.ts";
-import { volumeName, volumeOnBoard } from "../../src/agent/volumes/testing/volume-bench.ts";
+import { testDirectories } from "../../src/capabilities/volumes/board/testing/test-directories.ts";
+import { volumeName, volumeOnBoard } from "../../src/capabilities/volumes/board/testing/volume-bench.ts";
 import type { VolumeDirectories } from "../../src/capabilities/volumes/board/volume-directories.ts";
+import { boardDiskCalls } from "../../src/capabilities/volumes/linux/board-disk-calls.ts";
 import { runCommand } from "../../src/platform/host/run-command.ts";
-import { boardDiskCalls } from "../../src/platform/host/volumes/board-disk-calls.ts";
 import { PowerCutDisk } from "../support/power-cut-disk.ts";
 
 let scratch: string;

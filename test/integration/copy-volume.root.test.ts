@@ -20,10 +20,10 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { SimulatedRuntime } from "../../src/agent/testing/simulated-runtime.ts";
 import { openStream, type StreamBench } from "../../src/agent/testing/stream-bench.ts";
 import { podObject } from "../../src/agent/testing/test-board.ts";
-import { testDirectories } from "../../src/agent/volumes/testing/test-directories.ts";
 import { administrator } from "../../src/apiserver/testing/test-api.ts";
 import { TestHttps } from "../../src/apiserver/testing/test-https.ts";
-import { VolumeCopies } from "../../src/capabilities/volumes/board/volume-copies.ts";
+import { archiveServers } from "../../src/capabilities/volumes/board/archives/serve-archive.ts";
+import { testDirectories } from "../../src/capabilities/volumes/board/testing/test-directories.ts";
 import { checkVolumeFile, copyVolume } from "../../src/capabilities/volumes/linux/copy-volume.ts";
 import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-command.ts";
 import { MetricRegistry } from "../../src/lib/metrics.ts";
@@ -50,7 +50,7 @@ function board(name: string): StreamBench {
     runtime: new SimulatedRuntime({ clock, images: [] }),
     dialler: { dial: () => Promise.reject(new Error("nothing is dialled")) },
     pod: podObject("web"),
-    copies: new VolumeCopies({
+    servers: archiveServers({
       directories: testDirectories(at(`${name}/volumes`)),
       archiver: tarArchiver,
       isUsed: () => used.includes(name),

@@ -1,6 +1,5 @@
 /** Removes unused images when the disk fills up, and reports disk pressure if that does not help. */
 import { repositoryOf } from "../../api/rules/images/image-name.ts";
-import type { Trash } from "../../capabilities/volumes/board/trash/trash.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Part } from "../../lib/parts/part-loop.ts";
@@ -10,6 +9,7 @@ import { label } from "../pod/observed-pod.ts";
 import type { DiskSpace } from "../ports/machine.ts";
 import type { Runtime, StoredImage } from "../ports/runtime.ts";
 import { dataMarks, diskPressure, type Marks, needsSpace } from "./disk-pressure.ts";
+import type { SpareSpace } from "./spare-space.ts";
 
 const checkMs = 60_000;
 /** Images younger than this are kept, because a person who pulls one by hand is about to use it. */
@@ -37,7 +37,7 @@ export interface DiskSpaceOptions {
   readonly dropKeptLogs?: (() => Promise<void>) | undefined;
   /** Removes the blobs that the board has only for other boards' sake. */
   readonly dropCachedBlobs?: (() => Promise<void>) | undefined;
-  readonly trash?: Pick<Trash, "removeWhile">;
+  readonly spareSpace?: SpareSpace | undefined;
   /** When unused images are removed; a kubelet's values unless given. */
   readonly marks?: Marks;
   /** Whether the Node has the condition `DiskPressure`. */
@@ -69,7 +69,7 @@ export function diskSpacePart(options: DiskSpaceOptions): Part {
       }
       freeBytesMax = Math.max(freeBytesMax, images.freeBytes);
       const data = await dataSpace?.();
-      await emptyTrash(options, data, dataMarks);
+      await freeSpareSpace(options, data, dataMarks);
       const message = diskPressure({ images, data: data && (await dataSpace?.()) }, isPressed(), marks);
       return { faults: message === undefined ? [] : [{ ...diskFull, message }], againMs: checkMs };
     },
@@ -91,7 +91,7 @@ export interface SpaceRequest {
 }
 
 /**
- * Removes unused images if the disk is filling up, then the containers of ended pods with their images, and last the trash,
+ * Removes unused images if the disk is filling up, then the containers of ended pods with their images, and last spare data,
  * because nothing brings that back. Returns the free space afterwards.
  */
 export async function makeSpace(
@@ -104,20 +104,21 @@ export async function makeSpace(
     return { ...space, freeBytes: space.freeBytes - (bytes ?? 0) };
   };
   const room = await removeImages({ ...options, imageSpace }, signal, bytes !== undefined, keepsLogs);
-  return (await emptyTrash(options, room, options.marks, bytes)) ? options.runtime.imageSpace() : room;
+  return (await freeSpareSpace(options, room, options.marks, bytes)) ? options.runtime.imageSpace() : room;
 }
 
 /** Only as far as the disk would be under pressure otherwise. `space` already lacks `bytes`. Returns whether it was. */
-async function emptyTrash(
-  { trash, isPressed, log }: DiskSpaceOptions,
+async function freeSpareSpace(
+  { spareSpace, isPressed, log }: DiskSpaceOptions,
   space: DiskSpace | undefined,
   marks: Marks | undefined,
   bytes = 0,
 ): Promise<boolean> {
-  if (trash === undefined || space === undefined || !needsSpace(space, isPressed(), marks)) return false;
+  if (spareSpace === undefined || space === undefined || !needsSpace(space, isPressed(), marks)) return false;
   const isShort = (now: DiskSpace) => needsSpace({ ...now, freeBytes: now.freeBytes - bytes }, isPressed(), marks);
-  // The trash's own part reports that.
-  await trash.removeWhile(space.device, isShort, bytes).catch((err: unknown) => log.debug("trash stays", { err }));
+  await spareSpace
+    .removeWhile(space.device, isShort, bytes)
+    .catch((err: unknown) => log.debug("cannot remove spare data", { err }));
   return true;
 }
 

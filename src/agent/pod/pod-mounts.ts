@@ -2,19 +2,14 @@
 
 import { join } from "node:path";
 import type { Container, VolumeMount } from "../../api/kinds/container.ts";
-import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { claimOfVolume } from "../../api/pod-claims.ts";
-import type { CopyOrigins } from "../../capabilities/volumes/board/copied-volume.ts";
-import { boundVolume, findDevice, isDevice } from "../../capabilities/volumes/board/persistent-volume.ts";
-import { wasCreated } from "../../capabilities/volumes/contract/volume-creation.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { RuntimeDevice, RuntimeMount } from "../ports/runtime.ts";
+import { type ClaimVolume, claimVolumeOf } from "../volumes/claim-driver.ts";
 import { imageMount } from "../volumes/image-volume.ts";
-import { ownDirectory } from "../volumes/own-directory.ts";
 import { prepareVolume, type VolumeContext } from "../volumes/prepare-volume.ts";
 import { clearContainerPlaces, containerPlaces, mountSubPath } from "../volumes/sub-path.ts";
-import { failedMount } from "../volumes/volume-files.ts";
 import type { PodPlace } from "./downward-api.ts";
 import { expand, missingVariable } from "./expand.ts";
 import { hasOwnHostname, hasOwnHosts } from "./pod-files.ts";
@@ -53,10 +48,8 @@ export async function mountsOf(
     const { name, mountPath, readOnly, subPath, subPathExpr } = mount;
     const volume = pod.spec.volumes?.find((one) => one.name === name);
     if (volume === undefined) throw configError(`the pod has no volume ${name}`);
-    const claim = claimOfVolume(pod, volume);
-    const persistent = claim && boundVolume(pod, claim, context.slice());
-    if (persistent !== undefined && isDevice(persistent, context.directories.volumesDirectory))
-      throw wrongMode(name, persistent, "volumeMounts");
+    const claimed = claimVolumeOf(pod, volume, context.slice(), context);
+    if (claimed?.isDevice) throw wrongMode(name, claimed, "volumeMounts");
     const source = await prepareVolume(
       pod,
       volume,
@@ -92,15 +85,15 @@ export async function devicesOf(pod: Pod, container: Container, context: AgentCo
   for (const { name, devicePath } of container.volumeDevices ?? []) {
     const volume = pod.spec.volumes?.find((one) => one.name === name);
     const claim = volume && claimOfVolume(pod, volume);
-    if (claim === undefined) throw configError(`the pod has no claim in a volume ${name}`);
-    const persistent = boundVolume(pod, claim, context.slice());
-    if (persistent.spec.volumeMode !== "Block") throw wrongMode(name, persistent, "volumeDevices");
-    devices.push({ source: await findDevice(persistent), target: devicePath, readOnly: claim.readOnly });
+    const claimed = claim && context.claims?.volumeOf(pod, claim, context.slice());
+    if (claim === undefined || claimed === undefined) throw configError(`the pod has no claim in a volume ${name}`);
+    if (claimed.spec.volumeMode !== "Block") throw wrongMode(name, claimed, "volumeDevices");
+    devices.push({ source: await claimed.findDevice(), target: devicePath, readOnly: claim.readOnly });
   }
   return devices;
 }
 
-function wrongMode(volume: string, { spec }: PersistentVolume, field: string) {
+function wrongMode(volume: string, { spec }: ClaimVolume, field: string) {
   return configError(`volume ${volume} has volumeMode ${spec.volumeMode}, but is specified in ${field}`);
 }
 
@@ -118,34 +111,15 @@ export function podDirectory(uid: string, context: AgentContext): string {
   return join(context.podsDirectory, uid);
 }
 
-function copyOrigins({ metadata }: Pod, context: AgentContext): CopyOrigins {
-  return {
-    archiver: context.archiver,
-    directoryOf(name) {
-      const volume = context.slice().persistentVolume(name);
-      const directory = volume && ownDirectory(volume, context.directories.volumesDirectory);
-      if (directory === undefined) throw failedMount("it is not on this board any more");
-      if (context.isVolumeUsed(name, metadata.uid ?? "")) throw failedMount("other pods use it: stop them");
-      return directory;
-    },
-    wasCreated(name) {
-      const volume = context.slice().persistentVolume(name);
-      return volume !== undefined && wasCreated(volume);
-    },
-  };
-}
-
-/** The directory of the pod's volumes. */
 export function volumeContext(pod: Pod, context: AgentContext, signal?: AbortSignal): VolumeContext {
-  const { mounts, tokens, cloneRepository, directories, podsDirectory } = context;
+  const { mounts, tokens, cloneRepository, claims, podsDirectory } = context;
   return {
-    origins: copyOrigins(pod, context),
     images: podImages(pod, context, signal ?? new AbortController().signal),
     mounts,
     tokens,
     cloneRepository,
     signal,
-    directories,
+    claims,
     podVolumes: join(podsDirectory, pod.metadata.uid ?? "", "volumes"),
   };
 }

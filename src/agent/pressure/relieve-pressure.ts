@@ -4,10 +4,10 @@
  */
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { EvictionThresholds } from "../../api/rules/node-pressure/upkeep-settings.ts";
-import type { Trash } from "../../capabilities/volumes/board/trash/trash.ts";
 import { untilNext } from "../../lib/clock.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import type { Part, PartContext } from "../../lib/parts/part-loop.ts";
+import type { SpareSpace } from "../disk/spare-space.ts";
 import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import type { Eviction } from "../pod/eviction.ts";
 import { label, observePods } from "../pod/observed-pod.ts";
@@ -40,7 +40,7 @@ export interface PressureOptions extends PartContext {
   readonly volumesOf: PodMeter["volumesOf"];
   /** Removes what nobody needs from the disk with the images. */
   readonly freeDisk: () => Promise<void>;
-  readonly trash?: Pick<Trash, "removeWhile">;
+  readonly spareSpace?: SpareSpace | undefined;
   /** The pods that the board is to run, by uid. */
   readonly pods: () => ReadonlyMap<string, Pod>;
   readonly evict: (uid: string, eviction: Eviction) => void;
@@ -102,19 +102,19 @@ async function findShortages(options: PressureOptions): Promise<readonly Shortag
   const short = shortagesOf(await readCapacities(options), options.thresholds);
   if (!short.some(({ resource }) => isOfDisk(resource))) return short;
   await options.freeDisk();
-  await emptyTrash(options);
+  await freeSpareSpace(options);
   return shortagesOf(await readCapacities(options), options.thresholds);
 }
 
-/** No pod is evicted for a disk that has trash, whatever the thresholds are. */
-async function emptyTrash(options: PressureOptions): Promise<void> {
-  const { trash, thresholds } = options;
+/** No pod is evicted for a disk that has spare data, whatever the thresholds are. */
+async function freeSpareSpace(options: PressureOptions): Promise<void> {
+  const { spareSpace, thresholds } = options;
   const { data, images } = await readCapacities(options);
   const isShort = (disks: Partial<Capacities>) =>
     shortagesOf({ data: undefined, images: undefined, ...disks }, thresholds).length > 0;
-  // The trash's own part reports what cannot be removed, and an eviction must not wait for that.
-  await trash?.removeWhile(data?.device, (space) => isShort({ data: space })).catch(() => {});
-  await trash?.removeWhile(images?.device, (space) => isShort({ images: space })).catch(() => {});
+  // Data that cannot be removed must not prevent an eviction.
+  await spareSpace?.removeWhile(data?.device, (space) => isShort({ data: space })).catch(() => {});
+  await spareSpace?.removeWhile(images?.device, (space) => isShort({ images: space })).catch(() => {});
 }
 
 async function readCapacities({ runtime, boardCapacity, dataSpace }: PressureOptions): Promise<Capacities> {

@@ -1,6 +1,5 @@
 /** Serves the streams that voters open on this board. */
 
-import { serveVolume } from "../../capabilities/volumes/board/serve-volume.ts";
 import { withDiskRemedy } from "../../lib/disk-faults.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { StreamFailure, StreamRequest } from "../../protocol/board-stream.ts";
@@ -12,6 +11,7 @@ import { serveSession } from "./serve-session.ts";
 import type { StreamHandler } from "./stream-acceptor.ts";
 import type { StreamContext } from "./stream-context.ts";
 import { StreamRefusal } from "./stream-refusal.ts";
+import { answer, type StreamServer } from "./stream-servers.ts";
 
 export function serveStreams(context: StreamContext): StreamHandler {
   return async (stream, request, signal) => {
@@ -32,30 +32,8 @@ async function serve(
   signal: AbortSignal,
 ): Promise<void> {
   switch (request.type) {
-    case "usage":
-      return answer(stream, JSON.stringify(await context.usage.measure()));
-    case "metrics":
-    case "uplink":
-    case "devices":
-    case "hardware": {
-      const read = context[request.type];
-      if (read === undefined) throw new StreamRefusal("NotFound", `this board has no ${request.type}`);
-      return answer(stream, await read());
-    }
-    case "imageUpload":
-      if (context.receiveImage === undefined) throw new StreamRefusal("NotFound", "this board takes no images");
-      stream.accept();
-      await context.receiveImage({ input: stream.read(0), write: (bytes) => stream.write(1, bytes) }, signal);
-      return stream.end({ type: "closed" });
-    case "backup":
-      if (context.serveBackup === undefined) throw new StreamRefusal("NotFound", "this board makes no backups");
-      stream.accept();
-      await context.serveBackup(stream, signal);
-      return stream.end({ type: "closed" });
     case "log":
       return serveLog(context, stream, request, signal);
-    case "logRuns":
-      return answer(stream, JSON.stringify(await (await import("./serve-log-runs.ts")).listRuns(context, request)));
     case "logRun":
       return (await import("./serve-log-runs.ts")).serveRun(context, stream, request, signal);
     case "connect":
@@ -63,11 +41,20 @@ async function serve(
     case "exec":
     case "attach":
       return serveSession(context, stream, request, signal);
-    case "volumeRead":
-    case "volumeWrite":
-    case "volumeRemove":
-      return serveVolume(context.copies, stream, request, signal);
+    case "logRuns":
+      await answer(stream, JSON.stringify(await (await import("./serve-log-runs.ts")).listRuns(context, request)));
+      break;
+    case "usage":
+      await answer(stream, JSON.stringify(await context.usage.measure()));
+      break;
+    default: {
+      // The compiler does not see that the key and the request have the same type.
+      const server = context.servers[request.type] as StreamServer | undefined;
+      if (server === undefined) throw new StreamRefusal("NotFound", `this board has no ${request.type}`);
+      await server(stream, request, signal);
+    }
   }
+  stream.end({ type: "closed" });
 }
 
 function podOf(request: StreamRequest): string | undefined {
@@ -79,10 +66,4 @@ function failureOf(thrown: unknown): StreamFailure {
   if (thrown instanceof StreamRefusal) return { type: "failed", reason: thrown.reason, message };
   if (thrown instanceof RuntimeUnavailableError) return { type: "failed", reason: "Unavailable", message };
   return { type: "failed", reason: "Internal", message };
-}
-
-async function answer(stream: StreamEndpoint, text: string): Promise<void> {
-  stream.accept();
-  await stream.write(1, new TextEncoder().encode(text));
-  stream.end({ type: "closed" });
 }

@@ -4,18 +4,17 @@
  */
 import type { Environment } from "../../client/controller.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { BoardTelemetry, HomeTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
+import type { BoardTelemetry, HomeTelemetryCarrier, VolumeUse } from "../../protocol/telemetry/carriers.ts";
 import type { UplinkUse } from "../../protocol/telemetry/node-telemetry.ts";
 import { nodeMesh, nodeMetrics } from "./plan.ts";
 import type { BoardGauge, BoardReading, MeshGauge } from "./ports.ts";
-import type { VolumeGauge } from "./volume-gauge.ts";
 
 export interface MeasurementSenderOptions extends Environment {
   readonly carrier: HomeTelemetryCarrier;
   readonly gauge: BoardGauge;
   readonly mesh: MeshGauge;
-  readonly volumes?: Pick<VolumeGauge, "read">;
-  readonly uplink?: () => UplinkUse | undefined;
+  readonly volumes?: (() => Promise<readonly VolumeUse[]>) | undefined;
+  readonly uplink?: (() => UplinkUse) | undefined;
   /** Number of pods that run on the board. */
   readonly podCount: () => number;
   readonly intervalMs: number;
@@ -78,7 +77,7 @@ export class MeasurementSender {
     const [reading, peers] = await Promise.all([gauge.read(), withMesh ? mesh.peers() : undefined]);
     const metrics = nodeMetrics(reading, this.#before, { pods: podCount(), nowMs: clock.nowMs() });
     this.#before = reading;
-    const volumes = (await this.#options.volumes?.read()) ?? [];
+    const volumes = (await this.#options.volumes?.()) ?? [];
     return {
       metrics,
       ...(peers !== undefined && { mesh: nodeMesh(peers, clock.nowMs()) }),

@@ -1,6 +1,5 @@
 /** A board's context and its agent, with defaults for all that a test does not care about. */
 
-import { join } from "node:path";
 import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import { composeExtension } from "../../capabilities/compose/board/agent-extension.ts";
@@ -11,19 +10,19 @@ import { imagesExtension } from "../../capabilities/images/board/agent-extension
 import type { FetchImage } from "../../capabilities/images/board/ports.ts";
 import { rolloutsExtension } from "../../capabilities/rollouts/board/agent-extension.ts";
 import type { RolloutsOptions } from "../../capabilities/rollouts/board/board-rollouts.ts";
-import type { VolumeDirectories } from "../../capabilities/volumes/board/volume-directories.ts";
+import type { BoardClaims } from "../../capabilities/volumes/board/board-claims.ts";
+import { openClaims } from "../../capabilities/volumes/board/open-claims.ts";
+import { boardDiskCalls } from "../../capabilities/volumes/linux/board-disk-calls.ts";
 import { Latest } from "../../lib/feed.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
-import { boardDiskCalls } from "../../platform/host/volumes/board-disk-calls.ts";
 import { type BoardContext, type BoardContextOptions, openBoardContext } from "../board-context.ts";
 import type { OpenExtension } from "../extension.ts";
 import type { NameResolution } from "../pod/pod-files.ts";
 import { type Agent, type AgentOptions, startAgent } from "../start-agent.ts";
-import { testDirectories } from "../volumes/testing/test-directories.ts";
 
 type Needed = "node" | "facts" | "link" | "sliceStore" | "clock" | "dataDir" | "runtime" | "mounts";
-type AllOptions = BoardContextOptions & Omit<AgentOptions, "directories" | "extensions"> & ExtensionOptions;
+type AllOptions = BoardContextOptions & Omit<AgentOptions, "claims" | "spareSpace" | "extensions"> & ExtensionOptions;
 
 interface ExtensionOptions extends RolloutsOptions {
   readonly fetchImage: FetchImage | undefined;
@@ -34,7 +33,7 @@ export type TestAgentOptions = Pick<AllOptions, Needed> & Partial<AllOptions>;
 
 export interface TestAgent extends Agent {
   readonly context: BoardContext;
-  readonly directories: VolumeDirectories;
+  readonly claims: BoardClaims;
   readonly nameResolution: Latest<NameResolution>;
 }
 
@@ -46,20 +45,24 @@ export async function startTestAgent(
   const options = { ...defaults(given), ...given };
   const context = await openBoardContext(options);
   prepare(context);
-  const directories = testDirectories(join(options.dataDir, "volumes"), {
-    clock: options.clock,
+  const claims = openClaims(context, {
+    ...options,
     calls: {
       ...boardDiskCalls,
       bytesIn: async (directory) => (await options.directoryUse(directory)).bytes,
       requireAnswer: (path) => options.mounts.requireAnswer(path),
     },
-    volumes: () => context.desired.slice.value.view.persistentVolumes,
   });
-  const agent = await startAgent(context, { ...options, directories, extensions: extensions(options) });
+  const agent = await startAgent(context, {
+    ...options,
+    claims,
+    spareSpace: claims.directories.trash,
+    extensions: extensions(options),
+  });
   return {
     ...agent,
     context,
-    directories,
+    claims,
     nameResolution: options.nameResolution,
     async [Symbol.asyncDispose]() {
       context[Symbol.dispose]();

@@ -1,6 +1,5 @@
 /** Connects both ends of a stream to a board with one pod, for tests. */
 
-import type { VolumeCopies } from "../../capabilities/volumes/board/volume-copies.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
@@ -11,6 +10,7 @@ import type { PodDialler } from "../ports/network.ts";
 import type { Runtime, RuntimeContainerSpec } from "../ports/runtime.ts";
 import { viewSlice } from "../slice/slice-view.ts";
 import { serveStreams } from "../streams/serve-streams.ts";
+import type { StreamServers } from "../streams/stream-servers.ts";
 import { UsageMeter } from "../usage/usage-meter.ts";
 import { plainContainer } from "./plain-container.ts";
 
@@ -37,7 +37,7 @@ export interface StreamBench {
   readonly clock: Clock;
   /** The pod in the slice. */
   readonly pod: object;
-  readonly copies?: VolumeCopies;
+  readonly servers?: StreamServers;
   readonly keptLogs?: () => Promise<string>;
 }
 
@@ -66,7 +66,7 @@ export function openStream(bench: StreamBench, request: StreamRequest) {
   const slice = viewSlice(objects, "b1", (key, error) => {
     throw new Error(key, { cause: error });
   });
-  const { runtime, dialler, copies, keptLogs } = bench;
+  const { runtime, dialler, servers = {}, keptLogs } = bench;
   const usage = new UsageMeter({
     runtime,
     meter: { read: async () => ({ cpuNs: 0, memoryBytes: 0 }) },
@@ -79,7 +79,7 @@ export function openStream(bench: StreamBench, request: StreamRequest) {
     usage,
     slice: () => slice,
     hostAddress: "10.99.0.1",
-    ...(copies !== undefined && { copies }),
+    servers,
     ...(keptLogs !== undefined && { keptLogs }),
     log: silentLogger,
   };

@@ -8,9 +8,9 @@ import type { Volume } from "../../api/kinds/volume.ts";
 import { configError } from "../pod/step-error.ts";
 import type { Archiver } from "../ports/files.ts";
 import type { RuntimeMount } from "../ports/runtime.ts";
+import { isThere } from "./is-there.ts";
 import { makeDirectory } from "./make-path.ts";
 import { subPathNames } from "./open-sub-path.ts";
-import { isThere } from "./own-directory.ts";
 import { failedMount } from "./volume-files.ts";
 
 /** The board's images, as one pod gets them. */

@@ -3,7 +3,7 @@
  * the service excludes everybody but root, including a container's user.
  */
 import { chmod, mkdir, open, stat } from "node:fs/promises";
-import { dirname } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { hasErrorCode } from "../../lib/errors.ts";
 
 /**
@@ -50,4 +50,9 @@ export async function makeFile(path: string, mode: number): Promise<void> {
   } finally {
     await file.close();
   }
+}
+
+/** The path beside `directory`, on the same file system, whose name is the directory's with `prefix`. */
+export function besides(directory: string, prefix: string): string {
+  return join(dirname(directory), `${prefix}${basename(directory)}`);
 }

@@ -4,25 +4,23 @@ import { join } from "node:path";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Volume, VolumeProjection } from "../../api/kinds/volume.ts";
 import { quantityValue } from "../../api/meta/quantity.ts";
-import { claimOfVolume } from "../../api/pod-claims.ts";
-import {
-  boundVolume,
-  mountNfsVolume,
-  type PersistentVolumeContext,
-  preparePersistentVolume,
-} from "../../capabilities/volumes/board/persistent-volume.ts";
 import type { PodPlace } from "../pod/downward-api.ts";
-import type { CloneRepository } from "../ports/files.ts";
+import type { CloneRepository, Mounts } from "../ports/files.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import type { PodTokens } from "../tokens/pod-tokens.ts";
+import { type ClaimContext, claimVolumeOf } from "./claim-driver.ts";
 import { prepareGitVolume } from "./git-volume.ts";
 import { prepareHostPath } from "./host-path.ts";
 import { type ImageSource, prepareImageVolume } from "./image-volume.ts";
 import { makeDirectory } from "./make-path.ts";
+import { mountNfsVolume } from "./nfs-volume.ts";
 import { publishFiles, readPublished } from "./publish-files.ts";
 import { failedMount, volumeFiles } from "./volume-files.ts";
 
-export interface VolumeContext extends PersistentVolumeContext {
+export interface VolumeContext extends ClaimContext {
+  readonly mounts: Mounts;
+  /** Ends a copy or a download that is in progress. */
+  readonly signal?: AbortSignal | undefined;
   readonly tokens: Pick<PodTokens, "current">;
   /** Without it, `gitRepo` volumes are refused. */
   readonly cloneRepository?: CloneRepository | undefined;
@@ -42,33 +40,33 @@ export async function prepareVolume(
   volume: Volume,
   slice: SliceView,
   place: PodPlace,
-  room: VolumeContext,
+  context: VolumeContext,
 ): Promise<string> {
-  const directory = join(room.podVolumes, volume.name);
+  const directory = join(context.podVolumes, volume.name);
   const group = pod.spec.securityContext.fsGroup;
-  const tokens = await currentTokens(pod, volume, directory, room);
+  const tokens = await currentTokens(pod, volume, directory, context);
   const files = volumeFiles(pod, volume, slice, place, tokens);
   if (files !== undefined) {
     await makeDirectory(directory, 0o755);
-    if (holdsSecrets(volume)) await room.mounts.mountMemory(directory, { sizeBytes: undefined, mode: "0755" });
+    if (holdsSecrets(volume)) await context.mounts.mountMemory(directory, { sizeBytes: undefined, mode: "0755" });
     // Only root can enter the directories above. This one must be readable for the container's user, also if the power
     // failed right after it was created.
     else if (((await stat(directory)).mode & 0o777) !== 0o755) await chmod(directory, 0o755);
     await publishFiles(directory, files, group);
     return directory;
   }
-  if (volume.emptyDir !== undefined) return prepareEmptyDir(directory, volume.emptyDir, room);
+  if (volume.emptyDir !== undefined) return prepareEmptyDir(directory, volume.emptyDir, context);
   if (volume.hostPath !== undefined) {
-    await prepareHostPath(volume.hostPath.path, volume.hostPath.type, room.mounts);
+    await prepareHostPath(volume.hostPath.path, volume.hostPath.type, context.mounts);
     return volume.hostPath.path;
   }
-  const claim = claimOfVolume(pod, volume);
-  if (claim !== undefined) return preparePersistentVolume(boundVolume(pod, claim, slice), directory, room);
-  if (volume.nfs !== undefined) return mountNfsVolume(volume.nfs, [], directory, room.mounts);
-  const { images } = room;
+  const claimed = claimVolumeOf(pod, volume, slice, context);
+  if (claimed !== undefined) return claimed.prepare(directory, context.signal);
+  if (volume.nfs !== undefined) return mountNfsVolume(volume.nfs, [], directory, context.mounts);
+  const { images } = context;
   if (volume.image !== undefined && images !== undefined)
-    return prepareImageVolume(directory, volume.image, { ...room, images });
-  if (volume.gitRepo !== undefined) return prepareGitVolume(directory, volume.gitRepo, room);
+    return prepareImageVolume(directory, volume.image, { ...context, images });
+  if (volume.gitRepo !== undefined) return prepareGitVolume(directory, volume.gitRepo, context);
   throw failedMount("volumes of this type are not supported: boards have no driver for them");
 }
 
@@ -101,12 +99,12 @@ async function currentTokens(
 async function prepareEmptyDir(
   directory: string,
   { medium, sizeLimit }: NonNullable<Volume["emptyDir"]>,
-  room: VolumeContext,
+  context: VolumeContext,
 ): Promise<string> {
   await makeDirectory(directory, 0o777);
   if (medium === "Memory") {
     const sizeBytes = sizeLimit === undefined ? undefined : quantityValue(sizeLimit);
-    await room.mounts.mountMemory(directory, { sizeBytes, mode: "0777" });
+    await context.mounts.mountMemory(directory, { sizeBytes, mode: "0777" });
   }
   return directory;
 }

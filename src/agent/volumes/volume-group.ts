@@ -8,9 +8,9 @@ import { join } from "node:path";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Volume } from "../../api/kinds/volume.ts";
 import { claimOfVolume } from "../../api/pod-claims.ts";
-import { boundVolume, isDevice, preparePersistentVolume } from "../../capabilities/volumes/board/persistent-volume.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { SliceView } from "../slice/slice-view.ts";
+import { claimVolumeOf } from "./claim-driver.ts";
 import { openName, pathOnly, placeOf } from "./held-path.ts";
 import type { VolumeContext } from "./prepare-volume.ts";
 
@@ -28,13 +28,13 @@ const levelsMax = 256;
 export async function giveVolumesToGroup(
   pod: Pod,
   slice: SliceView,
-  room: VolumeContext,
+  context: VolumeContext,
   onFailure: (volume: string, reason: string) => void,
 ): Promise<void> {
   const { fsGroup: group, fsGroupChangePolicy } = pod.spec.securityContext;
   if (group === undefined) return;
   for (const volume of pod.spec.volumes ?? []) {
-    const path = await pathForGroup(pod, volume, slice, room);
+    const path = await pathForGroup(pod, volume, slice, context);
     if (path === undefined) continue;
     const giving = new Giving(group, claimOfVolume(pod, volume)?.readOnly === true ? bitsToRead : bitsToWrite);
     await giving.giveVolume(path, fsGroupChangePolicy === "OnRootMismatch");
@@ -46,17 +46,13 @@ async function pathForGroup(
   pod: Pod,
   volume: Volume,
   slice: SliceView,
-  room: VolumeContext,
+  context: VolumeContext,
 ): Promise<string | undefined> {
-  const own = join(room.podVolumes, volume.name);
+  const own = join(context.podVolumes, volume.name);
   if ((volume.emptyDir ?? volume.gitRepo) !== undefined) return own;
-  const claim = claimOfVolume(pod, volume);
-  if (claim === undefined) return undefined;
-  const persistent = boundVolume(pod, claim, slice);
-  const { hostPath, nfs } = persistent.spec;
-  return (hostPath ?? nfs) === undefined && !isDevice(persistent, room.directories.volumesDirectory)
-    ? preparePersistentVolume(persistent, own, room)
-    : undefined;
+  const claimed = claimVolumeOf(pod, volume, slice, context);
+  if (claimed === undefined || claimed.isDevice || (claimed.spec.hostPath ?? claimed.spec.nfs)) return undefined;
+  return claimed.prepare(own, context.signal);
 }
 
 class Giving {

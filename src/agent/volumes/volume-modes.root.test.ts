@@ -15,11 +15,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { podSchema } from "../../api/kinds/pod.ts";
+import { testClaims, testDirectories } from "../../capabilities/volumes/board/testing/test-directories.ts";
 import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 import { viewSlice } from "../slice/slice-view.ts";
 import { podObject, TestMounts } from "../testing/test-board.ts";
 import { prepareVolume } from "./prepare-volume.ts";
-import { testDirectories } from "./testing/test-directories.ts";
 import { giveVolumesToGroup } from "./volume-group.ts";
 
 const place = { hostAddress: undefined, podAddress: undefined, allocatable: {} };
@@ -44,11 +44,12 @@ async function make(volume: object, objects: readonly SliceObject[] = [], securi
   const spec = { volumes: [{ name: "v", ...volume }], securityContext: { fsGroup: 1472, ...securityContext } };
   const pod = podSchema.parse(podObject("web", spec));
   const slice = viewSlice(new Map(objects.map((object) => [sliceKey(object), object])), "b1", () => {});
+  const mounts = new TestMounts();
   const room = {
-    mounts: new TestMounts(),
+    mounts,
     tokens: { current: async () => "a.b.c" },
     podVolumes: join(root, "pod"),
-    directories: testDirectories(join(root, "volumes")),
+    claims: testClaims({ mounts, directories: testDirectories(join(root, "volumes")) }),
   };
   const [parsed] = pod.spec.volumes ?? [];
   if (parsed === undefined) throw new Error("the pod has no volume");

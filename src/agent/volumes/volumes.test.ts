@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { podSchema } from "../../api/kinds/pod.ts";
-import { boardDiskCalls } from "../../platform/host/volumes/board-disk-calls.ts";
+import { testClaims, testDirectories } from "../../capabilities/volumes/board/testing/test-directories.ts";
+import { boardDiskCalls } from "../../capabilities/volumes/linux/board-disk-calls.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
 import { sliceKey } from "../../protocol/board-link.ts";
 import type { CloneRepository } from "../ports/files.ts";
@@ -11,7 +12,6 @@ import { viewSlice } from "../slice/slice-view.ts";
 import { podObject, TestMounts } from "../testing/test-board.ts";
 import { type ImageSource, imageMount } from "./image-volume.ts";
 import { prepareVolume } from "./prepare-volume.ts";
-import { testDirectories } from "./testing/test-directories.ts";
 
 const place = { hostAddress: undefined, podAddress: undefined, allocatable: {} };
 
@@ -58,15 +58,11 @@ describe("a pod's volumes", () => {
     const [parsed] = pod.spec.volumes ?? [];
     if (parsed === undefined) throw new Error("the pod has no volume");
     const slice = viewSlice(new Map(objects.map((object) => [sliceKey(object), object])), "b1", () => {});
-    const room = {
+    const claims = testClaims({
       mounts,
-      tokens: { current: async () => granted },
-      podVolumes: join(directory, "pod"),
       directories: testDirectories(join(directory, "volumes"), {
         calls: { ...boardDiskCalls, requireAnswer: (path) => mounts.requireAnswer(path) },
       }),
-      cloneRepository,
-      images,
       origins: {
         archiver: images.archiver,
         wasCreated: (name: string) => name === "lost",
@@ -75,7 +71,9 @@ describe("a pod's volumes", () => {
           return join(directory, "volumes", name);
         },
       },
-    };
+    });
+    const tokens = { current: async () => granted };
+    const room = { mounts, tokens, podVolumes: join(directory, "pod"), cloneRepository, images, claims };
     return prepareVolume(pod, parsed, slice, place, room);
   };
   const object = (kind: string, name: string, rest: object): SliceObject => ({

@@ -1,5 +1,6 @@
 /** The parts of a board. They start in this order and stop in reverse; `startParts` checks it against their declarations. */
 
+import { backupsPart } from "../../capabilities/backups/linux/backups-part.ts";
 import { composePart } from "../../capabilities/compose/linux/compose-part.ts";
 import { devicesPart } from "../../capabilities/devices/linux/devices-part.ts";
 import { imagesPart } from "../../capabilities/images/linux/images-part.ts";
@@ -8,8 +9,8 @@ import { uplinkPart } from "../../capabilities/monitoring/linux/uplink-part.ts";
 import { namesPart } from "../../capabilities/names/linux/names-part.ts";
 import { rolloutsPart } from "../../capabilities/rollouts/linux/rollouts-part.ts";
 import { upgradePart } from "../../capabilities/upgrades/linux/upgrade-part.ts";
+import { claimsPart } from "../../capabilities/volumes/linux/claims-part.ts";
 import { copiesPart } from "../../capabilities/volumes/linux/copies-part.ts";
-import { directoriesPart } from "../../capabilities/volumes/linux/directories-part.ts";
 import { volumesPart } from "../../capabilities/volumes/linux/volumes-part.ts";
 import type { BoardPart } from "../../platform/board/board-part.ts";
 import { boardCertificatesPart } from "../board/parts/certificates.ts";
@@ -32,9 +33,10 @@ export const boardParts: readonly BoardPart[] = [
   ingressPart,
   lanAddressesPart,
   uplinkPart,
-  directoriesPart,
+  claimsPart,
   imagesPart,
   volumesPart,
+  backupsPart,
   composePart,
   devicesPart,
   rolloutsPart,

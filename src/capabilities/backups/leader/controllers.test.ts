@@ -8,7 +8,6 @@ import { SharedInformers } from "../../../client/shared-informers.ts";
 import { runControllers } from "../../../controllers/start-controllers.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import { seededRandom } from "../../../lib/random.ts";
-import { keepAside } from "../../volumes/leader/copies/aside.ts";
 import { backupsOf, momentAsOf } from "../contract/backup-catalogue.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { backupTrouble } from "./backup-troubles.ts";
@@ -124,7 +123,6 @@ beforeEach(async () => {
     fleet: "home",
     authority: "ca",
     timeZones: runtimeTimeZone,
-    keepAside,
     timeMs: () => (isClockSet ? clock.nowMs() : undefined),
     takeState: async () => ({ parts: [], keys: undefined }),
   };

@@ -4,11 +4,12 @@ import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
+import { keepAside } from "../../volumes/contract/keep-aside.ts";
 import { backupsOf, claimAsOf, unreadableText } from "../contract/backup-catalogue.ts";
 import { BackupError } from "../contract/backup-jobs.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
-import type { RestorePorts } from "./ports.ts";
+import type { JobPorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
 
 export interface ClaimRestore extends RestoreRequest {
@@ -25,7 +26,7 @@ const listMsMax = 600_000;
 /** `failure` is the reason of one. Rejects if it is aborted. */
 export async function restoreClaim(
   client: ApiClient,
-  ports: RestorePorts,
+  ports: JobPorts,
   order: ClaimRestore,
   signal: AbortSignal,
 ): Promise<RestoreOutcome> {
@@ -37,12 +38,7 @@ export async function restoreClaim(
   }
 }
 
-async function restore(
-  client: ApiClient,
-  ports: RestorePorts,
-  order: ClaimRestore,
-  signal: AbortSignal,
-): Promise<string> {
+async function restore(client: ApiClient, ports: JobPorts, order: ClaimRestore, signal: AbortSignal): Promise<string> {
   const {
     claim,
     volume: { metadata, spec },
@@ -77,7 +73,7 @@ async function restore(
   });
   const text = `its volume on ${board} has the data of ${formatTime(found.backup.timeMs)}, from the backup ${found.backup.id}`;
   if (!hadData) return text;
-  return `${text}; its former data is in ${await ports.keepAside(client, order.volume, { board, epoch: aside, fate: "aside" }, signal)}`;
+  return `${text}; its former data is in ${await keepAside(client, order.volume, { board, epoch: aside, fate: "aside" }, signal)}`;
 }
 
 /** The time as a number that people can read: 20260102030405. */

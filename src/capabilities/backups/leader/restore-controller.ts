@@ -14,13 +14,13 @@ import { defineController, watch } from "../../../client/define-controller.ts";
 import { EventRecorder } from "../../../client/event-recorder.ts";
 import { restoredAnnotation, restoreFailureAnnotation, restoreRequestOf } from "../contract/restoring.ts";
 import { Cancellations } from "./cancellations.ts";
-import type { RestorePorts } from "./ports.ts";
+import type { JobPorts } from "./ports.ts";
 
 const retryMs = 30_000;
 /** Only a person can mend that. */
 const missingRetryMs = 600_000;
 
-export function claimRestoreController(context: ControllerContext, ports: RestorePorts): Controller {
+export function claimRestoreController(context: ControllerContext, ports: JobPorts): Controller {
   const { client, informers } = context;
   const claims = informers.for(persistentVolumeClaimResource);
   const volumes = informers.for(persistentVolumeResource);

@@ -1,12 +1,13 @@
 /** This board's jobs for several claims and paths at once: saves them in one pause, and restores paths together. */
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { isThere } from "../../../agent/volumes/own-directory.ts";
+import { isThere } from "../../../agent/volumes/is-there.ts";
 import { withDiskRemedy } from "../../../lib/disk-faults.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
-import type { HeldData } from "../../volumes/board/claim-holds.ts";
+import type { HeldData, VolumeAccess } from "../../volumes/contract/volume-access.ts";
 import { BackupError, type GroupMember, type JobOf, type JobResult } from "../contract/backup-jobs.ts";
-import { type BackupVolumes, existingDirectoryOf } from "./backup-volumes.ts";
+import { isWithin, writtenPathOf } from "../contract/host-paths.ts";
+import { existingDirectoryOf } from "./backup-volumes.ts";
 import { clearIncoming, findPath, incomingPlace, replacePath } from "./restic/board-paths.ts";
 import { fetchVolume } from "./restic/fetch-volume.ts";
 import type { Restic } from "./restic/restic.ts";
@@ -21,7 +22,7 @@ const pathRestores = new Semaphore(1);
 export async function saveGroup(
   restic: Restic,
   job: JobOf<"saveGroup">,
-  volumes: BackupVolumes,
+  volumes: VolumeAccess,
 ): Promise<JobResult<"saveGroup">> {
   const members: MemberOutcome[] = job.members.map(() => ({ type: "leftOut" }));
   const ready = [];
@@ -48,7 +49,7 @@ export async function saveGroup(
 export function restorePaths(
   restic: Restic,
   job: JobOf<"restorePaths">,
-  { directories }: BackupVolumes,
+  { directories }: VolumeAccess,
   signal: AbortSignal,
 ): Promise<JobResult<"restorePaths">> {
   return pathRestores.run(async () => {
@@ -88,7 +89,7 @@ export function restorePaths(
 
 async function locate(
   member: GroupMember,
-  volumes: BackupVolumes,
+  volumes: VolumeAccess,
 ): Promise<{ directory: string; origin?: string | undefined }> {
   if (member.type === "claim") return { directory: await existingDirectoryOf(member, volumes) };
   const { real, type, origin } = await findPath(member);
@@ -97,7 +98,15 @@ async function locate(
 }
 
 function heldFor({ type, path, claim }: GroupMember): HeldData[] {
-  return [...(type === "path" ? [{ hostPath: path }] : []), ...(claim === undefined ? [] : [claim])];
+  return [...(type === "path" ? [overlapping(path)] : []), ...(claim === undefined ? [] : [claim])];
+}
+
+/** Selects the `hostPath` volumes through which a pod may write to the path. */
+function overlapping(path: string): HeldData {
+  return (pod, volume) => {
+    const written = writtenPathOf(pod, volume);
+    return written !== undefined && (isWithin(written, path) || isWithin(path, written));
+  };
 }
 
 function failed(thrown: unknown): MemberOutcome {

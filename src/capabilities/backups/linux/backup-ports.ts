@@ -6,7 +6,6 @@ import { boardTimeZones } from "../../../platform/host/board-time-zones.ts";
 import { bramble } from "../../../platform/host/release.ts";
 import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
 import type { BoardStreams } from "../../../protocol/board-stream.ts";
-import { keepAside } from "../../volumes/leader/copies/aside.ts";
 import type { BackupPorts } from "../leader/ports.ts";
 
 export function backupPorts(board: Board, { replicated, keyring }: VoterState, boards: BoardStreams): BackupPorts {
@@ -24,7 +23,6 @@ export function backupPorts(board: Board, { replicated, keyring }: VoterState, b
   };
   return {
     boards,
-    keepAside,
     node,
     fleet,
     authority: certificateSha256(caPem).slice(0, 16),

@@ -2,23 +2,16 @@
 import { readdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { Agent } from "../../../agent/start-agent.ts";
-import { makeDirectories, makeDirectory } from "../../../agent/volumes/make-path.ts";
-import { besides, incomingPrefix, isThere, ownPath } from "../../../agent/volumes/own-directory.ts";
+import { isThere } from "../../../agent/volumes/is-there.ts";
+import { besides, makeDirectory } from "../../../agent/volumes/make-path.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
-import type { VolumeDirectories } from "../../volumes/board/volume-directories.ts";
 import { asideName } from "../../volumes/contract/copy-plan.ts";
+import { incomingPrefix } from "../../volumes/contract/directory-names.ts";
+import type { VolumeAccess, VolumePlace } from "../../volumes/contract/volume-access.ts";
 import { BackupError, type JobOf, type JobResult } from "../contract/backup-jobs.ts";
 import { fetchVolume } from "./restic/fetch-volume.ts";
 import type { Restic } from "./restic/restic.ts";
 import { saveVolume } from "./restic/save-volume.ts";
-
-export interface BackupVolumes extends Pick<Agent, "holdStill"> {
-  readonly node: string;
-  readonly directories: VolumeDirectories;
-  /** Whether a pod of this board has the PersistentVolume, or waits for it. */
-  readonly isUsed: (volume: string) => boolean;
-}
 
 /** Pods that were stopped for a restore may take this long to end. */
 const endingMsMax = 120_000;
@@ -30,7 +23,7 @@ const restores = new KeyedMutex();
 export async function saveClaim(
   restic: Restic,
   job: JobOf<"saveClaim">,
-  volumes: BackupVolumes,
+  volumes: VolumeAccess,
 ): Promise<JobResult<"saveClaim">> {
   const directory = await existingDirectoryOf(job, volumes);
   return saveVolume(restic, directory, { ...job, holdStill: (lastPass) => volumes.holdStill([job.claim], lastPass) });
@@ -39,7 +32,7 @@ export async function saveClaim(
 /** Throws `BackupError`. */
 export async function existingDirectoryOf(
   job: Pick<JobOf<"saveClaim">, "claim" | "volume" | "path">,
-  volumes: BackupVolumes,
+  volumes: VolumeAccess,
 ): Promise<string> {
   const directory = await directoryOf(job, volumes);
   if (!(await isThere(directory)))
@@ -54,7 +47,7 @@ export async function existingDirectoryOf(
 export async function restoreClaim(
   restic: Restic,
   job: JobOf<"restoreClaim">,
-  volumes: BackupVolumes,
+  { node, volumes }: { readonly node: string; readonly volumes: VolumeAccess },
   signal: AbortSignal,
 ): Promise<JobResult<"restoreClaim">> {
   const directory = await directoryOf(job, volumes);
@@ -71,7 +64,7 @@ export async function restoreClaim(
       if (await isThere(directory)) await untilUnused(job.volume, volumes, signal);
       signal.throwIfAborted();
       const hadData = (await isThere(directory)) && (await readdir(directory)).length > 0;
-      const aside = asideName(directory, { board: volumes.node, epoch: job.aside });
+      const aside = asideName(directory, { board: node, epoch: job.aside });
       await directories.replaceAside(directory, fetched, hadData ? aside : undefined);
       return { hadData };
     } finally {
@@ -80,24 +73,17 @@ export async function restoreClaim(
   });
 }
 
-async function directoryOf(
-  job: { readonly volume: string; readonly path: string },
-  { directories }: BackupVolumes,
-): Promise<string> {
-  const { volumesDirectory } = directories;
-  const directory = ownPath(job, volumesDirectory);
+async function directoryOf(place: VolumePlace, { directories }: VolumeAccess): Promise<string> {
+  const directory = directories.directoryOf(place);
   if (directory === undefined)
     throw new BackupError("CreatedByHand", "its volume was created by hand: copy its data yourself");
-  await makeDirectories(volumesDirectory, 0o700);
-  await directories.calls.requireAnswer(dirname(directory));
-  if (!(await isThere(dirname(directory))))
+  if (!(await directories.open(directory)))
     throw new BackupError("DiskMissing", `${dirname(directory)} does not exist on its board: mount the disk`);
-  await directories.settle(directory);
   return directory;
 }
 
-async function untilUnused(volume: string, { isUsed }: BackupVolumes, signal: AbortSignal): Promise<void> {
-  for (let waitedMs = 0; isUsed(volume); waitedMs += checkMs) {
+async function untilUnused(volume: string, volumes: VolumeAccess, signal: AbortSignal): Promise<void> {
+  for (let waitedMs = 0; volumes.isUsed(volume); waitedMs += checkMs) {
     if (waitedMs >= endingMsMax) throw new BackupError("VolumeInUse", "a pod still uses its volume: delete the pod");
     await pause(checkMs, undefined, { signal });
   }

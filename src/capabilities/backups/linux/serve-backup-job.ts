@@ -1,6 +1,5 @@
-/** Carries out a voter's job for a backup on this board (`protocol/backup-jobs.ts`). Loaded with the first one. */
+/** Carries out a voter's job for a backup on this board (`contract/backup-jobs.ts`). */
 
-import type { ClaimUse } from "../../../agent/agent-services.ts";
 import { unreachable } from "../../../lib/assert.ts";
 import { withDiskRemedy } from "../../../lib/disk-faults.ts";
 import { gatewayOf } from "../../../network/render/links.ts";
@@ -8,6 +7,7 @@ import type { BoardPartContext } from "../../../platform/board/board-part.ts";
 import { readLargeFile } from "../../../platform/host/large-files.ts";
 import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
 import type { BoardStream } from "../../../protocol/board-stream.ts";
+import type { VolumeAccess } from "../../volumes/contract/volume-access.ts";
 import { unreadableText } from "../contract/backup-catalogue.ts";
 import {
   BackupError,
@@ -19,7 +19,7 @@ import {
   readJobLine,
 } from "../contract/backup-jobs.ts";
 import { restorePaths, saveGroup } from "./backup-groups.ts";
-import { type BackupVolumes, restoreClaim, saveClaim } from "./backup-volumes.ts";
+import { restoreClaim, saveClaim } from "./backup-volumes.ts";
 import { fetchState, saveState } from "./restic/fleet-state.ts";
 import { requireRepositoryDisk } from "./restic/repository-disk.ts";
 import { checkRepository, forgetSnapshots, listSnapshots, openRepository } from "./restic/repository-work.ts";
@@ -27,7 +27,9 @@ import { Restic, removeScratch } from "./restic/restic.ts";
 import { serveRepository } from "./restic/serve-repository.ts";
 import { SharedCache } from "./restic/shared-cache.ts";
 
-export interface BackupBoard extends BackupVolumes {
+interface BackupBoard {
+  readonly node: string;
+  readonly volumes: VolumeAccess;
   readonly dataDirectory: string;
   /** Tells this board's temporary files from those of other boards on the same machine. */
   readonly id: string;
@@ -37,26 +39,17 @@ export interface BackupBoard extends BackupVolumes {
 }
 
 type JobStream = Pick<BoardStream, "read" | "write" | "finish">;
-export type BackupJobServer = (stream: JobStream, signal: AbortSignal) => Promise<void>;
+type BackupJobServer = (stream: JobStream, signal: AbortSignal) => Promise<void>;
 
-type Context = BoardPartContext<{
-  readonly directories: BackupVolumes["directories"];
-  readonly claimUse: () => ClaimUse | undefined;
-}>;
-
-export async function openBackupJobs(context: Context): Promise<BackupJobServer> {
+export async function openBackupJobs(
+  context: BoardPartContext<{ readonly volumes: VolumeAccess }>,
+): Promise<BackupJobServer> {
   const { node, board, desired } = context;
-  const { directories, claimUse } = context.services;
   const view = () => desired.slice.value.view;
-  const pods = () => {
-    const use = claimUse();
-    if (use === undefined) throw new BackupError("BoardAway", `board ${node} is starting: wait for it`);
-    return use;
-  };
   const id = `${node}-${certificateSha256(board.credentials.current.caPem).slice(0, 8)}`;
   const self: BackupBoard = {
     node,
-    directories,
+    volumes: context.services.volumes,
     dataDirectory: board.directory.path,
     id,
     cache: new SharedCache(id),
@@ -64,8 +57,6 @@ export async function openBackupJobs(context: Context): Promise<BackupJobServer>
       const podCidr = view().node(node)?.spec.podCIDR;
       return podCidr === undefined ? undefined : gatewayOf(podCidr).address;
     },
-    isUsed: (volume) => pods().isVolumeUsed(volume),
-    holdStill: (claims, lastPass) => pods().holdStill(claims, lastPass),
   };
   await removeScratch(self.id);
   return (stream, signal) => serveBackupJob(self, stream, signal);
@@ -118,11 +109,11 @@ async function carryOut(
       return list;
     }
     case "saveClaim":
-      return await saveClaim(restic, job, board);
+      return await saveClaim(restic, job, board.volumes);
     case "saveGroup":
-      return await saveGroup(restic, job, board);
+      return await saveGroup(restic, job, board.volumes);
     case "restorePaths":
-      return await restorePaths(restic, job, board, signal);
+      return await restorePaths(restic, job, board.volumes, signal);
     case "restoreClaim":
       return await restoreClaim(restic, job, board, signal);
     case "saveState":

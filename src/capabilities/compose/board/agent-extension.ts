@@ -1,12 +1,12 @@
 /** Adds Compose's annotations to the agent: the user of a container, the `VOLUME`s of its image, and the contents of claims. */
 
 import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
-import { UnkeptVolumes } from "../../../agent/pod/unkept-volumes.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { copyAnnotation, fillAnnotation, userAnnotation } from "../contract/annotations.ts";
 import { imageVolumesAnnotation, imageVolumesKeptCondition, unkeptCondition } from "../contract/image-volumes.ts";
+import { UnkeptVolumes } from "./unkept-volumes.ts";
 
 const has = ({ metadata }: Pod, annotation: string): boolean => metadata.annotations?.[annotation] !== undefined;
 
@@ -16,13 +16,13 @@ export function composeExtension({ context: { runtime, events } }: ExtensionHost
   return {
     async changeMounts({ pod, container, role, image, context, signal }) {
       if (role !== "app" || !has(pod, imageVolumesAnnotation)) return undefined;
-      const { withoutFormerVolumes, imageVolumeMounts } = await import("../../../agent/pod/image-volume-mounts.ts");
+      const { withoutFormerVolumes, imageVolumeMounts } = await import("./image-volume-mounts.ts");
       const changed = withoutFormerVolumes(container, image);
       return { container: changed, mounts: await imageVolumeMounts(pod, changed, image, context, signal) };
     },
     async prepareContainer({ pod, container, image, context, signal }) {
       if (has(pod, fillAnnotation) || has(pod, copyAnnotation)) {
-        const { addClaimContents } = await import("../../../agent/pod/claim-contents.ts");
+        const { addClaimContents } = await import("./claim-contents.ts");
         await addClaimContents(pod, container, image.id, context, signal);
       }
       return { user: ownValue(pod.metadata.annotations, userAnnotation(container.name)) };

@@ -3,7 +3,8 @@
 import { readFile } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
-import { trafficFeed } from "../../../agent/agent-services.ts";
+import { streamServersList, trafficFeed, uplinkUseService } from "../../../agent/agent-services.ts";
+import { textServer } from "../../../agent/streams/stream-servers.ts";
 import { pulseMs, untilNext } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { formatPrefix } from "../../../lib/ipv4.ts";
@@ -24,7 +25,6 @@ import {
   totalOf,
   withBytes,
 } from "../board/uplink/plan.ts";
-import { uplinkService } from "../contract/uplink-service.ts";
 import { renderUplinkTable, takeUplinkCounts } from "./uplink-counters.ts";
 
 /** The route may come a while after the start, and is looked at more often than the counters. */
@@ -43,7 +43,12 @@ const notSaved: Fault = {
 const needs = { traffic: trafficFeed };
 type Context = ContextFor<typeof needs>;
 
-export const uplinkPart = definePart({ name: "uplink", needs, gives: { uplink: uplinkService }, start: startUplink });
+export const uplinkPart = definePart({
+  name: "uplink",
+  needs,
+  gives: { last: uplinkUseService, streams: streamServersList },
+  start: startUplink,
+});
 
 async function startUplink(context: Context) {
   const { board, clock, services } = context;
@@ -92,14 +97,14 @@ async function startUplink(context: Context) {
     payload[kind] += bytes;
   });
   return {
-    uplink: {
-      last,
-      async current() {
+    last,
+    streams: {
+      uplink: textServer(async () => {
         dueAtMs = 0;
         loop.wake();
         await loop.whenIdle();
-        return last();
-      },
+        return JSON.stringify(last());
+      }),
     },
     async stop() {
       await loop.stop();

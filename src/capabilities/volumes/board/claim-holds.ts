@@ -3,46 +3,43 @@
  * power cut would leave.
  */
 
-import type { AgentContext } from "../../../agent/agent-context.ts";
+import type { EventRecorder } from "../../../agent/events/event-recorder.ts";
 import { label, observePod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
 import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
+import type { BoardPods } from "../../../agent/volumes/claim-driver.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { containersOf } from "../../../api/kinds/pod-state.ts";
 import type { Volume } from "../../../api/kinds/volume.ts";
 import { claimOfVolume } from "../../../api/pod-claims.ts";
 import { afterCopyAnnotation, beforeCopyAnnotation } from "../../../api/volume-names.ts";
-import { delay } from "../../../lib/clock.ts";
+import { type Clock, delay } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
-import { isWithin, writtenPathOf } from "../../backups/contract/host-paths.ts";
-import type { ClaimName } from "../contract/claim-groups.ts";
 import { copyHooksOf } from "../contract/copy-hooks.ts";
+import type { HeldData } from "../contract/volume-access.ts";
 
 /** A copy is not worth a longer outage. */
 const pauseMsMax = 60_000;
 const resumeAgainMs = 1_000;
 
-/** A claim, or a path of the board. */
-export type HeldData = ClaimName | { readonly hostPath: string };
-
-type HoldContext = Pick<AgentContext, "runtime" | "clock" | "events" | "paused">;
+interface HoldContext extends BoardPods {
+  readonly clock: Clock;
+  readonly events: EventRecorder;
+}
 
 export class ClaimHolds {
   readonly #context: HoldContext;
-  readonly #pods: () => readonly Pod[];
   /** One hold at a time: a container may mount several claims. */
   readonly #turns = new Semaphore(1);
   readonly #ending = new AbortController();
 
-  /** `pods`: all that may have containers, also those that have left the slice. */
-  constructor(context: HoldContext, pods: () => readonly Pod[]) {
+  constructor(context: HoldContext) {
     this.#context = context;
-    this.#pods = pods;
   }
 
-  /** See `Agent.holdStill`. */
+  /** See `VolumeAccess.holdStill`. */
   hold<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
     return this.#turns.run(async () => {
       this.#ending.signal.throwIfAborted();
@@ -60,7 +57,7 @@ export class ClaimHolds {
   recover(containers: readonly RuntimeContainer[]): Promise<void> {
     return this.#turns.run(async () => {
       await Promise.all(containers.filter(({ isPaused }) => isPaused).map(({ id }) => this.#resume(id)));
-      for (const pod of this.#pods()) await this.#runAfterHook(pod);
+      for (const pod of this.#context.knownPods()) await this.#runAfterHook(pod);
     });
   }
 
@@ -108,7 +105,7 @@ export class ClaimHolds {
   }
 
   #podsOf(claims: readonly HeldData[]): readonly Pod[] {
-    return this.#pods().filter((pod) => pod.spec.volumes?.some((volume) => isAmong(claims, pod, volume)));
+    return this.#context.knownPods().filter((pod) => pod.spec.volumes?.some((volume) => isAmong(claims, pod, volume)));
   }
 
   async #containersOf({ metadata: { uid = "" } }: Pod): Promise<readonly PodContainer[]> {
@@ -153,10 +150,9 @@ export class ClaimHolds {
 
 function isAmong(held: readonly HeldData[], pod: Pod, volume: Volume): boolean {
   const claim = claimOfVolume(pod, volume);
-  const path = writtenPathOf(pod, volume);
   return held.some((each) =>
-    "hostPath" in each
-      ? path !== undefined && (isWithin(path, each.hostPath) || isWithin(each.hostPath, path))
+    typeof each === "function"
+      ? each(pod, volume)
       : each.namespace === pod.metadata.namespace && each.name === claim?.name,
   );
 }

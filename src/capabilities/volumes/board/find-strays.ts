@@ -1,11 +1,12 @@
 /** Finds the directories of volumes and of copies that the board's slice does not name. */
 import { unlink } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { copyPrefix, namesIn, provisionedName, replacedPrefix } from "../../../agent/volumes/own-directory.ts";
+import { namesIn } from "../../../agent/volumes/is-there.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { beginWithAnnotation, boardLabel } from "../../../api/volume-names.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { asideName, copyPlanOf, hasUnreadablePlan } from "../contract/copy-plan.ts";
+import { copyPrefix, provisionedName, replacedPrefix } from "../contract/directory-names.ts";
 import type { LooseDirectory } from "../contract/volume-report.ts";
 import { inodeOf } from "./volume-directories.ts";
 import { knownMarker, markerPrefix } from "./volume-marker.ts";

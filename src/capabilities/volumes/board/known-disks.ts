@@ -2,11 +2,11 @@
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import type { DiskCalls } from "../../../agent/volumes/disk-calls.ts";
+import { isThere } from "../../../agent/volumes/is-there.ts";
 import { makeDirectories } from "../../../agent/volumes/make-path.ts";
-import { isThere } from "../../../agent/volumes/own-directory.ts";
 import { jsonOf } from "../../../lib/json-of.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
+import type { DiskCalls } from "./disk-calls.ts";
 
 /** They stay on record after their last volume has gone, because they may have trash and stray directories. */
 export class KnownDisks {

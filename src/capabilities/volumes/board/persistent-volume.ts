@@ -7,19 +7,20 @@ import { realpath, stat } from "node:fs/promises";
 import { StepError } from "../../../agent/pod/step-error.ts";
 import type { Mounts } from "../../../agent/ports/files.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
+import type { ClaimVolume } from "../../../agent/volumes/claim-driver.ts";
 import { prepareHostPath, requireAnswer } from "../../../agent/volumes/host-path.ts";
-import { ownDirectory } from "../../../agent/volumes/own-directory.ts";
+import { mountNfsVolume } from "../../../agent/volumes/nfs-volume.ts";
 import { failedMount } from "../../../agent/volumes/volume-files.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
-import type { Volume } from "../../../api/kinds/volume.ts";
 import { foreignClaim, type PodClaim } from "../../../api/pod-claims.ts";
 import { notServedText, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { whyWithheld } from "../contract/copy-plan.ts";
 import { copyOfAnnotation } from "../contract/volume-names.ts";
-import { type CopyOrigins, copyVolumeOnce } from "./copied-volume.ts";
+import { type CloneOrigins, cloneVolumeOnce } from "./clone-volume.ts";
+import { ownDirectory } from "./own-directory.ts";
 import type { VolumeDirectories } from "./volume-directories.ts";
 
 /** The claim's volume. Throws `StepError` (`FailedMount`) while there is none. */
@@ -50,10 +51,21 @@ export function boundVolume(pod: Pod, podClaim: PodClaim, slice: SliceView): Per
 export interface PersistentVolumeContext {
   readonly mounts: Mounts;
   readonly directories: VolumeDirectories;
-  /** Without it, volumes that copy others are refused. */
-  readonly origins?: CopyOrigins;
-  /** Ends a copy that is in progress. */
+  /** Without it, clones are refused. */
+  readonly origins?: CloneOrigins;
+  /** Ends a clone that is in progress. */
   readonly signal?: AbortSignal | undefined;
+}
+
+export function claimVolume(volume: PersistentVolume, context: PersistentVolumeContext): ClaimVolume {
+  const { volumesDirectory } = context.directories;
+  return {
+    spec: volume.spec,
+    isDevice: isDevice(volume, volumesDirectory),
+    ownDirectory: ownDirectory(volume, volumesDirectory),
+    prepare: (place, signal) => preparePersistentVolume(volume, place, { ...context, signal }),
+    findDevice: () => findDevice(volume),
+  };
 }
 
 /**
@@ -102,12 +114,12 @@ export async function preparePersistentVolume(
  * Whether containers get the volume as a device. For claims with `volumeMode: Block`, earlier releases created directories,
  * which pods mount.
  */
-export function isDevice(volume: PersistentVolume, volumesDirectory: string): boolean {
+function isDevice(volume: PersistentVolume, volumesDirectory: string): boolean {
   return volume.spec.volumeMode === "Block" && ownDirectory(volume, volumesDirectory) === undefined;
 }
 
 /** The path of the device that a volume with `volumeMode: Block` names. Throws `StepError` (`FailedMount`). */
-export async function findDevice({ metadata, spec }: PersistentVolume): Promise<string> {
+async function findDevice({ metadata, spec }: PersistentVolume): Promise<string> {
   const failed = `persistentvolume "${metadata.name}" has volumeMode Block`;
   if (spec.local === undefined) throw failedMount(`${failed}, which only the type local can have`);
   const { path } = spec.local;
@@ -124,21 +136,6 @@ async function isBlockDevice(path: string): Promise<boolean> {
   );
 }
 
-/** Mounts a directory of an NFS server at `place` and returns that. */
-export async function mountNfsVolume(
-  { server, path, readOnly }: NonNullable<Volume["nfs"]>,
-  options: readonly string[],
-  place: string,
-  mounts: Mounts,
-): Promise<string> {
-  try {
-    await mounts.mountNfs(place, { server, path, options: [...(readOnly === true ? ["ro"] : []), ...options] });
-  } catch (thrown) {
-    throw failedMount(messageOf(thrown), thrown);
-  }
-  return place;
-}
-
 /** Creates the directory for the volume's first pod, and never again. */
 async function prepareOwnDirectory(
   volume: PersistentVolume,
@@ -151,7 +148,7 @@ async function prepareOwnDirectory(
   const origin = volume.metadata.annotations?.[copyOfAnnotation];
   if (state === "new" && origin !== undefined) {
     if (origins === undefined) throw failedMount("this board cannot copy volumes");
-    await copyVolumeOnce(directory, origin, { ...origins, directories }, signal ?? new AbortController().signal);
+    await cloneVolumeOnce(directory, origin, { ...origins, directories }, signal ?? new AbortController().signal);
   }
   if (state === "new") state = await directories.create(volume, directory);
   if (state === "ordered")

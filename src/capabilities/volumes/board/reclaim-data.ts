@@ -2,16 +2,16 @@
 
 import { readdir, realpath, rmdir } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
+import { isThere } from "../../../agent/volumes/is-there.ts";
 import { makeDirectories } from "../../../agent/volumes/make-path.ts";
-import { isThere } from "../../../agent/volumes/own-directory.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { reclaimOf } from "../../../api/rules/volumes/reclaiming.ts";
 import { type PersistentVolumeContext, preparePersistentVolume } from "./persistent-volume.ts";
 
 /** Rejects with the reason for a person. */
-export async function reclaimData(volume: PersistentVolume, room: PersistentVolumeContext): Promise<void> {
-  const { mounts } = room;
-  const { volumesDirectory, calls } = room.directories;
+export async function reclaimData(volume: PersistentVolume, context: PersistentVolumeContext): Promise<void> {
+  const { mounts } = context;
+  const { volumesDirectory, calls } = context.directories;
   const { hostPath } = volume.spec;
   const isRemoved = reclaimOf(volume) === "remove";
   if (isRemoved && hostPath !== undefined) {
@@ -23,7 +23,7 @@ export async function reclaimData(volume: PersistentVolume, room: PersistentVolu
   const aside = join(volumesDirectory, `.reclaiming-${volume.metadata.name}`);
   await makeDirectories(aside, 0o700);
   try {
-    const path = await realpath(await preparePersistentVolume(volume, join(aside, "data"), room));
+    const path = await realpath(await preparePersistentVolume(volume, join(aside, "data"), context));
     if (await hasOwnData(path, volumesDirectory)) {
       throw new Error(`${path} contains the board's own data: remove what you no longer need by hand`);
     }

@@ -2,52 +2,34 @@
 
 import { dirname } from "node:path";
 import type { AgentContext } from "../../../agent/agent-context.ts";
-import type { SliceView } from "../../../agent/slice/slice-view.ts";
-import { ownDirectory } from "../../../agent/volumes/own-directory.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { claimsOfPod } from "../../../api/pod-claims.ts";
 import { boardsToReclaim } from "../../../api/rules/volumes/reclaiming.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { withDiskRemedy } from "../../../lib/disk-faults.ts";
 import { messageOf } from "../../../lib/errors.ts";
+import { ownDirectory } from "./own-directory.ts";
 import { reclaimData } from "./reclaim-data.ts";
+import type { VolumeDirectories } from "./volume-directories.ts";
 
-type ReclaimerContext = Pick<AgentContext, "node" | "slice" | "mounts" | "directories" | "events" | "report">;
+export interface ReclaimerContext extends Pick<AgentContext, "node" | "slice" | "mounts" | "events" | "report"> {
+  readonly directories: VolumeDirectories;
+}
 
 export class VolumeReclaimer {
   readonly #context: ReclaimerContext;
   readonly #reported = new Set<string>();
-  readonly #usedBy = new Map<string, readonly string[]>();
   #pending: Promise<void> = Promise.resolve();
 
   constructor(context: ReclaimerContext) {
     this.#context = context;
   }
 
-  /** Records the volumes that the pod uses according to the slice, until the pod is gone. */
-  note(pod: Pod, slice: SliceView): void {
-    const names = volumesOf(pod, slice);
-    // A claim may name any volume, and must not keep that of another namespace from being moved, restored or deleted.
-    const { uid = "", namespace } = pod.metadata;
-    const isOwn = (name: string) => (slice.persistentVolume(name)?.spec.claimRef?.namespace ?? namespace) === namespace;
-    if (names.length > 0) this.#usedBy.set(uid, names.filter(isOwn));
-  }
-
-  /** Nothing of the pod is left on the board. */
-  podGone(uid: string): void {
-    this.#usedBy.delete(uid);
-  }
-
-  /** Whether one of the recorded pods that `counts` uses the volume. */
-  isUsed(volume: string, counts: (uid: string) => boolean): boolean {
-    return Array.from(this.#usedBy).some(([uid, names]) => names.includes(volume) && counts(uid));
-  }
-
-  /** Removes or empties directories one after another. `isConfirmed`: a voter says that the slice is current. */
-  check(slice: SliceView, isConfirmed: boolean): void {
-    const used = new Set(Array.from(this.#usedBy.values()).flat());
-    for (const volume of slice.persistentVolumes) {
+  /**
+   * Removes or empties the directories of volumes that are not `used`, one after another. `isConfirmed`: a voter has confirmed
+   * that the slice is current.
+   */
+  check(used: ReadonlySet<string>, isConfirmed: boolean): void {
+    for (const volume of this.#context.slice().persistentVolumes) {
       const { name, uid = "", deletionTimestamp } = volume.metadata;
       // An old slice may ask for what has been done: a directory of a server can serve another claim by now.
       const isReclaimed = isConfirmed && boardsToReclaim(volume).includes(this.#context.node);
@@ -107,9 +89,4 @@ export class VolumeReclaimer {
 /** A volume can be recycled again after its next claim. */
 function idOf({ metadata, spec }: PersistentVolume): string {
   return `${metadata.uid} ${spec.claimRef?.uid}`;
-}
-
-function volumesOf(pod: Pod, slice: SliceView): string[] {
-  const namespace = pod.metadata.namespace ?? "";
-  return claimsOfPod(pod).flatMap(({ name }) => slice.claim(namespace, name)?.spec.volumeName ?? []);
 }

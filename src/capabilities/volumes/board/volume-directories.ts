@@ -6,30 +6,24 @@
 import { rename, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { DiskSpace } from "../../../agent/ports/machine.ts";
-import type { DiskCalls } from "../../../agent/volumes/disk-calls.ts";
-import { makeDirectories, makeDirectory } from "../../../agent/volumes/make-path.ts";
-import {
-  besides,
-  copyPrefix,
-  incomingPrefix,
-  isThere,
-  ownDirectory,
-  replacedPrefix,
-  trashName,
-} from "../../../agent/volumes/own-directory.ts";
+import { isThere, namesIn } from "../../../agent/volumes/is-there.ts";
+import { besides, makeDirectories, makeDirectory } from "../../../agent/volumes/make-path.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { beginWithAnnotation, emptyStartPrefix } from "../../../api/volume-names.ts";
 import { assert } from "../../../lib/assert.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { Feed } from "../../../lib/feed.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
-import { defineService } from "../../../lib/parts/part-service.ts";
 import { sameJson } from "../../../lib/same-json.ts";
+import { copyPrefix, incomingPrefix, replacedPrefix, trashName } from "../contract/directory-names.ts";
 import { defaultTrashMs, trashMsOf } from "../contract/trash-time.ts";
+import type { DirectoryAccess, VolumePlace } from "../contract/volume-access.ts";
 import { wasCreated } from "../contract/volume-creation.ts";
 import { originOf } from "../contract/volume-origin.ts";
 import type { TrashReason } from "../contract/volume-report.ts";
+import type { DiskCalls } from "./disk-calls.ts";
 import { KnownDisks } from "./known-disks.ts";
+import { ownDirectory, ownPath } from "./own-directory.ts";
 import { lacksReserve, type TrashEntry } from "./trash/plan.ts";
 import { type RemovalCause, Trash } from "./trash/trash.ts";
 import { knownMarker, markerPrefix, readMarker, type VolumeMarker } from "./volume-marker.ts";
@@ -52,9 +46,7 @@ export type DirectoryChange =
 /** `ordered`: the volume is about to get other data. `new`: it has never had a directory. */
 export type DirectoryState = "present" | "new" | "missing" | "ordered";
 
-export const directoriesService = defineService<VolumeDirectories>("volume directories");
-
-export class VolumeDirectories {
+export class VolumeDirectories implements DirectoryAccess {
   readonly volumesDirectory: string;
   readonly calls: DiskCalls;
   readonly trash: Trash;
@@ -77,6 +69,27 @@ export class VolumeDirectories {
       onPut: (entry) => this.changes.send({ type: "trashed", entry }),
       onRemoved: (entry, cause) => this.changes.send({ type: "removed", entry, cause }),
     });
+  }
+
+  directoryOf(place: VolumePlace): string | undefined {
+    return ownPath(place, this.volumesDirectory);
+  }
+
+  async open(directory: string): Promise<boolean> {
+    await makeDirectories(this.volumesDirectory, 0o700);
+    await this.calls.requireAnswer(dirname(directory));
+    if (!(await isThere(dirname(directory)))) return false;
+    await this.settle(directory);
+    return true;
+  }
+
+  /** At the board's start: removes data that was still arriving, and ends interrupted replacements. */
+  async clearInterrupted(): Promise<void> {
+    for (const name of await namesIn(this.volumesDirectory)) {
+      if (name.startsWith(incomingPrefix)) await this.removeIncoming(join(this.volumesDirectory, name));
+      if (name.startsWith(replacedPrefix))
+        await this.settle(join(this.volumesDirectory, name.slice(replacedPrefix.length)));
+    }
   }
 
   /** Also gives a present directory its marker, as one of an earlier release needs. Rejects if its disk is missing. */
@@ -111,7 +124,6 @@ export class VolumeDirectories {
     return this.#turns.run(directory, () => this.#replace(directory, source));
   }
 
-  /** The same, but the former directory gets the name `aside`, unless that is undefined. */
   replaceAside(directory: string, source: string, aside: string | undefined): Promise<void> {
     return this.#turns.run(directory, async () => {
       if (aside !== undefined) await this.#rename(directory, aside);
@@ -137,7 +149,6 @@ export class VolumeDirectories {
     });
   }
 
-  /** Removes data that was still arriving for a volume, and whose source still has it. */
   async removeIncoming(path: string): Promise<void> {
     assert(basename(path).startsWith(incomingPrefix), "only incoming data is removed without the trash");
     await this.calls.removeTree(path);
@@ -150,7 +161,6 @@ export class VolumeDirectories {
     this.changes.send({ type: "changed" });
   }
 
-  /** Empties the trash as far as `bytes` need it on the disk of `path`. Returns why they do not fit, if they do not. */
   async makeSpace(path: string, bytes: number): Promise<string | undefined> {
     const before = await this.calls.space(path);
     const isShort = (space: DiskSpace) => lacksReserve(space, bytes);

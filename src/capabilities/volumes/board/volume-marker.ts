@@ -1,7 +1,7 @@
 /** The file beside a volume's directory. It shows that the directory has existed, and whose it is. */
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
-import { besides } from "../../../agent/volumes/own-directory.ts";
+import { besides } from "../../../agent/volumes/make-path.ts";
 import { hasErrorCode } from "../../../lib/errors.ts";
 import { jsonOf } from "../../../lib/json-of.ts";
 import { volumeOriginSchema } from "../contract/volume-origin.ts";

@@ -2,17 +2,18 @@
 
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { claimUseService, trafficFeed } from "../../../agent/agent-services.ts";
+import { podsService, trafficFeed } from "../../../agent/agent-services.ts";
 import { Lazy } from "../../../lib/lazy.ts";
 import { definePart } from "../../../platform/board/board-part.ts";
+import { claimsService } from "../board/board-claims.ts";
 import { hasDuty } from "../board/copies/plan.ts";
-import { directoriesService } from "../board/volume-directories.ts";
 import { copyPlanOf } from "../contract/copy-plan.ts";
 import { copyReportsAnnotation } from "../contract/volume-names.ts";
 
 export const copiesPart = definePart({
   name: "copies",
-  needs: { directories: directoriesService, claimUse: claimUseService, traffic: trafficFeed },
+  // Passes pause containers, so they start after the pods and stop before them.
+  needs: { claims: claimsService, pods: podsService, traffic: trafficFeed },
   async start(context) {
     const { node, board, desired, onError } = context;
     const recordsDirectory = join(board.directory.path, "copies");

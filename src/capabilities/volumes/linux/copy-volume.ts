@@ -7,7 +7,7 @@ import { administratorTransport } from "../../../platform/host/clients/administr
 import { readLargeFile } from "../../../platform/host/large-files.ts";
 import { requireNewFile } from "../../../platform/host/new-file.ts";
 import { syncDirectory } from "../../../platform/host/write-durably.ts";
-import { ArchiveSummer } from "../board/archive-sum.ts";
+import { ArchiveSummer } from "../board/archives/archive-sum.ts";
 import type { NoteOf, VolumeNote } from "../contract/volume-copy.ts";
 import { type ClientEnds, requestVolumeCopy } from "./volume-client.ts";
 

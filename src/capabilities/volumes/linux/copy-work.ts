@@ -1,8 +1,7 @@
-/** Connects the room `copies` to this board's slice, pods, disks and mesh. */
+/** Connects the copies of volumes to this board's slice, pods, disks and mesh. */
 
 import { join } from "node:path";
-import type { ClaimUse, Traffic } from "../../../agent/agent-services.ts";
-import { ownDirectory } from "../../../agent/volumes/own-directory.ts";
+import type { Traffic } from "../../../agent/agent-services.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import type { Feed } from "../../../lib/feed.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
@@ -10,10 +9,11 @@ import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { gatewayOf } from "../../../network/render/links.ts";
 import type { BoardPartContext } from "../../../platform/board/board-part.ts";
 import type { BoardTelemetry } from "../../../protocol/telemetry/carriers.ts";
+import type { BoardClaims } from "../board/board-claims.ts";
 import { BoardCopies } from "../board/copies/board-copies.ts";
 import type { PlannedVolume } from "../board/copies/ports.ts";
+import { ownDirectory } from "../board/own-directory.ts";
 import type { CopyLink } from "../board/transfer/ports.ts";
-import type { VolumeDirectories } from "../board/volume-directories.ts";
 import { copyPlanOf, hasUnreadablePlan } from "../contract/copy-plan.ts";
 import { copyReportsOf, copyReportsText } from "../contract/copy-report.ts";
 import { copyReportsAnnotation, promoteDamagedAnnotation, verifyAnnotation } from "../contract/volume-names.ts";
@@ -34,15 +34,13 @@ const failure: Fault = {
 };
 
 type Context = BoardPartContext<{
-  readonly directories: VolumeDirectories;
-  readonly claimUse: ClaimUse;
+  readonly claims: BoardClaims;
   readonly traffic: Feed<Traffic>;
 }>;
 
 export class CopyWork {
   readonly #context: Context;
   readonly #recordsDirectory: string;
-  readonly #volumesDirectory: string;
   readonly #loop: PartLoop;
   readonly #endRenewals: () => void;
   #copies: BoardCopies | undefined;
@@ -55,7 +53,6 @@ export class CopyWork {
     const { board, desired } = context;
     this.#context = context;
     this.#recordsDirectory = recordsDirectory;
-    this.#volumesDirectory = join(board.directory.path, "volumes");
     this.#loop = new PartLoop({ name: "copies", failure, reconcile: () => this.#reconcile() }, context);
     this.#endRenewals = board.credentials.onChange((pki) => this.#server?.listener.renew(pki));
     desired.slice.subscribe(() => this.#loop.wake());
@@ -101,14 +98,15 @@ export class CopyWork {
 
   #open(): Promise<BoardCopies> {
     const { node, board, clock, log, desired, services } = this.#context;
-    const { directories, claimUse } = services;
+    const { claims } = services;
+    const { directories } = claims;
     const own = desired.slice.value.view.node(node);
     return BoardCopies.open({
       node,
       clock,
       log: log.with({ room: "copies" }),
-      holdStill: claimUse.holdStill,
-      isUsed: claimUse.isVolumeUsed,
+      holdStill: (data, lastPass) => claims.holdStill(data, lastPass),
+      isUsed: (volume) => claims.isUsed(volume),
       copier: new BlockCopier(clock, join(board.directory.path, "copy-scratch"), (path, bytes) =>
         directories.makeSpace(path, bytes),
       ),
@@ -123,7 +121,7 @@ export class CopyWork {
   #volumes(): readonly PlannedVolume[] {
     return this.#context.desired.slice.value.view.persistentVolumes.flatMap((volume) => {
       const plan = copyPlanOf(volume);
-      const directory = ownDirectory(volume, this.#volumesDirectory);
+      const directory = ownDirectory(volume, this.#context.services.claims.directories.volumesDirectory);
       if (plan === undefined || directory === undefined) return [];
       const { name, labels, annotations, deletionTimestamp } = volume.metadata;
       const claim = { namespace: volume.spec.claimRef?.namespace ?? "", name: volume.spec.claimRef?.name ?? "" };

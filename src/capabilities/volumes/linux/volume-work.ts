@@ -1,21 +1,17 @@
 /** Connects the care of the volumes' directories to this board's slice, Node and events. */
 
-import type { ClaimUse } from "../../../agent/agent-services.ts";
-import { BoardVolumes, type WantedVolumes } from "../../../agent/volumes/board-volumes.ts";
 import { discardAnnotation, volumeDisksAnnotation } from "../../../api/volume-names.ts";
 import type { BoardPartContext, RunningPart } from "../../../platform/board/board-part.ts";
-import type { DirectoryChange, VolumeDirectories } from "../board/volume-directories.ts";
+import type { BoardClaims } from "../board/board-claims.ts";
+import { BoardVolumes, type WantedVolumes } from "../board/board-volumes.ts";
+import type { DirectoryChange } from "../board/volume-directories.ts";
 import { volumeReportAnnotation } from "../contract/volume-names.ts";
 import { directoryTitle, trashReasonText, volumeReportOf, volumeReportText } from "../contract/volume-report.ts";
 
-type Context = BoardPartContext<{
-  readonly directories: VolumeDirectories;
-  readonly claimUse: () => ClaimUse | undefined;
-}>;
-
-export function startVolumeWork(context: Context): RunningPart {
+export function startVolumeWork(context: BoardPartContext<{ readonly claims: BoardClaims }>): RunningPart {
   const { node, desired, reporter } = context;
-  const { directories, claimUse } = context.services;
+  const { claims } = context.services;
+  const { directories } = claims;
   const ownNode = () => desired.slice.value.view.node(node);
   const wanted = (): WantedVolumes => ({
     volumes: desired.slice.value.view.persistentVolumes,
@@ -30,7 +26,7 @@ export function startVolumeWork(context: Context): RunningPart {
     directories,
     wanted,
     knownStrays: (registered && volumeReportOf(registered))?.strays ?? [],
-    isUsed: (volume) => claimUse()?.isVolumeUsed(volume) ?? true,
+    isUsed: (volume) => claims.isUsed(volume),
     onReport(report) {
       const text = volumeReportText(report);
       // A board that has never had anything to report needs no annotation that says so.

@@ -1,22 +1,21 @@
 /** Starts the board's care of its volumes' directories when it has some: a volume in its slice, or their directory. */
 
 import { existsSync } from "node:fs";
-import { claimUseService } from "../../../agent/agent-services.ts";
 import { volumeDisksAnnotation } from "../../../api/volume-names.ts";
 import { Lazy } from "../../../lib/lazy.ts";
-import { later } from "../../../lib/parts/part-service.ts";
 import { definePart } from "../../../platform/board/board-part.ts";
-import { directoriesService } from "../board/volume-directories.ts";
+import { claimsService } from "../board/board-claims.ts";
 import { volumeReportAnnotation } from "../contract/volume-names.ts";
 
 export const volumesPart = definePart({
   name: "volumes",
-  needs: { directories: directoriesService, claimUse: later(claimUseService) },
+  needs: { claims: claimsService },
   start(context) {
     const { node, desired, services, onError } = context;
-    const hasDirectory = existsSync(services.directories.volumesDirectory);
+    const { directories } = services.claims;
+    const hasDirectory = existsSync(directories.volumesDirectory);
     const work = new Lazy(async () => (await import("./volume-work.ts")).startVolumeWork(context));
-    services.directories.changes.subscribe(() => work.start(onError));
+    directories.changes.subscribe(() => work.start(onError));
     desired.followSlice(({ view }) => {
       const { annotations = {} } = view.node(node)?.metadata ?? {};
       const isAsked = Boolean(annotations[volumeReportAnnotation] || annotations[volumeDisksAnnotation]);

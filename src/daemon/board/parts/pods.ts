@@ -1,32 +1,31 @@
 /** The board's pods: connects the agent to this machine's engine, disks and network, and measures the board. */
 
-import { join } from "node:path";
 import {
   agentExtensionList,
   awaitsNamesFeed,
-  type ClaimUse,
-  claimUseService,
+  claimDriverService,
   nameResolutionFeed,
   podsService,
+  spareSpaceService,
+  streamServersList,
   trafficFeed,
+  uplinkUseService,
+  volumeUseService,
 } from "../../../agent/agent-services.ts";
 import { systemLogDirectory } from "../../../agent/logs/log-links.ts";
 import { PodLogs } from "../../../agent/logs/pod-logs.ts";
 import type { ManifestSource } from "../../../agent/ports/manifests.ts";
 import type { PodNetwork } from "../../../agent/ports/network.ts";
 import { startAgent } from "../../../agent/start-agent.ts";
+import { type StreamServers, textServer } from "../../../agent/streams/stream-servers.ts";
 import type { BoardGauge } from "../../../agent/telemetry/ports.ts";
 import { MeasurementSender } from "../../../agent/telemetry/send-measurements.ts";
-import { VolumeGauge } from "../../../agent/telemetry/volume-gauge.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
-import type { BackupJobServer } from "../../../capabilities/backups/linux/serve-backup-job.ts";
 import { imageService } from "../../../capabilities/images/board/ports.ts";
-import { uplinkService } from "../../../capabilities/monitoring/contract/uplink-service.ts";
-import { directoriesService } from "../../../capabilities/volumes/board/volume-directories.ts";
 import { defaultStaticPodPath } from "../../../cli/cli-actions.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import { Lazy } from "../../../lib/lazy.ts";
+import { optional } from "../../../lib/parts/part-service.ts";
 import { networkService, unreachableFeed } from "../../../network/network-services.ts";
 import type { Board } from "../../../platform/board/board.ts";
 import { type ContextFor, definePart } from "../../../platform/board/board-part.ts";
@@ -39,7 +38,7 @@ import { readBoardCapacity } from "../../../platform/host/measurements/board-cap
 import { boardGauge } from "../../../platform/host/measurements/board-gauge.ts";
 import { boardMeter } from "../../../platform/host/measurements/board-meter.ts";
 import { boardMetrics } from "../../../platform/host/measurements/board-metrics.ts";
-import { readDiskSpace, readLocalDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
+import { readDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
 import { hardwareReader } from "../../../platform/host/measurements/hardware-reader.ts";
 import { podDialler } from "../../../platform/host/network/pod-dialler.ts";
 import { boardMounts } from "../../../platform/host/volumes/board-mounts.ts";
@@ -65,15 +64,18 @@ const needs = {
   awaitsNames: awaitsNamesFeed,
   traffic: trafficFeed,
   images: imageService,
-  uplink: uplinkService,
-  directories: directoriesService,
+  claims: optional(claimDriverService),
+  spareSpace: optional(spareSpaceService),
+  streams: streamServersList,
+  volumeUse: optional(volumeUseService),
+  uplinkUse: optional(uplinkUseService),
 };
 type Context = ContextFor<typeof needs>;
 
 export const podsPart = definePart({
   name: "pods",
   needs,
-  gives: { pods: podsService, claimUse: claimUseService },
+  gives: { pods: podsService },
   start: startPods,
 });
 
@@ -93,15 +95,18 @@ async function startPods(context: Context) {
     linkDirectory: systemLogDirectory,
     findKeptDirectory: () => keptLogsDirectory(socketPath),
   });
-  const hardware = hardwareReader(clock);
   const keptLogs = () => logs.keptDirectory();
-  const { images, uplink, directories } = services;
+  const { images } = services;
   const carrier = countingCarrier(context);
-  const backupJobs = new Lazy(async (): Promise<BackupJobServer> => {
-    const { openBackupJobs } = await import("../../../capabilities/backups/linux/serve-backup-job.ts");
-    return openBackupJobs({ ...context, services: { directories, claimUse: () => claimUse } });
-  });
-  let claimUse: ClaimUse | undefined;
+  const servers: StreamServers = {
+    metrics: textServer(metrics),
+    hardware: textServer(hardwareReader(clock)),
+    devices: textServer(async () => JSON.stringify({ devices: await (await deviceFiles()).scan() })),
+    async imageUpload(stream, _, signal) {
+      stream.accept();
+      await images.receive({ input: stream.read(0), write: (bytes) => stream.write(1, bytes) }, signal);
+    },
+  };
   const agent = await startAgent(
     { ...context, log: log.with({ room: "agent" }) },
     {
@@ -112,21 +117,17 @@ async function startPods(context: Context) {
       archiver: tarArchiver,
       nameResolution: services.nameResolution,
       unreachable: services.unreachable,
-      directories,
+      claims: services.claims,
+      spareSpace: services.spareSpace,
       runtime: logs.runtime,
       dropKeptLogs: () => logs.dropKept(),
       network: networkAfterNames(context),
       streams: {
-        devices: async () => JSON.stringify({ devices: await (await deviceFiles()).scan() }),
         carrier,
         dialler: podDialler(clock),
         meter: boardMeter,
-        metrics,
-        hardware,
         keptLogs,
-        receiveImage: images.receive,
-        uplink: async () => JSON.stringify(await uplink.current()),
-        serveBackup: async (stream, signal) => (await backupJobs.get())(stream, signal),
+        servers: Object.assign(servers, ...services.streams),
       },
       manifests: manifestSources(board.staticPods),
       dataSpace: () => readDiskSpace(dataDir),
@@ -135,7 +136,6 @@ async function startPods(context: Context) {
       extensions: services.extensions,
     },
   );
-  claimUse = agent;
   const stopping = new AbortController();
   startMeasuring(context, carrier, gauge, stopping.signal);
   const serving = serveLocalCommands({ "end-pods": agent.endPodsBeforeEngine }, stopping.signal).catch(
@@ -143,7 +143,6 @@ async function startPods(context: Context) {
   );
   return {
     pods: agent,
-    claimUse,
     async stop() {
       stopping.abort(new Error("the board is stopping"));
       await Promise.all([agent[Symbol.asyncDispose](), serving, logs.stop()]);
@@ -205,21 +204,14 @@ function startMeasuring(context: Context, carrier: Carrier, gauge: BoardGauge, s
   const intervalMs = board.telemetry.telemetryIntervalMs;
   if (intervalMs === 0) return;
   const mesh = meshGauge({ traffic: () => services.network.traffic().catch(() => []) });
-  const volumes = new VolumeGauge({
-    clock: context.clock,
-    diskSpace: readLocalDiskSpace,
-    directoryUse,
-    volumesDirectory: join(board.directory.path, "volumes"),
-    volumes: () => context.desired.slice.value.view.persistentVolumes.filter(({ status }) => status.phase === "Bound"),
-  });
   const measuring = new MeasurementSender(
     {
       ...context,
       carrier,
       gauge,
       mesh,
-      volumes,
-      uplink: () => services.uplink.last(),
+      volumes: services.volumeUse,
+      uplink: services.uplinkUse,
       podCount: () => podCount(context),
       intervalMs,
     },

@@ -2,11 +2,11 @@
 
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { claimUseService } from "../../../../src/agent/agent-services.ts";
+import { podsService } from "../../../../src/agent/agent-services.ts";
 import { startTestAgent } from "../../../../src/agent/testing/start-test-agent.ts";
 import { TestMounts, TestSliceStore, testFacts } from "../../../../src/agent/testing/test-board.ts";
+import { claimsService } from "../../../../src/capabilities/volumes/board/board-claims.ts";
 import type { CopyLink } from "../../../../src/capabilities/volumes/board/transfer/ports.ts";
-import { directoriesService } from "../../../../src/capabilities/volumes/board/volume-directories.ts";
 import { copiesPart } from "../../../../src/capabilities/volumes/linux/copies-part.ts";
 import { volumesPart } from "../../../../src/capabilities/volumes/linux/volumes-part.ts";
 import type { Environment } from "../../../../src/client/controller.ts";
@@ -123,8 +123,8 @@ export class SimulatedBoard implements Machine {
       log: log.with({ board: this.name }),
     });
     const services = new BoardServices(agent.context.onError);
-    claimUseService.give(services, agent);
-    directoriesService.give(services, agent.directories);
+    podsService.give(services, agent);
+    claimsService.give(services, agent.claims);
     const credentials = { current: {}, onChange: () => () => {} };
     const board = { directory: { path: this.card }, credentials, telemetry: { metered: false } };
     // These parts need no more of a board than this.

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { fillDisk } from "../../../../../test/support/fill-disk.ts";
 import { startSshServer } from "../../../../../test/support/ssh-server.ts";
-import type { HoldStill } from "../../../volumes/board/transfer/ports.ts";
+import type { HoldStill } from "../../../volumes/contract/volume-access.ts";
 import { shortId } from "../../contract/backup-catalogue.ts";
 import type { Repository } from "../../contract/backup-jobs.ts";
 import { fetchVolume } from "./fetch-volume.ts";

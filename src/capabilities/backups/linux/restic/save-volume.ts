@@ -13,7 +13,7 @@ import { assert } from "../../../../lib/assert.ts";
 import { hasErrorCode, messageOf } from "../../../../lib/errors.ts";
 import { untilAborted } from "../../../../lib/until-aborted.ts";
 import { runCommand, runLongCommand } from "../../../../platform/host/run-command.ts";
-import type { HoldStill } from "../../../volumes/board/transfer/ports.ts";
+import type { HoldStill } from "../../../volumes/contract/volume-access.ts";
 import { BackupError, type JobOf, type JobResult } from "../../contract/backup-jobs.ts";
 import type { Restic, ResticRun } from "./restic.ts";
 import { incompleteStatus } from "./restic-failure.ts";

@@ -1,6 +1,6 @@
 /** Keeps the passes of a group's volumes in step on the source: they share each pause, and each decision about one. */
 import { untilAborted } from "../../../../lib/until-aborted.ts";
-import type { HoldStill } from "../transfer/ports.ts";
+import type { HoldStill } from "../../contract/volume-access.ts";
 
 export class JointPass {
   readonly #size: number;

@@ -1,5 +1,5 @@
 /** What a volume's plan means for one board. Pure. */
-import { boardsOfPlan, type CopyPlan, type FormerBoard } from "../../contract/copy-plan.ts";
+import { boardsOfPlan, type CopyPlan } from "../../contract/copy-plan.ts";
 import type { CopyReport } from "../../contract/copy-report.ts";
 
 /** Whether the board has anything to do, or to report. */
@@ -35,13 +35,4 @@ export function refusalOf(
   if (keptEpoch > sender.epoch)
     return `${board} has a copy from a later board of the volume, as after a restore of the fleet: promote it, or remove the claim's copies`;
   return plan.stage === "choosing" ? "a copy is being promoted" : undefined;
-}
-
-/**
- * The board's entries as a former board that are due. Its data stays in place until the new source has the volume, which
- * may come back otherwise; the new source itself makes room first.
- */
-export function dueEntries({ former, source, takeover }: CopyPlan, board: string, cleared: number): FormerBoard[] {
-  if (takeover !== undefined && source !== board) return [];
-  return former.filter((entry) => entry.board === board && entry.epoch > cleared);
 }

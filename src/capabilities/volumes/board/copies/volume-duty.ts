@@ -1,4 +1,4 @@
-/** Does this board's part in one volume's plan: sends, keeps, takes over, or puts aside. */
+/** Does this board's part in one volume's plan: sends, keeps, takes over, or puts aside. `planRemovals` decides what goes. */
 
 import { messageOf } from "../../../../lib/errors.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
@@ -12,8 +12,9 @@ import type { CopySenders } from "./copy-senders.ts";
 import { type Offer, writeLine } from "./greeting.ts";
 import { KeptVolume } from "./kept-volume.ts";
 import type { Moments } from "./moments.ts";
-import { dueEntries, hasDuty, type Presence, presenceOf, refusalOf } from "./plan.ts";
+import { hasDuty, type Presence, presenceOf, refusalOf } from "./plan.ts";
 import type { CopyContext, PlannedVolume, VolumeRecord } from "./ports.ts";
+import { planRemovals, type Removals } from "./removals/plan.ts";
 
 /** A volume's directory appears with its first pod. */
 const directoryEveryMs = 2_000;
@@ -169,21 +170,22 @@ export class VolumeDuty {
 
   async #settle(volume: PlannedVolume | undefined, isInStep: boolean): Promise<void> {
     const { node } = this.#context;
+    const removals = planRemovals({ board: node, volume, isInStep, cleared: this.#record.cleared ?? 0 });
     const isKeeper = volume?.plan.keepers.includes(node) === true;
     const mustRead =
       !this.#isOpen || this.isOrphan || this.#absence !== undefined || (isKeeper && !this.kept.isComplete);
     if (this.#record.copy !== undefined && mustRead) await this.#requireDisk();
     if (volume !== undefined) this.#aside = await this.#asideEpochs(volume.directory, volume.plan);
-    if (isInStep && volume?.plan.dropped.includes(node)) await this.#removeCopy();
+    if (removals.copy === "drop") await this.#removeCopy();
     if (mustRead) await this.#open(isKeeper);
     await this.kept.checks.follow(volume, this.kept.isComplete);
     if (volume !== undefined && isInStep) {
-      await this.#clear(volume);
+      await this.#clear(volume, removals.directory);
       if (volume.plan.source === node && volume.plan.takeover !== undefined) await this.#takeOver(volume);
     }
     this.#freeze(volume?.plan);
     this.isOrphan = isInStep && volume === undefined && this.kept.isComplete;
-    if (!isInStep || (volume !== undefined && hasDuty(volume.plan, node))) return;
+    if (removals.copy !== "unnamed") return;
     if (!this.kept.isComplete) await this.#removeCopy();
     if (this.#record.copy === undefined) await this.#forget();
   }
@@ -207,15 +209,12 @@ export class VolumeDuty {
     this.#isOpen = true;
   }
 
-  /** Makes way, as a board whose directory is not the volume. */
-  async #clear({ name, directory, plan, isDeleted }: PlannedVolume): Promise<void> {
-    const { node, files, log } = this.#context;
-    for (const entry of dueEntries(plan, node, this.#record.cleared ?? 0)) {
-      const isVolume = plan.source === node && plan.takeover === undefined;
-      if (!isVolume) await files.requireDisk(directory);
-      if (!isVolume && (isDeleted || entry.fate === "remove"))
-        await files.giveUp(directory, isDeleted ? "deleted" : "moved");
-      else if (!isVolume && (await files.isThere(directory))) {
+  async #clear({ name, directory, plan }: PlannedVolume, due: Removals["directory"]): Promise<void> {
+    const { files, log } = this.#context;
+    for (const { entry, fate } of due) {
+      if (fate !== "keep") await files.requireDisk(directory);
+      if (fate === "moved" || fate === "deleted") await files.giveUp(directory, fate);
+      if (fate === "aside" && (await files.isThere(directory))) {
         await files.rename(directory, asideName(directory, entry));
         log.warn("the data of a volume was put aside", { volume: name, path: asideName(directory, entry) });
       }

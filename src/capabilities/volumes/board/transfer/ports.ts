@@ -1,4 +1,5 @@
 /** A copy of a directory on another board, as the board's part sees it. */
+import type { HoldStill } from "../../contract/volume-access.ts";
 
 /** Bytes in both directions between the two boards. A TCP socket is one. */
 export interface CopyLink extends AsyncIterable<Uint8Array> {
@@ -6,9 +7,6 @@ export interface CopyLink extends AsyncIterable<Uint8Array> {
   write(bytes: Uint8Array): Promise<void>;
   close(): void;
 }
-
-/** Runs `lastPass` while nothing writes to the volume. The writers go on afterwards, whatever happens. */
-export type HoldStill = <T>(lastPass: () => Promise<T>) => Promise<T>;
 
 /** A complete copy: what a power cut at `time` would have left. */
 export interface CopyState {

@@ -5,15 +5,17 @@
 import { randomBytes } from "node:crypto";
 import { readFile, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import type { SpareSpace } from "../../../../agent/disk/spare-space.ts";
 import type { DiskSpace } from "../../../../agent/ports/machine.ts";
-import type { DiskCalls } from "../../../../agent/volumes/disk-calls.ts";
+import { isThere, namesIn } from "../../../../agent/volumes/is-there.ts";
 import { makeDirectories } from "../../../../agent/volumes/make-path.ts";
-import { isThere, namesIn, trashName } from "../../../../agent/volumes/own-directory.ts";
 import type { Clock } from "../../../../lib/clock.ts";
 import { hasErrorCode } from "../../../../lib/errors.ts";
 import { jsonOf } from "../../../../lib/json-of.ts";
 import { Semaphore } from "../../../../lib/semaphore.ts";
+import { trashName } from "../../contract/directory-names.ts";
 import { defaultTrashMs } from "../../contract/trash-time.ts";
+import type { DiskCalls } from "../disk-calls.ts";
 import { inRemovalOrder, keptMsOf, type TrashEntry, type TrashNote, trashNoteSchema, wouldFit } from "./plan.ts";
 
 /** `<id>-<name>`, or `<id>-copy-<name>`. The name tells a person with a shell what it is, also without its note. */
@@ -35,7 +37,7 @@ export interface TrashOptions {
   readonly onRemoved: (entry: TrashEntry, cause: RemovalCause) => void;
 }
 
-export class Trash {
+export class Trash implements SpareSpace {
   readonly #options: TrashOptions;
   readonly #entries = new Map<string, TrashEntry>();
   /** Directories whose removal was interrupted, or has failed. */

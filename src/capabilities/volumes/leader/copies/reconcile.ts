@@ -32,6 +32,7 @@ import {
 } from "../../contract/copy-plan.ts";
 import { copyReportsOf } from "../../contract/copy-report.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
+import { keepAside } from "../../contract/keep-aside.ts";
 import {
   asideOfAnnotation,
   moveToAnnotation,
@@ -39,7 +40,6 @@ import {
   promoteToAnnotation,
 } from "../../contract/volume-names.ts";
 import { copiesFinalizer } from "../claims/names.ts";
-import { keepAside } from "./aside.ts";
 import { type CopyCondition, copyCondition, unreadablePlan, unreadableReport, unsupported } from "./condition.ts";
 import { type CopyFacts, isReady, isServing } from "./facts.ts";
 import { type FleetObjects, gatherFacts, mayWrite, settingsOf } from "./gather-facts.ts";

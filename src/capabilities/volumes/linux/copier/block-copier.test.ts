@@ -4,7 +4,8 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Clock } from "../../../../lib/clock.ts";
 import { runCommand } from "../../../../platform/host/run-command.ts";
 import { systemClock } from "../../../../platform/host/system-clock.ts";
-import type { CopyLink, HoldStill } from "../../board/transfer/ports.ts";
+import type { CopyLink } from "../../board/transfer/ports.ts";
+import type { HoldStill } from "../../contract/volume-access.ts";
 import { copyFixture, describeTree, laterClock, noise, overwrite } from "./testing/copy-fixture.ts";
 import { tryCopy } from "./testing/loopback-copy.ts";
 

@@ -1,8 +1,8 @@
 /** The board's records of its copies, and the directories of volumes as a whole. */
 import { readdir, readFile, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { isThere } from "../../../../agent/volumes/is-there.ts";
 import { makeDirectories } from "../../../../agent/volumes/make-path.ts";
-import { isThere } from "../../../../agent/volumes/own-directory.ts";
 import { jsonOf } from "../../../../lib/json-of.ts";
 import { syncDirectory, writeDurably } from "../../../../platform/host/write-durably.ts";
 import { type CopyFiles, momentsSchema, volumeRecordSchema } from "../../board/copies/ports.ts";

@@ -6,7 +6,8 @@ import { runCommand } from "../../../../platform/host/run-command.ts";
 import { JointPass } from "../../board/copies/joint-pass.ts";
 import { Moments } from "../../board/copies/moments.ts";
 import type { Moment } from "../../board/copies/ports.ts";
-import type { Agree, HoldStill } from "../../board/transfer/ports.ts";
+import type { Agree } from "../../board/transfer/ports.ts";
+import type { HoldStill } from "../../contract/volume-access.ts";
 import { copyFixture, laterClock } from "./testing/copy-fixture.ts";
 import { linkPair } from "./testing/loopback-copy.ts";
 

@@ -5,7 +5,7 @@ import { repetitions } from "../../../../../../test/support/repetitions.ts";
 import { type Random, seededRandom } from "../../../../../lib/random.ts";
 import { Channel } from "../../../board/transfer/channel.ts";
 import type { Attributes } from "../../../board/transfer/messages.ts";
-import type { HoldStill } from "../../../board/transfer/ports.ts";
+import type { HoldStill } from "../../../contract/volume-access.ts";
 import { WrittenEntries } from "../check/seal-copy.ts";
 import { FileCalls } from "../file-calls.ts";
 import { copyFixture, laterClock, noise, overwrite } from "../testing/copy-fixture.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { assert } from "../../../../../lib/assert.ts";
 import { parseMountTable } from "../../../../../platform/host/volumes/mount-table.ts";
-import type { HoldStill } from "../../../board/transfer/ports.ts";
+import type { HoldStill } from "../../../contract/volume-access.ts";
 
 export class ProcessGroup implements AsyncDisposable {
   readonly path: string;

@@ -1,13 +1,14 @@
-/** Volumes that begin as a copy of another one of the same board. */
+/** Clones: volumes that begin with the data of another one of the same board. */
 import { dirname } from "node:path";
 import type { Archiver } from "../../../agent/ports/files.ts";
-import { makeDirectory } from "../../../agent/volumes/make-path.ts";
-import { besides, incomingPrefix, isThere } from "../../../agent/volumes/own-directory.ts";
+import { isThere } from "../../../agent/volumes/is-there.ts";
+import { besides, makeDirectory } from "../../../agent/volumes/make-path.ts";
 import { failedMount } from "../../../agent/volumes/volume-files.ts";
 import { messageOf } from "../../../lib/errors.ts";
+import { incomingPrefix } from "../contract/directory-names.ts";
 import type { VolumeDirectories } from "./volume-directories.ts";
 
-export interface CopyOrigins {
+export interface CloneOrigins {
   readonly archiver: Archiver | undefined;
   /**
    * The directory of a PersistentVolume. Throws `StepError` (`FailedMount`) if it is not on this board, or while other pods
@@ -18,27 +19,27 @@ export interface CopyOrigins {
   wasCreated(volume: string): boolean;
 }
 
-interface CopyContext extends CopyOrigins {
+interface CloneContext extends CloneOrigins {
   readonly directories: VolumeDirectories;
 }
 
-/** Copies in progress by their directories: several pods may need the same one. */
-const copies = new Map<string, Promise<void>>();
+/** Clones in progress by their directories: several pods may need the same one. */
+const clones = new Map<string, Promise<void>>();
 
-/** Creates `directory` as a copy of the volume `origin`, unless it exists. */
-export async function copyVolumeOnce(
+/** Creates `directory` as a clone of the volume `origin`, unless it exists. */
+export async function cloneVolumeOnce(
   directory: string,
   origin: string,
-  origins: CopyContext,
+  origins: CloneContext,
   signal: AbortSignal,
 ): Promise<void> {
   if (await isThere(directory)) return;
-  const copying = copies.get(directory) ?? copy(directory, origin, origins, signal);
-  copies.set(directory, copying);
-  await copying.finally(() => copies.delete(directory));
+  const cloning = clones.get(directory) ?? clone(directory, origin, origins, signal);
+  clones.set(directory, cloning);
+  await cloning.finally(() => clones.delete(directory));
 }
 
-async function copy(directory: string, origin: string, origins: CopyContext, signal: AbortSignal): Promise<void> {
+async function clone(directory: string, origin: string, origins: CloneContext, signal: AbortSignal): Promise<void> {
   const { archiver, directories } = origins;
   if (archiver === undefined) throw failedMount("this board cannot copy volumes");
   const aside = besides(directory, incomingPrefix);

@@ -4,16 +4,16 @@ import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
-import type { Trash } from "../../capabilities/volumes/board/trash/trash.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
-import { boardDiskCalls } from "../../platform/host/volumes/board-disk-calls.ts";
-import { directoryUse } from "../../platform/host/volumes/directory-use.ts";
-import { pressurePart } from "../pressure/relieve-pressure.ts";
-import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
-import { testDirectories } from "../volumes/testing/test-directories.ts";
-import { type DiskSpaceOptions, diskSpacePart, makeSpace } from "./watch-disk-space.ts";
+import { type DiskSpaceOptions, diskSpacePart, makeSpace } from "../../../../agent/disk/watch-disk-space.ts";
+import { pressurePart } from "../../../../agent/pressure/relieve-pressure.ts";
+import { SimulatedRuntime } from "../../../../agent/testing/simulated-runtime.ts";
+import { defaultUpkeep } from "../../../../api/rules/node-pressure/upkeep-settings.ts";
+import { silentLogger } from "../../../../lib/logger.ts";
+import { VirtualClock } from "../../../../lib/testing/virtual-clock.ts";
+import { directoryUse } from "../../../../platform/host/volumes/directory-use.ts";
+import { boardDiskCalls } from "../../linux/board-disk-calls.ts";
+import { testDirectories } from "../testing/test-directories.ts";
+import type { Trash } from "./trash.ts";
 
 const { signal } = new AbortController();
 let disk: string;
@@ -43,7 +43,7 @@ beforeEach(async () => {
   options = {
     runtime,
     clock,
-    trash,
+    spareSpace: trash,
     log: silentLogger,
     dataSpace: undefined,
     neededImages: () => [],

@@ -2,13 +2,14 @@
 // biome-ignore lint/style/noRestrictedImports: removes only an image's files, beside the volume
 import { chmod, chown, link, lstat, open, readdir, rename, rm, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { hasErrorCode, messageOf } from "../../lib/errors.ts";
-import { KeyedMutex } from "../../lib/keyed-mutex.ts";
-import type { Archiver } from "../ports/files.ts";
-import { NoSuchPathError } from "../ports/runtime.ts";
-import { makeDirectory } from "./make-path.ts";
-import { besides, incomingPrefix, isThere } from "./own-directory.ts";
-import { failedMount } from "./volume-files.ts";
+import type { Archiver } from "../../../agent/ports/files.ts";
+import { NoSuchPathError } from "../../../agent/ports/runtime.ts";
+import { isThere } from "../../../agent/volumes/is-there.ts";
+import { besides, makeDirectory } from "../../../agent/volumes/make-path.ts";
+import { failedMount } from "../../../agent/volumes/volume-files.ts";
+import { hasErrorCode, messageOf } from "../../../lib/errors.ts";
+import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
+import { incomingPrefix } from "../../volumes/contract/directory-names.ts";
 
 /** Several pods may share the volume. */
 const fillings = new KeyedMutex();

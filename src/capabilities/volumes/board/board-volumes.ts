@@ -3,19 +3,20 @@
  * reports the trash and what is stray or missing (`docs/design/trash.md`).
  */
 import { dirname, isAbsolute, resolve } from "node:path";
-import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
-import { beginWithAnnotation, boardLabel, createdAnnotation, emptyStartPrefix } from "../../api/volume-names.ts";
-import { findStrays, type Stray, strayIdOf } from "../../capabilities/volumes/board/find-strays.ts";
-import { collectorPart } from "../../capabilities/volumes/board/trash/collector.ts";
-import type { TrashEntry } from "../../capabilities/volumes/board/trash/plan.ts";
-import type { VolumeDirectories } from "../../capabilities/volumes/board/volume-directories.ts";
-import { copyPlanOf } from "../../capabilities/volumes/contract/copy-plan.ts";
-import { wasCreated } from "../../capabilities/volumes/contract/volume-creation.ts";
-import type { LooseDirectory, Trashed, VolumeReport } from "../../capabilities/volumes/contract/volume-report.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { oneLine } from "../../lib/one-line.ts";
-import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
-import { isThere, ownDirectory } from "./own-directory.ts";
+import { isThere } from "../../../agent/volumes/is-there.ts";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { beginWithAnnotation, boardLabel, createdAnnotation, emptyStartPrefix } from "../../../api/volume-names.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
+import { copyPlanOf } from "../contract/copy-plan.ts";
+import { wasCreated } from "../contract/volume-creation.ts";
+import type { LooseDirectory, Trashed, VolumeReport } from "../contract/volume-report.ts";
+import { findStrays, type Stray, strayIdOf } from "./find-strays.ts";
+import { ownDirectory } from "./own-directory.ts";
+import { collectorPart } from "./trash/collector.ts";
+import type { TrashEntry } from "./trash/plan.ts";
+import type { VolumeDirectories } from "./volume-directories.ts";
 
 /** For directories that vanish, and disks that are mounted late. */
 const checkMs = 30_000;

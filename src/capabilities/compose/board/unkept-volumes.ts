@@ -1,12 +1,9 @@
 /** The `VOLUME`s of a pod's images whose data no claim has, for the pod's condition. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import {
-  type ImageVolume,
-  imageVolumesAnnotation,
-  uncoveredPaths,
-} from "../../capabilities/compose/contract/image-volumes.ts";
-import type { Runtime } from "../ports/runtime.ts";
-import { latest, type ObservedPod } from "./observed-pod.ts";
+
+import { latest, type ObservedPod } from "../../../agent/pod/observed-pod.ts";
+import type { Runtime } from "../../../agent/ports/runtime.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { type ImageVolume, imageVolumesAnnotation, uncoveredPaths } from "../contract/image-volumes.ts";
 
 export class UnkeptVolumes {
   /** By the container's name. The engine is asked once for each image. */

@@ -1,4 +1,4 @@
-import type { DiskSpace } from "../ports/machine.ts";
+import type { DiskSpace } from "../../../agent/ports/machine.ts";
 
 /** The port for work on the directories of volumes as a whole. */
 export interface DiskCalls {

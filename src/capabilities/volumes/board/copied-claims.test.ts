@@ -1,10 +1,10 @@
 /** When the pod of a claim with copies may start. */
 import { mkdir, readdir } from "node:fs/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import type { CopyPlan } from "../capabilities/volumes/contract/copy-plan.ts";
-import { eventually } from "../lib/testing/eventually.ts";
-import { type AgentBench, agentBench } from "./testing/agent-bench.ts";
-import { nodeObject, podObject } from "./testing/test-board.ts";
+import { type AgentBench, agentBench } from "../../../agent/testing/agent-bench.ts";
+import { nodeObject, podObject } from "../../../agent/testing/test-board.ts";
+import { eventually } from "../../../lib/testing/eventually.ts";
+import type { CopyPlan } from "../contract/copy-plan.ts";
 
 let bench: AgentBench;
 

@@ -3,23 +3,19 @@
  * are touched.
  */
 
-import { dirname, join } from "node:path";
-import type { Archiver } from "../../../agent/ports/files.ts";
-import { StreamRefusal } from "../../../agent/streams/stream-refusal.ts";
-import { makeDirectories, makeDirectory } from "../../../agent/volumes/make-path.ts";
-import {
-  besides,
-  incomingPrefix,
-  isThere,
-  namesIn,
-  ownPath,
-  replacedPrefix,
-} from "../../../agent/volumes/own-directory.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import { dirname } from "node:path";
+import type { Archiver } from "../../../../agent/ports/files.ts";
+import { StreamRefusal } from "../../../../agent/streams/stream-refusal.ts";
+import { isThere } from "../../../../agent/volumes/is-there.ts";
+import { besides, makeDirectories, makeDirectory } from "../../../../agent/volumes/make-path.ts";
+import { messageOf } from "../../../../lib/errors.ts";
+import { incomingPrefix } from "../../contract/directory-names.ts";
+import type { VolumePlace } from "../../contract/volume-access.ts";
+import { ownPath } from "../own-directory.ts";
+import type { VolumeDirectories } from "../volume-directories.ts";
 import { type ArchiveSum, ArchiveSummer } from "./archive-sum.ts";
-import type { VolumeDirectories } from "./volume-directories.ts";
 
-export interface VolumeCopiesOptions {
+export interface VolumeArchivesOptions {
   readonly directories: VolumeDirectories;
   readonly archiver: Archiver;
   /** Whether a pod of this board uses the PersistentVolume, also one that is still ending. */
@@ -28,30 +24,13 @@ export interface VolumeCopiesOptions {
   readonly isHere: (volume: string) => boolean;
 }
 
-/** A PersistentVolume, and its `spec.local.path`. */
-export interface CopiedVolume {
-  readonly volume: string;
-  readonly path: string;
-}
-
-export class VolumeCopies {
-  readonly #options: VolumeCopiesOptions;
-  /** Copies in progress by their directories. */
+export class VolumeArchives {
+  readonly #options: VolumeArchivesOptions;
+  /** Archives that are arriving, by their directories. */
   readonly #arriving = new Map<string, { readonly signal: AbortSignal; readonly ended: Promise<void> }>();
 
-  constructor(options: VolumeCopiesOptions) {
+  constructor(options: VolumeArchivesOptions) {
     this.#options = options;
-  }
-
-  /** Removes what an interrupted copy has left. */
-  async clear(): Promise<void> {
-    const { directories } = this.#options;
-    const { volumesDirectory } = directories;
-    for (const name of await namesIn(volumesDirectory)) {
-      if (name.startsWith(incomingPrefix)) await directories.removeIncoming(join(volumesDirectory, name));
-      if (name.startsWith(replacedPrefix))
-        await directories.settle(join(volumesDirectory, name.slice(replacedPrefix.length)));
-    }
   }
 
   /**
@@ -59,7 +38,7 @@ export class VolumeCopies {
    * `StreamRefusal`, also if a pod uses the volume and `live` is false.
    */
   async read(
-    source: CopiedVolume & { readonly live: boolean },
+    source: VolumePlace & { readonly live: boolean },
     signal: AbortSignal,
     onProblem?: (message: string) => void,
   ) {
@@ -77,7 +56,7 @@ export class VolumeCopies {
    * Unpacks an archive beside the volume's present content. `keep` then replaces that, and `discard` removes the copy.
    * Throws `StreamRefusal`, before anything is read, if the volume is in use or the disk too full.
    */
-  async receive(target: CopiedVolume, sizeBytes: number, signal: AbortSignal): Promise<IncomingCopy> {
+  async receive(target: VolumePlace, sizeBytes: number, signal: AbortSignal): Promise<IncomingArchive> {
     const directory = await this.#directoryOf(target);
     this.#requireUnused(target);
     const other = this.#arriving.get(directory);
@@ -124,7 +103,7 @@ export class VolumeCopies {
   }
 
   /** Puts the directory of a volume that has left the board into the trash. Throws `StreamRefusal` while it is still here. */
-  async remove(source: CopiedVolume): Promise<void> {
+  async remove(source: VolumePlace): Promise<void> {
     const directory = await this.#directoryOf(source);
     this.#requireUnused(source);
     if (this.#options.isHere(source.volume)) {
@@ -134,10 +113,10 @@ export class VolumeCopies {
     await this.#options.directories.giveUp(directory, "reassigned");
   }
 
-  async #directoryOf(copied: CopiedVolume): Promise<string> {
-    const { volume, path } = copied;
+  async #directoryOf(place: VolumePlace): Promise<string> {
+    const { volume, path } = place;
     const { volumesDirectory, calls } = this.#options.directories;
-    const directory = ownPath(copied, volumesDirectory);
+    const directory = ownPath(place, volumesDirectory);
     if (directory !== undefined) {
       await calls.requireAnswer(dirname(directory)).catch((thrown: unknown) => {
         throw new StreamRefusal("Unavailable", messageOf(thrown));
@@ -148,13 +127,13 @@ export class VolumeCopies {
     throw new StreamRefusal("BadRequest", text);
   }
 
-  #requireUnused({ volume }: CopiedVolume): void {
+  #requireUnused({ volume }: VolumePlace): void {
     if (!this.#options.isUsed(volume)) return;
     throw new StreamRefusal("Unavailable", `a pod of this board still uses persistentvolume "${volume}"`);
   }
 }
 
-export interface IncomingCopy {
+export interface IncomingArchive {
   /** Resolves when everything is on the disk. */
   unpack(archive: AsyncIterable<Uint8Array>): Promise<ArchiveSum>;
   keep(): Promise<void>;

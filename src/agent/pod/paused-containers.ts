@@ -1,4 +1,4 @@
-/** The containers that are paused for a copy. Probes, commands and stops wait for them, because they would fail. */
+/** The containers that are paused for a moment. Probes, commands and stops wait for them, because they would fail. */
 
 export class PausedContainers {
   readonly #resumptions = new Map<string, Promise<void>>();

@@ -4,10 +4,10 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promis
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { eventually } from "../../lib/testing/eventually.ts";
-import { runCommand } from "../../platform/host/run-command.ts";
-import { boardDiskCalls } from "../../platform/host/volumes/board-disk-calls.ts";
-import { removeTree } from "../../platform/host/volumes/remove-tree.ts";
+import { eventually } from "../../../lib/testing/eventually.ts";
+import { runCommand } from "../../../platform/host/run-command.ts";
+import { removeTree } from "../../../platform/host/volumes/remove-tree.ts";
+import { boardDiskCalls } from "../linux/board-disk-calls.ts";
 import { VolumeBench, volumeName, volumeOnBoard } from "./testing/volume-bench.ts";
 
 const dayMs = 86_400_000;

@@ -1,8 +1,17 @@
 /** Keeps what a Compose service writes to the `VOLUME`s of its image. Loaded with the first such pod. */
 
 import { join } from "node:path";
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
+import type { AgentContext } from "../../../agent/agent-context.ts";
+import { label, latest, observePod } from "../../../agent/pod/observed-pod.ts";
+import { podImages } from "../../../agent/pod/pod-image.ts";
+import { podDirectory } from "../../../agent/pod/pod-mounts.ts";
+import { StepError } from "../../../agent/pod/step-error.ts";
+import type { EngineImage, RuntimeMount } from "../../../agent/ports/runtime.ts";
+import { isThere } from "../../../agent/volumes/is-there.ts";
+import { makeDirectory } from "../../../agent/volumes/make-path.ts";
+import type { Container } from "../../../api/kinds/container.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { contentVersion } from "../../../lib/content-version.ts";
 import {
   cleanPath,
   imageVolumePrefix,
@@ -11,17 +20,8 @@ import {
   needsClaimsMessage,
   needsClaimsReason,
   uncoveredPaths,
-} from "../../capabilities/compose/contract/image-volumes.ts";
-import { contentVersion } from "../../lib/content-version.ts";
-import type { AgentContext } from "../agent-context.ts";
-import type { EngineImage, RuntimeMount } from "../ports/runtime.ts";
-import { fillVolume } from "../volumes/fill-volume.ts";
-import { makeDirectory } from "../volumes/make-path.ts";
-import { isThere } from "../volumes/own-directory.ts";
-import { label, latest, observePod } from "./observed-pod.ts";
-import { podImages } from "./pod-image.ts";
-import { podDirectory } from "./pod-mounts.ts";
-import { StepError } from "./step-error.ts";
+} from "../contract/image-volumes.ts";
+import { fillVolume } from "./fill-volume.ts";
 
 /** Without the claims of paths that are no VOLUMEs in this image, as with Docker Compose. They would hide its files. */
 export function withoutFormerVolumes(container: Container, { volumes = [] }: EngineImage): Container {

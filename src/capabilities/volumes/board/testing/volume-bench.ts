@@ -1,16 +1,16 @@
 /** A board's care of its volumes on a real directory, with a clock that the test advances. */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import type { VolumeDirectories } from "../../../capabilities/volumes/board/volume-directories.ts";
-import type { VolumeReport } from "../../../capabilities/volumes/contract/volume-report.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { eventually } from "../../../lib/testing/eventually.ts";
-import { VirtualClock } from "../../../lib/testing/virtual-clock.ts";
-import { boardDiskCalls } from "../../../platform/host/volumes/board-disk-calls.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import { silentLogger } from "../../../../lib/logger.ts";
+import type { Fault } from "../../../../lib/parts/fault.ts";
+import { eventually } from "../../../../lib/testing/eventually.ts";
+import { VirtualClock } from "../../../../lib/testing/virtual-clock.ts";
+import type { VolumeReport } from "../../contract/volume-report.ts";
+import { boardDiskCalls } from "../../linux/board-disk-calls.ts";
 import { BoardVolumes } from "../board-volumes.ts";
 import type { DiskCalls } from "../disk-calls.ts";
+import type { VolumeDirectories } from "../volume-directories.ts";
 import { testDirectories } from "./test-directories.ts";
 
 type Report = Omit<VolumeReport, "unlisted">;

@@ -1,28 +1,33 @@
 /** Data that a board has put aside gets a volume and a claim of its own, so that every tool for claims can look at it. */
-import { ApiError } from "../../../../api/api-error.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import { ApiError } from "../../../api/api-error.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import {
   type PersistentVolumeClaim,
   persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
+} from "../../../api/kinds/persistent-volume-claim.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import type { Resource } from "../../../api/resource.ts";
+import { affinityTo } from "../../../api/rules/volumes/volume-board.ts";
 import {
   boardLabel,
   localProvisioner,
   localVolumeFinalizer,
   provisionedByAnnotation,
-} from "../../../../api/volume-names.ts";
-import type { ApiClient } from "../../../../client/api-client.ts";
-import { isAlreadyExists } from "../../../../client/refusal.ts";
-import { asideName, type FormerBoard } from "../../contract/copy-plan.ts";
-import { asideOfAnnotation } from "../../contract/volume-names.ts";
+} from "../../../api/volume-names.ts";
+import { asideName, type FormerBoard } from "./copy-plan.ts";
+import { asideOfAnnotation } from "./volume-names.ts";
 
 /** Leaves room for the board's name. */
 const claimNameLengthMax = 160;
 
+/** The part of the API's client that this needs. */
+interface Creator {
+  create<T extends ApiObject>(resource: Resource<T>, object: T, signal: AbortSignal): Promise<T>;
+}
+
 /** May be repeated. Resolves with the place of the data, for messages. */
 export async function keepAside(
-  client: ApiClient,
+  client: Creator,
   of: PersistentVolume,
   former: FormerBoard,
   signal: AbortSignal,
@@ -39,6 +44,10 @@ export async function keepAside(
     place = `the volume ${volume.metadata.name}, whose claim was refused: ${error.message}`;
   });
   return place;
+}
+
+function isAlreadyExists(error: unknown): boolean {
+  return error instanceof ApiError && error.reason === "AlreadyExists";
 }
 
 function asideObjects(

@@ -1,10 +1,11 @@
 /** How much the board's persistent volumes hold. Files are counted only after the disk has changed enough to matter. */
-import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
-import { quantityValue } from "../../api/meta/quantity.ts";
-import { type Clock, endsWithin } from "../../lib/clock.ts";
-import type { VolumeUse } from "../../protocol/telemetry/carriers.ts";
-import type { DiskSpace, DiskUse } from "../ports/machine.ts";
-import { ownDirectory } from "../volumes/own-directory.ts";
+
+import type { DiskSpace, DiskUse } from "../../../agent/ports/machine.ts";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { quantityValue } from "../../../api/meta/quantity.ts";
+import { type Clock, endsWithin } from "../../../lib/clock.ts";
+import type { VolumeUse } from "../../../protocol/telemetry/carriers.ts";
+import { ownDirectory } from "./own-directory.ts";
 
 export interface VolumeGaugeOptions {
   readonly clock: Clock;

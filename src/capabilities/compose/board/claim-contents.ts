@@ -1,17 +1,16 @@
 /** Gives claims the files that a pod's annotations ask for. Loaded with the first such pod. */
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { claimOfVolume } from "../../api/pod-claims.ts";
-import { annotationItems, copyAnnotation, fillAnnotation } from "../../capabilities/compose/contract/annotations.ts";
-import { copyFiles } from "../../capabilities/volumes/board/copy-files.ts";
-import { boundVolume } from "../../capabilities/volumes/board/persistent-volume.ts";
-import type { AgentContext } from "../agent-context.ts";
-import { fillVolume } from "../volumes/fill-volume.ts";
-import { ownDirectory } from "../volumes/own-directory.ts";
-import { prepareVolume } from "../volumes/prepare-volume.ts";
-import { podImages } from "./pod-image.ts";
-import { podPlace, volumeContext } from "./pod-mounts.ts";
-import { configError } from "./step-error.ts";
+
+import type { AgentContext } from "../../../agent/agent-context.ts";
+import { podImages } from "../../../agent/pod/pod-image.ts";
+import { podPlace, volumeContext } from "../../../agent/pod/pod-mounts.ts";
+import { configError } from "../../../agent/pod/step-error.ts";
+import { prepareVolume } from "../../../agent/volumes/prepare-volume.ts";
+import type { Container } from "../../../api/kinds/container.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { claimOfVolume } from "../../../api/pod-claims.ts";
+import { annotationItems, copyAnnotation, fillAnnotation } from "../contract/annotations.ts";
+import { copyFiles } from "./copy-files.ts";
+import { fillVolume } from "./fill-volume.ts";
 
 /** Call it after `mountsOf`, which creates the claims' directories. Throws `StepError`. */
 export async function addClaimContents(
@@ -38,7 +37,7 @@ async function fillClaims(
     const volume = pod.spec.volumes?.find((one) => one.name === name && names.includes(name));
     const claim = volume && claimOfVolume(pod, volume);
     if (claim === undefined || claim.readOnly || subPath || subPathExpr || context.archiver === undefined) continue;
-    const directory = ownDirectory(boundVolume(pod, claim, context.slice()), context.directories.volumesDirectory);
+    const directory = context.claims?.volumeOf(pod, claim, context.slice()).ownDirectory;
     const files = () => podImages(pod, context, signal).files(imageId, name, mountPath);
     if (directory !== undefined) await fillVolume(directory, files, context.archiver, signal);
   }

@@ -1,0 +1,28 @@
+/** The kinds of streams that others add to those of pods. */
+import type { StreamRequest } from "../../protocol/board-stream.ts";
+import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
+
+export type RequestOf<Type extends StreamRequest["type"]> = Extract<StreamRequest, { readonly type: Type }>;
+
+/**
+ * Calls `accept` and serves the stream, or throws `StreamRefusal`. The stream is closed when it resolves. `signal` aborts
+ * when the stream has ended on either side.
+ */
+export type StreamServer<Request = StreamRequest> = (
+  stream: StreamEndpoint,
+  request: Request,
+  signal: AbortSignal,
+) => Promise<void>;
+
+/** By the type of the request. The board refuses a type without a server. */
+export type StreamServers = { readonly [Type in StreamRequest["type"]]?: StreamServer<RequestOf<Type>> };
+
+/** Accepts the stream, and sends one text on channel 1. */
+export async function answer(stream: StreamEndpoint, text: string): Promise<void> {
+  stream.accept();
+  await stream.write(1, new TextEncoder().encode(text));
+}
+
+export function textServer(read: () => Promise<string>): StreamServer {
+  return async (stream) => answer(stream, await read());
+}

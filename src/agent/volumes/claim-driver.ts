@@ -1,0 +1,68 @@
+/** The agent's port for PersistentVolumeClaims. Without a driver, pods with claims do not start. */
+import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
+import type { Pod } from "../../api/kinds/pod.ts";
+import type { Volume } from "../../api/kinds/volume.ts";
+import { claimOfVolume, type PodClaim } from "../../api/pod-claims.ts";
+import type { PausedContainers } from "../pod/paused-containers.ts";
+import type { Runtime, RuntimeContainer } from "../ports/runtime.ts";
+import type { SliceView } from "../slice/slice-view.ts";
+
+export interface ClaimDriver {
+  /** Called once, before all others. */
+  attach(pods: BoardPods): void;
+  /** Throws `StepError` (`FailedMount`) while the claim has no volume that the pod may use. */
+  volumeOf(pod: Pod, claim: PodClaim, slice: SliceView): ClaimVolume;
+  /** Whether a claim of the pod may have gone to another board while this one was off. The pod then waits for a voter. */
+  mayHaveMoved(pod: Pod): boolean;
+  /** The engine answers, and has these containers. */
+  engineReady(containers: readonly RuntimeContainer[]): void;
+  /**
+   * `pods`: those of the slice that have not left the board. `areAllKnown` is false while the board also has a pod whose
+   * volumes are unknown. Also called when a voter confirms the slice, and every few minutes.
+   */
+  podsChanged(pods: readonly Pod[], areAllKnown: boolean): void;
+  /** Nothing of the pod is left on the board. */
+  podGone(uid: string): void;
+  /** The agent is stopping. Resolves when the driver has resumed the containers that it has paused. */
+  releasePods(): Promise<void>;
+  /** Resolves when the driver's work on the disk has ended. */
+  settled(): Promise<void>;
+}
+
+/** What the driver gets of the agent. */
+export interface BoardPods {
+  readonly runtime: Runtime;
+  readonly paused: PausedContainers;
+  /** With the static pods. */
+  readonly slice: () => SliceView;
+  /** All pods that may have containers, also those that have left the slice. */
+  readonly knownPods: () => readonly Pod[];
+}
+
+/** The volume of one pod's claim. Its functions throw `StepError` (`FailedMount`). */
+export interface ClaimVolume {
+  readonly spec: PersistentVolume["spec"];
+  /** Whether containers get it as a device. */
+  readonly isDevice: boolean;
+  /** Its directory, if the driver creates that; undefined for a volume that a person has prepared. */
+  readonly ownDirectory: string | undefined;
+  /** Returns its path on the board. `place` is a path for the pod alone, where it can be mounted. Idempotent. */
+  prepare(place: string, signal?: AbortSignal): Promise<string>;
+  /** The path of the device of a volume with `volumeMode: Block`. */
+  findDevice(): Promise<string>;
+}
+
+export interface ClaimContext {
+  readonly claims?: Pick<ClaimDriver, "volumeOf"> | undefined;
+}
+
+/** Undefined if the pod's volume is no claim, or the board has no driver. Throws like `ClaimDriver.volumeOf`. */
+export function claimVolumeOf(
+  pod: Pod,
+  volume: Volume,
+  slice: SliceView,
+  { claims }: ClaimContext,
+): ClaimVolume | undefined {
+  const claim = claimOfVolume(pod, volume);
+  return claim && claims?.volumeOf(pod, claim, slice);
+}

@@ -1,0 +1,65 @@
+/** Serves the streams that send and receive the content of this board's volumes as archives, or give it up. */
+
+import { StreamRefusal } from "../../../../agent/streams/stream-refusal.ts";
+import type { RequestOf, StreamServers } from "../../../../agent/streams/stream-servers.ts";
+import type { StreamEndpoint } from "../../../../protocol/board-streams/stream-endpoint.ts";
+import { encodeNote, notesIn } from "../../contract/volume-copy.ts";
+import { ArchiveSummer } from "./archive-sum.ts";
+import { VolumeArchives, type VolumeArchivesOptions } from "./volume-archives.ts";
+
+/** How many unreadable files are named. Further ones are only counted. */
+const problemsMax = 50;
+
+export function archiveServers(options: VolumeArchivesOptions): StreamServers {
+  const archives = new VolumeArchives(options);
+  return {
+    volumeRead: (stream, request, signal) => send(archives, stream, request, signal),
+    volumeWrite: (stream, request, signal) => receive(archives, stream, request, signal),
+    async volumeRemove(stream, request) {
+      await archives.remove(request);
+      stream.accept();
+    },
+  };
+}
+
+/** The archive is on channel 1, and notes about it on channel 2. */
+async function send(
+  archives: VolumeArchives,
+  stream: StreamEndpoint,
+  request: RequestOf<"volumeRead">,
+  signal: AbortSignal,
+): Promise<void> {
+  const problems: string[] = [];
+  let more = 0;
+  const onProblem = (message: string) => {
+    if (problems.length < problemsMax) problems.push(message);
+    else more += 1;
+  };
+  const { sizeBytes, archive } = await archives.read(request, signal, request.partial ? onProblem : undefined);
+  stream.accept();
+  await stream.write(2, encodeNote({ type: "size", bytes: sizeBytes }));
+  const sum = new ArchiveSummer();
+  for await (const chunk of sum.of(archive)) await stream.write(1, chunk);
+  if (more > 0) problems.push(`and ${more} more`);
+  await stream.write(2, encodeNote({ type: "whole", ...sum.result(), problems }));
+}
+
+/** The archive is on channel 0, the answer on channel 1, and the decision about the copy on channel 2. */
+async function receive(
+  archives: VolumeArchives,
+  stream: StreamEndpoint,
+  request: RequestOf<"volumeWrite">,
+  signal: AbortSignal,
+): Promise<void> {
+  const copy = await archives.receive(request, request.sizeBytes, signal);
+  try {
+    stream.accept();
+    const sum = await copy.unpack(stream.read(0));
+    await stream.write(1, encodeNote({ type: "received", ...sum }));
+    const { value: decision } = await notesIn(stream.read(2)).next();
+    if (decision?.type !== "keep") throw new StreamRefusal("Unavailable", "the copy was interrupted");
+    await copy.keep();
+  } finally {
+    await copy.discard();
+  }
+}

@@ -1,0 +1,154 @@
+/** The agent's driver for claims: gives pods their volumes, and records which pods use which. */
+import type { Archiver } from "../../../agent/ports/files.ts";
+import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
+import type { SliceView } from "../../../agent/slice/slice-view.ts";
+import type { BoardPods, ClaimDriver, ClaimVolume } from "../../../agent/volumes/claim-driver.ts";
+import { failedMount } from "../../../agent/volumes/volume-files.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { isPodFinished } from "../../../api/kinds/pod-state.ts";
+import { claimsOfPod, type PodClaim } from "../../../api/pod-claims.ts";
+import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
+import { afterCopyAnnotation } from "../../../api/volume-names.ts";
+import { assert } from "../../../lib/assert.ts";
+import type { Clock } from "../../../lib/clock.ts";
+import type { Logger } from "../../../lib/logger.ts";
+import { defineService } from "../../../lib/parts/part-service.ts";
+import { copyPlanOf } from "../contract/copy-plan.ts";
+import type { HeldData, VolumeAccess } from "../contract/volume-access.ts";
+import { wasCreated } from "../contract/volume-creation.ts";
+import type { ClaimHolds } from "./claim-holds.ts";
+import type { CloneOrigins } from "./clone-volume.ts";
+import { ownDirectory } from "./own-directory.ts";
+import { boundVolume, claimVolume } from "./persistent-volume.ts";
+import { type ReclaimerContext, VolumeReclaimer } from "./reclaim.ts";
+import type { VolumeDirectories } from "./volume-directories.ts";
+
+export interface BoardClaimsOptions extends Omit<ReclaimerContext, "slice"> {
+  /** Without it, clones are refused. */
+  readonly archiver: Archiver | undefined;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** Whether a voter has confirmed the slice. */
+  readonly isInStep: () => boolean;
+}
+
+/** For the other parts of volumes. */
+export const claimsService = defineService<BoardClaims>("claims");
+
+export class BoardClaims implements ClaimDriver, VolumeAccess {
+  readonly directories: VolumeDirectories;
+  readonly #options: BoardClaimsOptions;
+  readonly #reclaimer: VolumeReclaimer;
+  /** The volumes of each pod by its uid, until the pod is gone. */
+  readonly #volumesOfPod = new Map<string, readonly string[]>();
+  #attached: BoardPods | undefined;
+  #holds: Promise<ClaimHolds> | undefined;
+  #hasEngine = false;
+  #isStopping = false;
+
+  constructor(options: BoardClaimsOptions) {
+    this.directories = options.directories;
+    this.#options = options;
+    this.#reclaimer = new VolumeReclaimer({ ...options, slice: () => this.#pods.slice() });
+  }
+
+  attach(pods: BoardPods): void {
+    this.#attached = pods;
+  }
+
+  get #pods(): BoardPods {
+    assert(this.#attached !== undefined, "the agent has started");
+    return this.#attached;
+  }
+
+  volumeOf(pod: Pod, claim: PodClaim, slice: SliceView): ClaimVolume {
+    return claimVolume(boundVolume(pod, claim, slice), { ...this.#options, origins: this.#cloneOrigins(pod) });
+  }
+
+  /** A copy may have been promoted. */
+  mayHaveMoved(pod: Pod): boolean {
+    const slice = this.#pods.slice();
+    return claimsOfPod(pod).some(({ name }) => {
+      const claim = slice.claim(pod.metadata.namespace ?? "", name);
+      const volume = volumeOfClaim(claim, (named) => slice.persistentVolume(named));
+      return volume !== undefined && (copyPlanOf(volume)?.keepers.length ?? 0) > 0;
+    });
+  }
+
+  /** An earlier process may have ended while it held a claim still. */
+  engineReady(containers: readonly RuntimeContainer[]): void {
+    this.#hasEngine = true;
+    const hasHook = ({ metadata }: Pod) => metadata.annotations?.[afterCopyAnnotation] !== undefined;
+    const mayBeLeft = containers.some(({ isPaused }) => isPaused) || this.#pods.slice().pods.values().some(hasHook);
+    if (!mayBeLeft || containers.length === 0) return;
+    this.#openHolds()
+      .then((holds) => holds.recover(containers))
+      .catch((err: unknown) => this.#options.log.error("cannot resume paused containers", { err }));
+  }
+
+  podsChanged(pods: readonly Pod[], areAllKnown: boolean): void {
+    const slice = this.#pods.slice();
+    for (const pod of pods) {
+      const { uid = "", namespace } = pod.metadata;
+      const names = claimsOfPod(pod).flatMap(({ name }) => slice.claim(namespace ?? "", name)?.spec.volumeName ?? []);
+      // A claim may name any volume, and must not keep that of another namespace from being moved, restored or deleted.
+      const isOwn = (name: string) =>
+        (slice.persistentVolume(name)?.spec.claimRef?.namespace ?? namespace) === namespace;
+      if (names.length > 0) this.#volumesOfPod.set(uid, names.filter(isOwn));
+    }
+    if (!areAllKnown) return;
+    this.#reclaimer.check(new Set(Array.from(this.#volumesOfPod.values()).flat()), this.#options.isInStep());
+  }
+
+  podGone(uid: string): void {
+    this.#volumesOfPod.delete(uid);
+  }
+
+  /** Before the agent has started, every volume counts as used. */
+  isUsed(volume: string, exceptPod?: string): boolean {
+    if (this.#attached === undefined) return true;
+    const { pods } = this.#attached.slice();
+    return this.#volumesOfPod.entries().some(([uid, names]) => {
+      const pod = pods.get(uid);
+      return names.includes(volume) && uid !== exceptPod && (pod === undefined || !isPodFinished(pod));
+    });
+  }
+
+  async holdStill<T>(data: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
+    if (!this.#hasEngine || this.#isStopping) throw new Error("the board's containers are not known at the moment");
+    return (await this.#openHolds()).hold(data, lastPass);
+  }
+
+  async releasePods(): Promise<void> {
+    this.#isStopping = true;
+    await (await this.#holds)?.end();
+  }
+
+  settled(): Promise<void> {
+    return this.#reclaimer.settled();
+  }
+
+  #openHolds(): Promise<ClaimHolds> {
+    const context = { ...this.#pods, ...this.#options };
+    this.#holds ??= import("./claim-holds.ts").then(({ ClaimHolds }) => new ClaimHolds(context));
+    return this.#holds;
+  }
+
+  #cloneOrigins({ metadata }: Pod): CloneOrigins {
+    const volumeNamed = (name: string) => this.#pods.slice().persistentVolume(name);
+    return {
+      archiver: this.#options.archiver,
+      directoryOf: (name) => {
+        const volume = volumeNamed(name);
+        const directory = volume && ownDirectory(volume, this.directories.volumesDirectory);
+        if (directory === undefined) throw failedMount("it is not on this board any more");
+        if (this.isUsed(name, metadata.uid ?? "")) throw failedMount("other pods use it: stop them");
+        return directory;
+      },
+      wasCreated(name) {
+        const volume = volumeNamed(name);
+        return volume !== undefined && wasCreated(volume);
+      },
+    };
+  }
+}

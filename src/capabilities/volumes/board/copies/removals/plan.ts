@@ -1,0 +1,51 @@
+/** Decides what a board gives up of one volume with copies. Pure. Nothing is removed: it goes to the trash. */
+import type { CopyPlan, FormerBoard } from "../../../contract/copy-plan.ts";
+import { hasDuty } from "../plan.ts";
+
+export interface RemovalFacts {
+  readonly board: string;
+  /** Undefined if the slice has no such volume, or none with a readable plan. */
+  readonly volume: { readonly plan: CopyPlan; readonly isDeleted: boolean } | undefined;
+  /** A voter has confirmed the slice, and the volume's plan is not unreadable. */
+  readonly isInStep: boolean;
+  /** The last epoch for which the board has cleared the volume's directory, or 0. */
+  readonly cleared: number;
+}
+
+/** `moved` and `deleted`: to the trash, with this reason. `aside`: it gets another name, and then a claim of its own. */
+export type DirectoryFate = "keep" | "aside" | "moved" | "deleted";
+
+export interface Removals {
+  /**
+   * `drop`: the plan drops the board's copy. `unnamed`: no plan names the board. An incomplete copy then goes, and a complete
+   * one stays, because it may be all that is left of the data.
+   */
+  readonly copy: "keep" | "drop" | "unnamed";
+  /** What becomes of the directory at the volume's place, for each due entry of the board as a former board. */
+  readonly directory: readonly { readonly entry: FormerBoard; readonly fate: DirectoryFate }[];
+}
+
+export function planRemovals({ board, volume, isInStep, cleared }: RemovalFacts): Removals {
+  if (!isInStep) return { copy: "keep", directory: [] };
+  if (volume === undefined || !hasDuty(volume.plan, board)) return { copy: "unnamed", directory: [] };
+  const { plan, isDeleted } = volume;
+  const fateOf = (entry: FormerBoard): DirectoryFate => {
+    const isVolume = plan.source === board && plan.takeover === undefined;
+    if (isVolume) return "keep";
+    if (isDeleted) return "deleted";
+    return entry.fate === "remove" ? "moved" : "aside";
+  };
+  return {
+    copy: plan.dropped.includes(board) ? "drop" : "keep",
+    directory: dueEntries(plan, board, cleared).map((entry) => ({ entry, fate: fateOf(entry) })),
+  };
+}
+
+/**
+ * A former board's data stays in place until the new source has the volume, because the takeover may be undone. The new
+ * source itself clears its directory first.
+ */
+function dueEntries({ former, source, takeover }: CopyPlan, board: string, cleared: number): FormerBoard[] {
+  if (takeover !== undefined && source !== board) return [];
+  return former.filter((entry) => entry.board === board && entry.epoch > cleared);
+}

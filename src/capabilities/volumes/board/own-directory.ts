@@ -1,0 +1,29 @@
+/** The directories of this board's own volumes, which outlive pods. */
+import { basename, dirname, join } from "node:path";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { localProvisioner, provisionedByAnnotation } from "../../../api/volume-names.ts";
+import { provisionedName } from "../contract/directory-names.ts";
+import type { VolumePlace } from "../contract/volume-access.ts";
+
+/** The data directory in the paths of provisioned volumes. Boards may use another one. */
+const provisionedBelow = "/var/lib/bramble/volumes/";
+
+/**
+ * The directory of a volume that Bramble created, from its `spec.local.path`: a direct child of the volumes directory, or
+ * on another disk a directory with the volume's own name. Undefined for all other paths, which are never replaced or
+ * removed.
+ */
+export function ownPath({ volume, path }: VolumePlace, volumesDirectory: string): string | undefined {
+  const name = path.startsWith(provisionedBelow) ? path.slice(provisionedBelow.length) : path;
+  if (/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name)) return join(volumesDirectory, name);
+  const isOnDisk = path.startsWith("/") && !path.split("/").includes("..") && basename(path) === volume;
+  return isOnDisk && provisionedName.test(volume) ? path : undefined;
+}
+
+/** The directory of a volume that Bramble created; undefined for others. */
+export function ownDirectory({ metadata, spec }: PersistentVolume, volumesDirectory: string): string | undefined {
+  if (spec.local === undefined) return undefined;
+  const own = ownPath({ volume: metadata.name, path: spec.local.path }, volumesDirectory);
+  const isOnDisk = own === spec.local.path && dirname(own) !== volumesDirectory;
+  return isOnDisk && metadata.annotations?.[provisionedByAnnotation] !== localProvisioner ? undefined : own;
+}

@@ -1,0 +1,25 @@
+import type { ClaimDriver } from "../../../../agent/volumes/claim-driver.ts";
+import { VirtualClock } from "../../../../lib/testing/virtual-clock.ts";
+import { boardDiskCalls } from "../../linux/board-disk-calls.ts";
+import { boundVolume, claimVolume, type PersistentVolumeContext } from "../persistent-volume.ts";
+import { VolumeDirectories, type VolumeDirectoriesOptions } from "../volume-directories.ts";
+
+/** On the real disk, with defaults for all that a test does not care about. */
+export function testDirectories(
+  volumesDirectory: string,
+  given: Partial<VolumeDirectoriesOptions> = {},
+): VolumeDirectories {
+  return new VolumeDirectories({
+    volumesDirectory,
+    calls: boardDiskCalls,
+    clock: new VirtualClock(),
+    volumes: () => [],
+    onError: (error) => void Promise.reject(error),
+    ...given,
+  });
+}
+
+/** The volumes of claims, without an agent. */
+export function testClaims(context: PersistentVolumeContext): Pick<ClaimDriver, "volumeOf"> {
+  return { volumeOf: (pod, claim, slice) => claimVolume(boundVolume(pod, claim, slice), context) };
+}

@@ -1,0 +1,16 @@
+/** The names in a directory of volumes (`docs/design/trash.md`). */
+
+/** Prefix of a volume's content that is being replaced. Until the new one is in place, it is still the volume's. */
+export const replacedPrefix = ".replaced-";
+
+/** Prefix of a volume's content that is still arriving. */
+export const incomingPrefix = ".incoming-";
+
+/** Prefix of the directory in which a board keeps its copy of a volume. */
+export const copyPrefix = ".copy-";
+
+/** The trash, in each directory of volumes. */
+export const trashName = ".trash";
+
+/** The names that Bramble gives to volumes, also to those of data that was put aside. */
+export const provisionedName = /^pvc-[0-9a-f-]{36}(-aside-[a-z0-9-]+)?$/;

@@ -1,0 +1,67 @@
+/** Gives the board's other parts what they need of volumes: claims, archives, measurements, and the space in the trash. */
+import {
+  claimDriverService,
+  makeSpaceService,
+  spareSpaceService,
+  streamServersList,
+  volumeUseService,
+} from "../../../agent/agent-services.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { definePart } from "../../../platform/board/board-part.ts";
+import { readLocalDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
+import { boardMounts } from "../../../platform/host/volumes/board-mounts.ts";
+import { directoryUse } from "../../../platform/host/volumes/directory-use.ts";
+import { tarArchiver } from "../../../platform/host/volumes/tar-archiver.ts";
+import { archiveServers } from "../board/archives/serve-archive.ts";
+import { claimsService } from "../board/board-claims.ts";
+import { openClaims } from "../board/open-claims.ts";
+import { VolumeGauge } from "../board/volume-gauge.ts";
+import { volumeAccessService } from "../contract/volume-access.ts";
+import { boardDiskCalls } from "./board-disk-calls.ts";
+
+export const claimsPart = definePart({
+  name: "claims",
+  gives: {
+    claims: claimsService,
+    driver: claimDriverService,
+    access: volumeAccessService,
+    trash: spareSpaceService,
+    makeSpace: makeSpaceService,
+    streams: streamServersList,
+    measure: volumeUseService,
+  },
+  start(context) {
+    const { node, board, desired, clock, log } = context;
+    const view = () => desired.slice.value.view;
+    const archiver = tarArchiver;
+    const dataDir = board.directory.path;
+    const claims = openClaims(context, { dataDir, calls: boardDiskCalls, mounts: boardMounts, archiver });
+    const { directories } = claims;
+    directories
+      .clearInterrupted()
+      .catch((thrown: unknown) => log.warn("cannot remove an interrupted copy", { error: messageOf(thrown) }));
+    const gauge = new VolumeGauge({
+      clock,
+      diskSpace: readLocalDiskSpace,
+      directoryUse,
+      volumesDirectory: directories.volumesDirectory,
+      volumes: () => view().persistentVolumes.filter(({ status }) => status.phase === "Bound"),
+    });
+    return {
+      claims,
+      driver: claims,
+      access: claims,
+      trash: directories.trash,
+      makeSpace: directories.makeSpace.bind(directories),
+      streams: archiveServers({
+        directories,
+        archiver,
+        isUsed: (volume) => claims.isUsed(volume),
+        isHere: (volume) => view().persistentVolume(volume)?.metadata.labels?.[boardLabel] === node,
+      }),
+      measure: () => gauge.read(),
+      stop() {},
+    };
+  },
+});
