@@ -2,45 +2,31 @@
 
 import type { Pod } from "../../api/kinds/pod.ts";
 import { containersOf, isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import { assert } from "../../lib/assert.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Refusal } from "../admission/plan.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { type ContainerChange, RuntimeUnavailableError } from "../ports/runtime.ts";
 import { PodProbes } from "../probes/pod-probes.ts";
 import { runProbeAction } from "../probes/probe-action.ts";
-import { containerLimits } from "./container-limits.ts";
-import { ContainerResizes, type Resize } from "./container-resizes.ts";
+import type { Resize } from "./container-resizes.ts";
 import type { Problem } from "./container-status.ts";
 import type { Eviction } from "./eviction.ts";
-import { label, type ObservedPod, observePod, workloadOf } from "./observed-pod.ts";
+import { type ObservedPod, observePod, workloadOf } from "./observed-pod.ts";
 import { type ContainerVerdicts, type PodPlan, type PodStep, type PodView, planPod } from "./plan.ts";
 import { PodContainers } from "./pod-containers.ts";
 import { firstAnswer } from "./pod-hooks.ts";
+import { PodInterruptions } from "./pod-interruptions.ts";
 import { PodReporter } from "./pod-reporter.ts";
-import {
-  attachNetwork,
-  createSandbox,
-  prepareFiles,
-  removeContainers,
-  removeFiles,
-  removeSandboxes,
-  reportIgnoredLimit,
-  startContainer,
-} from "./pod-steps.ts";
+import { prepareFiles } from "./pod-steps.ts";
 import { deadlineMs } from "./progress.ts";
 import { sliceFingerprint } from "./references.ts";
-import { StepError } from "./step-error.ts";
-import { eventReason, isTeardown, stepProblem } from "./step-failure.ts";
-import { StepRetries } from "./step-retries.ts";
-import { stopContainers } from "./stop-containers.ts";
+import { isTeardown } from "./step-failure.ts";
+import { StepRunner } from "./step-runner.ts";
 import { TerminationMessages } from "./termination-messages.ts";
 
 /** Far more steps than any pod needs. The limit keeps a bug in the plan from using the board's whole CPU. */
 const stepsPerWakeMax = 200;
-const bluntRetryMs = 1_000;
-/** Stands for the boot of containers that ended with the engine: no boot has this id. */
-const beforeEngineStop = "before the engine's stop";
+const retryMs = 1_000;
 
 /** A pod that exceeds its own limits would otherwise fill its part of the card again and again while the board is offline. */
 const evictionMsMin = 300_000;
@@ -51,11 +37,11 @@ export class PodWorker {
   readonly uid: string;
   readonly #context: AgentContext;
   readonly #containers: PodContainers;
-  readonly #retries: StepRetries;
+  readonly #steps: StepRunner;
+  readonly #interruptions: PodInterruptions;
   readonly #probes: PodProbes;
   readonly #reporter: PodReporter;
   readonly #terminationMessages: TerminationMessages;
-  readonly #resizes = new ContainerResizes();
   /** The pod as it last was in the slice. Its hooks and events need it after it has been removed from there. */
   #lastPod: Pod | undefined;
   #observedName: PodName = { namespace: "", name: "" };
@@ -63,12 +49,6 @@ export class PodWorker {
   #isWaitingForFleet = false;
   #resizeRefusal: Refusal | undefined;
   #verdicts: ContainerVerdicts = new Map();
-  #filesReady = false;
-  #filesGone = false;
-  #attachedSandbox: string | undefined;
-  #sandboxes = 0;
-  /** Containers that ran when the engine was about to stop. */
-  #interrupted: ReadonlySet<string> = new Set();
   #fingerprint: string | undefined;
   #isStale = false;
   #isDirty = false;
@@ -87,7 +67,8 @@ export class PodWorker {
     if (observed !== undefined) this.#observedName = observed;
     this.#context = context;
     this.#containers = new PodContainers(uid, context.runtime);
-    this.#retries = new StepRetries(context.random);
+    this.#steps = new StepRunner(uid, context, this.#containers);
+    this.#interruptions = new PodInterruptions(uid, context);
     this.#reporter = new PodReporter(context);
     this.#terminationMessages = new TerminationMessages(context);
     this.#probes = new PodProbes({
@@ -159,12 +140,12 @@ export class PodWorker {
 
   /** Whether the pod has been connected to the board's bridge, and no step is changing that. */
   get isAttached(): boolean {
-    return this.#attachedSandbox !== undefined && this.#running === undefined && !this.isEnding;
+    return this.#steps.done.attachedSandbox !== undefined && this.#running === undefined && !this.isEnding;
   }
 
   /** Connects the pod again, with the sandbox that the engine shows now. */
   attachAgain(): void {
-    this.#attachedSandbox = undefined;
+    this.#steps.forgetAttachment();
     this.compare();
   }
 
@@ -178,7 +159,7 @@ export class PodWorker {
     if (fingerprint === this.#fingerprint) return;
     this.#isStale = this.#fingerprint !== undefined;
     this.#fingerprint = fingerprint;
-    this.#retries.sliceChanged();
+    this.#steps.retries.sliceChanged();
     if (this.isEnding) this.#pull.abort(new Error("the pod is being deleted"));
     this.wake();
   }
@@ -206,8 +187,7 @@ export class PodWorker {
     if (this.#context.clock.monotonicMs() - this.#evictedMs < evictionMsMin) return;
     this.#eviction = undefined;
     this.#pull = new AbortController();
-    this.#filesReady = false;
-    this.#filesGone = false;
+    this.#steps.forgetFiles();
     this.#reporter.forget();
     this.wake();
   }
@@ -248,10 +228,7 @@ export class PodWorker {
    */
   async shutDown(): Promise<void> {
     await this.end();
-    const { containers, sandboxes } = await this.#listAgain();
-    await this.#stopRunning(containers, "boardStops");
-    // A sandbox ignores SIGTERM. Podman leaves it to systemd, which would wait 90 s for it.
-    for (const { id } of sandboxes) await this.#context.runtime.stop(id, 0);
+    await this.#interruptions.stopForBoard(this.knownPod);
   }
 
   /**
@@ -262,22 +239,8 @@ export class PodWorker {
     this.#pull.abort(new Error("the container engine is about to stop"));
     await this.#running;
     this.#pull = new AbortController();
-    await this.#stopRunning((await this.#listAgain()).containers, "engineStops");
+    if (await this.#interruptions.stopForEngine(this.knownPod)) this.#containers.forget();
     this.wake();
-  }
-
-  async #listAgain(): Promise<ObservedPod> {
-    return observePod(this.uid, await this.#context.runtime.list(`${label.uid}=${this.uid}`));
-  }
-
-  async #stopRunning(containers: ObservedPod["containers"], why: "boardStops" | "engineStops"): Promise<void> {
-    const running = containers.filter(({ state }) => state === "running");
-    if (running.length === 0) return;
-    const pod = this.knownPod;
-    const graceSeconds = pod?.spec.terminationGracePeriodSeconds ?? Math.max(...running.map((one) => one.graceSeconds));
-    if (why === "engineStops") this.#interrupted = new Set(running.map(({ id }) => id));
-    await stopContainers(pod, { type: "stop", containers: running, graceSeconds, why }, this.#context);
-    this.#containers.forget();
   }
 
   async #run(): Promise<void> {
@@ -287,26 +250,26 @@ export class PodWorker {
         this.#isDirty = false;
         if (!(await this.#advance())) return;
       }
-      this.#wakeAfter(bluntRetryMs);
+      this.#wakeAfter(retryMs);
     } catch (thrown) {
       // Waits for the engine. When it answers, all workers are woken.
       if (thrown instanceof RuntimeUnavailableError) return;
       this.#context.log.warn("pod sync failed, will retry", { pod: this.uid, error: messageOf(thrown) });
-      this.#wakeAfter(bluntRetryMs);
+      this.#wakeAfter(retryMs);
     }
   }
 
   /** Compares once and takes one step. Returns false if nothing more can be done for now. */
   async #advance(): Promise<boolean> {
     const { clock, addresses, hooks } = this.#context;
-    const observed = this.#withInterruptions(observePod(this.uid, await this.#containers.read()));
+    const observed = this.#interruptions.mark(observePod(this.uid, await this.#containers.read()));
     addresses.note(observed);
     this.#verdicts = await this.#judge(observed);
     const { pod } = this;
     if (pod !== undefined) this.#lastPod = pod;
     this.#probes.update(pod, observed);
-    const resizes = isEnding(pod) ? [] : this.#resizes.pending(inSlice(pod), observed);
-    this.#resizeRefusal = resizes.length === 0 ? undefined : this.#context.resizeRefusal(inSlice(pod));
+    const resizes = pod === undefined || isTerminating(pod) ? [] : this.#steps.resizes.pending(pod, observed);
+    this.#resizeRefusal = pod === undefined || resizes.length === 0 ? undefined : this.#context.resizeRefusal(pod);
     const plan = planPod(this.#view(pod, observed, resizes));
     if (pod !== undefined) {
       await this.#terminationMessages.update(pod, observed);
@@ -335,18 +298,9 @@ export class PodWorker {
   #problems(pod: Pod): ReadonlyMap<string, Problem> {
     const ofAll = firstAnswer(this.#context.hooks, (hooks) => hooks.waitReason?.(this.uid));
     if (ofAll !== undefined) return new Map(containersOf(pod).map(({ name }) => [name, ofAll]));
-    const problems = new Map(this.#retries.problems);
+    const problems = new Map(this.#steps.retries.problems);
     for (const [name, verdict] of this.#verdicts) if (verdict.type === "wait") problems.set(name, verdict.problem);
     return problems;
-  }
-
-  /** For Jobs, which count failures, a stop of the engine is like a restart of the board. */
-  #withInterruptions(observed: ObservedPod): ObservedPod {
-    if (this.#interrupted.size === 0) return observed;
-    const containers = observed.containers.map((container) =>
-      this.#interrupted.has(container.id) ? { ...container, bootId: beforeEngineStop } : container,
-    );
-    return { ...observed, containers };
   }
 
   /** `plan` is undefined in the middle of a step. */
@@ -380,13 +334,11 @@ export class PodWorker {
       eviction: this.#eviction,
       deadlineMs: pod && deadlineMs(pod, this.#reporter.startMs(pod)),
       memory: {
-        filesReady: this.#filesReady,
-        filesGone: this.#filesGone,
-        attachedSandbox: this.#attachedSandbox,
+        ...this.#steps.done,
         unhealthy: this.#probes.unhealthy,
         starting: this.#probes.starting,
         resizes: new Map(this.isWaitingForResources ? [] : resizes.map(({ target, way }) => [target.id, way])),
-        retryAtMs: this.#retries.retryAtMs,
+        retryAtMs: this.#steps.retries.retryAtMs,
         nameTaken: this.#isWaitingForName,
         mayBeReplaced: this.#isWaitingForFleet,
         verdicts: this.#verdicts,
@@ -395,10 +347,11 @@ export class PodWorker {
   }
 
   async #tryStep(step: PodStep, pod: Pod | undefined, observed: ObservedPod): Promise<boolean> {
-    const name = step.type === "startContainer" || step.type === "resize" ? step.container.name : "";
+    const onResumed = () => {
+      if (pod !== undefined) this.#reportStatus(pod, undefined, observed, []);
+    };
     try {
-      await this.#take(step, pod, observed);
-      this.#retries.succeeded(name);
+      await this.#steps.take(step, { pod, lastPod: this.#lastPod, observed, signal: this.#pull.signal, onResumed });
       return true;
     } catch (thrown) {
       this.#containers.forget();
@@ -411,71 +364,10 @@ export class PodWorker {
         this.#pull = new AbortController();
         return true;
       }
-      const problem = stepProblem(step, thrown);
-      const isPassing = thrown instanceof StepError && thrown.isPassing && !this.#retries.problems.has(name);
-      const withinSeconds = this.#retries.failed(name, problem, this.#context.clock.nowMs());
-      if (!isPassing) this.#event("Warning", eventReason(problem), problem.message, name);
-      if (step.type === "startContainer" && problem.reason === "ErrImagePull") {
-        const image = JSON.stringify(step.container.image);
-        this.#event(
-          "Normal",
-          "BackOff",
-          `Back-off pulling image ${image}; next attempt within ${withinSeconds}s`,
-          name,
-        );
-      }
+      this.#steps.failed(step, thrown, this.#lastPod);
       if (!isTeardown(step)) return true;
-      this.#wakeAfter(bluntRetryMs);
+      this.#wakeAfter(retryMs);
       return false;
-    }
-  }
-
-  async #take(step: PodStep, pod: Pod | undefined, observed: ObservedPod): Promise<void> {
-    const context = this.#context;
-    switch (step.type) {
-      case "stop":
-        await stopContainers(pod ?? this.#lastPod, step, context);
-        return this.#containers.changed(...step.containers.map(({ id }) => id));
-      case "resize": {
-        const { target, container } = step;
-        await context.runtime.resize(target.id, containerLimits(inSlice(pod), container, context.board().memoryBytes));
-        this.#resizes.resized(inSlice(pod), target, container);
-        this.#event("Normal", "ResizeCompleted", `Container ${container.name} has its new resources`, container.name);
-        return reportIgnoredLimit(inSlice(pod), container, context);
-      }
-      case "remove":
-        await removeContainers(step.containers, context);
-        return this.#containers.changed(...step.containers.map(({ id }) => id));
-      case "removeSandbox": {
-        const isLast = step.sandboxes.length === observed.sandboxes.length;
-        if (isLast) this.#attachedSandbox = undefined;
-        await removeSandboxes(this.uid, step.sandboxes, isLast, context);
-        return this.#containers.changed(...step.sandboxes.map(({ id }) => id));
-      }
-      case "removeFiles":
-        await removeFiles(this.uid, context);
-        this.#filesGone = true;
-        // The engine reports no container that was created but never started, as by an agent that was killed meanwhile.
-        return this.#containers.forget();
-      case "prepareFiles":
-        await prepareFiles(inSlice(pod), context, this.#pull.signal);
-        this.#filesReady = true;
-        return;
-      case "createSandbox":
-        this.#containers.changed(await createSandbox(inSlice(pod), this.#sandboxes, context));
-        this.#sandboxes += 1;
-        return;
-      case "attachNetwork":
-        await attachNetwork(inSlice(pod), step.sandbox, context);
-        this.#attachedSandbox = step.sandbox.id;
-        return;
-      case "startContainer": {
-        // A download that goes on is no failure any more, and a rollout's deadline does not count it.
-        const onBytes = () => {
-          if (this.#retries.resumed(step.container.name)) this.#reportStatus(inSlice(pod), undefined, observed, []);
-        };
-        return this.#containers.changed(await startContainer(inSlice(pod), step, context, this.#pull.signal, onBytes));
-      }
     }
   }
 
@@ -483,7 +375,7 @@ export class PodWorker {
    * Updates the files of ConfigMaps, Secrets and tokens in a running pod. If an object is missing now, its files stay.
    */
   async #refreshFiles(pod: Pod | undefined): Promise<void> {
-    if (!this.#filesReady || pod === undefined || isEnding(pod)) return;
+    if (!this.#steps.done.filesReady || pod === undefined || isEnding(pod)) return;
     if (!this.#isStale && !this.#context.tokens.isRenewalDue(this.uid)) return;
     this.#isStale = false;
     try {
@@ -523,12 +415,6 @@ export class PodWorker {
     this.#cancelTimer();
     if (!this.#isEnded) this.#cancelTimer = this.#context.clock.after(Math.max(0, delayMs), () => this.wake());
   }
-}
-
-/** Only pods that the slice names are built; `planPod` takes all others down. */
-function inSlice(pod: Pod | undefined): Pod {
-  assert(pod !== undefined, "a pod is built only while the slice names it");
-  return pod;
 }
 
 function isEnding(pod: Pod | undefined): boolean {

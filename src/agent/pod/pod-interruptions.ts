@@ -1,0 +1,59 @@
+/** Stops a pod's containers in their order before the board or its engine stops. They start again afterwards. */
+
+import type { Pod } from "../../api/kinds/pod.ts";
+import type { AgentContext } from "../agent-context.ts";
+import { label, type ObservedPod, observePod } from "./observed-pod.ts";
+import { stopContainers } from "./stop-containers.ts";
+
+/** Stands for the boot of containers that ended with the engine: no boot has this id. */
+const beforeEngineStop = "before the engine's stop";
+
+export class PodInterruptions {
+  readonly #uid: string;
+  readonly #context: AgentContext;
+  /** Containers that ran when the engine was about to stop. */
+  #interrupted: ReadonlySet<string> = new Set();
+
+  constructor(uid: string, context: AgentContext) {
+    this.#uid = uid;
+    this.#context = context;
+  }
+
+  async stopForBoard(pod: Pod | undefined): Promise<void> {
+    const observed = await this.#observe();
+    await this.#stopRunning(pod, observed, "boardStops");
+    // A sandbox ignores SIGTERM. Podman leaves it to systemd, which would wait 90 s for it.
+    for (const { id } of observed.sandboxes) await this.#context.runtime.stop(id, 0);
+  }
+
+  /** Returns whether any container was running. */
+  async stopForEngine(pod: Pod | undefined): Promise<boolean> {
+    return this.#stopRunning(pod, await this.#observe(), "engineStops");
+  }
+
+  /** For Jobs, which count failures, a stop of the engine is like a restart of the board. */
+  mark(observed: ObservedPod): ObservedPod {
+    if (this.#interrupted.size === 0) return observed;
+    const containers = observed.containers.map((container) =>
+      this.#interrupted.has(container.id) ? { ...container, bootId: beforeEngineStop } : container,
+    );
+    return { ...observed, containers };
+  }
+
+  async #observe(): Promise<ObservedPod> {
+    return observePod(this.#uid, await this.#context.runtime.list(`${label.uid}=${this.#uid}`));
+  }
+
+  async #stopRunning(
+    pod: Pod | undefined,
+    { containers }: ObservedPod,
+    why: "boardStops" | "engineStops",
+  ): Promise<boolean> {
+    const running = containers.filter(({ state }) => state === "running");
+    if (running.length === 0) return false;
+    const graceSeconds = pod?.spec.terminationGracePeriodSeconds ?? Math.max(...running.map((one) => one.graceSeconds));
+    if (why === "engineStops") this.#interrupted = new Set(running.map(({ id }) => id));
+    await stopContainers(pod, { type: "stop", containers: running, graceSeconds, why }, this.#context);
+    return true;
+  }
+}

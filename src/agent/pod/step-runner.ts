@@ -1,0 +1,160 @@
+/** Takes the steps of one pod, and remembers their results and failures for its next plan. */
+
+import type { Pod } from "../../api/kinds/pod.ts";
+import { assert } from "../../lib/assert.ts";
+import type { AgentContext } from "../agent-context.ts";
+import { containerLimits } from "./container-limits.ts";
+import { ContainerResizes } from "./container-resizes.ts";
+import type { ObservedPod } from "./observed-pod.ts";
+import type { PodMemory, PodStep } from "./plan.ts";
+import type { PodContainers } from "./pod-containers.ts";
+import {
+  attachNetwork,
+  createSandbox,
+  prepareFiles,
+  removeContainers,
+  removeFiles,
+  removeSandboxes,
+  reportIgnoredLimit,
+  startContainer,
+} from "./pod-steps.ts";
+import { StepError } from "./step-error.ts";
+import { eventReason, stepProblem } from "./step-failure.ts";
+import { StepRetries } from "./step-retries.ts";
+import { stopContainers } from "./stop-containers.ts";
+
+export interface StepOccasion {
+  /** Undefined if the pod is no longer in the slice. */
+  readonly pod: Pod | undefined;
+  /** The pod as it last was in the slice. */
+  readonly lastPod: Pod | undefined;
+  readonly observed: ObservedPod;
+  readonly signal: AbortSignal;
+  /** A download that had failed receives bytes again. */
+  readonly onResumed: () => void;
+}
+
+export class StepRunner {
+  readonly retries: StepRetries;
+  readonly resizes = new ContainerResizes();
+  readonly #uid: string;
+  readonly #context: AgentContext;
+  readonly #containers: PodContainers;
+  #filesReady = false;
+  #filesGone = false;
+  #attachedSandbox: string | undefined;
+  #sandboxes = 0;
+
+  constructor(uid: string, context: AgentContext, containers: PodContainers) {
+    this.retries = new StepRetries(context.random);
+    this.#uid = uid;
+    this.#context = context;
+    this.#containers = containers;
+  }
+
+  /** The results of steps that the engine does not show. */
+  get done(): Pick<PodMemory, "filesReady" | "filesGone" | "attachedSandbox"> {
+    return { filesReady: this.#filesReady, filesGone: this.#filesGone, attachedSandbox: this.#attachedSandbox };
+  }
+
+  forgetFiles(): void {
+    this.#filesReady = false;
+    this.#filesGone = false;
+  }
+
+  forgetAttachment(): void {
+    this.#attachedSandbox = undefined;
+  }
+
+  /** Rejects if the step fails or is interrupted. For a failure, call `failed`. */
+  async take(step: PodStep, occasion: StepOccasion): Promise<void> {
+    await this.#carryOut(step, occasion);
+    this.retries.succeeded(containerNameOf(step));
+  }
+
+  /** Sets the time of the next attempt, and records events on `pod`. */
+  failed(step: PodStep, thrown: unknown, pod: Pod | undefined): void {
+    const { clock, events } = this.#context;
+    const name = containerNameOf(step);
+    const problem = stepProblem(step, thrown);
+    const isPassing = thrown instanceof StepError && thrown.isPassing && !this.retries.problems.has(name);
+    const withinSeconds = this.retries.failed(name, problem, clock.nowMs());
+    if (pod === undefined) return;
+    if (!isPassing) events.record(pod, "Warning", eventReason(problem), problem.message, name);
+    if (step.type !== "startContainer" || problem.reason !== "ErrImagePull") return;
+    const image = JSON.stringify(step.container.image);
+    events.record(
+      pod,
+      "Normal",
+      "BackOff",
+      `Back-off pulling image ${image}; next attempt within ${withinSeconds}s`,
+      name,
+    );
+  }
+
+  async #carryOut(step: PodStep, { pod, lastPod, observed, signal, onResumed }: StepOccasion): Promise<void> {
+    const context = this.#context;
+    switch (step.type) {
+      case "stop":
+        await stopContainers(pod ?? lastPod, step, context);
+        return this.#containers.changed(...step.containers.map(({ id }) => id));
+      case "resize": {
+        const { target, container } = step;
+        await context.runtime.resize(target.id, containerLimits(inSlice(pod), container, context.board().memoryBytes));
+        this.resizes.resized(inSlice(pod), target, container);
+        context.events.record(
+          inSlice(pod),
+          "Normal",
+          "ResizeCompleted",
+          `Container ${container.name} has its new resources`,
+          container.name,
+        );
+        return reportIgnoredLimit(inSlice(pod), container, context);
+      }
+      case "remove":
+        await removeContainers(step.containers, context);
+        return this.#containers.changed(...step.containers.map(({ id }) => id));
+      case "removeSandbox": {
+        const isLast = step.sandboxes.length === observed.sandboxes.length;
+        if (isLast) this.#attachedSandbox = undefined;
+        await removeSandboxes(this.#uid, step.sandboxes, isLast, context);
+        return this.#containers.changed(...step.sandboxes.map(({ id }) => id));
+      }
+      case "removeFiles":
+        await removeFiles(this.#uid, context);
+        this.#filesGone = true;
+        // The engine reports no container that was created but never started, as by an agent that was killed meanwhile.
+        return this.#containers.forget();
+      case "prepareFiles":
+        await prepareFiles(inSlice(pod), context, signal);
+        this.#filesReady = true;
+        return;
+      case "createSandbox":
+        this.#containers.changed(await createSandbox(inSlice(pod), this.#sandboxes, context));
+        this.#sandboxes += 1;
+        return;
+      case "attachNetwork":
+        await attachNetwork(inSlice(pod), step.sandbox, context);
+        this.#attachedSandbox = step.sandbox.id;
+        return;
+      case "startContainer": {
+        // A download that continues is no longer a failure.
+        const onBytes = () => {
+          if (this.retries.resumed(step.container.name)) onResumed();
+        };
+        return this.#containers.changed(await startContainer(inSlice(pod), step, context, signal, onBytes));
+      }
+    }
+  }
+}
+
+/** Empty for a step of the whole pod. */
+function containerNameOf(step: PodStep): string {
+  return step.type === "startContainer" || step.type === "resize" ? step.container.name : "";
+}
+
+/** Only pods that the slice names are built; `planPod` takes all others down. */
+function inSlice(pod: Pod | undefined): Pod {
+  assert(pod !== undefined, "a pod is built only while the slice names it");
+  return pod;
+}
