@@ -2,11 +2,9 @@
  * Runs short commands one after another in one small shell. A process copies its own page tables when it starts a program.
  * This stops a voter for 6 ms, and the shell for less than 1 ms.
  */
-import { type ChildProcessByStdio, spawn } from "node:child_process";
-import type { Readable, Writable } from "node:stream";
 import { assert } from "../../lib/assert.ts";
 import { OperationalError } from "../../lib/errors.ts";
-import { endGroup } from "./end-group.ts";
+import { type Command, endGroup, type StartedProcess, startProcess } from "./child-process.ts";
 import { CommandError, commandEnvironment, type RunCommand, runCommand } from "./run-command.ts";
 
 /** Pods mostly start several at a time. */
@@ -18,13 +16,13 @@ const inputEnd = "~~~";
 const notFound = 127;
 
 interface Waiting {
-  readonly command: readonly [string, ...string[]];
+  readonly command: Command;
   readonly input: string;
   readonly resolve: (output: string) => void;
   readonly reject: (reason: unknown) => void;
 }
 
-type Shell = ChildProcessByStdio<Writable, Readable, null>;
+type Shell = StartedProcess["child"];
 
 /**
  * Like `runCommand`, for short commands: each waits for those before it. The output includes what a command writes to
@@ -74,7 +72,7 @@ function openShell(): RunCommand {
   };
 
   const open = (): Shell => {
-    const opened = spawn("sh", [], { env: commandEnvironment(), stdio: ["pipe", "pipe", "ignore"], detached: true });
+    const opened = startProcess(["sh"], { env: commandEnvironment(), detached: true }).child;
     let text = "";
     opened.stdout.setEncoding("utf8").on("data", (more: string) => {
       if (opened !== shell) return;
@@ -88,8 +86,6 @@ function openShell(): RunCommand {
     });
     opened.on("error", ({ message }) => end(opened, `did not run: ${message}`));
     opened.on("close", () => end(opened, "was interrupted"));
-    // The shell may have ended: `close` follows.
-    opened.stdin.on("error", () => {});
     return opened;
   };
 

@@ -1,8 +1,11 @@
 /** Installs programs from Debian's packages when the first Ingress needs them. */
-import { spawn } from "node:child_process";
-import { access, chmod, mkdir, writeFile } from "node:fs/promises";
+
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { UsageError } from "../../lib/errors.ts";
+import { messageOf, UsageError } from "../../lib/errors.ts";
+import { startProcess } from "./child-process.ts";
 import { isInstalled, searchPath } from "./run-command.ts";
 
 const timeoutMs = 15 * 60_000;
@@ -31,31 +34,21 @@ export async function installProgram(program: string, packages = program): Promi
 function apt(command: string): Promise<string | undefined> {
   const options = "-qq -o DPkg::Lock::Timeout=300";
   // The service's own umask would make files that other users cannot read.
-  const child = spawn("sh", ["-c", `umask 022; exec apt-get ${options} ${command}`], {
+  const { child, stderr } = startProcess(["sh", "-c", `umask 022; exec apt-get ${options} ${command}`], {
     stdio: ["ignore", "ignore", "pipe"],
-    timeout: timeoutMs,
     env: { PATH: searchPath(), LC_ALL: "C", DEBIAN_FRONTEND: "noninteractive" },
+    timeoutMs,
+    stopSignal: "SIGTERM",
+    keepsStderrEnd: true,
   });
-  let said = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    said = (said + text).slice(-10_000);
-  });
-  return new Promise((resolve) => {
-    child.on("error", (error) => resolve(error.message));
-    child.on("exit", (status) => {
-      const [error = "apt-get failed"] = said.split("\n").filter((line) => line.startsWith("E: "));
-      resolve(status === 0 ? undefined : error);
-    });
-  });
+  const reason = () => /^E: .*/m.exec(stderr())?.[0] ?? "apt-get failed";
+  // Not `ended`: a service that the package starts may keep the pipe open.
+  return once(child, "exit").then(([status]) => (status === 0 ? undefined : reason()), messageOf);
 }
 
 /** The package starts a proxy of its own, which Bramble does not need. */
 async function keepServiceOff(): Promise<void> {
-  const isThere = await access(unitDirectory).then(
-    () => true,
-    () => false,
-  );
-  if (!isThere) return;
+  if (!existsSync(unitDirectory)) return;
   const directory = join(unitDirectory, "haproxy.service.d");
   await mkdir(directory, { recursive: true });
   const text = `# Bramble runs haproxy for Ingresses, and not this service. Remove this file to use the service yourself.

@@ -1,5 +1,6 @@
 /** Starts, recognises and ends processes that may outlive this one, such as the name server. */
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
+import { type Command, startProcess } from "./child-process.ts";
 import { signalProcess } from "./frozen-process.ts";
 import { kernelText } from "./measurements/kernel-text.ts";
 import { searchPath } from "./run-command.ts";
@@ -29,12 +30,9 @@ export function endProcess(known: LastingProcess, signal: NodeJS.Signals = "SIGT
 }
 
 /** Starts a server in a session of its own, so that it stays when this process ends. `errors`: where its standard error goes. */
-export function spawnLasting(
-  [program, ...args]: readonly [string, ...string[]],
-  errors: "pipe" | number,
-): ChildProcess {
+export function spawnLasting(command: Command, errors: "pipe" | number): ChildProcess {
   const env = { PATH: searchPath(), LC_ALL: "C", MALLOC_ARENA_MAX: "1" };
-  const child = spawn(program, args, { detached: true, cwd: "/", stdio: ["ignore", "ignore", errors], env });
+  const { child } = startProcess(command, { detached: true, cwd: "/", stdio: ["ignore", "ignore", errors], env });
   child.unref();
   return child;
 }

@@ -1,8 +1,8 @@
-import { spawn } from "node:child_process";
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { debianPackageOf } from "../../doctor/programs.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { hasErrorCode, UsageError } from "../../lib/errors.ts";
+import { type Command, finishProcess, startProcess } from "./child-process.ts";
 
 /** A command that ended with another status than 0. */
 export class CommandError extends Error {
@@ -29,9 +29,9 @@ export class CommandError extends Error {
  * Runs a program to its end and returns what it printed. Throws `CommandError` on any other status than 0, and
  * `UsageError` naming the Debian package where the program is missing. `input` is its standard input.
  */
-export type RunCommand = (command: readonly [string, ...string[]], input?: string) => Promise<string>;
+export type RunCommand = (command: Command, input?: string) => Promise<string>;
 
-const timeoutMs = 30_000;
+const shortTimeoutMs = 30_000;
 const longTimeoutMs = 3_600_000;
 const outputBytesMax = 8 * 1024 * 1024;
 
@@ -46,33 +46,19 @@ export function runCommandBehind(...prefix: string[]): RunCommand {
   return (command, input = "") => runIn(prefix, command, input);
 }
 
-function runIn(
+async function runIn(
   prefix: readonly string[],
-  command: readonly [string, ...string[]],
+  command: Command,
   input: string,
-  timeout = timeoutMs,
+  timeoutMs = shortTimeoutMs,
 ): Promise<string> {
   const [file = "", ...args] = [...prefix, ...command];
-  return new Promise((resolve, reject) => {
-    const child = spawn(file, args, { env: commandEnvironment(), timeout, killSignal: "SIGKILL" });
-    let stdout = "";
-    let stderr = "";
-    child.stdout.setEncoding("utf8").on("data", (text: string) => {
-      stdout = (stdout + text).slice(0, outputBytesMax);
-    });
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      stderr = (stderr + text).slice(0, outputBytesMax);
-    });
-    child.on("error", (cause) => reject(isMissing(cause) ? missingProgram(file) : cause));
-    child.on("close", (status, signal) => {
-      if (status === 0) return resolve(stdout);
-      const endedBy = signal !== null && child.killed ? `its time limit of ${timeout / 1_000} s` : signal;
-      reject(new CommandError(command, endedBy ?? status ?? 0, stderr, stdout));
-    });
-    // The child may end without reading: its status says why.
-    child.stdin.on("error", () => {});
-    child.stdin.end(input);
-  });
+  const started = startProcess([file, ...args], { env: commandEnvironment(), timeoutMs, stderrMax: outputBytesMax });
+  const { status, killedBy, error, isLate, stderr, output } = await finishProcess(started, input, outputBytesMax);
+  if (error !== undefined) throw hasErrorCode(error, "ENOENT") ? missingProgram(file) : error;
+  if (status === 0) return output.toString();
+  const endedBy = killedBy !== undefined && isLate ? `its time limit of ${timeoutMs / 1_000} s` : killedBy;
+  throw new CommandError(command, endedBy ?? status ?? 0, stderr, output.toString());
 }
 
 /**
@@ -105,12 +91,8 @@ export function missingProgram(program: string): UsageError {
   return new UsageError(`The program ${program} is missing; ${remedy}`);
 }
 
-function isMissing(error: Error): boolean {
-  return "code" in error && error.code === "ENOENT";
-}
-
 /** False if the program fails or is missing. */
-export async function succeeds(run: RunCommand, command: readonly [string, ...string[]]): Promise<boolean> {
+export async function succeeds(run: RunCommand, command: Command): Promise<boolean> {
   try {
     await run(command);
     return true;

@@ -2,7 +2,6 @@
  * Orders certificates with the program `lego`. It answers no question of the authority itself: the boards' proxies do, with
  * the thumbprint of the account.
  */
-import { spawn } from "node:child_process";
 import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, X509Certificate } from "node:crypto";
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { request } from "node:http";
@@ -10,6 +9,7 @@ import { dirname, join } from "node:path";
 import { type Clock, delay } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/logger.ts";
+import { finishProcess, startProcess } from "../../../platform/host/child-process.ts";
 import { installProgram } from "../../../platform/host/install-program.ts";
 import { isInstalled, searchPath } from "../../../platform/host/run-command.ts";
 import {
@@ -106,12 +106,18 @@ async function orderWith(
       ...["--path", place, "--key-type", "ec256", "--http", "--http.webroot", web],
       ...hosts.flatMap((host) => ["--domains", host]),
     ];
-    const { status, output } = await run(
-      [...options, "run"],
-      caBundle === undefined ? {} : { LEGO_CA_CERTIFICATES: trusted },
+    const lego = startProcess([program, ...options, "run"], {
+      env: { PATH: searchPath(), LC_ALL: "C", ...(caBundle !== undefined && { LEGO_CA_CERTIFICATES: trusted }) },
+      cwd: "/",
+      timeoutMs,
       signal,
-    );
-    if (status !== 0) throw orderFailure(output, directory, hosts);
+      stopSignal: "SIGTERM",
+      stderrMax: outputLengthMax,
+      keepsStderrEnd: true,
+    });
+    const { status, error, output, stderr } = await finishProcess(lego);
+    signal.throwIfAborted();
+    if (status !== 0) throw error ?? orderFailure(`${output}${stderr}`.slice(-outputLengthMax), directory, hosts);
     const issued = join(place, "certificates");
     const names = await readdir(issued);
     const read = (ending: RegExp) => readFile(join(issued, names.find((name) => ending.test(name)) ?? ""), "utf8");
@@ -119,31 +125,6 @@ async function orderWith(
   } finally {
     await rm(place, { recursive: true, force: true });
   }
-}
-
-function run(
-  options: readonly string[],
-  env: Readonly<Record<string, string>>,
-  signal: AbortSignal,
-): Promise<{ readonly status: number | null; readonly output: string }> {
-  return new Promise((resolve, reject) => {
-    const path = searchPath();
-    const child = spawn(program, options, {
-      stdio: ["ignore", "pipe", "pipe"],
-      env: { PATH: path, LC_ALL: "C", ...env },
-      cwd: "/",
-      timeout: timeoutMs,
-      signal,
-    });
-    let output = "";
-    const keep = (text: string) => {
-      output = (output + text).slice(-outputLengthMax);
-    };
-    child.stdout.setEncoding("utf8").on("data", keep);
-    child.stderr.setEncoding("utf8").on("data", keep);
-    child.on("error", reject);
-    child.on("close", (status) => resolve({ status, output }));
-  });
 }
 
 /** Returns after a while if some never do. */

@@ -1,6 +1,6 @@
 /** Runs git without the board's settings, with limits, and as a user without rights. */
-import { spawn } from "node:child_process";
-import { endGroup } from "../../../platform/host/end-group.ts";
+
+import { finishProcess, startProcess } from "../../../platform/host/child-process.ts";
 import { searchPath } from "../../../platform/host/run-command.ts";
 import type { GitAccess } from "./git-access.ts";
 import { limits } from "./manifest-tree.ts";
@@ -9,7 +9,6 @@ import { limits } from "./manifest-tree.ts";
 export const gitUser = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
 
 const outputBytesMax = 8_000_000;
-const errorLengthMax = 8_192;
 const resourceLimits = [`--fsize=${limits.downloadBytes}`, "--data=268435456", "--cpu=300", "--core=0"];
 const proxyVariables = ["https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY"];
 const config = {
@@ -39,46 +38,21 @@ export type GitResult =
   | { readonly type: "tooLarge" };
 
 /** Rejects with the signal's reason. */
-export function runGit(args: readonly string[], run: GitRun): Promise<GitResult> {
-  const { directory, signal } = run;
+export async function runGit(args: readonly string[], run: GitRun): Promise<GitResult> {
+  const { directory: cwd, timeoutMs, signal } = run;
   signal.throwIfAborted();
-  return new Promise((resolve, reject) => {
-    // A group of its own, so that its helpers end with it.
-    const options = { ...gitUser, cwd: directory, detached: true, env: environmentOf(run) };
-    const child = spawn("prlimit", [...resourceLimits, "git", ...args], options);
-    const output: Buffer[] = [];
-    let bytes = 0;
-    let stderr = "";
-    let ending: GitResult | undefined;
-    const end = () => endGroup(child);
-    const giveUp = (type: "late" | "tooLarge") => {
-      ending ??= { type };
-      end();
-    };
-    const timer = setTimeout(() => giveUp("late"), run.timeoutMs);
-    signal.addEventListener("abort", end);
-    child.stdout.on("data", (part: Buffer) => {
-      bytes += part.length;
-      if (bytes > outputBytesMax) giveUp("tooLarge");
-      else output.push(part);
-    });
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      stderr = (stderr + text).slice(-errorLengthMax);
-    });
-    child.on("error", (error) => {
-      stderr = `fatal: ${error.message}`;
-    });
-    child.on("close", (status) => {
-      clearTimeout(timer);
-      signal.removeEventListener("abort", end);
-      if (signal.aborted) reject(signal.reason);
-      else
-        resolve(
-          ending ?? (status === 0 ? { type: "done", output: Buffer.concat(output) } : { type: "failed", stderr }),
-        );
-    });
-    child.stdin.on("error", () => {}).end(run.input);
-  });
+  const options = { ...gitUser, cwd, env: environmentOf(run), timeoutMs, signal, detached: true, keepsStderrEnd: true };
+  const git = startProcess(["prlimit", ...resourceLimits, "git", ...args], options);
+  const { status, error, stderr, output, isLate, isStopped } = await finishProcess(
+    git,
+    run.input,
+    outputBytesMax,
+    git.stop,
+  );
+  signal.throwIfAborted();
+  if (isStopped) return { type: isLate ? "late" : "tooLarge" };
+  if (status === 0) return { type: "done", output };
+  return { type: "failed", stderr: error === undefined ? stderr : `fatal: ${error.message}` };
 }
 
 function environmentOf({ directory, access }: GitRun): NodeJS.ProcessEnv {

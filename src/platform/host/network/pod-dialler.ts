@@ -3,12 +3,13 @@
  * cannot change its own; so a small process within the pod's namespace makes it and hands it over. It stays for a few
  * seconds, since more connections often follow the first.
  */
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { connect, Socket } from "node:net";
 import { z } from "zod";
 import type { PodConnection, PodDialler } from "../../../agent/ports/network.ts";
 import type { Clock } from "../../../lib/clock.ts";
+import { startProcess } from "../child-process.ts";
 import { diallerCommand } from "./dialler-program.ts";
 
 const answerSchema = z.object({ id: z.int(), reason: z.string().optional() });
@@ -32,7 +33,7 @@ export function podDialler(clock: Clock): PodDialler {
   const helperIn = (sandbox: { readonly id: string; readonly pid: number }): Helper => {
     const known = helpers.get(sandbox.id);
     if (known !== undefined) return known;
-    const child = spawn("nsenter", [`--net=/proc/${sandbox.pid}/ns/net`, ...diallerCommand], {
+    const { child } = startProcess(["nsenter", `--net=/proc/${sandbox.pid}/ns/net`, ...diallerCommand], {
       stdio: ["ignore", "ignore", "ignore", "ipc"],
       env: { ...process.env, NODE_OPTIONS: "--max-semi-space-size=1 --max-old-space-size=16" },
     });

@@ -1,15 +1,13 @@
 /** Clones Git repositories as a user without any rights on the board. */
-import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { chown, lstat, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { CloneRepository } from "../../../agent/ports/files.ts";
 import { OperationalError, UsageError } from "../../../lib/errors.ts";
-import { endGroup } from "../end-group.ts";
+import { type Command, endGroup, type ProcessOptions, startProcess } from "../child-process.ts";
 import { underUsualUmask } from "./usual-umask.ts";
 
 const timeoutMs = 300_000;
-const errorLengthMax = 8_192;
 /** User ids that belong to nobody: systemd's range for dynamic users. */
 const userIds = { min: 61_184, max: 65_519 };
 const limits = ["--fsize=2147483648", "--cpu=300", "--core=0"];
@@ -70,53 +68,25 @@ export const cloneRepository: CloneRepository = async ({ repository, revision },
   }
 };
 
-interface RunOptions {
-  readonly cwd: string;
-  readonly uid?: number;
-  readonly gid?: number;
-  readonly signal: AbortSignal | undefined;
-}
-
-function run([file, ...args]: readonly [string, ...string[]], { cwd, signal, ...user }: RunOptions): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(file, args, {
-      ...user,
-      cwd,
-      // A group of its own, so that its helpers end with it.
-      detached: true,
-      stdio: ["ignore", "ignore", "pipe"],
-      env: { ...settings, HOME: cwd, PATH: "/usr/local/bin:/usr/bin:/bin" },
-    });
-    let stderr = "";
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      stderr = (stderr + text).slice(0, errorLengthMax);
-    });
-    const end = () => endGroup(child);
-    const timer = setTimeout(end, timeoutMs);
-    signal?.addEventListener("abort", end, { once: true });
-    if (signal?.aborted === true) end();
-    const settle = () => {
-      clearTimeout(timer);
-      signal?.removeEventListener("abort", end);
-    };
-    child.on("error", (cause) => {
-      settle();
-      reject(new UsageError("The program prlimit is missing; install it with: apt-get install util-linux", { cause }));
-    });
-    child.on("close", (status, killedBy) => {
-      settle();
-      end();
-      if (status === 0) resolve();
-      else if (signal?.aborted === true) reject(new OperationalError("it was interrupted"));
-      else
-        reject(
-          new OperationalError(killedBy === null ? reasonOf(status, stderr) : "it took too long, or is too large"),
-        );
-    });
+async function run(command: Command, options: ProcessOptions & { readonly cwd: string }): Promise<void> {
+  const env = { ...settings, HOME: options.cwd, PATH: "/usr/local/bin:/usr/bin:/bin" };
+  const { child, ended } = startProcess(command, {
+    ...options,
+    env,
+    timeoutMs,
+    detached: true,
+    stdio: ["ignore", "ignore", "pipe"],
   });
+  const { status, killedBy, error: cause, stderr } = await ended;
+  endGroup(child);
+  if (cause !== undefined)
+    throw new UsageError("The program prlimit is missing; install it with: apt-get install util-linux", { cause });
+  if (status === 0) return;
+  if (options.signal?.aborted) throw new OperationalError("it was interrupted");
+  throw new OperationalError(killedBy === undefined ? reasonOf(status, stderr) : "it took too long, or is too large");
 }
 
-function reasonOf(status: number | null, stderr: string): string {
+function reasonOf(status: number | undefined, stderr: string): string {
   if (status === 127) return "git is missing on this board; install it with: apt-get install git";
   // git ends with 128 for every failure.
   if (/could not read (Username|Password)|Authentication failed/i.test(stderr)) {

@@ -1,21 +1,18 @@
 /** Runs restic on one repository, within limits that suit a small board. */
-import { spawn } from "node:child_process";
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { totalmem } from "node:os";
 import { join } from "node:path";
-import { endGroup } from "../../../../platform/host/end-group.ts";
+import { finishProcess, startProcess } from "../../../../platform/host/child-process.ts";
 import { installProgram } from "../../../../platform/host/install-program.ts";
 import { isInstalled, searchPath } from "../../../../platform/host/run-command.ts";
 import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 import { type ResticAccess, resticAccess } from "./restic-access.ts";
-import { isHopeless, type ResticEnd, resticFailure } from "./restic-failure.ts";
+import { isHopeless, resticFailure } from "./restic-failure.ts";
 
 /** In memory: neither restic's cache, nor the packs that it assembles, nor a key is written to the card. */
 const scratchParent = "/dev/shm";
 const scratchName = "bramble-restic";
 const errorLengthMax = 32_768;
-/** After SIGINT, restic removes its lock. */
-const graceMs = 5_000;
 const proxyVariables = ["https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY"];
 const mebibyte = 1024 * 1024;
 
@@ -111,48 +108,32 @@ export class Restic implements AsyncDisposable {
     return text.slice(-errorLengthMax);
   }
 
-  #spawn(args: readonly string[], { cwd = this.scratch, behind = [], timeoutMs }: ResticRun, signal: AbortSignal) {
+  async #spawn(
+    args: readonly string[],
+    { cwd = this.scratch, behind = [], timeoutMs }: ResticRun,
+    signal: AbortSignal,
+  ) {
     const [file = "", ...rest] = [...behind, ...limitedCommand(), "restic", ...this.#access.options, ...args];
-    // A group of its own, so that ssh ends with it.
-    const child = spawn(file, rest, {
+    const restic = startProcess([file, ...rest], {
       cwd,
-      detached: true,
       env: this.#environment(),
       stdio: ["ignore", "pipe", "pipe"],
+      // So that ssh ends with it.
+      detached: true,
+      timeoutMs,
+      signal,
+      // After SIGINT, restic removes its lock.
+      stopSignal: "SIGINT",
+      stderrMax: errorLengthMax,
+      keepsStderrEnd: true,
     });
-    const output: Buffer[] = [];
-    let stderr = "";
-    let isLate = false;
-    let killing: NodeJS.Timeout | undefined;
-    const end = () => {
-      if (killing !== undefined) return;
-      child.kill("SIGINT");
-      killing = setTimeout(() => endGroup(child), graceMs);
-    };
-    const giveUp = () => {
-      isLate = true;
-      end();
-    };
-    const timer = timeoutMs === undefined ? undefined : setTimeout(giveUp, timeoutMs);
-    signal.addEventListener("abort", end);
-    child.stdout.on("data", (part: Buffer) => output.push(part));
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      stderr = (stderr + text).slice(-errorLengthMax);
-      if (isHopeless(stderr, timeoutMs !== undefined)) end();
+    restic.child.stderr?.on("data", () => {
+      if (isHopeless(restic.stderr(), timeoutMs !== undefined)) restic.stop();
     });
-    child.on("error", (error) => {
-      stderr = `Fatal: ${error.message}`;
-    });
-    return new Promise<Omit<ResticEnd, "command"> & { output: Buffer; isLate: boolean }>((resolve) => {
-      child.on("close", (code) => {
-        clearTimeout(timer);
-        clearTimeout(killing);
-        signal.removeEventListener("abort", end);
-        // An interrupted restic may end with any status, also with 0.
-        const status = killing === undefined ? (code ?? undefined) : 1;
-        resolve({ status, stderr, output: Buffer.concat(output), isLate });
-      });
-    });
+    const { status, error, stderr, output, isLate, isStopped } = await finishProcess(restic);
+    if (error !== undefined) return { status: 1, stderr: `Fatal: ${error.message}`, output, isLate };
+    // An interrupted restic may end with any status, also with 0.
+    return { status: isStopped ? 1 : status, stderr, output, isLate };
   }
 
   #environment(): NodeJS.ProcessEnv {
@@ -175,7 +156,7 @@ export class Restic implements AsyncDisposable {
   }
 }
 
-/** restic ends with this process, may take half of the memory, and is the first whom the kernel kills for lack of it. */
+/** restic ends with this process, may take half of the memory, and is the first choice of the OOM killer. */
 function limitedCommand(): string[] {
   const dataBytes = Math.max(256 * mebibyte, Math.floor(totalmem() / 2));
   return [

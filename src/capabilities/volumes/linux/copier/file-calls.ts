@@ -2,12 +2,12 @@
  * The system calls for files that Node lacks, made by one small Perl process (`docs/decisions/copies-with-programs.md`).
  * It reaches files through this process's descriptors, so it resolves no path that a pod could change.
  */
-import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { readlinkSync } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { getSystemErrorMessage, getSystemErrorName } from "node:util";
 import { hasErrorCode, OperationalError } from "../../../../lib/errors.ts";
+import { type StartedProcess, startProcess } from "../../../../platform/host/child-process.ts";
 import { missingProgram, searchPath } from "../../../../platform/host/run-command.ts";
 import type { Attributes } from "../../board/transfer/messages.ts";
 
@@ -73,7 +73,7 @@ while (my $line = <STDIN>) {
 
 /** The process starts with the first call. Errors have a `code`, as those of `node:fs` do. */
 export class FileCalls implements Disposable {
-  #child: ChildProcessWithoutNullStreams | undefined;
+  #child: StartedProcess["child"] | undefined;
   #ended: Error | undefined;
   readonly #waiting: PromiseWithResolvers<string>[] = [];
 
@@ -145,19 +145,14 @@ export class FileCalls implements Disposable {
     throw Object.assign(new Error(`${code}: ${getSystemErrorMessage(-Number(errno))}, ${name}`), { code });
   }
 
-  #start(): ChildProcessWithoutNullStreams {
-    const child = spawn("perl", ["-e", program, readlinkSync("/proc/self")], { env: { PATH: searchPath() } });
-    let stderr = "";
-    const end = (error: Error) => {
-      this.#ended ??= error;
+  #start(): StartedProcess["child"] {
+    const options = { env: { PATH: searchPath() }, stderrMax: 500 };
+    const { child, ended } = startProcess(["perl", "-e", program, readlinkSync("/proc/self")], options);
+    void ended.then(({ status, killedBy, error, stderr }) => {
+      const failure = error ?? new OperationalError(`perl ended with ${killedBy ?? status} ${stderr}`);
+      this.#ended = hasErrorCode(failure, "ENOENT") ? missingProgram("perl") : failure;
       for (const answer of this.#waiting.splice(0)) answer.reject(this.#ended);
-    };
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      stderr = (stderr + text).slice(0, 500);
     });
-    child.on("error", (error) => end(hasErrorCode(error, "ENOENT") ? missingProgram("perl") : error));
-    child.on("close", (status, signal) => end(new OperationalError(`perl ended with ${signal ?? status} ${stderr}`)));
-    child.stdin.on("error", () => {});
     createInterface(child.stdout).on("line", (line) => this.#waiting.shift()?.resolve(line));
     return child;
   }

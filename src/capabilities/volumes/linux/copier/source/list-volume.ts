@@ -1,10 +1,10 @@
 /** Lists a volume with GNU find and sort: they follow no link, need bounded memory, and leave the event loop free. */
-import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 import { placeOf } from "../../../../../agent/volumes/held-path.ts";
 import { OperationalError } from "../../../../../lib/errors.ts";
+import { type StartedProcess, startProcess } from "../../../../../platform/host/child-process.ts";
 import { commandEnvironment } from "../../../../../platform/host/run-command.ts";
 import { lineFormat, PageCutter } from "../../../board/transfer/listing.ts";
 
@@ -87,22 +87,16 @@ function findLines(root: FileHandle, signal: AbortSignal) {
 }
 
 interface Program {
-  readonly child: ChildProcessWithoutNullStreams;
+  readonly child: StartedProcess["child"];
   /** The program's first complaint, if it fails. */
   readonly problem: Promise<string | undefined>;
 }
 
 export function startProgram(program: string, args: readonly string[], cwd: string, signal: AbortSignal): Program {
-  const child = spawn(program, args, { cwd, env: commandEnvironment(), signal });
-  let stderr = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    stderr = (stderr + text).slice(0, 500);
-  });
-  const problem = new Promise<string | undefined>((resolve) => {
-    child.on("error", (error) => resolve(error.message));
-    child.on("close", (status, killer) => {
-      resolve(status === 0 ? undefined : stderr.split("\n")[0] || `${program} ended with ${killer ?? status}`);
-    });
-  });
+  const options = { cwd, env: commandEnvironment(), signal, stopSignal: "SIGTERM", stderrMax: 500 } as const;
+  const { child, ended } = startProcess([program, ...args], options);
+  const problem = ended.then(({ status, killedBy, error, stderr }) =>
+    status === 0 ? undefined : error?.message || stderr.split("\n")[0] || `${program} ended with ${killedBy ?? status}`,
+  );
   return { child, problem };
 }
