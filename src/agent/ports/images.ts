@@ -41,3 +41,6 @@ export interface FetchedImage {
   /** By the name of each source. */
   readonly bytesFrom: ReadonlyMap<string, number>;
 }
+
+/** A source that sends less within its time limit has stalled. */
+export const trickleBytes = 1_024;

@@ -1,9 +1,8 @@
-/** One HTTP request to a registry or a board, which ends when the other side stalls. */
+/** One HTTP request to a registry, a web server or a board, which ends when the other side stalls. */
 import { type ClientRequest, type IncomingMessage, request as plainRequest } from "node:http";
 import { type RequestOptions, request as secureRequest } from "node:https";
 import type { Writable } from "node:stream";
-import { FetchError } from "../../agent/ports/images.ts";
-import { type Chunks, trickleBytes } from "../../capabilities/images/board/ports.ts";
+import { FetchError, trickleBytes } from "../../agent/ports/images.ts";
 import { deadline } from "../../lib/clock.ts";
 import { messageOf, tellingError } from "../../lib/errors.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
@@ -59,8 +58,44 @@ export function exchange(url: URL, { who, stallMs, ...options }: Exchange): Prom
   });
 }
 
-/** Ends with an error after all that has arrived. Only the time in which the answer is not held back counts as a stall. */
-export async function* bodyOf(response: IncomingMessage, { who, stallMs, signal }: Exchange): Chunks {
+/** Follows the redirects that begin with the answer of `start`. `ask` sends each further request. Throws `FetchError`. */
+export async function followRedirects(
+  first: IncomingMessage,
+  start: URL,
+  { who, redirectsMax }: { readonly who: string; readonly redirectsMax: number },
+  ask: (url: URL) => Promise<IncomingMessage>,
+): Promise<IncomingMessage> {
+  let response = first;
+  let url = start;
+  for (let count = 0; [301, 302, 303, 307, 308].includes(response.statusCode ?? 0); count += 1) {
+    discard(response);
+    const next = URL.parse(response.headers.location ?? "", url.href);
+    if (next === null || !/^https?:$/.test(next.protocol) || count === redirectsMax)
+      throw new FetchError("unsupported", `${who} redirects without an end`);
+    url = next;
+    response = await ask(url);
+  }
+  return response;
+}
+
+/** Keeps the connection if the answer is short. */
+export function discard(response: IncomingMessage): void {
+  if (Number(response.headers["content-length"]) < 64 * 1024) response.resume();
+  else response.destroy();
+}
+
+export function basicAuthorization(username: string, password: string): string {
+  return `Basic ${Buffer.from(`${username}:${password}`).toString("base64")}`;
+}
+
+/**
+ * Each chunk overwrites the one before. An error is thrown after all bytes that have arrived. Time in which the reader holds
+ * the answer back does not count as a stall.
+ */
+export async function* bodyOf(
+  response: IncomingMessage,
+  { who, stallMs, signal }: Exchange,
+): AsyncIterable<Uint8Array> {
   const gatherer = new Gatherer(response);
   let waitedMs = 0;
   let seenBytes = 0;
@@ -101,4 +136,15 @@ export function writeChunk(to: Writable, chunk: Uint8Array, signal: AbortSignal)
     to.write(chunk, (error) => (error ? reject(error) : resolve())),
   );
   return untilAborted(writing, signal);
+}
+
+/** The start of the body, whatever the status is. Undefined after any failure. */
+export function shortAnswer(
+  url: string,
+  options: Omit<Exchange, "who">,
+  bytesMax: number,
+): Promise<string | undefined> {
+  const named = { ...options, who: "the server" };
+  const read = async () => textOf(await exchange(new URL(url), { ...named, agent: false }), named, bytesMax);
+  return read().then(String, () => undefined);
 }

@@ -3,7 +3,7 @@
  * packet instead, and leaves a buffer for each to the garbage collector.
  */
 import { connect, type TcpNetConnectOpts } from "node:net";
-import { type Chunks, trickleBytes } from "../../capabilities/images/board/ports.ts";
+import { trickleBytes } from "../../agent/ports/images.ts";
 import { deadline, delay } from "../../lib/clock.ts";
 import { systemClock } from "../host/system-clock.ts";
 import { type Exchange, fetchErrorOf, timedOut } from "./http-exchange.ts";
@@ -18,7 +18,7 @@ export async function* readSocket(
   place: TcpNetConnectOpts,
   request: string,
   { who, stallMs, signal }: Exchange,
-): Chunks {
+): AsyncIterable<Uint8Array> {
   const buffer = Buffer.allocUnsafeSlow(bufferBytes);
   let read = Promise.withResolvers<number>();
   let end: { readonly error?: unknown } | undefined;

@@ -1,6 +1,7 @@
 /** A manifest of static pods on a web server. */
+
+import type { IncomingHttpHeaders } from "node:http";
 import type { Manifest, ManifestSource } from "../../agent/ports/manifests.ts";
-import { messageOf } from "../../lib/errors.ts";
 
 /** As a kubelet does. */
 const intervalMs = 20_000;
@@ -10,54 +11,38 @@ const bytesMax = 1024 * 1024;
 /** User name and password in the URL are sent, but never shown. An unchanged manifest is not sent again by most servers. */
 export function manifestUrl(address: string): ManifestSource {
   const url = new URL(address);
-  const { username, password } = url;
-  url.username = "";
-  url.password = "";
-  const login = username === "" ? {} : { authorization: basicLogin(username, password) };
+  const shown = new URL(address);
+  shown.username = "";
+  shown.password = "";
   let known: { readonly version: Readonly<Record<string, string>>; readonly manifests: readonly Manifest[] } = {
     version: {},
     manifests: [],
   };
   return {
     type: "http",
-    place: url.href,
+    place: shown.href,
     intervalMs,
     async read(signal) {
-      const headers = { ...login, ...known.version };
-      const ended = AbortSignal.any([signal, AbortSignal.timeout(answerMsMax)]);
-      const response = await reached(fetch(url, { headers, signal: ended }));
-      if (response.status === 304) return known.manifests;
-      if (!response.ok) {
-        await response.body?.cancel();
-        throw new Error(`the server answers ${response.status} ${response.statusText}`.trimEnd());
-      }
+      const { download, downloadFailure } = await import("../http/download.ts");
+      const noAnswer = (cause: unknown): never => {
+        throw new Error(`the server does not answer (${downloadFailure(cause)})`, { cause });
+      };
+      const limits = { stallMs: 2 * answerMsMax, signal: AbortSignal.any([signal, AbortSignal.timeout(answerMsMax)]) };
+      const { status, statusText, headers, body } = await download(url, limits, known.version).catch(noAnswer);
+      if (status === 304) return known.manifests;
+      if (body === undefined) throw new Error(`the server answers ${status} ${statusText}`.trimEnd());
+      const bytes = await bytesOf(body).catch(noAnswer);
       const { readManifest } = await import("./manifest-documents.ts");
-      const manifest = readManifest("", await reached(bytesOf(response)));
-      known = { version: versionOf(response.headers), manifests: [manifest] };
+      known = { version: versionOf(headers), manifests: [readManifest("", bytes)] };
       return known.manifests;
     },
   };
 }
 
-function basicLogin(username: string, password: string): string {
-  const login = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
-  return `Basic ${Buffer.from(login).toString("base64")}`;
-}
-
-/** `fetch` hides the reason of a failure in its cause. */
-async function reached<T>(answer: Promise<T>): Promise<T> {
-  try {
-    return await answer;
-  } catch (thrown) {
-    const reason = thrown instanceof Error && thrown.cause !== undefined ? thrown.cause : thrown;
-    throw new Error(`the server does not answer (${messageOf(reason)})`, { cause: thrown });
-  }
-}
-
-async function bytesOf({ body }: Response): Promise<Uint8Array> {
+async function bytesOf(body: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let length = 0;
-  for await (const chunk of body ?? []) {
+  for await (const chunk of body) {
     chunks.push(chunk);
     length += chunk.length;
     if (length > bytesMax) throw new Error("the manifest is larger than 1 MB");
@@ -66,9 +51,7 @@ async function bytesOf({ body }: Response): Promise<Uint8Array> {
 }
 
 /** Headers with which the server can answer that nothing has changed. */
-function versionOf(headers: Headers): Readonly<Record<string, string>> {
-  const etag = headers.get("etag");
-  if (etag !== null) return { "if-none-match": etag };
-  const modified = headers.get("last-modified");
-  return modified === null ? {} : { "if-modified-since": modified };
+function versionOf({ etag, "last-modified": modified }: IncomingHttpHeaders): Readonly<Record<string, string>> {
+  if (etag !== undefined) return { "if-none-match": etag };
+  return modified === undefined ? {} : { "if-modified-since": modified };
 }

@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { manifestFolder } from "./manifest-folder.ts";
 import { manifestUrl } from "./manifest-url.ts";
@@ -86,6 +87,29 @@ describe("a manifest on a web server", () => {
     expect(await source.read(signal)).toEqual(manifests);
     const authorization = `Basic ${Buffer.from("me:s@fe").toString("base64")}`;
     expect(requests).toMatchObject([{ authorization }, { authorization, "if-none-match": '"1"' }]);
+  });
+
+  it("is fetched through a redirect, with its login, and may be compressed", async () => {
+    answer = (response) => {
+      answer = (next) => next.setHeader("content-encoding", "gzip").end(gzipSync("kind: Pod\n"));
+      response.writeHead(302, { location: "/other.yaml" }).end();
+    };
+    expect(await manifestUrl(`http://me:safe@${host}/`).read(signal)).toEqual([
+      { name: "", documents: [{ kind: "Pod" }] },
+    ]);
+    expect(requests[1]?.authorization).toBe(`Basic ${btoa("me:safe")}`);
+  });
+
+  it("sends no login to another origin", async () => {
+    await using other = createServer((request, response) => {
+      requests.push(request.headers);
+      response.setHeader("connection", "close").end("kind: Pod\n");
+    }).listen(0, "127.0.0.1");
+    await once(other, "listening");
+    const location = `http://127.0.0.1:${(other.address() as AddressInfo).port}/`;
+    answer = (response) => response.writeHead(302, { location }).end();
+    await manifestUrl(`http://me:safe@${host}/`).read(signal);
+    expect(requests.map(({ authorization }) => authorization)).toEqual([`Basic ${btoa("me:safe")}`, undefined]);
   });
 
   it("is refused with the server's reason", async () => {

@@ -95,9 +95,6 @@ export type UnpackWith = (
   packed: AsyncIterable<Uint8Array>,
 ) => AsyncIterable<Uint8Array>;
 
-/** A source that sends less within its time limit has stalled. */
-export const trickleBytes = 1_024;
-
 export interface FetchProgress {
   readonly bytes: number;
   /** Of the layers that the engine lacks. */

@@ -2,7 +2,14 @@
 import type { Agent, IncomingMessage } from "node:http";
 import { z } from "zod";
 import { FetchError, type RegistryCredential } from "../../../agent/ports/images.ts";
-import { type Exchange, exchange, textOf } from "../../../platform/http/http-exchange.ts";
+import {
+  basicAuthorization,
+  discard,
+  type Exchange,
+  exchange,
+  followRedirects,
+  textOf,
+} from "../../../platform/http/http-exchange.ts";
 import { agentFor, type EngineNetwork, isInsecure } from "./engine-network.ts";
 
 export interface EndpointPlace {
@@ -127,19 +134,14 @@ export class RegistryEndpoint {
     const { host } = this.#place;
     const { who } = this.optionsFor(signal);
     const start = new URL(`${this.#scheme ?? "https:"}//${host}/v2/${this.#place.path}/${path}`);
-    let response = first;
     let url = start;
-    for (let count = 0; [301, 302, 303, 307, 308].includes(response.statusCode ?? 0); count += 1) {
-      discard(response);
-      const next = URL.parse(response.headers.location ?? "", url.href);
-      if (next === null || !/^https?:$/.test(next.protocol) || count === redirectsMax)
-        throw new FetchError("unsupported", `${who} redirects without an end`);
+    const response = await followRedirects(first, start, { who, redirectsMax }, (next) => {
       // Only content that is named by its digest may come without TLS.
       if (next.protocol === "http:" && start.protocol === "https:" && !path.includes("sha256:")) throw loginPage(who);
       url = next;
       const authorization = url.origin === start.origin ? this.#authorization : undefined;
-      response = await this.#exchange(url, method, { ...headers, ...(authorization && { authorization }) }, signal);
-    }
+      return this.#exchange(url, method, { ...headers, ...(authorization && { authorization }) }, signal);
+    });
     if (url.origin === start.origin || response.statusCode !== 403) return response;
     response.destroy();
     throw new FetchError("unreachable", `${who} redirects to an address that has expired`);
@@ -147,8 +149,7 @@ export class RegistryEndpoint {
 
   /** The header for a challenge; undefined if the credential is refused. */
   async #answer(challenge: string, credential: RegistryCredential | undefined, signal: AbortSignal) {
-    const basic =
-      credential && `Basic ${Buffer.from(`${credential.username}:${credential.password}`).toString("base64")}`;
+    const basic = credential && basicAuthorization(credential.username, credential.password);
     if (!/^bearer /i.test(challenge)) return basic;
     const field = (name: string) => new RegExp(`\\b${name}="([^"]*)"`, "i").exec(challenge)?.[1];
     const url = URL.parse(field("realm") ?? "");
@@ -189,12 +190,6 @@ export class RegistryEndpoint {
     this.#isInsecure ??= isInsecure(this.#network, this.#place.host);
     return this.#isInsecure;
   }
-}
-
-/** Keeps the connection if the answer is short. */
-function discard(response: IncomingMessage): void {
-  if (Number(response.headers["content-length"]) < tokenBytesMax) response.resume();
-  else response.destroy();
 }
 
 /** A date is of no use to a board whose clock may be wrong. */

@@ -4,7 +4,6 @@
  */
 import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, X509Certificate } from "node:crypto";
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { request } from "node:http";
 import { dirname, join } from "node:path";
 import { type Clock, delay } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
@@ -12,6 +11,7 @@ import type { Logger } from "../../../lib/logger.ts";
 import { finishProcess, startProcess } from "../../../platform/host/child-process.ts";
 import { installProgram } from "../../../platform/host/install-program.ts";
 import { isInstalled, searchPath } from "../../../platform/host/run-command.ts";
+import { shortAnswer } from "../../../platform/http/http-exchange.ts";
 import {
   type CertificateAuthority,
   type CertificateFacts,
@@ -136,26 +136,15 @@ async function untilBoardsAnswer(
   const expected = `bramble.${thumbprintOf(accountKey)}`;
   const deadlineMs = clock.monotonicMs() + boardsAnswerWithinMs;
   const [host = ""] = hosts;
+  const ask = (board: string) =>
+    shortAnswer(
+      `http://${board}/.well-known/acme-challenge/bramble`,
+      { headers: { host }, stallMs: 2_000, signal },
+      200,
+    );
   while (clock.monotonicMs() < deadlineMs) {
-    const answers = await Promise.all(boards.map((board) => answerOf(board, host, signal)));
+    const answers = await Promise.all(boards.map(ask));
     if (answers.every((answer) => answer === expected)) return;
     await delay(clock, askEveryMs, signal);
   }
-}
-
-/** Undefined if the board does not answer. */
-function answerOf(board: string, host: string, signal: AbortSignal): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    const path = "/.well-known/acme-challenge/bramble";
-    const asked = request({ host: board, path, headers: { host }, agent: false, timeout: 2_000, signal });
-    asked.on("error", () => resolve(undefined)).on("timeout", () => asked.destroy());
-    asked.on("response", (response) => {
-      let text = "";
-      response.setEncoding("utf8").on("data", (part: string) => {
-        text = (text + part).slice(0, 200);
-      });
-      response.on("close", () => resolve(text));
-    });
-    asked.end();
-  });
 }

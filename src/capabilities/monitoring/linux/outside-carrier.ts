@@ -1,6 +1,7 @@
 /** Carries alerts and topics to servers that an administrator has named, over HTTP and MQTT. */
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
+import { basicAuthorization } from "../../../platform/http/http-exchange.ts";
 import type { Carrier, Destination, WebAnswer, WebRequest } from "../../../telemetry/ports.ts";
 import { connectBroker } from "./broker-session.ts";
 import { placeOf, unreachable } from "./connect-options.ts";
@@ -41,7 +42,5 @@ function request(
 
 function authorization({ token, username, password = "" }: Destination): Record<string, string> {
   if (token !== undefined) return { authorization: `Bearer ${token}` };
-  return username === undefined
-    ? {}
-    : { authorization: `Basic ${Buffer.from(`${username}:${password}`).toString("base64")}` };
+  return username === undefined ? {} : { authorization: basicAuthorization(username, password) };
 }

@@ -1,9 +1,9 @@
 /** Reads the files of a release from a directory, or from a web server. */
 import { stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { unescape as decoded } from "node:querystring";
 import { hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
 import { freeingBuffers, readLargeFile } from "../../../platform/host/large-files.ts";
+import { download, downloadFailure } from "../../../platform/http/download.ts";
 import { releaseListName, signatureName } from "../contract/release-list.ts";
 
 export interface ReleaseSource {
@@ -42,9 +42,6 @@ function webSource(text: string): ReleaseSource {
   const base = URL.parse(text);
   if (base === null || !/^https?:$/.test(base.protocol))
     throw new UsageError("the release's URL cannot be used: give one that begins with https:// or http://");
-  const { username, password } = base;
-  const login = Buffer.from(`${decoded(username)}:${decoded(password)}`).toString("base64");
-  const headers = username === "" ? {} : { authorization: `Basic ${login}` };
   const namesFile = [releaseListName, signatureName].some((name) => base.pathname.endsWith(`/${name}`));
   const path = namesFile ? base.pathname.replace(/[^/]*$/, "") : base.pathname.replace(/\/?$/, "/");
   const placeOf = (name: string) => `${base.origin}${path}${name}`;
@@ -52,34 +49,28 @@ function webSource(text: string): ReleaseSource {
     directory: undefined,
     placeOf,
     async read(name, signal) {
-      const silence = new AbortController();
-      const timer = setTimeout(() => silence.abort(new Error("the server sends nothing")), silenceMsMax).unref();
-      const options = { headers, signal: AbortSignal.any([signal, silence.signal]) };
-      const { ok, status, body } = await fetch(placeOf(name) + base.search, options).catch((cause: unknown) => {
+      const url = new URL(base);
+      url.pathname = path + name;
+      const { status, body } = await download(url, { stallMs: silenceMsMax, signal }).catch((cause: unknown) => {
         throw unreadable(placeOf(name), cause);
       });
       if (status === 404) return undefined;
-      if (!ok || body === null)
+      if (body === undefined)
         throw unreadable(placeOf(name), new Error(`the server answers with the status ${status}`));
-      return explained(freeingBuffers(body), placeOf(name), () => timer.refresh());
+      return explained(freeingBuffers(body), placeOf(name));
     },
   };
 }
 
-async function* explained(chunks: AsyncIterable<Uint8Array>, place: string, onChunk = () => {}) {
+async function* explained(chunks: AsyncIterable<Uint8Array>, place: string) {
   try {
-    for await (const chunk of chunks) {
-      onChunk();
-      yield chunk;
-    }
+    yield* chunks;
   } catch (cause) {
     throw unreadable(place, cause);
   }
 }
 
 function unreadable(place: string, cause: unknown): UsageError {
-  const inner = cause instanceof TypeError ? (cause.cause ?? cause) : cause;
-  return new UsageError(`${place} cannot be read (${messageOf(inner)}): check it, and run the command again`, {
-    cause,
-  });
+  const message = `${place} cannot be read (${downloadFailure(cause)}): check it, and run the command again`;
+  return new UsageError(message, { cause });
 }

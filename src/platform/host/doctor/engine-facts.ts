@@ -1,6 +1,7 @@
-import { request } from "node:http";
 import { z } from "zod";
 import type { EngineFacts } from "../../../doctor/facts.ts";
+import { jsonOf } from "../../../lib/json-of.ts";
+import { shortAnswer } from "../../http/http-exchange.ts";
 
 const answerMsMax = 10_000;
 const answerBytesMax = 4 * 1024 * 1024;
@@ -29,30 +30,9 @@ const infoSchema = z
     }),
   );
 
-/** What the engine says of itself; undefined where it says nothing that can be read. */
+/** Undefined if the engine gives no readable answer. */
 export async function readEngineFacts(socketPath: string): Promise<EngineFacts | undefined> {
-  const text = await get(socketPath, "/info").catch(() => undefined);
-  if (text === undefined) return undefined;
-  try {
-    return infoSchema.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
-}
-
-function get(socketPath: string, path: string): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const asked = request({ socketPath, path, timeout: answerMsMax }, (response) => {
-      let text = "";
-      response.setEncoding("utf8").on("data", (part: string) => {
-        text += part;
-        if (text.length > answerBytesMax) asked.destroy(new Error("the answer is too long"));
-      });
-      response.once("end", () => resolve(text));
-      response.once("error", reject);
-    });
-    asked.once("timeout", () => asked.destroy(new Error("no answer in time")));
-    asked.once("error", reject);
-    asked.end();
-  });
+  const options = { socketPath, stallMs: answerMsMax, signal: new AbortController().signal };
+  const text = await shortAnswer("http://localhost/info", options, answerBytesMax);
+  return infoSchema.safeParse(jsonOf(text ?? "")).data;
 }

@@ -2,9 +2,9 @@
 import type { Readable, Writable } from "node:stream";
 import type { Archiver } from "../../../agent/ports/files.ts";
 import { OperationalError } from "../../../lib/errors.ts";
+import { type Command, finishProcess, type ProcessEnd, startProcess } from "../child-process.ts";
 import { searchPath } from "../run-command.ts";
 import { underUsualUmask } from "./usual-umask.ts";
-import { type Command, finishProcess, type ProcessEnd, startProcess } from "../child-process.ts";
 
 /** Numeric owners, because the boards' users differ. */
 const keepsAll = ["--numeric-owner", "--acls", "--xattrs", "--xattrs-include=*"];

@@ -1,11 +1,11 @@
 /** Fills the spool of one blob: from a neighbour if one has more, and otherwise from its origin, for the whole site. */
 
-import { FetchError } from "../../../../agent/ports/images.ts";
+import { FetchError, trickleBytes } from "../../../../agent/ports/images.ts";
 import { shortDigest } from "../../../../api/rules/images/image-name.ts";
 import { doublingMs } from "../../../../lib/backoff.ts";
 import { delay } from "../../../../lib/clock.ts";
 import type { BoardBlobs, Counterpart } from "../board-blobs.ts";
-import { type BlobQuestion, type Chunks, isFailure, type Peer, type Repository, trickleBytes } from "../ports.ts";
+import { type BlobQuestion, type Chunks, isFailure, type Peer, type Repository } from "../ports.ts";
 import type { Step } from "../site/plan.ts";
 import { proofOf } from "../store/access.ts";
 import type { Spool } from "../store/spool.ts";

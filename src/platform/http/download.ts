@@ -1,0 +1,58 @@
+/** Downloads a file from a web server. */
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import { unescape as decoded } from "node:querystring";
+import { pipeline } from "node:stream";
+import { createGunzip } from "node:zlib";
+import { FetchError } from "../../agent/ports/images.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { basicAuthorization, bodyOf, type Exchange, exchange, followRedirects } from "./http-exchange.ts";
+
+export interface Download {
+  readonly status: number;
+  readonly statusText: string;
+  readonly headers: IncomingHttpHeaders;
+  /** Undefined unless the status means success. */
+  readonly body: AsyncIterable<Uint8Array> | undefined;
+}
+
+const redirectsMax = 20;
+
+/** The login in `url` is sent only to its own origin. This function and the body throw errors for `downloadFailure`. */
+export async function download(
+  url: URL,
+  limits: Pick<Exchange, "stallMs" | "signal">,
+  headers = {},
+): Promise<Download> {
+  const options = { ...limits, who: "the server" };
+  const authorization = url.username && basicAuthorization(decoded(url.username), decoded(url.password));
+  const ask = ({ origin, pathname, search }: URL) => {
+    const login = authorization && origin === url.origin && { authorization };
+    const usual = { "user-agent": "bramble", accept: "*/*", "accept-encoding": "gzip" };
+    return exchange(new URL(origin + pathname + search), { ...options, headers: { ...usual, ...headers, ...login } });
+  };
+  const response = await followRedirects(await ask(url), url, { ...options, redirectsMax }, ask);
+  const { statusCode: status = 0, statusMessage: statusText = "" } = response;
+  if (status >= 300) response.destroy();
+  return {
+    status,
+    statusText,
+    headers: response.headers,
+    body: status < 300 ? contentOf(response, options) : undefined,
+  };
+}
+
+/** The reason of a failed download, in the system's own words where it has any. */
+export function downloadFailure(thrown: unknown): string {
+  if (!(thrown instanceof FetchError)) return messageOf(thrown);
+  if (thrown.cause !== undefined)
+    return messageOf(thrown.cause).replace(/^(aborted|socket hang up)$/, "other side closed");
+  return thrown.failure === "unreachable" ? "the server sends nothing" : thrown.message;
+}
+
+function contentOf(response: IncomingMessage, options: Exchange): AsyncIterable<Uint8Array> {
+  async function* copies(): AsyncGenerator<Buffer> {
+    for await (const chunk of bodyOf(response, options)) yield Buffer.from(chunk);
+  }
+  // The reader of the pipeline gets its error.
+  return response.headers["content-encoding"] === "gzip" ? pipeline(copies, createGunzip(), () => {}) : copies();
+}
