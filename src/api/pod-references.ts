@@ -3,12 +3,12 @@
 import { z } from "zod";
 import type { Pod } from "./kinds/pod.ts";
 import { containersOf } from "./kinds/pod-state.ts";
-import { jsonAnnotation } from "./meta/json-annotation.ts";
+import { defineJsonAnnotation } from "./meta/json-annotation.ts";
 import { claimOfVolume } from "./pod-claims.ts";
 
 /** JSON that announces the pod which will replace this one. Its board pulls the images early, with these Secrets. */
 export const nextVersionAnnotation = "bramble.io/next-version";
-const nextPullsSchema = z.object({ pullSecrets: z.array(z.string()) });
+const nextPulls = defineJsonAnnotation(nextVersionAnnotation, z.object({ pullSecrets: z.array(z.string()) }));
 
 export type ReferencedKind = "ConfigMap" | "Secret" | "PersistentVolumeClaim";
 
@@ -46,7 +46,6 @@ export function referencesOf(pod: Pod): readonly Reference[] {
     }
   }
   for (const { name } of pod.spec.imagePullSecrets ?? []) add("Secret", name);
-  for (const name of jsonAnnotation(pod, nextVersionAnnotation, nextPullsSchema)?.pullSecrets ?? [])
-    add("Secret", name);
+  for (const name of nextPulls.read(pod).value?.pullSecrets ?? []) add("Secret", name);
   return Array.from(found.values());
 }

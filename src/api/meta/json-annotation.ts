@@ -1,16 +1,49 @@
-/** Reads annotations whose value is JSON. */
+/** Declares an annotation whose value is JSON, such as an order of the leader or a board's report on it. */
 import type { z } from "zod";
 import { jsonOf } from "../../lib/json-of.ts";
-import type { ApiObject } from "./object-meta.ts";
 
-/** Undefined if the annotation is absent or cannot be read. */
-export function jsonAnnotation<T>(
-  { metadata }: Pick<ApiObject, "metadata">,
+export interface AnnotatedObject {
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
+}
+
+/** `unreadable`: the text is damaged, or from a later release. */
+export type Reading<T> =
+  | { readonly state: "absent" | "unreadable"; readonly value?: undefined }
+  | { readonly state: "value"; readonly value: T };
+
+export interface JsonAnnotation<T, Written> {
+  readonly key: string;
+  /** A caller that uses only `value` treats an unreadable annotation as absent. */
+  readonly read: (object: AnnotatedObject) => Reading<T>;
+  readonly text: (value: Written) => string;
+  /** The annotation with this value, to be merged into an object's annotations. */
+  readonly entry: (value: Written) => Record<string, string>;
+}
+
+export function defineJsonAnnotation<T, Written>(
   key: string,
-  schema: z.ZodType<T>,
-): T | undefined {
-  const text = metadata.annotations?.[key];
-  return text === undefined ? undefined : parseJson(text, schema);
+  schema: z.ZodType<T, Written>,
+): JsonAnnotation<T, Written> {
+  return {
+    key,
+    read({ metadata }) {
+      const text = metadata.annotations?.[key];
+      if (text === undefined) return { state: "absent" };
+      const value = parseJson(text, schema);
+      return value === undefined ? { state: "unreadable" } : { state: "value", value };
+    },
+    text: (value) => JSON.stringify(value),
+    entry: (value) => ({ [key]: JSON.stringify(value) }),
+  };
+}
+
+/** A report on a Node. A board cannot remove an annotation of its Node and empties it instead, so an empty one is absent. */
+export function defineBoardReport<T, Written>(key: string, schema: z.ZodType<T, Written>): JsonAnnotation<T, Written> {
+  const annotation = defineJsonAnnotation(key, schema);
+  return {
+    ...annotation,
+    read: (node) => (node.metadata.annotations?.[key] === "" ? { state: "absent" } : annotation.read(node)),
+  };
 }
 
 /** Undefined if the text cannot be read. */

@@ -1,28 +1,24 @@
 /** A board's health table on its Node: the rows in an annotation, and the conditions that follow from them. */
+
 import { z } from "zod";
 import { describeRow, type FaultCondition, faultConditions, type HealthRow } from "../../lib/parts/fault.ts";
 import type { Node } from "../kinds/node.ts";
 import type { NodeCondition } from "../kinds/node-status.ts";
 import { withCondition } from "../meta/condition.ts";
+import { defineBoardReport } from "../meta/json-annotation.ts";
 import { healthRowSchema } from "./health-row.ts";
 
 /** The rows as JSON. Absent or empty while there are none. */
 export const healthAnnotation = "bramble.io/health";
+const healthReport = defineBoardReport(healthAnnotation, z.array(z.unknown()).readonly());
 
 /** Rows that cannot be read are left out. */
-export function healthOf({ metadata }: Pick<Node, "metadata">): readonly HealthRow[] {
-  const text = metadata.annotations?.[healthAnnotation];
-  if (!text) return [];
-  try {
-    const rows = z.array(z.unknown()).parse(JSON.parse(text));
-    return rows.flatMap((row) => healthRowSchema.safeParse(row).data ?? []);
-  } catch {
-    return [];
-  }
+export function healthOf(node: Pick<Node, "metadata">): readonly HealthRow[] {
+  return healthReport.read(node).value?.flatMap((row) => healthRowSchema.safeParse(row).data ?? []) ?? [];
 }
 
 export function healthText(rows: readonly HealthRow[]): string {
-  return rows.length === 0 ? "" : JSON.stringify(rows);
+  return rows.length === 0 ? "" : healthReport.text(rows);
 }
 
 const whenWell: Readonly<Record<FaultCondition, readonly [reason: string, message: string]>> = {

@@ -2,10 +2,11 @@
  * HorizontalPodAutoscalers of `autoscaling/v1`, which `kubectl autoscale` sends. This version has a field for CPU only;
  * everything else travels in annotations, so that a client of it loses nothing.
  */
+
 import { z } from "zod";
-import { ownValue } from "../../../lib/own-value.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { defineVersion } from "../../define-version.ts";
+import { defineJsonAnnotation } from "../../meta/json-annotation.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import { atomic, count, define, int32, int32Value, int64, requiredText, text } from "../../meta/schema.ts";
 import { time } from "../../meta/time.ts";
@@ -69,33 +70,20 @@ export const autoscalerV1Resource: Resource<AutoscalerV1> = defineVersion<Autosc
 );
 
 const carried = {
-  metrics: { key: "autoscaling.alpha.kubernetes.io/metrics", schema: z.array(metricSpecSchema) },
-  behavior: { key: "autoscaling.alpha.kubernetes.io/behavior", schema: scalingBehaviorSchema },
-  currentMetrics: { key: "autoscaling.alpha.kubernetes.io/current-metrics", schema: z.array(metricStatusSchema) },
-  conditions: { key: "autoscaling.alpha.kubernetes.io/conditions", schema: autoscalerConditionsSchema },
+  metrics: defineJsonAnnotation("autoscaling.alpha.kubernetes.io/metrics", z.array(metricSpecSchema)),
+  behavior: defineJsonAnnotation("autoscaling.alpha.kubernetes.io/behavior", scalingBehaviorSchema),
+  currentMetrics: defineJsonAnnotation("autoscaling.alpha.kubernetes.io/current-metrics", z.array(metricStatusSchema)),
+  conditions: defineJsonAnnotation("autoscaling.alpha.kubernetes.io/conditions", autoscalerConditionsSchema),
 };
-
-type Annotations = Readonly<Record<string, string>>;
-
-/** Undefined where there is none, or where it is not what a conversion wrote. */
-function carriedValue<T>({ key, schema }: { readonly key: string; readonly schema: z.ZodType<T> }, from: Annotations) {
-  const text = ownValue(from, key);
-  if (text === undefined) return undefined;
-  try {
-    return schema.safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
-}
 
 function fromV1({ metadata, spec, status, ...same }: AutoscalerV1): HorizontalPodAutoscaler {
   const { targetCPUUtilizationPercentage: target, ...bounds } = spec;
   const { currentCPUUtilizationPercentage: current, ...figures } = status;
   const { annotations = {}, ...rest } = metadata;
-  const metrics = carriedValue(carried.metrics, annotations);
-  const behavior = carriedValue(carried.behavior, annotations);
-  const currentMetrics = carriedValue(carried.currentMetrics, annotations);
-  const conditions = carriedValue(carried.conditions, annotations);
+  const metrics = carried.metrics.read({ metadata }).value;
+  const behavior = carried.behavior.read({ metadata }).value;
+  const currentMetrics = carried.currentMetrics.read({ metadata }).value;
+  const conditions = carried.conditions.read({ metadata }).value;
   const found = { metrics, behavior, currentMetrics, conditions };
   const used = (Object.keys(carried) as (keyof typeof carried)[]).filter((name) => found[name] !== undefined);
   const keys = new Set(used.map((name) => carried[name].key));
@@ -129,12 +117,10 @@ function toV1({ metadata, spec, status, ...same }: HorizontalPodAutoscaler): Aut
   const others = target === undefined ? metrics : metrics.slice(1);
   const current = useOf(currentMetrics);
   const annotations = {
-    ...(others.length === 0 ? {} : { [carried.metrics.key]: JSON.stringify(others) }),
-    ...(behavior === undefined ? {} : { [carried.behavior.key]: JSON.stringify(behavior) }),
-    ...(currentMetrics === undefined || current !== undefined
-      ? {}
-      : { [carried.currentMetrics.key]: JSON.stringify(currentMetrics) }),
-    ...(conditions === undefined ? {} : { [carried.conditions.key]: JSON.stringify(conditions) }),
+    ...(others.length === 0 ? {} : carried.metrics.entry(others)),
+    ...(behavior === undefined ? {} : carried.behavior.entry(behavior)),
+    ...(currentMetrics === undefined || current !== undefined ? {} : carried.currentMetrics.entry(currentMetrics)),
+    ...(conditions === undefined ? {} : carried.conditions.entry(conditions)),
   };
   const carries = Object.keys(annotations).length > 0;
   return {

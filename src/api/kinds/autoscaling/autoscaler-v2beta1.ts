@@ -2,9 +2,11 @@
  * HorizontalPodAutoscalers of `autoscaling/v2beta1`, whose metrics have one field for each form of target. Metrics
  * without such a field travel in the annotation of `autoscaling/v1`.
  */
+
 import { z } from "zod";
 import { sameJson } from "../../../lib/same-json.ts";
 import { defineVersion } from "../../define-version.ts";
+import { parseJson } from "../../meta/json-annotation.ts";
 import { labelSelectorSchema } from "../../meta/label-selector.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import { quantitySchema } from "../../meta/quantity.ts";
@@ -162,7 +164,7 @@ function olderMetric({ type, resource, containerResource, pods, object, external
 
 function toStored({ metadata, spec, ...same }: OlderAutoscaler): HorizontalPodAutoscaler {
   const { [annotation]: text, ...annotations } = metadata.annotations ?? {};
-  const carried = text === undefined ? undefined : parsedMetrics(text);
+  const carried = text === undefined ? undefined : parseJson(text, z.array(metricSpecSchema));
   return {
     ...same,
     apiVersion: "autoscaling/v2",
@@ -172,14 +174,6 @@ function toStored({ metadata, spec, ...same }: OlderAutoscaler): HorizontalPodAu
         : { ...metadata, annotations: Object.keys(annotations).length > 0 ? annotations : undefined },
     spec: { ...spec, metrics: carried ?? spec.metrics.map(todaysMetric) },
   };
-}
-
-function parsedMetrics(text: string): MetricSpec[] | undefined {
-  try {
-    return z.array(metricSpecSchema).safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
 }
 
 function fromStored({ metadata, spec, ...same }: HorizontalPodAutoscaler): OlderAutoscaler {

@@ -1,4 +1,5 @@
 /** Has the leader replace the data of claims by that of a backup, and waits for it. */
+
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import {
@@ -17,6 +18,7 @@ import { requireReadablePlan } from "../../volumes/contract/copy-plan.ts";
 import { selectedNodeAnnotation } from "../../volumes/contract/volume-names.ts";
 import {
   type RestoreRequest,
+  restoreAnnotations,
   restoredAnnotation,
   restoreFailureAnnotation,
   restoreRequestOf,
@@ -78,7 +80,12 @@ export async function replaceData(
       await annotate(session, each.claim, noOutcome);
       held.add(each);
     }
-    const reason = { why: isAlone ? restoringText(first.request) : preparing, board: first.to, outlasts: true };
+    const reason = {
+      why: isAlone ? restoringText(first.request) : preparing,
+      annotations: isAlone ? restoreAnnotations(first.request) : {},
+      board: first.to,
+      outlasts: true,
+    };
     return withoutPodsOfAll(
       session,
       batch.map(({ claim }) => claim),
@@ -96,9 +103,7 @@ export async function replaceData(
       if (lostVolume !== undefined && to !== undefined) await insist(session, () => assign(session, lostVolume, to));
       // An attempt on a lost board may have failed meanwhile.
       if (!isAlone || to === undefined || lostVolume !== undefined)
-        await insist(session, () =>
-          annotate(session, claim, { ...noOutcome, [copyingAnnotation]: restoringText(request) }),
-        );
+        await insist(session, () => annotate(session, claim, { ...noOutcome, ...restoreAnnotations(request) }));
     }
     const ends = await Promise.allSettled(
       all.map(({ claim, to }) =>
@@ -122,7 +127,7 @@ export async function replaceData(
       const earlier = restoreRequestOf(claim);
       // The leader does nothing for a claim that is only being prepared, so none stays like that.
       if (isPreparing && earlier !== undefined)
-        await insist(session, () => annotate(session, claim, { [copyingAnnotation]: restoringText(earlier) }));
+        await insist(session, () => annotate(session, claim, restoreAnnotations(earlier)));
       else if (isPreparing || !mustWait) await release(session, claim);
     }
     throw thrown;

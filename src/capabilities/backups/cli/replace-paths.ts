@@ -1,4 +1,5 @@
 /** Has the leader bring paths of a board back from a backup, and waits for it. */
+
 import { isMirrorPod } from "../../../api/kinds/mirror-pod.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
@@ -11,8 +12,8 @@ import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { type BoardPath, isWithin, podsMounting } from "../contract/host-paths.ts";
 import {
   type PathRestoreRequest,
-  pathRestoreOf,
-  pathRestoreOutcomeOf,
+  pathRestoreOrder,
+  pathRestoreReport,
   restorePathsAnnotation,
 } from "../contract/path-restore.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
@@ -33,7 +34,7 @@ export async function preparePaths(
   // A directory brings those below it along.
   const paths = all.filter((path) => !all.some((outer) => outer !== path && isWithin(path, outer)));
   await requireReady(session, to);
-  if (pathRestoreOf(await read(session, backupScheduleResource, schedule)) !== undefined)
+  if (pathRestoreOrder.read(await read(session, backupScheduleResource, schedule)).value !== undefined)
     throw new UsageError(
       `other paths are being restored: wait for that, or call it off with \`bramble annotate backupschedule ${schedule} ${restorePathsAnnotation}-\``,
     );
@@ -57,12 +58,12 @@ async function replacePaths(
   const ask = (text: string | null) =>
     patch(session, backupScheduleResource, { name }, { metadata: { annotations: { [restorePathsAnnotation]: text } } });
   const what = request.paths.join(", ");
-  await ask(JSON.stringify(request));
+  await ask(pathRestoreOrder.text(request));
   const outcome = await poll(session.io, { everyMs: askEveryMs }, async () => {
     const schedule = await insist(session, () => read(session, backupScheduleResource, name));
-    const last = pathRestoreOutcomeOf(schedule);
+    const last = pathRestoreReport.read(schedule).value;
     if (last?.id === request.id) return last;
-    if (pathRestoreOf(schedule)?.id !== request.id)
+    if (pathRestoreOrder.read(schedule).value?.id !== request.id)
       throw new UsageError(`the restore of ${what} was called off: run this again`);
     if (signal.aborted) await ask(null);
     signal.throwIfAborted();

@@ -1,4 +1,5 @@
 /** `bramble backup restore claim`, `path` and `namespace`. The command marks the claims and the schedule, and the leader brings their data back. */
+
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import {
   type PersistentVolumeClaim,
@@ -19,7 +20,7 @@ import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { claimGroupOf, claimGroups } from "../../volumes/contract/claim-groups.ts";
 import { backupObjectsPath, backupsUpTo, chooseBackup, momentAsOf } from "../contract/backup-catalogue.ts";
 import { handMadePathsOf, normalPath, parsePathKey, pathKey } from "../contract/host-paths.ts";
-import { type RestoreRequest, restoringText } from "../contract/restoring.ts";
+import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
 import { entriesOf, sourceText } from "../contract/source-entries.ts";
 import { awaitData, type ClaimRequest, isConnected, type ReplaceFlags, replaceData } from "./replace-data.ts";
 import { preparePaths } from "./replace-paths.ts";
@@ -221,7 +222,7 @@ async function objectsOf(
 function waitingFor(manifest: PlainObject, request: RestoreRequest): PlainObject {
   const { metadata } = manifest;
   if (metadata.annotations?.[copyingAnnotation] === undefined) return manifest;
-  const annotations = { ...metadata.annotations, [copyingAnnotation]: restoringText(request) };
+  const annotations = { ...metadata.annotations, ...restoreAnnotations(request) };
   return { ...manifest, metadata: { ...metadata, annotations } };
 }
 

@@ -2,12 +2,11 @@
  * The request to bring paths of a board back from a backup, and its outcome. Both stand on the BackupSchedule, which only
  * administrators may change: no object of a namespace can have a board's path replaced.
  */
+
 import { z } from "zod";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { jsonOf } from "../../../lib/json-of.ts";
+import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 
 export const restorePathsAnnotation = "bramble.io/restore-paths";
-export const restoredPathsAnnotation = "bramble.io/restored-paths";
 
 const requestSchema = z.object({
   /** The outcome repeats it. */
@@ -21,13 +20,10 @@ const requestSchema = z.object({
 });
 export type PathRestoreRequest = z.infer<typeof requestSchema>;
 
-const outcomeSchema = z.object({ id: z.string(), message: z.string(), failure: z.string().optional() });
+export const pathRestoreOrder = defineJsonAnnotation(restorePathsAnnotation, requestSchema);
 
-export function pathRestoreOf({ metadata }: ApiObject): PathRestoreRequest | undefined {
-  return requestSchema.safeParse(jsonOf(metadata.annotations?.[restorePathsAnnotation] ?? "")).data;
-}
-
-/** `failure` is the reason of one. */
-export function pathRestoreOutcomeOf({ metadata }: ApiObject): z.infer<typeof outcomeSchema> | undefined {
-  return outcomeSchema.safeParse(jsonOf(metadata.annotations?.[restoredPathsAnnotation] ?? "")).data;
-}
+/** `failure` is the reason, if the restore has failed. */
+export const pathRestoreReport = defineJsonAnnotation(
+  "bramble.io/restored-paths",
+  z.object({ id: z.string(), message: z.string(), failure: z.string().optional() }),
+);

@@ -1,8 +1,6 @@
-/**
- * A claim that waits for its data from a backup. The request is the value of `bramble.io/copying`, so one annotation both
- * keeps pods off the claim and names the backup.
- */
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
+/** A claim that waits for its data from a backup. One annotation names the backup, and `bramble.io/copying` keeps pods off. */
+import { z } from "zod";
+import { type AnnotatedObject, defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 
 /** On claims: why the last attempt to restore it has failed. */
@@ -10,18 +8,38 @@ export const restoreFailureAnnotation = "bramble.io/restore-failure";
 /** On claims: what the last restore has done. */
 export const restoredAnnotation = "bramble.io/restored";
 
-export interface RestoreRequest {
-  readonly schedule: string;
+const requestSchema = z.object({
+  schedule: z.string(),
   /** The claim gets the data of this backup, or of the last one before it that has the claim. */
-  readonly backup: string;
-}
+  backup: z.string(),
+});
+export type RestoreRequest = Readonly<z.infer<typeof requestSchema>>;
 
+export const restoreOrder = defineJsonAnnotation("bramble.io/restore-from", requestSchema);
+
+/** The value of `copyingAnnotation`, shown with pods that wait. Earlier releases read the request from it: do not reword it. */
 export function restoringText({ schedule, backup }: RestoreRequest): string {
   return `restoring from backup ${schedule}/${backup}`;
 }
 
-export function restoreRequestOf({ metadata }: ApiObject): RestoreRequest | undefined {
-  const text = metadata.annotations?.[copyingAnnotation] ?? "";
-  const [, schedule, backup] = /^restoring from backup ([^/]+)\/(\w+)$/.exec(text) ?? [];
+/** The annotations that request the restore. They must be written together. */
+export function restoreAnnotations({ schedule, backup }: RestoreRequest): Record<string, string> {
+  const request = { schedule, backup };
+  return { ...restoreOrder.entry(request), [copyingAnnotation]: restoringText(request) };
+}
+
+/**
+ * An order counts only while the claim is held for it. People and earlier releases end or replace a request by changing
+ * `copyingAnnotation` alone, and the order that they leave behind must not replace any data.
+ */
+export function restoreRequestOf(claim: AnnotatedObject): RestoreRequest | undefined {
+  const hold = claim.metadata.annotations?.[copyingAnnotation];
+  if (hold === undefined) return undefined;
+  const order = restoreOrder.read(claim).value;
+  return order !== undefined && restoringText(order) === hold ? order : requestOfEarlierRelease(hold);
+}
+
+function requestOfEarlierRelease(hold: string): RestoreRequest | undefined {
+  const [, schedule, backup] = /^restoring from backup ([^/]+)\/(\w+)$/.exec(hold) ?? [];
   return schedule === undefined || backup === undefined ? undefined : { schedule, backup };
 }

@@ -1,14 +1,21 @@
 /** A claim of a backup as it is created again. */
+
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { selectedNodeAnnotation } from "../../volumes/contract/volume-names.ts";
-import { type RestoreRequest, restoredAnnotation, restoreFailureAnnotation, restoringText } from "./restoring.ts";
+import {
+  type RestoreRequest,
+  restoredAnnotation,
+  restoreFailureAnnotation,
+  restoreOrder,
+  restoringText,
+} from "./restoring.ts";
 
 /** It has no volume, so it gets one on the board of its first pod. That pod waits until the data is there. */
 export function waitingClaim(claim: PersistentVolumeClaim, request: RestoreRequest): PersistentVolumeClaim {
   const { volumeName: _volume, dataSource: _source, dataSourceRef: _reference, ...spec } = claim.spec;
   const kept = Object.entries(claim.metadata.annotations ?? {}).filter(
-    ([key]) => ![selectedNodeAnnotation, restoredAnnotation, restoreFailureAnnotation].includes(key),
+    ([key]) => ![selectedNodeAnnotation, restoreOrder.key, restoredAnnotation, restoreFailureAnnotation].includes(key),
   );
   const annotations = { ...Object.fromEntries(kept), [copyingAnnotation]: restoringText(request) };
   return { ...claim, metadata: { ...claim.metadata, annotations }, spec, status: { phase: "Pending" } };

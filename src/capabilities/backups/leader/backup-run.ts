@@ -34,7 +34,7 @@ import {
 } from "../contract/backup-schedule.ts";
 import { isChosen } from "../contract/claim-backup.ts";
 import { chosenRootOf, parsePathKey } from "../contract/host-paths.ts";
-import { pathRestoreOf } from "../contract/path-restore.ts";
+import { pathRestoreOrder } from "../contract/path-restore.ts";
 import { restoreFailureAnnotation, restoreRequestOf } from "../contract/restoring.ts";
 import { type Entries, entriesOf, listsOf, sourceText } from "../contract/source-entries.ts";
 import { doubtText, placeAmong } from "./backup-times.ts";
@@ -216,7 +216,7 @@ export class BackupRun {
       return request === undefined ? [] : [{ ...request, claim: objectKey(claim), isUnderWay }];
     });
     // The old backups may be the intact ones, and a restore that is under way takes no lock.
-    const restoresPaths = pathRestoreOf(this.#context.current() ?? this.#schedule) !== undefined;
+    const restoresPaths = pathRestoreOrder.read(this.#context.current() ?? this.#schedule).value !== undefined;
     if (this.#isDamaged() || restoresPaths || waiting.some(({ isUnderWay }) => isUnderWay)) return;
     const present = await session.list(listMsMax);
     const unreadable = unreadableText(present);

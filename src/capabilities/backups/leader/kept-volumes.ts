@@ -9,11 +9,11 @@ import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { boardsToReclaim } from "../../../api/rules/volumes/reclaiming.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { beginWithAnnotation, boardLabel, copyingAnnotation, createdAnnotation } from "../../../api/volume-names.ts";
-import { type CopyPlan, copyPlanAnnotation, copyPlanOf } from "../../volumes/contract/copy-plan.ts";
+import { type CopyPlan, copyPlanOf, copyPlanOrder } from "../../volumes/contract/copy-plan.ts";
 import { moveToAnnotation, promoteToAnnotation } from "../../volumes/contract/volume-names.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { restorePathsAnnotation } from "../contract/path-restore.ts";
-import { restoreFailureAnnotation } from "../contract/restoring.ts";
+import { restoreFailureAnnotation, restoreOrder } from "../contract/restoring.ts";
 
 /** Those of the volumes that stay, and of their claims, that need a change. */
 export function keptObjects(
@@ -50,7 +50,7 @@ function keptVolume(volume: PersistentVolume): PersistentVolume | undefined {
     ...without(metadata.annotations, [moveToAnnotation, promoteToAnnotation, beginWithAnnotation]),
     // It may have got data since, and that may have moved away: a missing directory is no new one.
     [createdAnnotation]: "true",
-    ...(plan !== undefined && { [copyPlanAnnotation]: JSON.stringify(withoutRemovals(plan)) }),
+    ...(plan !== undefined && copyPlanOrder.entry(withoutRemovals(plan))),
   };
   return { ...volume, metadata: { ...metadata, annotations } };
 }
@@ -59,7 +59,7 @@ function keptVolume(volume: PersistentVolume): PersistentVolume | undefined {
 function keptClaim(claim: PersistentVolumeClaim): PersistentVolumeClaim | undefined {
   const { metadata } = claim;
   if (metadata.annotations?.[copyingAnnotation] === undefined) return undefined;
-  const annotations = without(metadata.annotations, [copyingAnnotation, restoreFailureAnnotation]);
+  const annotations = without(metadata.annotations, [copyingAnnotation, restoreOrder.key, restoreFailureAnnotation]);
   return { ...claim, metadata: { ...metadata, annotations } };
 }
 

@@ -6,7 +6,7 @@ import type { ControllerContext } from "../../../client/controller-context.ts";
 import { defineController, watch } from "../../../client/define-controller.ts";
 import { EventRecorder } from "../../../client/event-recorder.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
-import { pathRestoreOf, restoredPathsAnnotation, restorePathsAnnotation } from "../contract/path-restore.ts";
+import { pathRestoreOrder, pathRestoreReport, restorePathsAnnotation } from "../contract/path-restore.ts";
 import { Cancellations } from "./cancellations.ts";
 import type { JobPorts } from "./ports.ts";
 
@@ -18,7 +18,7 @@ export function pathRestoreController(context: ControllerContext, ports: JobPort
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
     const schedule = schedules.cache.get(name);
-    const request = schedule && pathRestoreOf(schedule);
+    const request = schedule && pathRestoreOrder.read(schedule).value;
     if (schedule === undefined || request === undefined) return done;
     const order = { ...request, schedule, nowMs: clock.nowMs() };
     const outcome = await restores.run(name, signal, async (ended) =>
@@ -27,7 +27,7 @@ export function pathRestoreController(context: ControllerContext, ports: JobPort
     if (outcome === undefined) return done;
     const annotations = {
       [restorePathsAnnotation]: null,
-      [restoredPathsAnnotation]: JSON.stringify({ id: request.id, ...outcome }),
+      ...pathRestoreReport.entry({ id: request.id, ...outcome }),
     };
     const patch = { metadata: { uid: schedule.metadata.uid, annotations } };
     const written = await client.mergePatch(backupScheduleResource, { name }, patch, signal);
@@ -43,7 +43,11 @@ export function pathRestoreController(context: ControllerContext, ports: JobPort
     concurrency: 1,
     watches: [
       watch(schedules, (change) => {
-        if (change.type === "updated" && pathRestoreOf(change.old)?.id === pathRestoreOf(change.object)?.id) return [];
+        if (
+          change.type === "updated" &&
+          pathRestoreOrder.read(change.old).value?.id === pathRestoreOrder.read(change.object).value?.id
+        )
+          return [];
         restores.cancel(change.key);
         return [change.key];
       }),

@@ -1,4 +1,4 @@
-/** Restores the claims that wait for a backup (`api/rules/backup/restoring.ts`), and then lets their pods start. */
+/** Restores the claims that wait for a backup (`contract/restoring.ts`), and then lets their pods start. */
 
 import { eventResource } from "../../../api/kinds/event.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
@@ -12,13 +12,14 @@ import { type Controller, done, type Outcome } from "../../../client/controller.
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { defineController, watch } from "../../../client/define-controller.ts";
 import { EventRecorder } from "../../../client/event-recorder.ts";
-import { restoredAnnotation, restoreFailureAnnotation, restoreRequestOf } from "../contract/restoring.ts";
+import { restoredAnnotation, restoreFailureAnnotation, restoreOrder, restoreRequestOf } from "../contract/restoring.ts";
 import { Cancellations } from "./cancellations.ts";
 import type { JobPorts } from "./ports.ts";
 
 const retryMs = 30_000;
 /** Only a person can mend that. */
 const missingRetryMs = 600_000;
+const noRequest = { [restoreOrder.key]: null, [restoreFailureAnnotation]: null };
 
 export function claimRestoreController(context: ControllerContext, ports: JobPorts): Controller {
   const { client, informers } = context;
@@ -33,8 +34,8 @@ export function claimRestoreController(context: ControllerContext, ports: JobPor
     const request = restoreRequestOf(claim);
     const volume = volumeOfClaim(claim, (name) => volumes.cache.get(name));
     if (request === undefined) {
-      if (claim.metadata.annotations?.[restoreFailureAnnotation] !== undefined)
-        await annotate(claim, { [restoreFailureAnnotation]: null }, signal);
+      const hasLeftovers = Object.keys(noRequest).some((key) => claim.metadata.annotations?.[key] !== undefined);
+      if (hasLeftovers) await annotate(claim, noRequest, signal);
       return done;
     }
     // It gets a volume with its first pod.
@@ -50,11 +51,7 @@ export function claimRestoreController(context: ControllerContext, ports: JobPor
     if (outcome === undefined) return done;
     const { message, failure } = outcome;
     if (failure === undefined) {
-      const annotations = {
-        [copyingAnnotation]: null,
-        [restoreFailureAnnotation]: null,
-        [restoredAnnotation]: message,
-      };
+      const annotations = { ...noRequest, [copyingAnnotation]: null, [restoredAnnotation]: message };
       await annotate(claim, annotations, signal);
       recorder.record(claim, { type: "Normal", reason: "Restored", message });
       return done;

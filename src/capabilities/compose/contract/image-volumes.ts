@@ -6,8 +6,8 @@
 import { z } from "zod";
 import type { Container } from "../../../api/kinds/container.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
+import { type AnnotatedObject, defineJsonAnnotation, parseJson } from "../../../api/meta/json-annotation.ts";
 import { oneLine } from "../../../lib/one-line.ts";
-import type { Annotated } from "./annotations.ts";
 
 /**
  * On a pod, from the leader. With `claims`, a container's first start waits until each VOLUME has a mount. With `pod`, the
@@ -23,20 +23,15 @@ export const imageVolumesKeptCondition = "bramble.io/ImageVolumesKept";
 /** The reason of that condition if the next pod gets claims. */
 export const startedWithoutClaims = "StartedWithoutClaims";
 
-/** On a claim: the container, path and replica whose data it has, as JSON. */
-export const keptAnnotation = "bramble.io/image-volume";
-
 const keptSchema = z.object({ container: z.string(), path: z.string(), replica: z.string() });
 export type Kept = z.infer<typeof keptSchema>;
 
+/** On a claim: the container, path and replica whose data it has. */
+export const keptRecord = defineJsonAnnotation("bramble.io/image-volume", keptSchema);
+
 /** Undefined for other claims. */
-export function keptIn({ metadata }: { readonly metadata: Annotated }): Kept | undefined {
-  const text = metadata.annotations?.[keptAnnotation];
-  try {
-    return text === undefined ? undefined : keptSchema.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+export function keptIn(claim: AnnotatedObject): Kept | undefined {
+  return keptRecord.read(claim).value;
 }
 
 /** An image with more gets claims for the first ones. */
@@ -84,11 +79,7 @@ export function awaitedVolumes({ spec, status }: Pod): readonly ImageVolume[] {
 }
 
 function pathsIn(message: string): readonly string[] {
-  try {
-    return pathsSchema.parse(JSON.parse(message.slice(message.indexOf("["))));
-  } catch {
-    return [];
-  }
+  return parseJson(message.slice(message.indexOf("[")), pathsSchema) ?? [];
 }
 
 /** The condition of a pod that has written to `unkept` without claims; undefined if there are none. */

@@ -2,8 +2,7 @@
 import { podsService } from "../../../agent/agent-services.ts";
 import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
-import type { BoardPartContext, RunningPart } from "../../../platform/board/board-part.ts";
-import { definePart } from "../../../platform/board/board-part.ts";
+import { type BoardPartContext, definePart, type RunningPart } from "../../../platform/board/board-part.ts";
 import { IngressView } from "../board/ingress-view.ts";
 import { ingressPortsAnnotation } from "../contract/ingress-class.ts";
 import { certificateSecrets, nameOf } from "../contract/ingress-routes.ts";

@@ -2,12 +2,13 @@
  * Fetch first, switch later. The leader announces a DaemonSet's next version on the pod that it will replace. The board
  * fetches the images, and answers with a condition of that pod. Only when it is true does the leader delete the pod.
  */
+
 import { z } from "zod";
 import { containerSchema } from "../../../api/kinds/container.ts";
 import type { Node } from "../../../api/kinds/node.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
-import { jsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 import { nextVersionAnnotation } from "../../../api/pod-references.ts";
 import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import { memoize } from "../../../lib/memoize.ts";
@@ -29,8 +30,10 @@ const nextVersionSchema = z.object({
 });
 export type NextVersion = z.infer<typeof nextVersionSchema>;
 
+export const nextVersionOrder = defineJsonAnnotation(nextVersionAnnotation, nextVersionSchema);
+
 export function nextVersionOf(pod: Pod): NextVersion | undefined {
-  return jsonAnnotation(pod, nextVersionAnnotation, nextVersionSchema);
+  return nextVersionOrder.read(pod).value;
 }
 
 /**

@@ -2,10 +2,11 @@
  * A pod of a version that has not proved itself is on trial. If it fails while its board is cut off, or cuts the board
  * off, the board runs the last good pod of the DaemonSet instead, and later reports the pod as failed.
  */
+
 import { z } from "zod";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { boardRestartsOf } from "../../../api/kinds/pod-disruption.ts";
-import { jsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 
 /**
  * On a DaemonSet's pod, from its creation until its version is known to be good. Pods without it are good. With the
@@ -19,8 +20,10 @@ const trialSchema = z.object({
 });
 export type Trial = z.infer<typeof trialSchema>;
 
+export const trialOrder = defineJsonAnnotation(trialAnnotation, trialSchema);
+
 export function trialOf(pod: Pod): Trial | undefined {
-  return jsonAnnotation(pod, trialAnnotation, trialSchema);
+  return trialOrder.read(pod).value;
 }
 
 /** `status.reason` of a failed pod that its board has replaced by the last good one. The message says why, then the log's last lines. */

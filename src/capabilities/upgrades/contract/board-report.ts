@@ -1,7 +1,8 @@
-/** What a board tells the leader about upgrades, keys and reboots: an annotation of its Node. */
+/** A board's report on upgrades, keys and reboots: an annotation of its Node. */
+
 import { z } from "zod";
 import type { Node } from "../../../api/kinds/node.ts";
-import { jsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { defineBoardReport } from "../../../api/meta/json-annotation.ts";
 import { compareVersions, versionOfKubelet } from "../../../api/release-version.ts";
 import { memoize } from "../../../lib/memoize.ts";
 
@@ -46,9 +47,10 @@ const reportSchema = z.object({
 });
 export type UpgradeReport = z.infer<typeof reportSchema>;
 
-export const upgradeReportOf = memoize(
-  (node: Node): UpgradeReport => jsonAnnotation(node, upgradeAnnotation, reportSchema) ?? {},
-);
+export const upgradeReport = defineBoardReport(upgradeAnnotation, reportSchema);
+
+/** Empty if the report is absent or unreadable. */
+export const upgradeReportOf = memoize((node: Node): UpgradeReport => upgradeReport.read(node).value ?? {});
 
 /** Whether the board may have restarted with a new version. It can do so before its answer `trying` is stored. */
 export function mayBeTrying(node: Node): boolean {

@@ -14,7 +14,7 @@ import type { FindBlob } from "../../images/contract/blob-service.ts";
 import { dataPathsOf } from "../board/data-paths.ts";
 import { FollowedOrders } from "../board/followed-orders.ts";
 import type { BoardCondition } from "../board/trial.ts";
-import { type UpgradeReport, upgradeAnnotation } from "../contract/board-report.ts";
+import { upgradeReport } from "../contract/board-report.ts";
 import { findProgramSlots } from "./find-program-slots.ts";
 import { readKeptKeys, writeKeptKeys } from "./kept-keys.ts";
 import { findSystemSlots } from "./system-slots.ts";
@@ -46,7 +46,7 @@ export async function startUpgradeWork(context: Context): Promise<RunningPart> {
       return [own, ...dataPathsOf([...pods.values(), ...mirrorPods], persistentVolumes)];
     },
     condition: () => conditionOf(context),
-    report: (report: UpgradeReport) => reporter.node.annotate({ [upgradeAnnotation]: JSON.stringify(report) }),
+    report: (report) => reporter.node.annotate(upgradeReport.entry(report)),
     readKeys: () => readKeptKeys(dataDir),
     writeKeys: (list) => writeKeptKeys(dataDir, list),
     async freeBytes(needed) {

@@ -1,4 +1,5 @@
 /** `bramble volume`: copies the data of claims between boards and files. Pods do not use the volume meanwhile. */
+
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import {
@@ -14,7 +15,7 @@ import { annotate, askEveryMs, insist, list, patch, read, requireReady } from ".
 import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { copyPlanAnnotation, firstPlan, requireReadablePlan } from "../contract/copy-plan.ts";
+import { copyPlanAnnotation, copyPlanOrder, firstPlan, requireReadablePlan } from "../contract/copy-plan.ts";
 import { movingTo, selectedNodeAnnotation } from "../contract/volume-names.ts";
 import type { BoundClaim } from "./claim-siblings.ts";
 import { patiently } from "./volume-requests.ts";
@@ -172,7 +173,7 @@ export async function assign(
     metadata: {
       uid: metadata.uid,
       labels: { [boardLabel]: board },
-      annotations: { ...annotations, ...(needsPlan && { [copyPlanAnnotation]: JSON.stringify(firstPlan(from)) }) },
+      annotations: { ...annotations, ...(needsPlan && copyPlanOrder.entry(firstPlan(from))) },
     },
     spec: { nodeAffinity: affinityTo(board) },
   });

@@ -25,6 +25,8 @@ export const forceText = "also stop pods that no controller starts again, and po
 interface Reason {
   /** Shown with pods that wait. */
   readonly why: string;
+  /** Further annotations, written together with the hold. */
+  readonly annotations?: Readonly<Record<string, string>>;
   /** Where the pods will run. */
   readonly board?: string;
   /** The claim is not released afterwards: its volume has no data until somebody else does that. */
@@ -60,7 +62,7 @@ export async function withoutPodsOfAll<T>(
     const held: PersistentVolumeClaim[] = [];
     try {
       for (const claim of claims) {
-        await annotate(session, claim, { [copyingAnnotation]: reason.why });
+        await annotate(session, claim, { ...reason.annotations, [copyingAnnotation]: reason.why });
         held.push(claim);
       }
       await Promise.all(pods.map((pod, index) => stopPod(session, pod, away[index] === true, signal)));

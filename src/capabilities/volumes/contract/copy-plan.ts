@@ -1,12 +1,13 @@
 /**
- * What the leader has decided about a volume's copies. It stands on the PersistentVolume, so that one write changes both
+ * The leader's plan for a volume's copies. It is an annotation of the PersistentVolume, so that one write changes both
  * the volume's board and the roles of all others (`docs/design/claim-copies.md`).
  */
+
 import { z } from "zod";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { jsonOf } from "../../../lib/json-of.ts";
 import { memoize } from "../../../lib/memoize.ts";
 
 export const copyPlanAnnotation = "bramble.io/copy-plan";
@@ -62,15 +63,17 @@ const copyPlanSchema = z.object({
 });
 export type CopyPlan = Readonly<z.infer<typeof copyPlanSchema>>;
 
+export const copyPlanOrder = defineJsonAnnotation(copyPlanAnnotation, copyPlanSchema);
+const readPlan = memoize(copyPlanOrder.read);
+
 /** Undefined also for a plan that cannot be read: see `hasUnreadablePlan`. */
-export const copyPlanOf = memoize(({ metadata }: PersistentVolume): CopyPlan | undefined => {
-  const text = metadata.annotations?.[copyPlanAnnotation];
-  return text === undefined ? undefined : copyPlanSchema.safeParse(jsonOf(text)).data;
-});
+export function copyPlanOf(volume: PersistentVolume): CopyPlan | undefined {
+  return readPlan(volume).value;
+}
 
 /** The plan is damaged, or from a later release. Nothing may be decided about such a volume. */
 export function hasUnreadablePlan(volume: PersistentVolume): boolean {
-  return volume.metadata.annotations?.[copyPlanAnnotation] !== undefined && copyPlanOf(volume) === undefined;
+  return readPlan(volume).state === "unreadable";
 }
 
 export function unreadablePlanText(volume: string): string {

@@ -1,7 +1,8 @@
-/** What a board tells of its part in each volume's plan. It stands on the Node, so it has only what changes seldom. */
+/** A board's report on its part in each volume's plan. It is an annotation of the Node, so it holds only slow-changing facts. */
+
 import { z } from "zod";
 import type { Node } from "../../../api/kinds/node.ts";
-import { jsonOf } from "../../../lib/json-of.ts";
+import { defineBoardReport } from "../../../api/meta/json-annotation.ts";
 import { memoize } from "../../../lib/memoize.ts";
 import { copyReportsAnnotation } from "./volume-names.ts";
 
@@ -65,17 +66,19 @@ export type CopyReport = Readonly<z.infer<typeof copyReportSchema>>;
 
 const entrySchema = z.tuple([z.string()], z.unknown());
 
-const readReports = memoize(({ metadata }: Node) => {
-  const entries = z.array(z.unknown()).safeParse(jsonOf(metadata.annotations?.[copyReportsAnnotation] || "[]")).data;
-  const named = entries?.flatMap((entry) => [entrySchema.safeParse(entry).data].filter((one) => one !== undefined));
+const copyReports = defineBoardReport(copyReportsAnnotation, z.array(z.unknown()));
+
+const readReports = memoize((node: Node) => {
+  const { state, value: entries = [] } = copyReports.read(node);
+  const named = entries.map((entry) => entrySchema.safeParse(entry).data).filter((entry) => entry !== undefined);
   const reports = new Map<string, CopyReport>();
   const unreadable = new Set<string>();
-  for (const [volume, value] of named ?? []) {
+  for (const [volume, value] of named) {
     const report = copyReportSchema.safeParse(value).data;
     if (report === undefined) unreadable.add(volume);
     else reports.set(volume, report);
   }
-  return { reports, unreadable, hasNameless: entries === undefined || entries.length !== named?.length };
+  return { reports, unreadable, hasNameless: state === "unreadable" || entries.length !== named.length };
 });
 
 /** Those that can be read, by the names of the volumes. A board of an earlier release has none. */
@@ -102,5 +105,5 @@ export function showOneMoment(reports: ReadonlyMap<string, CopyReport | undefine
 }
 
 export function copyReportsText(reports: ReadonlyMap<string, CopyReport>): string {
-  return reports.size === 0 ? "" : JSON.stringify([...reports].sort(([one], [other]) => (one < other ? -1 : 1)));
+  return reports.size === 0 ? "" : copyReports.text([...reports].sort(([one], [other]) => (one < other ? -1 : 1)));
 }

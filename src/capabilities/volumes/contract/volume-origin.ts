@@ -1,10 +1,11 @@
 /** What is needed to make the claim of a directory again, after the fleet has forgotten both the claim and its volume. */
+
 import { z } from "zod";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { typedLocalObjectReferenceSchema, typedObjectReferenceSchema } from "../../../api/kinds/references.ts";
+import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
-import { jsonOf } from "../../../lib/json-of.ts";
 
 /**
  * On a PersistentVolume, from when its claim is deleted: the claim's labels and annotations, by which Helm knows its own, and the
@@ -19,6 +20,7 @@ const claimMetadataSchema = z.object({
   dataSource: typedLocalObjectReferenceSchema.optional(),
   dataSourceRef: typedObjectReferenceSchema.optional(),
 });
+const claimMetadata = defineJsonAnnotation(claimMetadataAnnotation, claimMetadataSchema);
 
 export const volumeOriginSchema = claimMetadataSchema.extend({
   namespace: z.string(),
@@ -43,7 +45,7 @@ export function originOf({ metadata, spec }: PersistentVolume): VolumeOrigin | u
     accessModes: spec.accessModes && [...spec.accessModes],
     reclaimPolicy: spec.persistentVolumeReclaimPolicy,
     mountOptions: spec.mountOptions && [...spec.mountOptions],
-    ...claimMetadataSchema.safeParse(jsonOf(metadata.annotations?.[claimMetadataAnnotation] ?? "")).data,
+    ...claimMetadata.read({ metadata }).value,
   };
 }
 
@@ -73,5 +75,5 @@ export function claimMetadataText({ metadata, spec }: PersistentVolumeClaim): st
   const source = { dataSource, dataSourceRef };
   const keepsSource = (dataSource ?? dataSourceRef) !== undefined && JSON.stringify(source).length <= sourceLengthMax;
   if (kept.length === 0 && !keepsSource) return undefined;
-  return JSON.stringify({ labels: recordOf(true), annotations: recordOf(false), ...(keepsSource && source) });
+  return claimMetadata.text({ labels: recordOf(true), annotations: recordOf(false), ...(keepsSource && source) });
 }

@@ -1,6 +1,7 @@
-/** What a board tells of the directories of its volumes. It stands on the Node, so it has only what changes seldom. */
+/** A board's report on the directories of its volumes. It is an annotation of the Node, so it holds only slow-changing facts. */
+
 import { z } from "zod";
-import { jsonOf } from "../../../lib/json-of.ts";
+import { type AnnotatedObject, defineBoardReport } from "../../../api/meta/json-annotation.ts";
 import { memoize } from "../../../lib/memoize.ts";
 import { volumeReportAnnotation } from "./volume-names.ts";
 import { volumeOriginSchema } from "./volume-origin.ts";
@@ -57,15 +58,13 @@ const volumeReportSchema = z.object({
 });
 export type VolumeReport = Readonly<z.infer<typeof volumeReportSchema>>;
 
-interface ReportingNode {
-  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
-}
+const volumeReport = defineBoardReport(volumeReportAnnotation, volumeReportSchema);
 
 /** Undefined if the report cannot be read. A board of an earlier release has an empty one. */
-export const volumeReportOf = memoize(
-  ({ metadata }: ReportingNode): VolumeReport | undefined =>
-    volumeReportSchema.safeParse(jsonOf(metadata.annotations?.[volumeReportAnnotation] || "{}")).data,
-);
+export const volumeReportOf = memoize((node: AnnotatedObject): VolumeReport | undefined => {
+  const { state, value } = volumeReport.read(node);
+  return state === "absent" ? volumeReportSchema.parse({}) : value;
+});
 
 /** Of the lists of directories. Each change of the Node writes the whole report to the voters' disks. */
 const listLengthMax = 48_000;
@@ -85,7 +84,9 @@ export function volumeReportText(report: Omit<VolumeReport, "unlisted">): string
     strays: report.strays.filter((each) => listed.has(each)),
   }).filter(([, list]) => list.length > 0);
   const unlisted = report.trash.length + report.strays.length - listed.size;
-  return lists.length === 0 ? "" : JSON.stringify({ ...Object.fromEntries(lists), ...(unlisted > 0 && { unlisted }) });
+  return lists.length === 0
+    ? ""
+    : volumeReport.text({ ...Object.fromEntries(lists), ...(unlisted > 0 && { unlisted }) });
 }
 
 /** One of each namespace after the other, so that no namespace pushes the others out of the report. */

@@ -1,7 +1,6 @@
 /** How a board finds its home voter: at the addresses that it knows, or by a search on the LAN. */
 import { podsService } from "../../../agent/agent-services.ts";
-import type { RunningPart } from "../../../platform/board/board-part.ts";
-import { type ContextFor, definePart } from "../../../platform/board/board-part.ts";
+import { type ContextFor, definePart, type RunningPart } from "../../../platform/board/board-part.ts";
 import { ownVoterOf, votersOfSlice } from "../../../platform/board/read-slice.ts";
 import { isInvited } from "../../voter/voter-invitations.ts";
 import { membershipService, votersFeed, votersOnLanFeed } from "../board-services.ts";

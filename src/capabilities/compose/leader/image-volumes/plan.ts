@@ -1,4 +1,5 @@
 /** Decides which claims keep the `VOLUME`s of a Compose service's image, and which pod gets which. */
+
 import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
 import type { Deployment } from "../../../../api/kinds/apps/deployment.ts";
 import type { Job } from "../../../../api/kinds/batch/job.ts";
@@ -20,8 +21,8 @@ import {
   imageVolumePrefix,
   imageVolumesAnnotation,
   type Kept,
-  keptAnnotation,
   keptIn,
+  keptRecord,
   uncoveredPaths,
 } from "../../contract/image-volumes.ts";
 
@@ -160,7 +161,7 @@ function claimFor({ namespace, project, name, replicas }: Service, kept: Kept): 
       name: `${readable.slice(0, 54).replace(/-$/, "")}-${hash}`,
       namespace,
       labels: { [projectLabel]: project, [appNameLabel]: name },
-      annotations: { [keptAnnotation]: JSON.stringify(kept) },
+      annotations: keptRecord.entry(kept),
     },
     spec: { ...composeClaimSpec, accessModes: ["ReadWriteOncePod"], volumeMode: "Filesystem" },
     status: {},

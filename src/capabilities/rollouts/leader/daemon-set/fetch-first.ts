@@ -1,4 +1,5 @@
 /** The leader's side of "fetch first, switch later": what boards are told, and when their old pods may end. Pure. */
+
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { withPodDefaults } from "../../../../api/kinds/pod-defaults.ts";
 import { isTerminating } from "../../../../api/kinds/pod-state.ts";
@@ -9,8 +10,8 @@ import { imageUsesOf } from "../../../../api/rules/images/pod-images.ts";
 import type { BoardView } from "../../../../controllers/daemon-set/board-view.ts";
 import type { Target } from "../../../../controllers/daemon-set/targets.ts";
 import { memoize } from "../../../../lib/memoize.ts";
-import { answersAnnouncements, type NextVersion, readinessOf } from "../../contract/next-version.ts";
-import { trialAnnotation } from "../../contract/trial.ts";
+import { answersAnnouncements, type NextVersion, nextVersionOrder, readinessOf } from "../../contract/next-version.ts";
+import { trialAnnotation, trialOrder } from "../../contract/trial.ts";
 import type { TimedGate } from "../stages/gate.ts";
 
 export interface Annotating {
@@ -57,7 +58,7 @@ export function annotationsFor(board: BoardView, gate: TimedGate | undefined): r
 
 export function trialText(gate: TimedGate | undefined, version: string): string | undefined {
   const trial = gate?.trialOf(version);
-  return trial && JSON.stringify(trial);
+  return trial && trialOrder.text(trial);
 }
 
 /** Why the board cannot fetch its target's images; undefined while it can. */
@@ -95,5 +96,5 @@ function announcement(board: BoardView, old: Pod, gate: TimedGate | undefined): 
     pullSecrets: secrets.flatMap(({ name }) => name ?? []),
     hours: gate === undefined || isGivenUp(board, gate) ? undefined : gate.hours,
   };
-  return JSON.stringify(next);
+  return nextVersionOrder.text(next);
 }
