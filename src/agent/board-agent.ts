@@ -4,50 +4,35 @@ import type { Node } from "../api/kinds/node.ts";
 import type { Pod } from "../api/kinds/pod.ts";
 import { isPodFinished } from "../api/kinds/pod-state.ts";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
-import { imageUsesOf } from "../api/rules/images/pod-images.ts";
-import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
 import type { Latest } from "../lib/feed.ts";
 import { planResize, type Refusal } from "./admission/plan.ts";
 import { PodAdmission } from "./admission/pod-admission.ts";
 import type { AgentContext } from "./agent-context.ts";
 import type { BoardContext } from "./board-context.ts";
-import type { DesiredState } from "./desired-state.ts";
 import { EngineStop } from "./engine/engine-stop.ts";
 import type { AgentExtension, ExtensionHost, OpenExtension } from "./extension.ts";
-import type { NodeReporter } from "./node/node-reporter.ts";
-import type { Eviction } from "./pod/eviction.ts";
 import { type ObservedPod, observePods } from "./pod/observed-pod.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
 import { firstAnswer } from "./pod/pod-hooks.ts";
-import { namesOfBuilds } from "./pod/pod-image.ts";
 import { PodWorker } from "./pod/pod-worker.ts";
 import type { PolicyPublisher } from "./policies/policy-publisher.ts";
-import type { BoardFacts } from "./ports/machine.ts";
-import type { ContainerChange, RuntimeContainer } from "./ports/runtime.ts";
+import type { RuntimeContainer } from "./ports/runtime.ts";
 import type { ServicePublisher } from "./services/service-publisher.ts";
 import type { SliceView } from "./slice/slice-view.ts";
 import { type MirrorPods, withStaticPods } from "./static-pods/mirror-pods.ts";
 import type { StaticPods } from "./static-pods/static-pods.ts";
+import { VoterWait } from "./voter-wait.ts";
 
 /** Catches changes that the engine's events missed. */
 const resyncMs = 300_000;
 /** How long the rules of an earlier process stay while no voter sends the current Services. */
 const fleetTimeoutMs = 15_000;
-/** How long a pod waits for a voter if its claim may have gone to another board while this one was off. */
-const claimTimeoutMs = 300_000;
-/** On pods of StatefulSets: the name that no other pod may have at the same time. */
-const exclusiveNameLabel = "statefulset.kubernetes.io/pod-name";
 
 export interface BoardAgentOptions {
   readonly board: BoardContext;
   readonly extensions: readonly OpenExtension[];
-  readonly desired: Pick<DesiredState, "slice" | "isInStep">;
-  readonly ownNode: Pick<NodeReporter, "reported">;
-  readonly facts: BoardFacts;
-  readonly address: string | undefined;
   /** See `PodPlace`. */
   readonly apiAddress: string | undefined;
-  readonly upkeep: UpkeepSettings;
   readonly nameResolution: Pick<Latest<NameResolution>, "value">;
   readonly services: ServicePublisher;
   readonly policies: PolicyPublisher;
@@ -74,12 +59,13 @@ type SharedContext = Omit<
 >;
 
 export class BoardAgent {
+  readonly context: AgentContext;
   readonly #options: BoardAgentOptions;
-  readonly #context: AgentContext;
   readonly #admission: PodAdmission;
   readonly #workers = new Map<string, PodWorker>();
   readonly #engineStop: EngineStop;
   readonly #extensions: AgentExtension[] = [];
+  readonly #voterWait: VoterWait;
   #view: SliceView;
   #adopted = false;
   /** Pods that the engine had when the agent connected to it, until each has a worker. */
@@ -88,9 +74,6 @@ export class BoardAgent {
   #ended = false;
   #cancelResync = () => {};
   #cancelFleetTimeout = () => {};
-  /** For how long no voter has confirmed the slice since the agent started, in steps; infinite once one has. */
-  #waitedMs = 0;
-  #cancelConfirmation = () => {};
 
   constructor(options: BoardAgentOptions, shared: SharedContext) {
     this.#options = options;
@@ -101,36 +84,39 @@ export class BoardAgent {
       endPods: () => Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.endBeforeEngine())),
       startPods: () => this.#compareAll(),
     });
-    this.#context = {
+    this.context = {
       ...shared,
       slice: () => this.#view,
       board: () => ({
-        hostAddress: options.address,
+        hostAddress: options.board.address,
         apiAddress: options.apiAddress,
-        memoryBytes: options.facts.memoryBytes,
-        bootId: options.facts.bootId,
-        logFileBytesMax: options.upkeep.containerLog.fileBytesMax,
-        allocatable: options.ownNode.reported?.status.allocatable ?? {},
+        memoryBytes: options.board.facts.memoryBytes,
+        bootId: options.board.facts.bootId,
+        logFileBytesMax: options.board.upkeep.containerLog.fileBytesMax,
+        allocatable: options.board.reporter.node.reported?.status.allocatable ?? {},
         ...options.nameResolution.value,
       }),
       services: () => options.services.services,
       leavesServices: (uid) => options.services.leavesServices(uid),
       waitsForOther: (uid) => this.#waitsForOther(uid),
       hooks: this.#extensions,
-      mayBeReplaced: (pod) => this.#mayBeReplaced(pod),
+      mayBeReplaced: (pod) => this.#voterWait.holdsBack(pod),
       isEngineStopping: () => this.#engineStop.isUnderWay,
       resizeRefusal: (pod) => this.#resizeRefusal(pod),
       onPodGone: (uid) => this.#onPodGone(uid),
       onPodSeen: (uid, status) => this.#onPodSeen(uid, status),
       onPodAddressed: () => options.policies.podsChanged(),
     };
-    this.#admission = new PodAdmission(shared, options.facts, () => this.#ensureWorkers());
+    this.#admission = new PodAdmission(shared, options.board.facts, () => this.#ensureWorkers());
+    this.#voterWait = new VoterWait(this.context, () => {
+      for (const worker of this.#workers.values()) if (worker.isWaitingForFleet) worker.wake();
+    });
     this.#view = this.#readSlice();
     const knownPods = () => Array.from(this.#workers.values()).flatMap((worker) => worker.knownPod ?? []);
-    shared.claims?.attach({ ...this.#context, knownPods });
+    shared.claims?.attach({ ...this.context, knownPods });
     const host: ExtensionHost = {
       board: options.board,
-      context: this.#context,
+      context: this.context,
       wake: (uid) => this.#workers.get(uid)?.wake(),
       isOnBoard: (uid) => this.#isOnBoard(uid),
       readSliceAgain: () => this.sliceChanged(),
@@ -138,23 +124,23 @@ export class BoardAgent {
     this.#extensions.push(...options.extensions.map((open) => open(host)));
   }
 
-  /** Call it before the engine is connected. */
-  async startExtensions(): Promise<void> {
-    for (const extension of this.#extensions) await extension.start?.();
+  get extensions(): readonly AgentExtension[] {
+    return this.#extensions;
   }
 
-  async dropCaches(): Promise<void> {
-    for (const extension of this.#extensions) await extension.dropCache?.();
+  /** By the uid of their pods. */
+  get workers(): ReadonlyMap<string, PodWorker> {
+    return this.#workers;
   }
 
   #readSlice(): SliceView {
-    const { desired, staticPods } = this.#options;
-    const view = withStaticPods(desired.slice.value.view, staticPods.pods);
+    const { board, staticPods } = this.#options;
+    const view = withStaticPods(board.desired.slice.value.view, staticPods.pods);
     return this.#extensions.reduce((adjusted, extension) => extension.adjustSlice?.(adjusted) ?? adjusted, view);
   }
 
   get #isSliceKnown(): boolean {
-    return this.#options.desired.slice.value.isKnown;
+    return this.#options.board.desired.slice.value.isKnown;
   }
 
   get slice(): SliceView {
@@ -178,48 +164,22 @@ export class BoardAgent {
     this.#updateClaims();
   }
 
-  /** `isInStep`: a voter has confirmed that the slice is current. */
-  linkChanged(isInStep: boolean): void {
-    if (!isInStep) return;
+  /** A voter has confirmed that the slice is current. */
+  sliceConfirmed(): void {
     this.#updateClaims();
-    this.#startWaitingPods(Number.POSITIVE_INFINITY);
-  }
-
-  #mayBeReplaced(pod: Pod): boolean {
-    if (this.#waitedMs >= claimTimeoutMs) return false;
-    if (this.#waitedMs < fleetTimeoutMs && pod.metadata.labels?.[exclusiveNameLabel] !== undefined) return true;
-    return this.#context.claims?.mayHaveMoved(pod) === true;
-  }
-
-  /** Pods that wait no longer than this for a voter may start. */
-  #startWaitingPods(waitedMs: number): void {
-    if (waitedMs <= this.#waitedMs) return;
-    this.#cancelConfirmation();
-    this.#waitedMs = waitedMs;
-    if (waitedMs < claimTimeoutMs) {
-      if (this.#view.pods.values().some((pod) => this.#mayBeReplaced(pod)))
-        this.#context.log.warn(
-          "no voter answers: pods of claims with copies are started when one does, or in 5 minutes",
-        );
-      const rest = () => this.#startWaitingPods(claimTimeoutMs);
-      this.#cancelConfirmation = this.#context.clock.after(claimTimeoutMs - waitedMs, rest);
-    }
-    for (const worker of this.#workers.values()) if (worker.isWaitingForFleet) worker.wake();
+    this.#voterWait.sliceConfirmed();
   }
 
   /** The engine answers and has these containers of Bramble. Running ones are adopted as they are. */
   engineReady(containers: readonly RuntimeContainer[]): void {
     if (this.#ended) return;
-    if (!this.#adopted)
-      this.#cancelConfirmation = this.#context.clock.after(fleetTimeoutMs, () =>
-        this.#startWaitingPods(fleetTimeoutMs),
-      );
+    if (!this.#adopted) this.#voterWait.begin();
     this.#adopted = true;
     this.#found = observePods(containers);
-    for (const pod of this.#found.values()) this.#context.addresses.note(pod);
+    for (const pod of this.#found.values()) this.context.addresses.note(pod);
     this.#options.policies.engineWasRead();
     this.#ensureWorkers();
-    this.#context.claims?.engineReady(containers);
+    this.context.claims?.engineReady(containers);
     for (const extension of this.#extensions) extension.engineReady?.(containers);
     this.#beginServices(containers.some(({ state }) => state === "running"));
     this.#engineStop.engineIsBack();
@@ -237,66 +197,7 @@ export class BoardAgent {
     services.engineWasRead({ isFleetDue: isTakenOver });
     this.#cancelFleetTimeout();
     if (isTakenOver)
-      this.#cancelFleetTimeout = this.#context.clock.after(fleetTimeoutMs, () => services.fleetIsCurrent());
-  }
-
-  /** Starts evicted pods again: the pressure is over, and without a voter nobody replaces them. */
-  undoEvictions(): void {
-    for (const worker of this.#workers.values()) worker.undoEviction();
-  }
-
-  /** Reports the status of each pod again, because another machine has overwritten it. */
-  reportAgain(): void {
-    for (const worker of this.#workers.values()) worker.reportAgain();
-  }
-
-  /** The workers of pods whose link to the board's bridge is broken. */
-  get disconnected(): readonly PodWorker[] {
-    const { network } = this.#context;
-    return Array.from(this.#workers.values()).filter(({ uid, isAttached }) => isAttached && !network.isAttached(uid));
-  }
-
-  /** Whether the pod has succeeded or failed, and is still in the slice. */
-  hasEnded(uid: string): boolean {
-    const pod = this.#view.pods.get(uid);
-    return pod !== undefined && isPodFinished(pod);
-  }
-
-  /** Images of all pods in the slice that have not ended; undefined while the slice is unknown. */
-  get neededImages(): readonly string[] | undefined {
-    if (!this.#isSliceKnown) return undefined;
-    return Array.from(this.#view.pods.values())
-      .filter((pod) => !isPodFinished(pod))
-      .flatMap((pod) => imageUsesOf(pod).map(({ image }) => image));
-  }
-
-  /** The names under which the engine may have the builds that these pods are to run, and the images that extensions need. */
-  get neededBuilds(): readonly string[] {
-    return Array.from(this.#view.pods.values())
-      .filter((pod) => !isPodFinished(pod))
-      .flatMap((pod) => namesOfBuilds(pod, this.#context))
-      .concat(this.#extensions.flatMap((extension) => extension.neededImages?.() ?? []));
-  }
-
-  /** Retries the tokens that pods still need. */
-  voterIsBack(): void {
-    const { tokens } = this.#context;
-    tokens.voterIsBack();
-    for (const [uid, worker] of this.#workers) if (tokens.isRenewalDue(uid)) worker.wake();
-  }
-
-  /** Updates `/etc/resolv.conf` in running pods. */
-  namesChanged(): void {
-    for (const worker of this.#workers.values()) worker.namesChanged();
-  }
-
-  /** Ends a pod for good, because it uses more than it may or than the board can spare. */
-  evict(podUid: string, eviction: Eviction): void {
-    this.#workers.get(podUid)?.evict(eviction);
-  }
-
-  containerChanged(podUid: string, change: ContainerChange): void {
-    this.#workers.get(podUid)?.containerChanged(change);
+      this.#cancelFleetTimeout = this.context.clock.after(fleetTimeoutMs, () => services.fleetIsCurrent());
   }
 
   /** The longest grace period among the board's pods. */
@@ -309,7 +210,7 @@ export class BoardAgent {
   async shutDown(): Promise<void> {
     this.#ended = true;
     await Promise.allSettled(this.#extensions.map((extension) => extension.stop?.()));
-    await this.#context.claims?.releasePods();
+    await this.context.claims?.releasePods();
     await Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.shutDown()));
   }
 
@@ -323,15 +224,15 @@ export class BoardAgent {
     this.#ended = true;
     this.#cancelResync();
     this.#cancelFleetTimeout();
-    this.#cancelConfirmation();
+    this.#voterWait.cancel();
     this.#engineStop.cancel();
     this.#admission.end();
     await Promise.all([
       ...this.#extensions.map((extension) => extension.stop?.()),
-      this.#context.claims?.releasePods(),
+      this.context.claims?.releasePods(),
       ...Array.from(this.#workers.values(), (worker) => worker.end()),
     ]);
-    await this.#context.claims?.settled();
+    await this.context.claims?.settled();
   }
 
   /** Pods that do not fit on the board get no worker. */
@@ -356,7 +257,7 @@ export class BoardAgent {
   #ensureWorker(uid: string, observed?: ObservedPod): void {
     if (this.#workers.has(uid)) return;
     const context = firstAnswer(this.#extensions, (extension) => extension.contextFor?.(uid));
-    const worker = new PodWorker(uid, context ?? this.#context, observed);
+    const worker = new PodWorker(uid, context ?? this.context, observed);
     this.#workers.set(uid, worker);
     worker.sliceChanged();
   }
@@ -367,7 +268,7 @@ export class BoardAgent {
 
   #resyncLater(): void {
     this.#cancelResync();
-    this.#cancelResync = this.#context.clock.after(resyncMs, () => {
+    this.#cancelResync = this.context.clock.after(resyncMs, () => {
       this.#compareAll();
       this.#compareMirrors();
       this.#updateClaims();
@@ -410,7 +311,7 @@ export class BoardAgent {
     this.#options.services.podGone(uid);
     this.#options.policies.podGone(uid);
     if (!this.#view.pods.has(uid)) this.#workers.delete(uid);
-    this.#context.claims?.podGone(uid);
+    this.context.claims?.podGone(uid);
     for (const extension of this.#extensions) extension.podGone?.(uid);
     for (const worker of this.#workers.values())
       if (worker.isWaitingForName || worker.isWaitingForResources) worker.wake();
@@ -423,13 +324,13 @@ export class BoardAgent {
     const present = Array.from(this.#view.pods).flatMap(([uid, pod]) => (this.#workers.get(uid)?.isGone ? [] : pod));
     // A pod that was not in the slice since this process started may use any volume.
     const areAllKnown = this.#workers.values().every(({ isGone, wasNeverInSlice }) => isGone || !wasNeverInSlice);
-    this.#context.claims?.podsChanged(present, areAllKnown);
+    this.context.claims?.podsChanged(present, areAllKnown);
   }
 
   /** The Node as it is registered, with the board's own resources. */
   #ownNode(): Node | undefined {
-    const registered = this.#view.node(this.#context.node);
-    const { reported } = this.#options.ownNode;
+    const registered = this.#view.node(this.context.node);
+    const { reported } = this.#options.board.reporter.node;
     if (registered === undefined || reported === undefined) return undefined;
     const { capacity, allocatable } = reported.status;
     const { status } = registered;

@@ -1,6 +1,8 @@
 /** The part of a board that runs its pods, with the parts that only it needs: the engine, the disks and the pods' links. */
 
 import { join } from "node:path";
+import { isPodFinished } from "../api/kinds/pod-state.ts";
+import { imageUsesOf } from "../api/rules/images/pod-images.ts";
 import type { Latest } from "../lib/feed.ts";
 import { type Part, runPart } from "../lib/parts/part-loop.ts";
 import { Semaphore } from "../lib/semaphore.ts";
@@ -17,6 +19,7 @@ import { AddressBook } from "./pod/address-book.ts";
 import type { Eviction } from "./pod/eviction.ts";
 import { PausedContainers } from "./pod/paused-containers.ts";
 import type { NameResolution } from "./pod/pod-files.ts";
+import { namesOfBuilds } from "./pod/pod-image.ts";
 import { podLinksPart } from "./pod/pod-links-part.ts";
 import { podsWithFiles } from "./pod/pods-with-files.ts";
 import { PolicyPublisher } from "./policies/policy-publisher.ts";
@@ -88,11 +91,11 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
   const { signal } = stopping;
   const built = await buildAgent(context, options, signal);
   const { agent, staticPods, images, disk, paused } = built;
-  await agent.startExtensions();
+  for (const extension of agent.extensions) await extension.start?.();
   subscribe(context, options, agent);
   const closeStreams = options.streams && openStreams({ ...context, ...options, ...options.streams, paused }, agent);
   const engine = startEngine(context, options, built);
-  const awaited = [...staticPods.parts, diskSpacePart(disk), podLinksPart(agent)];
+  const awaited = [...staticPods.parts, diskSpacePart(disk), podLinksPart(agent.workers, options.network)];
   const running = awaited.map((part) => runPart(part, context, signal));
   // The agent's end does not wait for these: they may be counting the files of all pods, which takes minutes on a card.
   for (const part of evictionParts(context, options, built, signal)) void runPart(part, context, signal);
@@ -139,9 +142,8 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
   const paused = new PausedContainers();
   const agent: BoardAgent = new BoardAgent(
     {
-      ...all,
+      ...options,
       ...openPublishers(context, options, addresses),
-      ownNode: reporter.node,
       staticPods,
       mirrors,
       uidsWithFiles,
@@ -169,8 +171,11 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
 
 /** The list of images on the Node, and when unused ones are removed. */
 function openImages(context: BoardContext, options: AgentOptions, agent: BoardAgent, history: ImageHistory) {
-  const { reporter, upkeep } = context;
-  const neededImages = () => agent.neededImages;
+  const { desired, reporter, upkeep } = context;
+  const unfinished = () => [...agent.slice.pods.values()].filter((pod) => !isPodFinished(pod));
+  // Undefined while the slice is unknown.
+  const neededImages = () =>
+    desired.slice.value.isKnown ? unfinished().flatMap((pod) => imageUsesOf(pod).map(({ image }) => image)) : undefined;
   const onImages = (list: NodeImages) => reporter.node.setImages(list);
   const images = new ImageList({ ...context, runtime: history, neededImages, onImages });
   const { highPercent, lowPercent } = upkeep.imageGc;
@@ -178,10 +183,18 @@ function openImages(context: BoardContext, options: AgentOptions, agent: BoardAg
     ...context,
     ...options,
     history,
-    spareSpace: options.spareSpace,
-    dropCachedBlobs: () => agent.dropCaches(),
-    neededImages: () => agent.neededImages?.concat(agent.neededBuilds),
-    hasEnded: (uid) => agent.hasEnded(uid),
+    async dropCaches() {
+      for (const extension of agent.extensions) await extension.dropCache?.();
+    },
+    neededImages: () =>
+      neededImages()?.concat(
+        unfinished().flatMap((pod) => namesOfBuilds(pod, agent.context)),
+        agent.extensions.flatMap((extension) => extension.neededImages?.() ?? []),
+      ),
+    hasEnded(uid) {
+      const pod = agent.slice.pods.get(uid);
+      return pod !== undefined && isPodFinished(pod);
+    },
     marks: { percentMin: 100 - highPercent, percentEnough: 100 - lowPercent },
     isPressed: () => reporter.node.has("DiskPressure"),
     onRemoved: () => images.changed(),
@@ -210,11 +223,21 @@ function openPublishers({ node, desired }: BoardContext, { unreachable }: AgentO
 }
 
 function subscribe({ desired, reporter, isConnected }: BoardContext, options: AgentOptions, agent: BoardAgent): void {
+  const { workers } = agent;
+  const { tokens } = agent.context;
   desired.slice.follow(() => agent.sliceChanged());
-  desired.isInStep.subscribe((isInStep) => agent.linkChanged(isInStep));
-  isConnected.subscribe((connected) => connected && agent.voterIsBack());
-  reporter.overwritten.subscribe(() => agent.reportAgain());
-  options.nameResolution.subscribe(() => agent.namesChanged());
+  desired.isInStep.subscribe((isInStep) => isInStep && agent.sliceConfirmed());
+  isConnected.subscribe((connected) => {
+    if (!connected) return;
+    tokens.voterIsBack();
+    for (const [uid, worker] of workers) if (tokens.isRenewalDue(uid)) worker.wake();
+  });
+  reporter.overwritten.subscribe(() => {
+    for (const worker of workers.values()) worker.reportAgain();
+  });
+  options.nameResolution.subscribe(() => {
+    for (const worker of workers.values()) worker.namesChanged();
+  });
 }
 
 function startEngine(context: BoardContext, options: AgentOptions, { agent, images }: BuiltAgent): EnginePart {
@@ -228,7 +251,7 @@ function startEngine(context: BoardContext, options: AgentOptions, { agent, imag
       images.changed();
     },
     onChange(podUid, change) {
-      agent.containerChanged(podUid, change);
+      agent.workers.get(podUid)?.containerChanged(change);
       images.containerChanged();
     },
   });
@@ -247,7 +270,7 @@ function evictionParts(
     ...options,
     pods: () => agent.slice.pods,
     evict(uid: string, eviction: Eviction) {
-      if (!signal.aborted) agent.evict(uid, eviction);
+      if (!signal.aborted) agent.workers.get(uid)?.evict(eviction);
     },
   };
   return [
@@ -256,10 +279,12 @@ function evictionParts(
       ...shared,
       thresholds: upkeep.evictionHard,
       volumesOf: (uid) => useOf(uid),
-      spareSpace: options.spareSpace,
       freeDisk: async () => void (await makeSpace(disk, signal)),
       isPressed: (pressure) => reporter.node.has(pressure),
-      onCalm: () => isConnected.value || agent.undoEvictions(),
+      onCalm() {
+        // Without a voter, nobody replaces evicted pods.
+        if (!isConnected.value) for (const worker of agent.workers.values()) worker.undoEviction();
+      },
     }),
   ];
 }

@@ -35,8 +35,8 @@ export interface DiskSpaceOptions {
   readonly hasEnded?: (uid: string) => boolean;
   /** Removes the logs of deleted pods. */
   readonly dropKeptLogs?: (() => Promise<void>) | undefined;
-  /** Removes the blobs that the board has only for other boards' sake. */
-  readonly dropCachedBlobs?: (() => Promise<void>) | undefined;
+  /** Removes the caches of the agent's extensions. */
+  readonly dropCaches?: (() => Promise<void>) | undefined;
   readonly spareSpace?: SpareSpace | undefined;
   /** When unused images are removed; a kubelet's values unless given. */
   readonly marks?: Marks;
@@ -136,13 +136,8 @@ async function removeImages(
   const { marks } = options;
   const room = await options.imageSpace();
   if (!needsSpace(room, isUrgent, marks)) return room;
-  await options.dropCachedBlobs?.();
-  const after = await removeUnused(
-    options,
-    options.dropCachedBlobs ? await options.imageSpace() : room,
-    signal,
-    isUrgent,
-  );
+  await options.dropCaches?.();
+  const after = await removeUnused(options, options.dropCaches ? await options.imageSpace() : room, signal, isUrgent);
   if (!needsSpace(after, true, marks)) return after;
   const hadEnded = await removeEnded(options, signal, keepsLogs ? logMsMin : 0);
   if (!keepsLogs) await options.dropKeptLogs?.();

@@ -1,15 +1,13 @@
 /** Puts pods back on the board's bridge, after their links or the bridge were set down or deleted. */
 import { pulseMs } from "../../lib/clock.ts";
 import type { Part } from "../../lib/parts/part-loop.ts";
+import type { PodNetwork } from "../ports/network.ts";
 import type { PodWorker } from "./pod-worker.ts";
 
-interface BoardPods {
-  /** The workers of pods whose link to the bridge is broken. */
-  readonly disconnected: readonly Pick<PodWorker, "attachAgain">[];
-}
-
 /** A pod that cannot be connected again has an event of its own. */
-export function podLinksPart(pods: BoardPods): Part {
+export function podLinksPart(workers: ReadonlyMap<string, PodWorker>, network: PodNetwork): Part {
+  const disconnected = () =>
+    [...workers.values()].filter(({ uid, isAttached }) => isAttached && !network.isAttached(uid));
   let wasBroken = false;
   return {
     name: "pod-links",
@@ -20,14 +18,14 @@ export function podLinksPart(pods: BoardPods): Part {
       condition: "NetworkUnavailable",
     },
     async reconcile() {
-      for (const worker of pods.disconnected) worker.attachAgain();
+      for (const worker of disconnected()) worker.attachAgain();
       return undefined;
     },
     probe: {
       everyMs: 3 * pulseMs,
       run() {
         // Twice in a row: a link also goes with a sandbox that has ended, shortly before the engine reports that.
-        const isBroken = pods.disconnected.length > 0;
+        const isBroken = disconnected().length > 0;
         const isSure = isBroken && wasBroken;
         wasBroken = isBroken && !isSure;
         return isSure ? "the links of pods to the board's bridge were down or gone" : undefined;

@@ -149,6 +149,7 @@ export class PodWorker {
     this.compare();
   }
 
+  /** Reports the status again, because another machine has overwritten it. */
   reportAgain(): void {
     if (this.pod !== undefined) this.#reporter.repeat(this.pod);
   }
@@ -164,7 +165,7 @@ export class PodWorker {
     this.wake();
   }
 
-  /** The way in which pods resolve names has changed. */
+  /** Updates `/etc/resolv.conf` in the running pod. */
   namesChanged(): void {
     this.#isStale = true;
     this.wake();

@@ -1,0 +1,63 @@
+/**
+ * Holds back pods that another board may have taken over while this one was off, until a voter confirms the slice or a time
+ * limit has passed.
+ */
+import type { Pod } from "../api/kinds/pod.ts";
+import type { AgentContext } from "./agent-context.ts";
+
+/** How long a pod of a StatefulSet waits. */
+const nameTimeoutMs = 15_000;
+/** How long a pod waits if its claim may have gone to another board. */
+const claimTimeoutMs = 300_000;
+/** On pods of StatefulSets: the name that no other pod may have at the same time. */
+const exclusiveNameLabel = "statefulset.kubernetes.io/pod-name";
+
+export class VoterWait {
+  readonly #context: AgentContext;
+  readonly #onChange: () => void;
+  /** The last time limit that has passed; infinite once a voter has confirmed the slice. */
+  #waitedMs = 0;
+  #cancelTimer = () => {};
+
+  /** `onChange`: some waiting pods may start now. */
+  constructor(context: AgentContext, onChange: () => void) {
+    this.#context = context;
+    this.#onChange = onChange;
+  }
+
+  holdsBack(pod: Pod): boolean {
+    if (this.#waitedMs >= claimTimeoutMs) return false;
+    if (this.#waitedMs < nameTimeoutMs && pod.metadata.labels?.[exclusiveNameLabel] !== undefined) return true;
+    return this.#context.claims?.mayHaveMoved(pod) === true;
+  }
+
+  /** Call it when the engine first answers. */
+  begin(): void {
+    this.#cancelTimer = this.#context.clock.after(nameTimeoutMs, () => this.#reach(nameTimeoutMs));
+  }
+
+  sliceConfirmed(): void {
+    this.#reach(Number.POSITIVE_INFINITY);
+  }
+
+  cancel(): void {
+    this.#cancelTimer();
+  }
+
+  #reach(waitedMs: number): void {
+    if (waitedMs <= this.#waitedMs) return;
+    const { clock, log, slice } = this.#context;
+    this.#cancelTimer();
+    this.#waitedMs = waitedMs;
+    if (waitedMs < claimTimeoutMs) {
+      if (
+        slice()
+          .pods.values()
+          .some((pod) => this.holdsBack(pod))
+      )
+        log.warn("no voter answers: pods of claims with copies are started when one does, or in 5 minutes");
+      this.#cancelTimer = clock.after(claimTimeoutMs - waitedMs, () => this.#reach(claimTimeoutMs));
+    }
+    this.#onChange();
+  }
+}
