@@ -70,11 +70,6 @@ export function optional<T>({ id }: PartService<T>): Need<T | undefined> {
   return { id, giver: "ifAnyEarlier", read: (services) => services.valuesOf<T>(id)[0] };
 }
 
-/** A service whose part may start later, or never. The function returns undefined until then. */
-export function later<T>({ id }: PartService<T>): Need<() => T | undefined> {
-  return { id, giver: "anyTime", read: (services) => () => services.valuesOf<T>(id)[0] };
-}
-
 /** A feed that exists before any part starts. Senders and subscribers both need it, and start in any order. */
 export function defineFeed<T>(name: string): Need<Feed<T>> {
   return createdOnFirstRead(name, ({ onError }) => new Feed<T>(onError));
