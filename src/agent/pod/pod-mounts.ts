@@ -48,7 +48,7 @@ export async function mountsOf(
     const { name, mountPath, readOnly, subPath, subPathExpr } = mount;
     const volume = pod.spec.volumes?.find((one) => one.name === name);
     if (volume === undefined) throw configError(`the pod has no volume ${name}`);
-    const claimed = claimVolumeOf(pod, volume, context.slice(), context);
+    const claimed = claimVolumeOf(pod, volume, context.slice(), context.claims);
     if (claimed?.isDevice) throw wrongMode(name, claimed, "volumeMounts");
     const source = await prepareVolume(
       pod,

@@ -10,8 +10,7 @@ import { imagesExtension } from "../../capabilities/images/board/agent-extension
 import type { FetchImage } from "../../capabilities/images/board/ports.ts";
 import { rolloutsExtension } from "../../capabilities/rollouts/board/agent-extension.ts";
 import type { RolloutsOptions } from "../../capabilities/rollouts/board/board-rollouts.ts";
-import type { BoardClaims } from "../../capabilities/volumes/board/board-claims.ts";
-import { openClaims } from "../../capabilities/volumes/board/open-claims.ts";
+import { BoardClaims } from "../../capabilities/volumes/board/board-claims.ts";
 import { boardDiskCalls } from "../../capabilities/volumes/linux/board-disk-calls.ts";
 import { Latest } from "../../lib/feed.ts";
 import { silentLogger } from "../../lib/logger.ts";
@@ -45,7 +44,7 @@ export async function startTestAgent(
   const options = { ...defaults(given), ...given };
   const context = await openBoardContext(options);
   prepare(context);
-  const claims = openClaims(context, {
+  const claims = new BoardClaims(context, {
     ...options,
     calls: {
       ...boardDiskCalls,

@@ -52,16 +52,12 @@ export interface ClaimVolume {
   findDevice(): Promise<string>;
 }
 
-export interface ClaimContext {
-  readonly claims?: Pick<ClaimDriver, "volumeOf"> | undefined;
-}
-
 /** Undefined if the pod's volume is no claim, or the board has no driver. Throws like `ClaimDriver.volumeOf`. */
 export function claimVolumeOf(
   pod: Pod,
   volume: Volume,
   slice: SliceView,
-  { claims }: ClaimContext,
+  claims: Pick<ClaimDriver, "volumeOf"> | undefined,
 ): ClaimVolume | undefined {
   const claim = claimOfVolume(pod, volume);
   return claim && claims?.volumeOf(pod, claim, slice);

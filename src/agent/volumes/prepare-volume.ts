@@ -8,7 +8,7 @@ import type { PodPlace } from "../pod/downward-api.ts";
 import type { CloneRepository, Mounts } from "../ports/files.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import type { PodTokens } from "../tokens/pod-tokens.ts";
-import { type ClaimContext, claimVolumeOf } from "./claim-driver.ts";
+import { type ClaimDriver, claimVolumeOf } from "./claim-driver.ts";
 import { prepareGitVolume } from "./git-volume.ts";
 import { prepareHostPath } from "./host-path.ts";
 import { type ImageSource, prepareImageVolume } from "./image-volume.ts";
@@ -17,7 +17,8 @@ import { mountNfsVolume } from "./nfs-volume.ts";
 import { publishFiles, readPublished } from "./publish-files.ts";
 import { failedMount, volumeFiles } from "./volume-files.ts";
 
-export interface VolumeContext extends ClaimContext {
+export interface VolumeContext {
+  readonly claims?: Pick<ClaimDriver, "volumeOf"> | undefined;
   readonly mounts: Mounts;
   /** Ends a copy or a download that is in progress. */
   readonly signal?: AbortSignal | undefined;
@@ -60,7 +61,7 @@ export async function prepareVolume(
     await prepareHostPath(volume.hostPath.path, volume.hostPath.type, context.mounts);
     return volume.hostPath.path;
   }
-  const claimed = claimVolumeOf(pod, volume, slice, context);
+  const claimed = claimVolumeOf(pod, volume, slice, context.claims);
   if (claimed !== undefined) return claimed.prepare(directory, context.signal);
   if (volume.nfs !== undefined) return mountNfsVolume(volume.nfs, [], directory, context.mounts);
   const { images } = context;

@@ -50,7 +50,7 @@ async function pathForGroup(
 ): Promise<string | undefined> {
   const own = join(context.podVolumes, volume.name);
   if ((volume.emptyDir ?? volume.gitRepo) !== undefined) return own;
-  const claimed = claimVolumeOf(pod, volume, slice, context);
+  const claimed = claimVolumeOf(pod, volume, slice, context.claims);
   if (claimed === undefined || claimed.isDevice || (claimed.spec.hostPath ?? claimed.spec.nfs)) return undefined;
   return claimed.prepare(own, context.signal);
 }

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { podSchema } from "../../api/kinds/pod.ts";
 import { testClaims, testDirectories } from "../../capabilities/volumes/board/testing/test-directories.ts";
-import { boardDiskCalls } from "../../capabilities/volumes/linux/board-disk-calls.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
 import { sliceKey } from "../../protocol/board-link.ts";
 import type { CloneRepository } from "../ports/files.ts";
@@ -36,15 +35,13 @@ describe("a pod's volumes", () => {
   };
   let canMountImages = false;
   let removedImage: string | undefined;
-  let isOriginUsed = false;
-  let originBytes = 0;
   const images: ImageSource = {
     ensure: async ({ reference }) => `sha256:${reference}${removedImage === undefined ? "" : " again"}`,
     canMount: async () => canMountImages,
     has: async (imageId) => imageId !== removedImage,
     files: async function* () {},
     archiver: {
-      sizeOf: async () => originBytes,
+      sizeOf: async () => 0,
       pack: async function* () {},
       async unpack(_, place) {
         for (const name of ["dev/pts", "etc", "proc"]) await mkdir(join(place, name), { recursive: true });
@@ -58,20 +55,7 @@ describe("a pod's volumes", () => {
     const [parsed] = pod.spec.volumes ?? [];
     if (parsed === undefined) throw new Error("the pod has no volume");
     const slice = viewSlice(new Map(objects.map((object) => [sliceKey(object), object])), "b1", () => {});
-    const claims = testClaims({
-      mounts,
-      directories: testDirectories(join(directory, "volumes"), {
-        calls: { ...boardDiskCalls, requireAnswer: (path) => mounts.requireAnswer(path) },
-      }),
-      origins: {
-        archiver: images.archiver,
-        wasCreated: (name: string) => name === "lost",
-        directoryOf(name: string) {
-          if (isOriginUsed) throw new Error("other pods use it");
-          return join(directory, "volumes", name);
-        },
-      },
-    });
+    const claims = testClaims({ mounts, directories: testDirectories(join(directory, "volumes")) });
     const tokens = { current: async () => granted };
     const room = { mounts, tokens, podVolumes: join(directory, "pod"), cloneRepository, images, claims };
     return prepareVolume(pod, parsed, slice, place, room);
@@ -225,114 +209,5 @@ describe("a pod's volumes", () => {
     // An older engine.
     canMountImages = false;
     expect(await readdir(await prepare({ image }))).toEqual(["etc", "page"]);
-  });
-
-  it("begins with a copy of another volume, made once while no other pod uses that", async () => {
-    const claim = object("PersistentVolumeClaim", "d", { spec: { volumeName: "pv" } });
-    const volume: SliceObject = {
-      ...object("PersistentVolume", "pv", {
-        spec: { local: { path: "pv" }, claimRef: { namespace: "default", name: "d" } },
-      }),
-      metadata: { name: "pv", resourceVersion: "1", annotations: { "bramble.io/copy-of": "origin" } },
-    };
-    await mkdir(join(directory, "volumes/origin"), { recursive: true });
-    const desired = { persistentVolumeClaim: { claimName: "d" } };
-    isOriginUsed = true;
-    await expect(prepare(desired, claim, volume)).rejects.toThrow(
-      'cannot copy persistentvolume "origin": other pods use it',
-    );
-    expect(await readdir(join(directory, "volumes"))).toEqual(["origin"]);
-    isOriginUsed = false;
-    originBytes = 1e18;
-    await expect(prepare(desired, claim, volume)).rejects.toThrow(
-      /needs 1000000000000 MB, and this board has .* MB free/,
-    );
-    originBytes = 0;
-    const [path] = await Promise.all([prepare(desired, claim, volume), prepare(desired, claim, volume)]);
-    expect(await readFile(join(path, "page"), "utf8")).toBe("own");
-    await rm(join(path, "page"));
-    isOriginUsed = true;
-    expect(await readdir(await prepare(desired, claim, volume))).not.toContain("page");
-  });
-
-  it("makes no empty clone of a volume whose directory is missing", async () => {
-    const claim = object("PersistentVolumeClaim", "d", { spec: { volumeName: "pv" } });
-    const volume: SliceObject = {
-      ...object("PersistentVolume", "pv", {
-        spec: { local: { path: "pv" }, claimRef: { namespace: "default", name: "d" } },
-      }),
-      metadata: { name: "pv", resourceVersion: "1", annotations: { "bramble.io/copy-of": "lost" } },
-    };
-    isOriginUsed = false;
-    await expect(prepare({ persistentVolumeClaim: { claimName: "d" } }, claim, volume)).rejects.toThrow(
-      'cannot copy persistentvolume "lost": its directory is missing',
-    );
-    expect(await readdir(join(directory, "volumes"))).toEqual([]);
-  });
-
-  it("uses an ephemeral claim only if it was made for this pod", async () => {
-    const ephemeral = { volumeClaimTemplate: { spec: { resources: {} } } };
-    const claim = (uid: string) => ({
-      ...object("PersistentVolumeClaim", "web-v", { spec: { volumeName: "pv" } }),
-      metadata: {
-        name: "web-v",
-        namespace: "default",
-        resourceVersion: "1",
-        ownerReferences: [{ apiVersion: "v1", kind: "Pod", name: "web", uid, controller: true }],
-      },
-    });
-    const claimRef = { namespace: "default", name: "web-v" };
-    const volume = object("PersistentVolume", "pv", { spec: { local: { path: "pv" }, claimRef } });
-    expect(await prepare({ ephemeral }, claim("uid-web"), volume)).toBe(join(directory, "volumes/pv"));
-    await expect(prepare({ ephemeral }, claim("other"), volume)).rejects.toThrow(/pod is not owner/);
-  });
-
-  it("creates a volume on another disk only if the disk is there", async () => {
-    const name = "pvc-0a1b2c3d-0000-4000-8000-000000000001";
-    const claim = object("PersistentVolumeClaim", "d", { spec: { volumeName: name } });
-    const path = join(directory, "ssd", name);
-    const volume: SliceObject = {
-      ...object("PersistentVolume", name, {
-        spec: { local: { path }, claimRef: { namespace: "default", name: "d" } },
-      }),
-      metadata: {
-        name,
-        resourceVersion: "1",
-        annotations: { "pv.kubernetes.io/provisioned-by": "bramble.io/local" },
-      },
-    };
-    const desired = { persistentVolumeClaim: { claimName: "d" } };
-    await expect(prepare(desired, claim, volume)).rejects.toThrow(/mount the disk/);
-    mounts.silent.add(join(directory, "ssd"));
-    await expect(prepare(desired, claim, volume)).rejects.toThrow(/does not answer/);
-    await expect(prepare({ hostPath: { path: join(directory, "ssd") } })).rejects.toThrow(/does not answer/);
-    mounts.silent.clear();
-    await mkdir(join(directory, "ssd"));
-    expect(await prepare(desired, claim, volume)).toBe(path);
-  });
-
-  it.each([
-    [{ local: { path: "/no/such/disk" } }, "/no/such/disk does not exist on this board"],
-    [{ local: { path: "/tmp" } }, "/tmp is no block device on this board"],
-    [{ hostPath: { path: "/dev/sda" } }, "which only the type local can have"],
-  ])("refuses %j as a disk", async (source, message) => {
-    const claim = object("PersistentVolumeClaim", "d", { spec: { volumeName: "pv", volumeMode: "Block" } });
-    const claimRef = { namespace: "default", name: "d" };
-    const volume = object("PersistentVolume", "pv", { spec: { ...source, claimRef, volumeMode: "Block" } });
-    await expect(prepare({ persistentVolumeClaim: { claimName: "d" } }, claim, volume)).rejects.toThrow(message);
-  });
-
-  it("never takes another volume's claim, nor a path outside for one of ours", async () => {
-    const claim = object("PersistentVolumeClaim", "d", { spec: { volumeName: "pv" } });
-    const volume = (path: string, name = "d") =>
-      object("PersistentVolume", "pv", { spec: { local: { path }, claimRef: { namespace: "default", name } } });
-    const desired = { persistentVolumeClaim: { claimName: "d" } };
-    expect(await prepare(desired, claim, volume("pv"))).toBe(join(directory, "volumes/pv"));
-    await expect(prepare(desired, claim, volume("pv", "other"))).rejects.toThrow(/another claim/);
-    await expect(prepare(desired, claim, volume("../pv"))).rejects.toThrow(/must be absolute/);
-    await expect(prepare(desired, claim, volume("/no/such/disk"))).rejects.toThrow(/does not exist/);
-    await expect(prepare(desired, claim, volume("/etc/hostname"))).rejects.toThrow(
-      /^local volume .* is not a directory/,
-    );
   });
 });

@@ -2,8 +2,6 @@
 
 import { type Credentials, FetchError, type FetchedImage, type FetchFailure } from "../../../agent/ports/images.ts";
 import type { ImageBuild } from "../../../api/rules/images/image-build.ts";
-import { defineService } from "../../../lib/parts/part-service.ts";
-import type { UploadLink } from "./upload/upload-link.ts";
 
 /** A layer, a configuration, a manifest or an index, named by its content. */
 export interface Blob {
@@ -122,8 +120,3 @@ export interface ImageRequest {
 
 /** Throws `FetchError`, or the error of a disk or of the engine. */
 export type FetchImage = (request: ImageRequest, signal: AbortSignal) => Promise<FetchedImage>;
-
-/** The work with images that the agent asks for. */
-export const imageService = defineService<{
-  readonly receive: (link: UploadLink, signal: AbortSignal) => Promise<void>;
-}>("images");

@@ -2,7 +2,13 @@
 
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { agentExtensionList, makeSpaceService, type Traffic, trafficFeed } from "../../../agent/agent-services.ts";
+import {
+  agentExtensionList,
+  makeSpaceService,
+  streamServersList,
+  type Traffic,
+  trafficFeed,
+} from "../../../agent/agent-services.ts";
 import type { Feed } from "../../../lib/feed.ts";
 import { Lazy } from "../../../lib/lazy.ts";
 import { optional } from "../../../lib/parts/part-service.ts";
@@ -11,14 +17,13 @@ import type { BoardTelemetry } from "../../../protocol/telemetry/carriers.ts";
 import { imagesExtension } from "../board/agent-extension.ts";
 import { loadedImages } from "../board/choose-build.ts";
 import type { DownloadsOptions } from "../board/downloads.ts";
-import { imageService } from "../board/ports.ts";
 import { findBlobService } from "../contract/blob-service.ts";
 import { keptAnnotation, meteredAnnotation } from "../contract/image-settings.ts";
 
 export const imagesPart = definePart({
   name: "images",
   needs: { traffic: trafficFeed, makeSpace: optional(makeSpaceService) },
-  gives: { extension: agentExtensionList, images: imageService, findBlob: findBlobService },
+  gives: { extension: agentExtensionList, streams: streamServersList, findBlob: findBlobService },
   async start(context) {
     const { node, board, desired, reporter, onError } = context;
     const directory = join(board.directory.path, "image-blobs");
@@ -39,7 +44,12 @@ export const imagesPart = definePart({
           dropCache: async () => (await work.started)?.dropCache(),
           telemetry: downloadTelemetry(context),
         }),
-      images: { receive: async (link, signal) => (await work.get()).receive(link, signal) },
+      streams: {
+        async imageUpload(stream, _, signal) {
+          stream.accept();
+          await (await work.get()).receive({ input: stream.read(0), write: (bytes) => stream.write(1, bytes) }, signal);
+        },
+      },
       findBlob: async (digest) => (await work.started)?.findBlob(digest),
       stop: () => work.stop(),
     };

@@ -1,5 +1,8 @@
 /** The agent's driver for claims: gives pods their volumes, and records which pods use which. */
-import type { Archiver } from "../../../agent/ports/files.ts";
+
+import { join } from "node:path";
+import type { BoardContext } from "../../../agent/board-context.ts";
+import type { Archiver, Mounts } from "../../../agent/ports/files.ts";
 import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
 import type { BoardPods, ClaimDriver, ClaimVolume } from "../../../agent/volumes/claim-driver.ts";
@@ -10,26 +13,24 @@ import { claimsOfPod, type PodClaim } from "../../../api/pod-claims.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { afterCopyAnnotation } from "../../../api/volume-names.ts";
 import { assert } from "../../../lib/assert.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import type { Logger } from "../../../lib/logger.ts";
 import { defineService } from "../../../lib/parts/part-service.ts";
 import { copyPlanOf } from "../contract/copy-plan.ts";
 import type { HeldData, VolumeAccess } from "../contract/volume-access.ts";
 import { wasCreated } from "../contract/volume-creation.ts";
 import type { ClaimHolds } from "./claim-holds.ts";
 import type { CloneOrigins } from "./clone-volume.ts";
+import type { DiskCalls } from "./disk-calls.ts";
 import { ownDirectory } from "./own-directory.ts";
 import { boundVolume, claimVolume } from "./persistent-volume.ts";
-import { type ReclaimerContext, VolumeReclaimer } from "./reclaim.ts";
-import type { VolumeDirectories } from "./volume-directories.ts";
+import { VolumeReclaimer } from "./reclaim.ts";
+import { VolumeDirectories } from "./volume-directories.ts";
 
-export interface BoardClaimsOptions extends Omit<ReclaimerContext, "slice"> {
+interface ClaimPorts {
+  readonly dataDir: string;
+  readonly calls: DiskCalls;
+  readonly mounts: Mounts;
   /** Without it, clones are refused. */
   readonly archiver: Archiver | undefined;
-  readonly clock: Clock;
-  readonly log: Logger;
-  /** Whether a voter has confirmed the slice. */
-  readonly isInStep: () => boolean;
 }
 
 /** For the other parts of volumes. */
@@ -37,7 +38,8 @@ export const claimsService = defineService<BoardClaims>("claims");
 
 export class BoardClaims implements ClaimDriver, VolumeAccess {
   readonly directories: VolumeDirectories;
-  readonly #options: BoardClaimsOptions;
+  readonly #board: BoardContext;
+  readonly #ports: ClaimPorts;
   readonly #reclaimer: VolumeReclaimer;
   /** The volumes of each pod by its uid, until the pod is gone. */
   readonly #volumesOfPod = new Map<string, readonly string[]>();
@@ -46,10 +48,25 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
   #hasEngine = false;
   #isStopping = false;
 
-  constructor(options: BoardClaimsOptions) {
-    this.directories = options.directories;
-    this.#options = options;
-    this.#reclaimer = new VolumeReclaimer({ ...options, slice: () => this.#pods.slice() });
+  constructor(board: BoardContext, ports: ClaimPorts) {
+    const { node, clock, desired, reporter, onError } = board;
+    this.#board = board;
+    this.#ports = ports;
+    this.directories = new VolumeDirectories({
+      volumesDirectory: join(ports.dataDir, "volumes"),
+      calls: ports.calls,
+      clock,
+      volumes: () => desired.slice.value.view.persistentVolumes,
+      onError,
+    });
+    this.#reclaimer = new VolumeReclaimer({
+      node,
+      directories: this.directories,
+      mounts: ports.mounts,
+      events: reporter.events,
+      report: reporter.report,
+      slice: () => this.#pods.slice(),
+    });
   }
 
   attach(pods: BoardPods): void {
@@ -62,7 +79,8 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
   }
 
   volumeOf(pod: Pod, claim: PodClaim, slice: SliceView): ClaimVolume {
-    return claimVolume(boundVolume(pod, claim, slice), { ...this.#options, origins: this.#cloneOrigins(pod) });
+    const context = { mounts: this.#ports.mounts, directories: this.directories, origins: this.#cloneOrigins(pod) };
+    return claimVolume(boundVolume(pod, claim, slice), context);
   }
 
   /** A copy may have been promoted. */
@@ -83,7 +101,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     if (!mayBeLeft || containers.length === 0) return;
     this.#openHolds()
       .then((holds) => holds.recover(containers))
-      .catch((err: unknown) => this.#options.log.error("cannot resume paused containers", { err }));
+      .catch((err: unknown) => this.#board.log.error("cannot resume paused containers", { err }));
   }
 
   podsChanged(pods: readonly Pod[], areAllKnown: boolean): void {
@@ -97,7 +115,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
       if (names.length > 0) this.#volumesOfPod.set(uid, names.filter(isOwn));
     }
     if (!areAllKnown) return;
-    this.#reclaimer.check(new Set(Array.from(this.#volumesOfPod.values()).flat()), this.#options.isInStep());
+    this.#reclaimer.check(new Set(Array.from(this.#volumesOfPod.values()).flat()), this.#board.desired.isInStep.value);
   }
 
   podGone(uid: string): void {
@@ -129,7 +147,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
   }
 
   #openHolds(): Promise<ClaimHolds> {
-    const context = { ...this.#pods, ...this.#options };
+    const context = { ...this.#pods, clock: this.#board.clock, events: this.#board.reporter.events };
     this.#holds ??= import("./claim-holds.ts").then(({ ClaimHolds }) => new ClaimHolds(context));
     return this.#holds;
   }
@@ -137,7 +155,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
   #cloneOrigins({ metadata }: Pod): CloneOrigins {
     const volumeNamed = (name: string) => this.#pods.slice().persistentVolume(name);
     return {
-      archiver: this.#options.archiver,
+      archiver: this.#ports.archiver,
       directoryOf: (name) => {
         const volume = volumeNamed(name);
         const directory = volume && ownDirectory(volume, this.directories.volumesDirectory);

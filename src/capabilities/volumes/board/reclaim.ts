@@ -11,7 +11,7 @@ import { ownDirectory } from "./own-directory.ts";
 import { reclaimData } from "./reclaim-data.ts";
 import type { VolumeDirectories } from "./volume-directories.ts";
 
-export interface ReclaimerContext extends Pick<AgentContext, "node" | "slice" | "mounts" | "events" | "report"> {
+interface ReclaimerContext extends Pick<AgentContext, "node" | "slice" | "mounts" | "events" | "report"> {
   readonly directories: VolumeDirectories;
 }
 

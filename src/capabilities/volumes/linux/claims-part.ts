@@ -14,8 +14,7 @@ import { boardMounts } from "../../../platform/host/volumes/board-mounts.ts";
 import { directoryUse } from "../../../platform/host/volumes/directory-use.ts";
 import { tarArchiver } from "../../../platform/host/volumes/tar-archiver.ts";
 import { archiveServers } from "../board/archives/serve-archive.ts";
-import { claimsService } from "../board/board-claims.ts";
-import { openClaims } from "../board/open-claims.ts";
+import { BoardClaims, claimsService } from "../board/board-claims.ts";
 import { VolumeGauge } from "../board/volume-gauge.ts";
 import { volumeAccessService } from "../contract/volume-access.ts";
 import { boardDiskCalls } from "./board-disk-calls.ts";
@@ -36,7 +35,7 @@ export const claimsPart = definePart({
     const view = () => desired.slice.value.view;
     const archiver = tarArchiver;
     const dataDir = board.directory.path;
-    const claims = openClaims(context, { dataDir, calls: boardDiskCalls, mounts: boardMounts, archiver });
+    const claims = new BoardClaims(context, { dataDir, calls: boardDiskCalls, mounts: boardMounts, archiver });
     const { directories } = claims;
     directories
       .clearInterrupted()

@@ -22,7 +22,6 @@ import type { BoardGauge } from "../../../agent/telemetry/ports.ts";
 import { MeasurementSender } from "../../../agent/telemetry/send-measurements.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
-import { imageService } from "../../../capabilities/images/board/ports.ts";
 import { defaultStaticPodPath } from "../../../cli/cli-actions.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { optional } from "../../../lib/parts/part-service.ts";
@@ -53,9 +52,6 @@ import type { HomeTelemetryCarrier } from "../../../protocol/telemetry/carriers.
 /** A pod waits no longer for names: it may need none. */
 const namesMsMax = 5_000;
 
-const deviceFiles = async () =>
-  (await import("../../../capabilities/devices/linux/device-files.ts")).boardDeviceFiles();
-
 const needs = {
   extensions: agentExtensionList,
   network: networkService,
@@ -63,7 +59,6 @@ const needs = {
   nameResolution: nameResolutionFeed,
   awaitsNames: awaitsNamesFeed,
   traffic: trafficFeed,
-  images: imageService,
   claims: optional(claimDriverService),
   spareSpace: optional(spareSpaceService),
   streams: streamServersList,
@@ -96,17 +91,8 @@ async function startPods(context: Context) {
     findKeptDirectory: () => keptLogsDirectory(socketPath),
   });
   const keptLogs = () => logs.keptDirectory();
-  const { images } = services;
   const carrier = countingCarrier(context);
-  const servers: StreamServers = {
-    metrics: textServer(metrics),
-    hardware: textServer(hardwareReader(clock)),
-    devices: textServer(async () => JSON.stringify({ devices: await (await deviceFiles()).scan() })),
-    async imageUpload(stream, _, signal) {
-      stream.accept();
-      await images.receive({ input: stream.read(0), write: (bytes) => stream.write(1, bytes) }, signal);
-    },
-  };
+  const servers: StreamServers = { metrics: textServer(metrics), hardware: textServer(hardwareReader(clock)) };
   const agent = await startAgent(
     { ...context, log: log.with({ room: "agent" }) },
     {
