@@ -245,12 +245,6 @@ export class ApiError extends Error {
     return new ApiError("InternalError", `Internal error occurred: ${message}`);
   }
 
-  /** The server could not finish in time; the same request may be sent again. */
-  static serverTimeout(resource: PluralName, verb: string, retryAfterSeconds: number): ApiError {
-    const message = `The ${verb} operation against ${qualified(resource)} could not be completed at this time, please try again.`;
-    return new ApiError("ServerTimeout", message, { ...pluralDetails(resource, ""), retryAfterSeconds });
-  }
-
   static serviceUnavailable(message: string, retryAfterSeconds?: number): ApiError {
     return new ApiError(
       "ServiceUnavailable",

@@ -1,7 +1,7 @@
 /** Finds the configuration file of `bramble run`. */
 import { readFileSync } from "node:fs";
 import type { Command } from "commander";
-import { messageOf, UsageError } from "../lib/errors.ts";
+import { hasErrorCode, messageOf, UsageError } from "../lib/errors.ts";
 import type { Configuration } from "./configuration.ts";
 import type { ReadSettings } from "./settings-file.ts";
 
@@ -15,7 +15,7 @@ export async function readConfigurationFile(path: string | undefined): Promise<R
   try {
     file = readFileSync(path ?? defaultConfigurationPath);
   } catch (cause) {
-    const isMissing = cause instanceof Error && "code" in cause && cause.code === "ENOENT";
+    const isMissing = hasErrorCode(cause, "ENOENT");
     if (path === undefined && isMissing) return nothingSet;
     throw new UsageError(
       `${path ?? defaultConfigurationPath} cannot be read (${messageOf(cause)}): correct it, or name another file`,

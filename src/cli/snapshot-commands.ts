@@ -1,4 +1,6 @@
 /** `bramble snapshot`: saves the fleet's state to a file, inspects such a file, and restores a fleet from it. */
+
+import { megabytes } from "../lib/byte-text.ts";
 import type { AdministratorFiles, CliActions, CliContext, RestoreOptions, SnapshotSummary } from "./cli-actions.ts";
 import { type OutputFormat, textTable } from "./output.ts";
 
@@ -12,7 +14,7 @@ export async function saveSnapshot(
   io: CliContext,
 ): Promise<void> {
   const summary = await actions.saveSnapshot(files, path, (bytes, of) => {
-    io.err(`${path}: ${megabytes(bytes)} of ${megabytes(of)} MB\n`);
+    io.err(`${path}: ${megabytes(bytes, 1)} of ${megabytes(of, 1)} MB\n`);
   });
   if (output === "json") io.out(`${JSON.stringify(summary, undefined, 2)}\n`);
   else
@@ -54,8 +56,4 @@ function summaryText({ objects, ...summary }: SnapshotSummary): string {
   const facts = Object.entries(summary).map(([name, value]) => [name, String(value)]);
   const kinds = Object.entries(objects).map(([kind, count]) => [`  ${kind}`, String(count)]);
   return textTable([...facts, ["objects", ""], ...kinds]);
-}
-
-function megabytes(bytes: number): string {
-  return (bytes / 1e6).toFixed(1);
 }

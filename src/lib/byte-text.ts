@@ -6,3 +6,8 @@ export function byteText(bytes: number): string {
   const value = rounded / 1_000 ** power;
   return `${power === 0 || value >= 100 ? value.toFixed(0) : value.toPrecision(3)} ${units[power]}`;
 }
+
+/** The number of megabytes, without the unit. */
+export function megabytes(bytes: number, decimals = 0): string {
+  return (bytes / 1e6).toFixed(decimals);
+}

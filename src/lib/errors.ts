@@ -44,3 +44,16 @@ export function hasErrorCode(thrown: unknown, code: string): boolean {
   if (!(thrown instanceof Error)) return false;
   return ("code" in thrown && thrown.code === code) || hasErrorCode(thrown.cause, code);
 }
+
+/** For `catch`: an error with one of these codes becomes undefined. Any other is thrown again. */
+export function ignoreCodes(...codes: readonly string[]): (thrown: unknown) => undefined {
+  return (thrown) => {
+    if (!codes.some((code) => hasErrorCode(thrown, code))) throw thrown;
+  };
+}
+
+/** For `catch`: a missing file becomes undefined. A disk error is thrown again, so that it never counts as "absent". */
+export const ignoreMissing = ignoreCodes("ENOENT");
+
+/** Like `ignoreMissing`, and also for a path that leads through something that is not a directory. */
+export const ignoreMissingPath = ignoreCodes("ENOENT", "ENOTDIR");

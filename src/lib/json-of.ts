@@ -1,7 +1,26 @@
-/** Undefined for a text that is no JSON. */
+/** Reads JSON that may be invalid. */
+
+/** Undefined for a text that is not JSON. */
 export function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** A schema of zod, which `lib` does not import. */
+interface Schema<T> {
+  safeParse(value: unknown): { readonly data?: T };
+}
+
+const utf8 = new TextDecoder();
+
+/** Undefined if `json` is absent, is not JSON, or does not fit the schema. Never throws. */
+export function jsonAs<T>(schema: Schema<T>, json: string | Uint8Array | undefined): T | undefined {
+  if (json === undefined) return undefined;
+  try {
+    return schema.safeParse(JSON.parse(typeof json === "string" ? json : utf8.decode(json))).data;
   } catch {
     return undefined;
   }

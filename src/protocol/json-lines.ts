@@ -1,3 +1,10 @@
+/** Writes and reads streams that carry one JSON value a line. */
+import { concatenate } from "../lib/concatenate.ts";
+
+export function jsonLine(value: unknown): Uint8Array {
+  return new TextEncoder().encode(`${JSON.stringify(value)}\n`);
+}
+
 /**
  * The JSON values of a stream that carries one a line. A last line without its newline was cut off and is left out.
  * Throws `SyntaxError` for a line that is no JSON, and `RangeError` for one of more than `lineBytesMax`.
@@ -8,7 +15,8 @@ export async function* jsonLines(stream: AsyncIterable<Uint8Array>, lineBytesMax
   for await (const chunk of stream) {
     let start = 0;
     for (let end = chunk.indexOf(10); end >= 0; end = chunk.indexOf(10, start)) {
-      const line = textOf([...pending, chunk.subarray(start, end)]);
+      const last = chunk.subarray(start, end);
+      const line = new TextDecoder().decode(pending.length === 0 ? last : concatenate([...pending, last]));
       pending = [];
       pendingBytes = 0;
       start = end + 1;
@@ -19,16 +27,4 @@ export async function* jsonLines(stream: AsyncIterable<Uint8Array>, lineBytesMax
     if (pendingBytes > lineBytesMax) throw new RangeError(`a line is longer than ${lineBytesMax} bytes`);
     if (rest.length > 0) pending.push(rest);
   }
-}
-
-function textOf(parts: readonly Uint8Array[]): string {
-  const [first = new Uint8Array(), ...more] = parts;
-  if (more.length === 0) return new TextDecoder().decode(first);
-  const bytes = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
-  let at = 0;
-  for (const part of parts) {
-    bytes.set(part, at);
-    at += part.length;
-  }
-  return new TextDecoder().decode(bytes);
 }

@@ -5,6 +5,7 @@
  * A part is a header line of JSON, followed by bytes of the message as it would be in `down/slice`.
  */
 import { z } from "zod";
+import { jsonLine } from "./json-lines.ts";
 
 /** Far less than any broker takes. */
 export const partBytesMax = 64 << 10;
@@ -32,7 +33,7 @@ export function partCount(message: Pieces): number {
 export function encodePart(message: Pieces, question: PartQuestion): Uint8Array {
   const { session, sequence, index } = question;
   const head: PartHead = { session, sequence, index, count: partCount(message) };
-  const line = new TextEncoder().encode(`${JSON.stringify(head)}\n`);
+  const line = jsonLine(head);
   let start = index * partBytesMax;
   const part = new Uint8Array(line.byteLength + Math.min(partBytesMax, byteLengthOf(message) - start));
   part.set(line);

@@ -1,6 +1,7 @@
 /** Converts between the fleet's members and Raft's peers, and computes changed configurations. */
 import { z } from "zod";
 import { unreachable } from "../lib/assert.ts";
+import { jsonAs } from "../lib/json-of.ts";
 import { lastIndex } from "../raft/log.ts";
 import type { Peer } from "../raft/message.ts";
 import type { Raft } from "../raft/raft.ts";
@@ -19,11 +20,7 @@ export function contextOf({ node, address }: Pick<Member, "node" | "address">): 
 
 /** Undefined for a text that `contextOf` did not write. */
 export function parseContext(context: string): Pick<Member, "node" | "address"> | undefined {
-  try {
-    return contextSchema.safeParse(JSON.parse(context)).data;
-  } catch {
-    return undefined;
-  }
+  return jsonAs(contextSchema, context);
 }
 
 /** Throws for a context that `contextOf` did not write. */

@@ -9,6 +9,7 @@
  */
 import { z } from "zod";
 import { TerminalError } from "../lib/errors.ts";
+import { jsonOf } from "../lib/json-of.ts";
 import type { BackendEntry, BackendOperation, BackendRange } from "./state-backend.ts";
 import { type Revision, revision } from "./types.ts";
 import type { Version } from "./version.ts";
@@ -39,7 +40,7 @@ export function stateOperation(record: StateRecord): BackendOperation {
 export function parseState(text: string | undefined): StateRecord {
   const inventory = { versions: 0, checksum: 0 };
   const nothing = { format: 1, generation: 0, appliedIndex: 0, revision: 0, compacted: 0, inventory };
-  return parseOr(stateRecordSchema, text === undefined ? nothing : parseJson(text), "the state record");
+  return parseOr(stateRecordSchema, text === undefined ? nothing : jsonOf(text), "the state record");
 }
 
 export function headerKey(generation: number, version: Version): string {
@@ -57,7 +58,7 @@ export function headerText(version: Version): string {
 /** Throws `TerminalError`. */
 export function parseHeader(entry: BackendEntry): Version {
   const position = /\/h\/(\d+)\.(\d+)$/.exec(entry.key);
-  const [key, type, createRevision, size, checksum] = parseOr(headerSchema, parseJson(entry.value), entry.key);
+  const [key, type, createRevision, size, checksum] = parseOr(headerSchema, jsonOf(entry.value), entry.key);
   return {
     key,
     type,
@@ -93,14 +94,6 @@ function generationPrefix(generation: number): string {
  */
 export function place(version: Version): string {
   return `${version.modRevision.toString().padStart(16, "0")}.${version.ordinal.toString().padStart(5, "0")}`;
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 function parseOr<T>(schema: z.ZodType<T>, value: unknown, what: string): T {

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { readBuildTag } from "../../api/rules/images/image-name.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
+import { hasErrorCode, messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Runtime, StoredImage } from "../ports/runtime.ts";
 
@@ -43,7 +43,7 @@ export class ImageHistory {
       const { images } = historySchema.parse(JSON.parse(await readFile(this.#path, "utf8")));
       this.#entries = new Map(Object.entries(images));
     } catch (thrown) {
-      if (thrown instanceof Error && "code" in thrown && thrown.code === "ENOENT") return;
+      if (hasErrorCode(thrown, "ENOENT")) return;
       this.#options.log.warn("cannot read the record of images, beginning a new one", { error: messageOf(thrown) });
     }
   }

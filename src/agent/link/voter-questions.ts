@@ -1,6 +1,7 @@
 /** Questions of one kind to the home voter, over the board's link. Each is answered or times out. */
 import type { z } from "zod";
 import type { Clock } from "../../lib/clock.ts";
+import { jsonAs } from "../../lib/json-of.ts";
 import type { Random } from "../../lib/random.ts";
 import type { AgentLink, DownKind, UpKind } from "../../protocol/board-link.ts";
 
@@ -27,7 +28,7 @@ export class VoterQuestions<Question extends { readonly id: string }, Answer ext
         for (const { reject } of this.#waiting.values()) reject(new Error("the link to the voter was lost"));
     });
     link.onMessage((heard, payload) => {
-      const answer = heard === kind ? answerSchema.safeParse(asJson(payload)).data : undefined;
+      const answer = heard === kind ? jsonAs(answerSchema, payload) : undefined;
       if (answer !== undefined) this.#waiting.get(answer.id)?.resolve(answer);
     });
   }
@@ -47,13 +48,5 @@ export class VoterQuestions<Question extends { readonly id: string }, Answer ext
       cancel();
       this.#waiting.delete(id);
     }
-  }
-}
-
-function asJson(payload: Uint8Array): unknown {
-  try {
-    return JSON.parse(new TextDecoder().decode(payload));
-  } catch {
-    return undefined;
   }
 }

@@ -5,7 +5,7 @@
 import { link, readdir, stat } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import type { PodOwner } from "../../api/rules/pod-owner.ts";
-import { hasErrorCode } from "../../lib/errors.ts";
+import { ignoreCodes, ignoreMissing } from "../../lib/errors.ts";
 import type { BoardRun } from "../../protocol/log-runs.ts";
 import { makeDirectories } from "../volumes/make-path.ts";
 import type { LoggedContainer } from "./logged-container.ts";
@@ -37,21 +37,15 @@ export async function keepFile(source: string, target: string): Promise<number> 
   const { size = 0 } = (await stat(source).catch(() => undefined)) ?? {};
   if (size === 0) return 0;
   await makeDirectories(dirname(target), 0o700);
-  await link(source, target).catch((thrown: unknown) => {
-    if (!hasErrorCode(thrown, "EEXIST")) throw thrown;
-  });
+  await link(source, target).catch(ignoreCodes("EEXIST"));
   return size + overheadBytes;
 }
 
 /** Of one namespace, or of all. The parts of a run are in their order. */
 export async function keptFiles(root: string, namespace = ""): Promise<KeptFile[]> {
   if (!/^[a-z0-9-]*$/.test(namespace)) return [];
-  const entries = await readdir(join(root, namespace), { recursive: true, withFileTypes: true }).catch(
-    (thrown: unknown) => {
-      if (hasErrorCode(thrown, "ENOENT")) return [];
-      throw thrown;
-    },
-  );
+  const entries =
+    (await readdir(join(root, namespace), { recursive: true, withFileTypes: true }).catch(ignoreMissing)) ?? [];
   const paths = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
   return paths.sort().flatMap((path) => parsePath(root, path) ?? []);
 }

@@ -1,15 +1,13 @@
 /** A power cut may leave half an entry or zeros at the end of a log. Engines then fail, and lose whole lines before it. */
 import { type FileHandle, open, truncate } from "node:fs/promises";
-import { hasErrorCode } from "../../lib/errors.ts";
+import { ignoreMissing } from "../../lib/errors.ts";
 
 const blockBytes = 16 * 1024;
 const lineFeed = 10;
 
 /** Only for the log of a container that has ended. Writes nothing if it is whole. */
 export async function cutTornEnd(path: string): Promise<void> {
-  const file = await open(path).catch((thrown: unknown) => {
-    if (!hasErrorCode(thrown, "ENOENT")) throw thrown;
-  });
+  const file = await open(path).catch(ignoreMissing);
   if (file === undefined) return;
   try {
     const { size } = await file.stat();

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { containersOf } from "../../api/kinds/pod-state.ts";
+import { ignoreMissing } from "../../lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { Runtime, RuntimeMount } from "../ports/runtime.ts";
 import { makeDirectory, makeFile } from "../volumes/make-path.ts";
@@ -85,9 +86,7 @@ export async function readLogEnd(runtime: Runtime, id: string, tailLines: number
 
 /** Empty if there is no such file. */
 async function readEnd(path: string, bytesMax: number): Promise<string> {
-  const file = await open(path, "r").catch((thrown: NodeJS.ErrnoException) => {
-    if (thrown.code !== "ENOENT") throw thrown;
-  });
+  const file = await open(path, "r").catch(ignoreMissing);
   if (file === undefined) return "";
   try {
     const { size } = await file.stat();

@@ -5,7 +5,7 @@
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import { messageOf } from "../../lib/errors.ts";
+import { hasErrorCode, messageOf } from "../../lib/errors.ts";
 import { makeDirectories } from "../volumes/make-path.ts";
 
 const keptSchema = z.object({
@@ -24,7 +24,7 @@ export async function readKeptManifests(dataDir: string): Promise<KeptManifests>
   try {
     return keptSchema.parse(JSON.parse(await readFile(path, "utf8")));
   } catch (cause) {
-    if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return { manifests: [], problems: [] };
+    if (hasErrorCode(cause, "ENOENT")) return { manifests: [], problems: [] };
     throw new Error(`${path} cannot be read (${messageOf(cause)})`, { cause });
   }
 }

@@ -1,5 +1,6 @@
 /** Decides when a token should be replaced, from its own claims. Pure. */
 import { z } from "zod";
+import { jsonAs } from "../../lib/json-of.ts";
 
 const renewAtShare = 0.8;
 /** A token is replaced at least once a day, however long it is valid. */
@@ -31,10 +32,6 @@ function renewAfterMs({ iat, exp }: z.infer<typeof claimsSchema>): number {
 
 /** The claims of a JSON Web Token (RFC 7519). Its signature is not verified, because the token came from the fleet. */
 function claimsOf(token: string): z.infer<typeof claimsSchema> | undefined {
-  try {
-    const [, payload = ""] = token.split(".");
-    return claimsSchema.parse(JSON.parse(Buffer.from(payload, "base64url").toString("utf8")));
-  } catch {
-    return undefined;
-  }
+  const [, payload = ""] = token.split(".");
+  return jsonAs(claimsSchema, Buffer.from(payload, "base64url").toString());
 }

@@ -5,6 +5,7 @@
 import { constants } from "node:fs";
 import { chmod, type FileHandle, mkdir, open, readdir, realpath } from "node:fs/promises";
 import { join, relative } from "node:path";
+import { ignoreCodes, ignoreMissing, ignoreMissingPath } from "../../lib/errors.ts";
 import { configError } from "../pod/step-error.ts";
 import { openName, pathOnly, placeOf } from "./held-path.ts";
 
@@ -48,7 +49,7 @@ export function subPathNames(subPath: string): readonly string[] {
 async function namesWithin(root: string, subPath: string): Promise<readonly string[]> {
   const names = subPathNames(subPath);
   for (let found = names.length; found > 0; found -= 1) {
-    const path = await realpath(join(root, ...names.slice(0, found))).catch(unless("ENOENT", "ENOTDIR"));
+    const path = await realpath(join(root, ...names.slice(0, found))).catch(ignoreMissingPath);
     if (path === undefined) continue;
     const within = relative(root, path).split("/");
     if (within[0] === "..") throw refusal(subPath);
@@ -62,7 +63,7 @@ async function openOrMake(parent: FileHandle, name: string, mode: number, subPat
     throw configError(`subPath ${JSON.stringify(subPath)}: the parent of ${JSON.stringify(name)} is not a directory`);
   }
   const path = `${placeOf(parent)}/${name}`;
-  const found = await openName(path).catch(unless("ENOENT"));
+  const found = await openName(path).catch(ignoreMissing);
   const isMade = found === undefined && (await makeDirectory(path));
   const handle = found ?? (await openName(path));
   try {
@@ -78,7 +79,7 @@ async function openOrMake(parent: FileHandle, name: string, mode: number, subPat
 /** Returns false if the name exists by now. */
 async function makeDirectory(path: string): Promise<boolean> {
   // Closed until it gets the volume's mode, because the process's umask would change a mode given here.
-  const made = await mkdir(path, { mode: 0o700 }).then(() => true, unless("EEXIST"));
+  const made = await mkdir(path, { mode: 0o700 }).then(() => true, ignoreCodes("EEXIST"));
   return made === true;
 }
 
@@ -93,11 +94,4 @@ async function isUntouched(handle: FileHandle): Promise<boolean> {
 
 function refusal(subPath: string) {
   return configError(`subPath ${JSON.stringify(subPath)} must stay within its volume, including the targets of links`);
-}
-
-/** Returns `undefined` for these error codes, and throws all others. */
-function unless(...codes: readonly string[]): (thrown: NodeJS.ErrnoException) => undefined {
-  return (thrown) => {
-    if (!codes.includes(thrown.code ?? "")) throw thrown;
-  };
 }

@@ -6,7 +6,7 @@
 
 import { type FileHandle, lstat, mkdir, open, readdir, rmdir, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { messageOf } from "../../lib/errors.ts";
+import { ignoreMissing, messageOf } from "../../lib/errors.ts";
 import { configError, StepError } from "../pod/step-error.ts";
 import type { Mounts } from "../ports/files.ts";
 import { makeDirectories } from "./make-path.ts";
@@ -63,9 +63,7 @@ export async function removePlaces(podDirectory: string): Promise<void> {
 }
 
 async function removeDirectory(directory: string, removeEntry: (path: string) => Promise<void>): Promise<void> {
-  const names = await readdir(directory).catch((thrown: NodeJS.ErrnoException) => {
-    if (thrown.code !== "ENOENT") throw thrown;
-  });
+  const names = await readdir(directory).catch(ignoreMissing);
   if (names === undefined) return;
   for (const name of names) await removeEntry(join(directory, name));
   await rmdir(directory);

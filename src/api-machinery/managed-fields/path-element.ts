@@ -1,6 +1,7 @@
 /** The elements of field paths, in the notation of FieldsV1 and as messages show them. */
 import { isPlainObject } from "../../api/meta/schema.ts";
 import { canonicalJson } from "../../lib/canonical-json.ts";
+import { jsonOf } from "../../lib/json-of.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { KeyField } from "./field-type.ts";
 
@@ -76,13 +77,5 @@ export function readElement(text: string): string | undefined {
     }
     default:
       return undefined;
-  }
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
   }
 }

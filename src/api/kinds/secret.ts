@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { jsonOf } from "../../lib/json-of.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { defineResource } from "../define-resource.ts";
 import { base64OfText, textOfBase64 } from "../meta/base64.ts";
@@ -101,11 +102,7 @@ function validateContent({ data, type }: Secret): Cause[] {
 
 /** Boards also read JSON that an editor saved with a byte order mark, or as UTF-16. */
 function isJsonObject(text: string): boolean {
-  try {
-    return isPlainObject(JSON.parse(text.replace(/^[^{]{0,4}|\0/g, "")));
-  } catch {
-    return false;
-  }
+  return isPlainObject(jsonOf(text.replace(/^[^{]{0,4}|\0/g, "")));
 }
 
 function pemWarnings(secret: Secret): string[] {

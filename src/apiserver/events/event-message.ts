@@ -1,5 +1,6 @@
 /** The JSON messages about events between voters, on the `events` channel. Any of them may be lost. */
 import { z } from "zod";
+import { jsonAs } from "../../lib/json-of.ts";
 import type { StoreKey } from "../../store/types.ts";
 import { type EventCopy, eventsPrefix, parseEventCopy } from "./event-copy.ts";
 
@@ -27,11 +28,7 @@ export function encodeEventMessage(message: EventMessage): Uint8Array {
 
 /** Undefined for what is no such message; copies that are none are left out. */
 export function decodeEventMessage(bytes: Uint8Array): EventMessage | undefined {
-  try {
-    return messageSchema.safeParse(JSON.parse(new TextDecoder().decode(bytes))).data;
-  } catch {
-    return undefined;
-  }
+  return jsonAs(messageSchema, bytes);
 }
 
 /** Of a message, in UTF-16 units, unless one event is larger. */

@@ -1,4 +1,5 @@
 /** The four ways in which Protocol Buffers put a field on the wire, as far as an OpenAPI document needs them. */
+import { concatenate } from "../../lib/concatenate.ts";
 
 /** One encoded field or a run of them. */
 export type Encoded = Uint8Array<ArrayBuffer>;
@@ -8,16 +9,6 @@ const fixed64 = 1;
 const varint = 0;
 
 const text = new TextEncoder();
-
-export function concatenate(parts: readonly Encoded[]): Encoded {
-  const whole = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
-  let offset = 0;
-  for (const part of parts) {
-    whole.set(part, offset);
-    offset += part.length;
-  }
-  return whole;
-}
 
 /** A length-delimited field: a message that is already encoded, or bytes. */
 export function bytesField(field: number, bytes: Encoded): Encoded {

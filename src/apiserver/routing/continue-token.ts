@@ -1,5 +1,6 @@
 /** The `continue` token of a list: the position of its next part, as opaque text. */
 import { ApiError } from "../../api/api-error.ts";
+import { jsonOf } from "../../lib/json-of.ts";
 import { type Revision, revision, type StoreKey } from "../../store/types.ts";
 
 export interface ListPosition {
@@ -15,20 +16,12 @@ export function encodeContinueToken({ revision, after }: ListPosition): string {
 
 /** Throws `ApiError` (400) for text that is none, or whose key lies outside the collection. */
 export function decodeContinueToken(token: string, collection: StoreKey): ListPosition {
-  const parsed = parseToken(token);
+  const parsed = jsonOf(Buffer.from(token, "base64url").toString());
   if (!Array.isArray(parsed)) throw invalidToken();
   const [at, after]: unknown[] = parsed;
   if (typeof at !== "number" || !Number.isSafeInteger(at) || at < 0) throw invalidToken();
   if (typeof after !== "string" || !after.startsWith(collection)) throw invalidToken();
   return { revision: revision(at), after };
-}
-
-function parseToken(token: string): unknown {
-  try {
-    return JSON.parse(Buffer.from(token, "base64url").toString());
-  } catch {
-    return undefined;
-  }
 }
 
 function invalidToken(): ApiError {

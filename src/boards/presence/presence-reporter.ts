@@ -4,6 +4,7 @@
  */
 import { z } from "zod";
 import type { Clock } from "../../lib/clock.ts";
+import { jsonAs } from "../../lib/json-of.ts";
 import type { BoardLinks } from "../../protocol/board-link.ts";
 import { defaultTiming, type PresenceTiming, type VoterReport } from "./plan.ts";
 
@@ -49,12 +50,8 @@ function encodePresence({ connected, silentSinceMs }: BoardLinks, nowMs: number)
 
 /** Parses a report. Undefined if the message is invalid. */
 export function decodePresence(payload: Uint8Array): VoterReport | undefined {
-  try {
-    const { boards, silentForMs = {} } = presenceSchema.parse(JSON.parse(new TextDecoder().decode(payload)));
-    return { boards: new Set(boards), silentForMs: new Map(Object.entries(silentForMs)) };
-  } catch {
-    return undefined;
-  }
+  const report = jsonAs(presenceSchema, payload);
+  return report && { boards: new Set(report.boards), silentForMs: new Map(Object.entries(report.silentForMs ?? {})) };
 }
 
 /** Delay that collects changes: after a voter's death a hundred boards connect at once. */

@@ -8,7 +8,7 @@ import { parseKeyring } from "../../apiserver/encryption/keyring.ts";
 import { decodeSnapshotFile, type SnapshotFile } from "../../apiserver/operations/snapshot-file.ts";
 import type { AdministratorFiles, SnapshotSummary } from "../../cli/cli-actions.ts";
 import { successBody } from "../../client/reply.ts";
-import { messageOf, TerminalError, UsageError } from "../../lib/errors.ts";
+import { hasErrorCode, messageOf, TerminalError, UsageError } from "../../lib/errors.ts";
 import { administratorTransport } from "../../platform/host/clients/administrator.ts";
 import { requireNewFile } from "../../platform/host/new-file.ts";
 import { syncDirectory, writeDurably } from "../../platform/host/write-durably.ts";
@@ -76,7 +76,7 @@ export async function readKeys(path: string): Promise<string | undefined> {
     parseKeyring(text);
     return text;
   } catch (cause) {
-    if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return undefined;
+    if (hasErrorCode(cause, "ENOENT")) return undefined;
     throw new UsageError(`${keysPath(path)} cannot be used (${messageOf(cause)}): copy it again`, { cause });
   }
 }

@@ -3,7 +3,7 @@
 import { readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { makeDirectories } from "../../agent/volumes/make-path.ts";
-import { hasErrorCode } from "../../lib/errors.ts";
+import { ignoreMissing } from "../../lib/errors.ts";
 import { syncDirectory } from "../../platform/host/write-durably.ts";
 
 const parts = ["state", "raft"] as const;
@@ -27,9 +27,7 @@ export async function quarantine(dataDir: string, nowMs: number): Promise<string
   await makeDirectories(place, 0o700);
   // The log last: while it is there, the next start does the same again.
   for (const part of parts) {
-    await rename(join(dataDir, part), join(place, part)).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== "ENOENT") throw error;
-    });
+    await rename(join(dataDir, part), join(place, part)).catch(ignoreMissing);
   }
   for (const directory of [place, all, dataDir]) await syncDirectory(directory);
   // The first may be all that is left of a fleet, and the later ones only the remains of attempts to restore it.
@@ -38,9 +36,6 @@ export async function quarantine(dataDir: string, nowMs: number): Promise<string
 }
 
 async function holdsLog(directory: string): Promise<boolean> {
-  const names = await readdir(directory).catch((thrown: unknown) => {
-    if (hasErrorCode(thrown, "ENOENT")) return [];
-    throw thrown;
-  });
+  const names = (await readdir(directory).catch(ignoreMissing)) ?? [];
   return names.some((name) => name.endsWith(".segment"));
 }

@@ -5,6 +5,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
+import { jsonAs } from "../../lib/json-of.ts";
 import { writeDurably } from "../../platform/host/write-durably.ts";
 import { lastIndex } from "../../raft/log.ts";
 import type { ReplicatedVoter } from "../../replication/replicated-voter.ts";
@@ -25,11 +26,7 @@ export async function readVoterRecord(dataDir: string): Promise<VoterRecord | un
 }
 
 export function parseVoterRecord(text: string): VoterRecord | undefined {
-  try {
-    return recordSchema.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+  return jsonAs(recordSchema, text);
 }
 
 /** Keeps the record right from now on: written when the voter first holds an entry, and when the members change. */

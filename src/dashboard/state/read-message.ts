@@ -1,5 +1,6 @@
 /** Parses an MQTT message with the schema of its topic. */
 import type { z } from "zod";
+import { jsonOf } from "../../lib/json-of.ts";
 import { fleetSummarySchema } from "../../protocol/telemetry/fleet-summary.ts";
 import { attentionSchema, eventNewsSchema } from "../../protocol/telemetry/news.ts";
 import {
@@ -32,22 +33,22 @@ export function readMessage(fleet: string, { topic: text, payload }: RawMessage)
   if (payload === "") return { about: "gone", topic };
   switch (topic.about) {
     case "fleet":
-      return withContent({ about: "fleet" }, fleetSummarySchema, json(payload));
+      return withContent({ about: "fleet" }, fleetSummarySchema, jsonOf(payload));
     // The state of its own connection tells the page more.
     case "fleetAvailability":
       return { about: "nothing" };
     case "node":
       return nodeNews(topic.node, topic.what, payload);
     case "pod":
-      return withContent({ ...topic, about: "pod" }, podTelemetrySchema, json(payload));
+      return withContent({ ...topic, about: "pod" }, podTelemetrySchema, jsonOf(payload));
     case "workload":
-      return withContent({ ...topic, about: "workload" }, workloadTelemetrySchema, json(payload));
+      return withContent({ ...topic, about: "workload" }, workloadTelemetrySchema, jsonOf(payload));
     case "claim":
-      return withContent({ ...topic, about: "claim" }, claimTelemetrySchema, json(payload));
+      return withContent({ ...topic, about: "claim" }, claimTelemetrySchema, jsonOf(payload));
     case "event":
-      return withContent({ ...topic, about: "event" }, eventNewsSchema, json(payload));
+      return withContent({ ...topic, about: "event" }, eventNewsSchema, jsonOf(payload));
     case "attention":
-      return withContent({ ...topic, about: "attention" }, attentionSchema, json(payload));
+      return withContent({ ...topic, about: "attention" }, attentionSchema, jsonOf(payload));
   }
 }
 
@@ -56,15 +57,15 @@ function nodeNews(node: string, what: NodeTopicName, payload: string): Telemetry
     case "availability":
       return withContent({ about: "availability", node }, availabilitySchema, payload);
     case "status":
-      return withContent({ about: "status", node }, nodeStatusSchema, json(payload));
+      return withContent({ about: "status", node }, nodeStatusSchema, jsonOf(payload));
     case "metrics":
-      return withContent({ about: "metrics", node }, nodeMetricsSchema, json(payload));
+      return withContent({ about: "metrics", node }, nodeMetricsSchema, jsonOf(payload));
     case "mesh":
-      return withContent({ about: "mesh", node }, nodeMeshSchema, json(payload));
+      return withContent({ about: "mesh", node }, nodeMeshSchema, jsonOf(payload));
     case "uplink":
       return { about: "nothing" };
     case "history":
-      return withContent({ about: "history", node }, nodeHistorySchema, json(payload));
+      return withContent({ about: "history", node }, nodeHistorySchema, jsonOf(payload));
   }
 }
 
@@ -75,12 +76,4 @@ function withContent<P extends object, S>(
 ): (P & { content: S }) | undefined {
   const parsed = schema.safeParse(value);
   return parsed.success ? { ...place, content: parsed.data } : undefined;
-}
-
-function json(payload: string): unknown {
-  try {
-    return JSON.parse(payload);
-  } catch {
-    return undefined;
-  }
 }

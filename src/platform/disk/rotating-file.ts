@@ -3,7 +3,7 @@
 import { type FileHandle, open, rename, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { makeDirectories } from "../../agent/volumes/make-path.ts";
-import { messageOf } from "../../lib/errors.ts";
+import { ignoreMissing, messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 
 export interface RotatingFileOptions {
@@ -101,8 +101,4 @@ export class RotatingFile {
 /** Readable only by its owner, since requests are confidential. */
 function openForAppending(path: string): Promise<FileHandle> {
   return open(path, "a", 0o600);
-}
-
-function ignoreMissing(error: NodeJS.ErrnoException): void {
-  if (error.code !== "ENOENT") throw error;
 }

@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { z } from "zod";
 import type { AssetEncoding, DashboardAsset, DashboardAssets } from "../../apiserver/dashboard/dashboard-assets.ts";
 import { assert } from "../../lib/assert.ts";
+import { ignoreMissing } from "../../lib/errors.ts";
 import { embeddedFile } from "./embedded-files.ts";
 
 const listSchema = z.array(
@@ -29,13 +30,8 @@ export async function openDashboardAssets(directories = places()): Promise<Dashb
   return undefined;
 }
 
-async function readList(directory: string): Promise<readonly DashboardAsset[] | undefined> {
-  try {
-    return parseList(await readFile(join(directory, "assets.json"), "utf8"));
-  } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
-    throw error;
-  }
+function readList(directory: string): Promise<readonly DashboardAsset[] | undefined> {
+  return readFile(join(directory, "assets.json"), "utf8").then(parseList, ignoreMissing);
 }
 
 function parseList(text: string): readonly DashboardAsset[] {

@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { z } from "zod";
 import { makeDirectories } from "../../agent/volumes/make-path.ts";
 import { diskRemedy, withDiskRemedy } from "../../lib/disk-faults.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
+import { jsonAs } from "../../lib/json-of.ts";
 import { type BoardIdentity, identityText, parseIdentity } from "./board-identity.ts";
 import { requireNewFile } from "./new-file.ts";
 import { syncDirectory, writeDurably } from "./write-durably.ts";
@@ -213,18 +214,14 @@ const clockFloorSchema = z.object({ floor: z.iso.datetime().transform((text) => 
 
 /** Undefined if the text is invalid: the board then starts as if it had no such file. */
 export function parseClockFloor(text: string): number | undefined {
-  try {
-    return clockFloorSchema.parse(JSON.parse(text)).floor;
-  } catch {
-    return undefined;
-  }
+  return jsonAs(clockFloorSchema, text)?.floor;
 }
 
 async function readIfThere(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, "utf8");
   } catch (cause) {
-    if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return undefined;
+    if (hasErrorCode(cause, "ENOENT")) return undefined;
     throw new UsageError(`${path} cannot be read (${messageOf(cause)}): run as root, or use another --data-dir`, {
       cause,
     });

@@ -2,15 +2,12 @@
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { z } from "zod";
+import { jsonAs } from "../../lib/json-of.ts";
 
 /** Undefined if there is no valid record. */
 export async function readRunRecord<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {
   const text = await readFile(path, "utf8").catch(() => "null");
-  try {
-    return schema.safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
+  return jsonAs(schema, text);
 }
 
 /** Replaces the whole record, or none of it. */

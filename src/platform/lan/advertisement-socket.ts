@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { z } from "zod";
 import { lanAdvertisementPort } from "../../api/services/kept-ports.ts";
 import { messageOf, OperationalError } from "../../lib/errors.ts";
+import { jsonAs } from "../../lib/json-of.ts";
 import type { Advertisement, Advertisements } from "../../network/lan-addresses/ports.ts";
 
 const termMax = 2 ** 31;
@@ -25,7 +26,7 @@ export async function openAdvertisements(
   }
   socket.on("error", () => {});
   socket.on("message", (packet, { address }) => {
-    const message = readMessage(packet);
+    const message = jsonAs(messageSchema, packet.toString());
     if (message !== undefined) hear(address, message.holds);
   });
   return {
@@ -33,12 +34,4 @@ export async function openAdvertisements(
     send: (to, holds) => socket.send(JSON.stringify({ holds }), lanAdvertisementPort, to, () => {}),
     close: () => socket.close(),
   };
-}
-
-function readMessage(packet: Buffer): z.infer<typeof messageSchema> | undefined {
-  try {
-    return messageSchema.safeParse(JSON.parse(packet.toString("utf8"))).data;
-  } catch {
-    return undefined;
-  }
 }

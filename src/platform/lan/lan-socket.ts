@@ -1,7 +1,7 @@
 /** A multicast DNS socket on the LAN of one of the board's addresses, shared with other programs. */
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
-import { messageOf, OperationalError } from "../../lib/errors.ts";
+import { hasErrorCode, messageOf, OperationalError } from "../../lib/errors.ts";
 
 /**
  * Link-local, so that no router passes it on and no switch holds it back (RFC 4541 §2.1.2), and open in the usual firewalls.
@@ -61,6 +61,6 @@ function join(socket: Socket, address: string): boolean {
     return true;
   } catch (error) {
     // It listens there already.
-    return error instanceof Error && "code" in error && error.code === "EADDRINUSE";
+    return hasErrorCode(error, "EADDRINUSE");
   }
 }

@@ -2,7 +2,7 @@
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Manifest, ManifestSource } from "../../agent/ports/manifests.ts";
-import { messageOf } from "../../lib/errors.ts";
+import { hasErrorCode, messageOf } from "../../lib/errors.ts";
 
 const intervalMs = 5_000;
 const bytesMax = 1024 * 1024;
@@ -41,7 +41,7 @@ async function namesIn(folder: string, isOptional: boolean): Promise<string[]> {
   try {
     return (await readdir(folder)).filter((name) => !temporary.test(name));
   } catch (cause) {
-    if (isOptional && cause instanceof Error && "code" in cause && cause.code === "ENOENT") return [];
+    if (isOptional && hasErrorCode(cause, "ENOENT")) return [];
     throw new Error(`the folder cannot be read (${messageOf(cause)})`, { cause });
   }
 }

@@ -1,12 +1,9 @@
 import { z } from "zod";
+import { jsonAs } from "../../lib/json-of.ts";
 
 const listingSchema = z.object({ nftables: z.array(z.record(z.string(), z.unknown()).catch({})) });
 
 /** The objects of these kinds, such as `set`, in the output of `nft --json list`; undefined if it is no such output. */
 export function listedObjects(text: string, ...kinds: readonly string[]): readonly unknown[] | undefined {
-  try {
-    return listingSchema.parse(JSON.parse(text)).nftables.flatMap((item) => kinds.flatMap((kind) => item[kind] ?? []));
-  } catch {
-    return undefined;
-  }
+  return jsonAs(listingSchema, text)?.nftables.flatMap((item) => kinds.flatMap((kind) => item[kind] ?? []));
 }

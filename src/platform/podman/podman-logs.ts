@@ -6,7 +6,7 @@ import { type FileHandle, open, stat } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { readLog } from "../../agent/logs/log-file.ts";
 import type { RuntimeLogOptions } from "../../agent/ports/runtime.ts";
-import { hasErrorCode } from "../../lib/errors.ts";
+import { ignoreMissing } from "../../lib/errors.ts";
 
 const pollMs = 100;
 const chunkBytes = 64 * 1024;
@@ -18,9 +18,7 @@ export async function* readPodmanLog(
   hasEnded: () => Promise<boolean>,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  let file = await open(path).catch((thrown: unknown) => {
-    if (!hasErrorCode(thrown, "ENOENT")) throw thrown;
-  });
+  let file = await open(path).catch(ignoreMissing);
   if (file === undefined) return;
   const first = file;
 

@@ -3,6 +3,7 @@
  * big-endian. A gap in the numbers shows a lost message and ends the stream, because nothing is repeated.
  */
 import { z } from "zod";
+import { jsonAs } from "../../lib/json-of.ts";
 import {
   type StreamChannel,
   type StreamEnd,
@@ -175,11 +176,7 @@ function encodeBody(frame: StreamFrame): Uint8Array {
 
 function parseText<Schema extends z.ZodType>(schema: Schema, body: Uint8Array): z.output<Schema> | undefined {
   if (body.length > textBytesMax) return undefined;
-  try {
-    return schema.safeParse(JSON.parse(new TextDecoder().decode(body))).data;
-  } catch {
-    return undefined;
-  }
+  return jsonAs(schema, body);
 }
 
 function channelOf(byte: number | undefined): StreamChannel | undefined {

@@ -1,5 +1,6 @@
 /** Messages between voters about the boards connected to them. */
 import { z } from "zod";
+import { jsonAs } from "../../lib/json-of.ts";
 import { type BoardTelemetry, boardTelemetrySchema } from "../../protocol/telemetry/carriers.ts";
 
 const voterWordSchema = z.discriminatedUnion("type", [
@@ -16,18 +17,10 @@ export function encodeVoterMessage(message: VoterMessage): Uint8Array {
 
 /** Undefined for what no voter would send. */
 export function decodeVoterMessage(payload: Uint8Array): VoterMessage | undefined {
-  return parsed(voterWordSchema, payload);
+  return jsonAs(voterWordSchema, payload);
 }
 
 /** Undefined for what no board would send. */
 export function decodeBoardTelemetry(payload: Uint8Array): BoardTelemetry | undefined {
-  return parsed(boardTelemetrySchema, payload);
-}
-
-function parsed<T>(schema: z.ZodType<T>, payload: Uint8Array): T | undefined {
-  try {
-    return schema.safeParse(JSON.parse(new TextDecoder().decode(payload))).data;
-  } catch {
-    return undefined;
-  }
+  return jsonAs(boardTelemetrySchema, payload);
 }

@@ -1,5 +1,6 @@
 /** The sizes that a client's terminal takes: JSON objects one behind the other, cut anywhere. */
 import { z } from "zod";
+import { jsonAs } from "../../../lib/json-of.ts";
 
 const sizeSchema = z.object({ Width: z.int().min(0).max(65_535), Height: z.int().min(0).max(65_535) });
 /** A size is two short numbers. */
@@ -25,10 +26,6 @@ export async function* terminalSizes(chunks: AsyncIterable<Uint8Array>): AsyncGe
 }
 
 function parseSize(text: string): TerminalSize | undefined {
-  try {
-    const { Width, Height } = sizeSchema.parse(JSON.parse(text));
-    return { columns: Width, rows: Height };
-  } catch {
-    return undefined;
-  }
+  const size = jsonAs(sizeSchema, text);
+  return size && { columns: size.Width, rows: size.Height };
 }

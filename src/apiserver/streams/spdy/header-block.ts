@@ -5,6 +5,7 @@
  * block is packed and unpacked on its own, with those as the dictionary: no state but text, and a bound that zlib keeps.
  */
 import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
+import { concatenate } from "../../../lib/concatenate.ts";
 import { spdyDictionary, spdyDictionaryId } from "./spdy-dictionary.ts";
 import { SpdyError, type SpdyHeaders } from "./spdy-frame.ts";
 
@@ -26,7 +27,7 @@ export class HeaderPacker {
     this.#window = slid(this.#window, block);
     if (!this.#isFirst) return packed;
     this.#isFirst = false;
-    return joined([zlibPreamble(), packed]);
+    return concatenate([zlibPreamble(), packed]);
   }
 }
 
@@ -72,7 +73,7 @@ function withoutPreamble(packed: Uint8Array): Uint8Array {
 
 function encodeHeaders(headers: SpdyHeaders): Uint8Array {
   const texts = [...headers].flat().map((text) => new TextEncoder().encode(text));
-  return joined([word(headers.size), ...texts.flatMap((text) => [word(text.length), text])]);
+  return concatenate([word(headers.size), ...texts.flatMap((text) => [word(text.length), text])]);
 }
 
 function decodeHeaders(block: Uint8Array): SpdyHeaders {
@@ -101,7 +102,7 @@ function decodeHeaders(block: Uint8Array): SpdyHeaders {
 }
 
 function slid(window: Uint8Array, block: Uint8Array): Uint8Array {
-  return joined([window, block]).slice(-windowBytesMax);
+  return concatenate([window, block]).slice(-windowBytesMax);
 }
 
 function word(value: number): Uint8Array {
@@ -112,14 +113,4 @@ function word(value: number): Uint8Array {
 
 function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
 }

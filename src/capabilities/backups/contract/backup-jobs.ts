@@ -7,7 +7,7 @@
 import { z } from "zod";
 import type { Node } from "../../../api/kinds/node.ts";
 import { runsReleaseBefore } from "../../../api/release-version.ts";
-import { jsonLines } from "../../../protocol/json-lines.ts";
+import { jsonLine, jsonLines } from "../../../protocol/json-lines.ts";
 import { snapshotListSchema } from "./backup-catalogue.ts";
 
 const jobLineBytesMax = 16 * 1024 * 1024;
@@ -132,9 +132,7 @@ export class BackupError extends Error {
   }
 }
 
-export function jobLine(value: BackupJob | JobOutcome): Uint8Array {
-  return new TextEncoder().encode(`${JSON.stringify(value)}\n`);
-}
+export const jobLine: (value: BackupJob | JobOutcome) => Uint8Array = jsonLine;
 
 /** Reads a channel to its end; undefined if the stream has ended before its line. */
 export async function readJobLine(channel: AsyncIterable<Uint8Array>): Promise<unknown> {

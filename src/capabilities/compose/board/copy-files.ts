@@ -9,7 +9,7 @@ import { basename, dirname, join, relative } from "node:path";
 import { placeOf } from "../../../agent/volumes/held-path.ts";
 import { openSubPath } from "../../../agent/volumes/open-sub-path.ts";
 import { failedMount } from "../../../agent/volumes/volume-files.ts";
-import { hasErrorCode, messageOf } from "../../../lib/errors.ts";
+import { ignoreMissing, messageOf } from "../../../lib/errors.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 
 /** Has a link for each file, whose target is the digest of its last copy. Unlike a file, a link is read without opening it. */
@@ -47,9 +47,7 @@ async function copyFile(root: string, path: string, claim: string, records: File
     await file.chmod(((await stat(join(root, path))).mode & 0o111) | 0o666);
     await file.sync();
   }
-  await rename(target, named(`.${basename(path)}.before`)).catch((thrown: unknown) => {
-    if (!hasErrorCode(thrown, "ENOENT")) throw thrown;
-  });
+  await rename(target, named(`.${basename(path)}.before`)).catch(ignoreMissing);
   await rename(incoming, target);
   await rm(record, { force: true });
   await symlink(digestOf(bytes), record);

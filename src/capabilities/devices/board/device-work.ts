@@ -13,6 +13,7 @@ import type { Runtime, RuntimeContainer, RuntimeDevice } from "../../../agent/po
 import type { Container } from "../../../api/kinds/container.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { messageOf } from "../../../lib/errors.ts";
+import { jsonAs } from "../../../lib/json-of.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { PartLoop } from "../../../lib/parts/part-loop.ts";
 import { deviceRefusal } from "../contract/device-access.ts";
@@ -283,9 +284,5 @@ export class DeviceWork {
 }
 
 function recordOf({ labels }: RuntimeContainer): z.infer<typeof recordSchema> {
-  try {
-    return recordSchema.parse(JSON.parse(labels[devicesLabel] ?? ""));
-  } catch {
-    return { resets: 0, given: [] };
-  }
+  return jsonAs(recordSchema, labels[devicesLabel]) ?? { resets: 0, given: [] };
 }

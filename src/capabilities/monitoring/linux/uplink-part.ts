@@ -8,6 +8,7 @@ import { textServer } from "../../../agent/streams/stream-servers.ts";
 import { pulseMs, untilNext } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { formatPrefix } from "../../../lib/ipv4.ts";
+import { jsonAs } from "../../../lib/json-of.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type ContextFor, definePart, startLoop } from "../../../platform/board/board-part.ts";
 import { kernelText } from "../../../platform/host/measurements/kernel-text.ts";
@@ -118,11 +119,7 @@ async function startUplink(context: Context) {
 
 /** A file that cannot be read begins the count anew. */
 async function readUse(path: string): Promise<UplinkUse> {
-  try {
-    return uplinkUseSchema.parse(JSON.parse(await readFile(path, "utf8")));
-  } catch {
-    return { month: "", bytes: noBytes };
-  }
+  return jsonAs(uplinkUseSchema, await readFile(path, "utf8").catch(() => "")) ?? { month: "", bytes: noBytes };
 }
 
 function tableFor({ board: { identity } }: Context): string | undefined {

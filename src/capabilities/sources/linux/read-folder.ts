@@ -5,7 +5,7 @@ import { constants } from "node:fs";
 import { lstat, readdir, readFile, readlink, realpath } from "node:fs/promises";
 import { isAbsolute, join, relative } from "node:path";
 import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
-import { hasErrorCode, messageOf } from "../../../lib/errors.ts";
+import { ignoreMissing, messageOf } from "../../../lib/errors.ts";
 import { SourceError } from "../leader/ports.ts";
 import { checkSizes, type FileTree, type SourceContent } from "./manifest-tree.ts";
 import { sourceContent } from "./source-content.ts";
@@ -70,13 +70,9 @@ async function contentOf(root: string, name: string, namespace: string): Promise
 }
 
 async function typeOf(path: string): ReturnType<FileTree["typeOf"]> {
-  try {
-    const stats = await lstat(path);
-    if (stats.isSymbolicLink()) return "link";
-    if (stats.isDirectory()) return "folder";
-    return stats.isFile() ? "file" : "other";
-  } catch (thrown) {
-    if (hasErrorCode(thrown, "ENOENT")) return undefined;
-    throw thrown;
-  }
+  const stats = await lstat(path).catch(ignoreMissing);
+  if (stats === undefined) return undefined;
+  if (stats.isSymbolicLink()) return "link";
+  if (stats.isDirectory()) return "folder";
+  return stats.isFile() ? "file" : "other";
 }

@@ -1,6 +1,7 @@
 /** Whether a release comes from the holder of a trusted key. Its expiry and its files' bytes are for the caller to check. */
 import { Buffer } from "node:buffer";
 import { isVersion } from "../../../api/release-version.ts";
+import { jsonAs } from "../../../lib/json-of.ts";
 import {
   type ReleaseList,
   releaseList,
@@ -49,12 +50,8 @@ export function verifyRelease(signed: SignedRelease, keys: readonly PublicKey[])
 
 /** Undefined if the text is not a list with a valid version. It checks no signature. */
 export function parseReleaseList(text: string): ReleaseList | undefined {
-  try {
-    const list = releaseList.parse(JSON.parse(text.replace(/^\uFEFF/, "")));
-    return isVersion(list.version) ? list : undefined;
-  } catch {
-    return undefined;
-  }
+  const list = jsonAs(releaseList, text.replace(/^\uFEFF/, ""));
+  return list !== undefined && isVersion(list.version) ? list : undefined;
 }
 
 function refused(refusal: ReleaseRefusal, message: string): VerifiedRelease {

@@ -1,7 +1,7 @@
 /** The file with the keys whose releases this board installs. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { hasErrorCode, UsageError } from "../../../lib/errors.ts";
+import { ignoreMissing, UsageError } from "../../../lib/errors.ts";
 import { keptKeysFile } from "../../../platform/host/fleet-directory.ts";
 import { writeDurably } from "../../../platform/host/write-durably.ts";
 import { type KeyList, readKeyList } from "../contract/key-list.ts";
@@ -9,9 +9,7 @@ import { type KeyList, readKeyList } from "../contract/key-list.ts";
 /** Undefined if the board has none. Throws for a damaged file: a board without keys would take any. */
 export async function readKeptKeys(dataDir: string): Promise<KeyList | undefined> {
   const path = join(dataDir, keptKeysFile);
-  const text = await readFile(path, "utf8").catch((thrown: unknown) => {
-    if (!hasErrorCode(thrown, "ENOENT")) throw thrown;
-  });
+  const text = await readFile(path, "utf8").catch(ignoreMissing);
   const list = text === undefined ? undefined : readKeyList(text);
   if (text !== undefined && list === undefined) throw new UsageError(`${path} is damaged`);
   return list;

@@ -1,7 +1,7 @@
 /** Keeps a system upgrade from hiding or deleting data in the slots' overlays (docs/design/system-slots.md). */
 import { lstat, mkdir, readdir, readFile, realpath, rename, rm } from "node:fs/promises";
 import { join, matchesGlob, resolve } from "node:path";
-import { hasErrorCode, messageOf } from "../../../lib/errors.ts";
+import { ignoreMissingPath, messageOf } from "../../../lib/errors.ts";
 import { syncDirectory } from "../../../platform/host/write-durably.ts";
 import type { DataPath } from "../board/data-paths.ts";
 import { otherThan, type SlotName } from "./system-state.ts";
@@ -51,11 +51,11 @@ export class SlotOverlays {
     const other = otherThan(this.#booted);
     const slots = `${this.#root}/data/slots`;
     const changes = `${this.#root}${overlayOf(other)}`;
-    if ((await unlessAbsent(lstat(changes))) !== undefined) {
+    if ((await lstat(changes).catch(ignoreMissingPath)) !== undefined) {
       for (const directory of packageDirectories) {
         const path = `${changes}${directory}`;
         // A link in the overlay may lead anywhere.
-        if ((await unlessAbsent(realpath(path))) === path) await rm(path, { recursive: true });
+        if ((await realpath(path).catch(ignoreMissingPath)) === path) await rm(path, { recursive: true });
       }
       const kept = join(slots, "left-behind");
       await mkdir(kept, { recursive: true, mode: 0o700 });
@@ -68,7 +68,7 @@ export class SlotOverlays {
 
   async #obstacleOf({ path: given, user, isReadOnly }: DataPath): Promise<string | undefined> {
     const named = resolve(given);
-    const real = (await unlessAbsent(realpath(`${this.#root}${named}`)))?.slice(this.#root.length) || named;
+    const real = (await realpath(`${this.#root}${named}`).catch(ignoreMissingPath))?.slice(this.#root.length) || named;
     const copied = await this.#copiedPatterns();
     const shared = (await this.#text("/data/shared/paths")).split("\n").filter(Boolean);
     for (const path of new Set([real, named])) {
@@ -88,7 +88,7 @@ export class SlotOverlays {
   async #hasFile(slot: SlotName, path: string, copied: readonly string[]): Promise<boolean> {
     if (copied.some((pattern) => ancestryOf(path).some((each) => matchesGlob(each, pattern)))) return false;
     const place = `${this.#root}${overlayOf(slot)}${path}`;
-    const found = await unlessAbsent(lstat(place));
+    const found = await lstat(place).catch(ignoreMissingPath);
     if (found === undefined) return false;
     // The next boot shares a new directory in one of these.
     const [, top] = /^(\/var\/lib\/[^/]+|\/var\/[^/]+|\/[^/]+)/.exec(path) ?? [];
@@ -99,7 +99,7 @@ export class SlotOverlays {
   }
 
   async #isOfSystem(path: string): Promise<boolean> {
-    return (await unlessAbsent(lstat(`${this.#root}/system${path}`))) !== undefined;
+    return (await lstat(`${this.#root}/system${path}`).catch(ignoreMissingPath)) !== undefined;
   }
 
   /** As the script `copy-settings` reads them. */
@@ -110,7 +110,7 @@ export class SlotOverlays {
   }
 
   async #text(path: string): Promise<string> {
-    return (await unlessAbsent(readFile(`${this.#root}${path}`, "utf8"))) ?? "";
+    return (await readFile(`${this.#root}${path}`, "utf8").catch(ignoreMissingPath)) ?? "";
   }
 }
 
@@ -126,14 +126,4 @@ function isWithin(path: string, directory: string): boolean {
 function ancestryOf(path: string): readonly string[] {
   const names = path.split("/");
   return names.slice(1).map((_, index) => names.slice(0, index + 2).join("/"));
-}
-
-/** Rejects for any other failure than a missing file. */
-async function unlessAbsent<T>(reading: Promise<T>): Promise<T | undefined> {
-  try {
-    return await reading;
-  } catch (thrown) {
-    if (hasErrorCode(thrown, "ENOENT") || hasErrorCode(thrown, "ENOTDIR")) return undefined;
-    throw thrown;
-  }
 }

@@ -4,6 +4,7 @@ import { existsSync, readFileSync, readlinkSync } from "node:fs";
 import { readFile, rm, statfs } from "node:fs/promises";
 import { uptime } from "node:os";
 import { OperationalError } from "../../../lib/errors.ts";
+import { jsonAs } from "../../../lib/json-of.ts";
 import { runLongCommand } from "../../../platform/host/run-command.ts";
 import { writeDurably } from "../../../platform/host/write-durably.ts";
 import type { DataPath } from "../board/data-paths.ts";
@@ -147,12 +148,7 @@ async function reboot(): Promise<void> {
 
 /** A damaged record counts as none: the other slot is then filled again before it is used. */
 async function readRecord(): Promise<SlotRecord> {
-  const text = await textOf(recordPath);
-  try {
-    return slotRecord.parse(JSON.parse(text));
-  } catch {
-    return {};
-  }
+  return jsonAs(slotRecord, await textOf(recordPath)) ?? {};
 }
 
 function writeRecord(record: SlotRecord): Promise<void> {

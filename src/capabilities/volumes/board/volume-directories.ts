@@ -11,6 +11,7 @@ import { besides, makeDirectories, makeDirectory } from "../../../agent/volumes/
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { beginWithAnnotation, emptyStartPrefix } from "../../../api/volume-names.ts";
 import { assert } from "../../../lib/assert.ts";
+import { megabytes } from "../../../lib/byte-text.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { Feed } from "../../../lib/feed.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
@@ -253,8 +254,4 @@ function markerOf(volume: PersistentVolume, begun: VolumeMarker["begun"]): Volum
 
 export async function inodeOf(path: string): Promise<string> {
   return `${(await stat(path, { bigint: true })).ino}`;
-}
-
-function megabytes(bytes: number): string {
-  return (bytes / 1e6).toFixed(0);
 }

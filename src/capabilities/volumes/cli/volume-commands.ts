@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import type { AdministratorFiles, CliActions, CliContext, VolumeCopyRequest } from "../../../cli/cli-actions.ts";
 import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/object-options.ts";
 import { administratorOptions } from "../../../cli/shared-options.ts";
+import { megabytes } from "../../../lib/byte-text.ts";
 import { lossesTable, readOverview } from "./claim-losses.ts";
 import { type Copy, restoreVolume, saveVolume } from "./copy-volume.ts";
 import { type Move, moveVolume } from "./move-claims.ts";
@@ -94,8 +95,4 @@ export function copyWith(actions: CliActions, flags: AdministratorFiles, io: Cli
       signal,
     );
   };
-}
-
-function megabytes(bytes: number): string {
-  return (bytes / 1e6).toFixed(0);
 }

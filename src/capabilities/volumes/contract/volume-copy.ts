@@ -5,6 +5,7 @@
  * takes the place of the one that is missing. Binary messages carry the archive, and text messages are notes.
  */
 import { z } from "zod";
+import { jsonLine, jsonLines } from "../../../protocol/json-lines.ts";
 
 export const volumesPath = "/bramble/v1/volumes/";
 
@@ -34,22 +35,9 @@ export type VolumeNote = Readonly<z.infer<typeof volumeNoteSchema>>;
 export type NoteOf<Type extends VolumeNote["type"]> = Extract<VolumeNote, { readonly type: Type }>;
 
 /** One line of a board's stream. */
-export function encodeNote(note: VolumeNote): Uint8Array {
-  return new TextEncoder().encode(`${JSON.stringify(note)}\n`);
-}
-
-const lineFeed = 10;
+export const encodeNote: (note: VolumeNote) => Uint8Array = jsonLine;
 
 /** The notes of a board's stream. Throws for anything else. */
 export async function* notesIn(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<VolumeNote, void, undefined> {
-  let rest: number[] = [];
-  for await (const chunk of chunks) {
-    for (const byte of chunk) {
-      if (byte !== lineFeed) rest.push(byte);
-      else {
-        yield volumeNoteSchema.parse(JSON.parse(new TextDecoder().decode(Uint8Array.from(rest))));
-        rest = [];
-      }
-    }
-  }
+  for await (const line of jsonLines(chunks, Number.POSITIVE_INFINITY)) yield volumeNoteSchema.parse(line);
 }

@@ -2,6 +2,7 @@
 
 import { accessSync, constants } from "node:fs";
 import { pulseMs, untilNext } from "../../../lib/clock.ts";
+import { hasErrorCode } from "../../../lib/errors.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { hardwareFaults } from "../../../lib/parts/hardware-faults.ts";
 import type { PartContext } from "../../../lib/parts/part-loop.ts";
@@ -48,7 +49,7 @@ function isReadOnly(path: string): boolean {
     accessSync(path, constants.W_OK);
     return false;
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "EROFS") return true;
+    if (hasErrorCode(error, "EROFS")) return true;
     throw error;
   }
 }

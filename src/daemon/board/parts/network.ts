@@ -12,7 +12,7 @@ import type { ReportRefusal } from "../../../network/kernel-support/ports.ts";
 import { dnsRouteFeed, networkService, rulesChangedFeed, unreachableFeed } from "../../../network/network-services.ts";
 import { type ContextFor, definePart, type RunningPart, together } from "../../../platform/board/board-part.ts";
 import { boardsOfSlice, nodesOfSlice, ownVoterOf, votersOfSlice } from "../../../platform/board/read-slice.ts";
-import { answersTcp } from "../../../platform/host/network/answers-tcp.ts";
+import { answersTcp } from "../../../platform/host/network/is-reachable.ts";
 import { networkProbes } from "../../../platform/host/network/network-probes.ts";
 import { startNetwork } from "../../../platform/host/network/start-network.ts";
 import { homeOrder } from "../../../platform/mqtt/home-order.ts";

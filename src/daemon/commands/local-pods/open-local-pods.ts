@@ -4,7 +4,7 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import type { LocalPods } from "../../../cli/local/local-pods.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
 import { requireEngine } from "../../../platform/docker/docker-runtime.ts";
 import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
 import { openRuntime } from "../../../platform/docker/open-runtime.ts";
@@ -57,7 +57,7 @@ function kill(pid: number): void {
   try {
     if (pid > 0) process.kill(pid, "SIGKILL");
   } catch (error) {
-    const hasEnded = error instanceof Error && "code" in error && error.code === "ESRCH";
+    const hasEnded = hasErrorCode(error, "ESRCH");
     if (!hasEnded) throw error;
   }
 }

@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 import type { AdministratorFiles, ExecRequest, FleetConnection } from "../../../cli/cli-actions.ts";
-import { FleetUnreachableError, messageOf, UsageError } from "../../../lib/errors.ts";
+import { FleetUnreachableError, hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
 import { textOfBytes } from "../../../lib/text-of-bytes.ts";
 import { certificateSha256 } from "../../pki/fingerprint.ts";
 import { FleetDirectory } from "../fleet-directory.ts";
@@ -94,7 +94,7 @@ async function readIfThere(path: string): Promise<KubeconfigFile | undefined> {
   try {
     return { path, text: textOfBytes(await readFile(path)) };
   } catch (cause) {
-    if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return undefined;
+    if (hasErrorCode(cause, "ENOENT")) return undefined;
     throw new UsageError(`${path}, which KUBECONFIG names, cannot be read (${messageOf(cause)})`, { cause });
   }
 }

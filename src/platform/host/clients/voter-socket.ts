@@ -3,6 +3,7 @@ import { Agent } from "node:https";
 import WebSocket from "ws";
 import { ApiError } from "../../../api/api-error.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { jsonOf } from "../../../lib/json-of.ts";
 import { identityOf } from "../../pki/peer-identity.ts";
 import type { KubeconfigUser } from "./read-kubeconfig.ts";
 
@@ -40,9 +41,5 @@ export function openVoterSocket(
 }
 
 function refusalOf(code: number, body: string): ApiError {
-  try {
-    return ApiError.fromReply(code, JSON.parse(body));
-  } catch {
-    return ApiError.fromReply(code, body);
-  }
+  return ApiError.fromReply(code, jsonOf(body) ?? body);
 }

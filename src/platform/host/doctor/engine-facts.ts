@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { EngineFacts } from "../../../doctor/facts.ts";
-import { jsonOf } from "../../../lib/json-of.ts";
+import { jsonAs } from "../../../lib/json-of.ts";
 import { shortAnswer } from "../../http/http-exchange.ts";
 
 const answerMsMax = 10_000;
@@ -33,6 +33,5 @@ const infoSchema = z
 /** Undefined if the engine gives no readable answer. */
 export async function readEngineFacts(socketPath: string): Promise<EngineFacts | undefined> {
   const options = { socketPath, stallMs: answerMsMax, signal: new AbortController().signal };
-  const text = await shortAnswer("http://localhost/info", options, answerBytesMax);
-  return infoSchema.safeParse(jsonOf(text ?? "")).data;
+  return jsonAs(infoSchema, await shortAnswer("http://localhost/info", options, answerBytesMax));
 }

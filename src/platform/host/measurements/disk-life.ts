@@ -1,5 +1,6 @@
 /** How much of its expected life a disk has used, in percent, where it tells; worn disks may report more than 100. */
 import { z } from "zod";
+import { jsonAs } from "../../../lib/json-of.ts";
 
 /** `0x01 0x03`: tenths that the two kinds of cells of an eMMC have used, 0x0b beyond it; JEDEC eMMC 5.0 and newer. */
 export function emmcLifeUsedPercent(lifeTime: string): number | undefined {
@@ -21,12 +22,8 @@ const smartSchema = z.object({
 
 /** From what `smartCommand` prints, for an NVMe or SATA disk. */
 export function smartLifeUsedPercent(output: string): number | undefined {
-  try {
-    const { endurance_used: ofAny, nvme_smart_health_information_log: ofNvme } = smartSchema.parse(JSON.parse(output));
-    return ofAny?.current_percent ?? ofNvme?.percentage_used;
-  } catch {
-    return undefined;
-  }
+  const smart = jsonAs(smartSchema, output);
+  return smart?.endurance_used?.current_percent ?? smart?.nvme_smart_health_information_log?.percentage_used;
 }
 
 /** The disk's name in `/sys/dev/block/8:2`, a link such as `../../devices/…/block/sda/sda2`. */

@@ -1,7 +1,7 @@
 /** The board's name servers, for its own programs and for pods. */
-import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { parseResolvConf } from "../../../lib/resolv-conf.ts";
+import { kernelText } from "../measurements/kernel-text.ts";
 
 export interface BoardResolvers {
   /** `/etc/resolv.conf` */
@@ -13,10 +13,11 @@ export interface BoardResolvers {
 }
 
 export function readBoardResolvers(root = "/"): BoardResolvers {
-  const own = readText(`${root}etc/resolv.conf`);
+  // Synchronous: a file that is read every few seconds stays in memory, and a promise would wake other threads.
+  const own = kernelText(`${root}etc/resolv.conf`);
   const { nameservers } = parseResolvConf(own);
   const isStub = nameservers.length > 0 && nameservers.every((server) => /^(127\.|::1$)/.test(server));
-  const forPods = (isStub && readText(`${root}run/systemd/resolve/resolv.conf`)) || own;
+  const forPods = (isStub && kernelText(`${root}run/systemd/resolve/resolv.conf`)) || own;
   return { own, forPods, interfaces: interfacesOf(nameservers) };
 }
 
@@ -28,13 +29,4 @@ function interfacesOf(nameservers: readonly string[]): BoardResolvers["interface
     const index = addresses.find(({ scopeid }) => scopeid)?.scopeid;
     return index !== undefined && names.includes(name) ? [[name, index] as const] : [];
   });
-}
-
-/** Synchronous: a file that is read every few seconds stays in memory, and a promise would wake other threads for it. */
-function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
 }

@@ -1,20 +1,27 @@
+/** Probes with a TCP connection. These functions never reject. */
+import { once } from "node:events";
 import { connect } from "node:net";
+import { hasErrorCode } from "../../../lib/errors.ts";
 
-/** Where nothing listens: RFC 863's port for what is thrown away. */
+/** The discard port of RFC 863, on which nothing listens. */
 const discardPort = 9;
-const answerMsMax = 1_000;
 
-/** Whether a board's kernel answers, if only to refuse. Never rejects. */
+/** Whether a board's kernel answers, if only to refuse. */
 export function isReachable(address: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect({ host: address, port: discardPort });
-    const end = (answers: boolean) => {
-      clearTimeout(timer);
-      socket.destroy();
-      resolve(answers);
-    };
-    const timer = setTimeout(() => end(false), answerMsMax);
-    socket.once("connect", () => end(true));
-    socket.once("error", (error) => end("code" in error && error.code === "ECONNREFUSED"));
-  });
+  return connects(address, discardPort, 1_000).catch((thrown: unknown) => hasErrorCode(thrown, "ECONNREFUSED"));
+}
+
+/** Whether a server accepts connections there. */
+export function answersTcp({ address, port }: { readonly address: string; readonly port: number }): Promise<boolean> {
+  return connects(address, port, 2_000).catch(() => false);
+}
+
+async function connects(host: string, port: number, timeoutMs: number): Promise<true> {
+  const socket = connect({ host, port });
+  try {
+    await once(socket, "connect", { signal: AbortSignal.timeout(timeoutMs) });
+    return true;
+  } finally {
+    socket.destroy();
+  }
 }

@@ -4,7 +4,7 @@ import { lstat, mkdir, readFile, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import type { Mounts } from "../../../agent/ports/files.ts";
-import { OperationalError } from "../../../lib/errors.ts";
+import { ignoreCodes, ignoreMissing, OperationalError } from "../../../lib/errors.ts";
 import { runInShell } from "../command-shell.ts";
 import { CommandError, runCommand } from "../run-command.ts";
 import { ensureFileSystem } from "./ensure-file-system.ts";
@@ -96,7 +96,7 @@ export const boardMounts: Mounts = {
   },
 
   async unmountBelow(directory) {
-    const root = await realpath(directory).catch(absent);
+    const root = await realpath(directory).catch(ignoreMissing);
     if (root === undefined) return;
     const below = mountsBelow(root, await mountTable());
     for (const { path, isShared } of below) {
@@ -150,9 +150,7 @@ async function placeToMount(path: string): Promise<string> {
 }
 
 async function makeDirectory(path: string): Promise<void> {
-  await mkdir(path, { mode: 0o755 }).catch((thrown: NodeJS.ErrnoException) => {
-    if (thrown.code !== "EEXIST") throw thrown;
-  });
+  await mkdir(path, { mode: 0o755 }).catch(ignoreCodes("EEXIST"));
 }
 
 async function isMounted(place: string): Promise<boolean> {
@@ -165,8 +163,4 @@ function optionsOf(options: readonly string[]): string[] {
 
 async function mountTable() {
   return parseMountTable(await readFile("/proc/self/mountinfo", "utf8"));
-}
-
-function absent(thrown: NodeJS.ErrnoException): undefined {
-  if (thrown.code !== "ENOENT") throw thrown;
 }

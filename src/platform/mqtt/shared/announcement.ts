@@ -1,6 +1,7 @@
 /** Announcements of voters and boards on a shared broker: retained, and withdrawn by their last will. */
 import { X509Certificate } from "node:crypto";
 import { z } from "zod";
+import { jsonAs } from "../../../lib/json-of.ts";
 import type { VoterId } from "../../../replication/ports.ts";
 import { identityOf } from "../../pki/peer-identity.ts";
 
@@ -40,7 +41,7 @@ export function readVoter(
   authority: X509Certificate,
   nowMs: number,
 ): PresentVoter | undefined {
-  const announced = parse(voterSchema, payload);
+  const announced = jsonAs(voterSchema, payload);
   if (announced === undefined) return undefined;
   const { certificatePem, ...rest } = announced;
   const certificate = certificateOf(certificatePem);
@@ -53,15 +54,7 @@ export function readVoter(
 
 /** The voter id of the board's home. */
 export function readHome(payload: Uint8Array): string | undefined {
-  return parse(boardSchema, payload)?.home;
-}
-
-function parse<T>(schema: z.ZodType<T>, payload: Uint8Array): T | undefined {
-  try {
-    return schema.safeParse(JSON.parse(new TextDecoder().decode(payload))).data;
-  } catch {
-    return undefined;
-  }
+  return jsonAs(boardSchema, payload)?.home;
 }
 
 function certificateOf(pem: string): X509Certificate | undefined {

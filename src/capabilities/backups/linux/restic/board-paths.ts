@@ -1,7 +1,7 @@
 /** Paths of this board in backups: where they really are, and how their content is replaced. */
 import { chmod, chown, lstat, mkdir, readdir, readFile, realpath, rename } from "node:fs/promises";
 import { basename, dirname, join, relative } from "node:path";
-import { hasErrorCode } from "../../../../lib/errors.ts";
+import { ignoreMissing } from "../../../../lib/errors.ts";
 import { boardMounts } from "../../../../platform/host/volumes/board-mounts.ts";
 import { mountsBelow, parseMountTable } from "../../../../platform/host/volumes/mount-table.ts";
 import { removeTree } from "../../../../platform/host/volumes/remove-tree.ts";
@@ -27,7 +27,7 @@ export async function findPath({ path, root }: ChosenPath): Promise<FoundPath> {
   await boardMounts.requireAnswer(path);
   const expected = join(await realPathOf(root), relative(root, path));
   const real = await realPathOf(path);
-  const found = await lstat(expected).catch(unlessMissing);
+  const found = await lstat(expected).catch(ignoreMissing);
   if (real !== expected || found?.isSymbolicLink() === true)
     throw new BackupError(
       "PathIsLink",
@@ -96,15 +96,10 @@ async function moveEntries(from: string, to: string, staying: readonly string[])
 
 /** A rename would replace a file of that name. */
 async function freeName(path: string): Promise<string> {
-  return (await lstat(path).catch(unlessMissing)) === undefined ? path : freeName(`${path}-1`);
+  return (await lstat(path).catch(ignoreMissing)) === undefined ? path : freeName(`${path}-1`);
 }
 
 /** The part that does not exist stays as it is written. */
 async function realPathOf(path: string): Promise<string> {
-  return (await realpath(path).catch(unlessMissing)) ?? join(await realPathOf(dirname(path)), basename(path));
-}
-
-function unlessMissing(thrown: unknown): undefined {
-  if (hasErrorCode(thrown, "ENOENT")) return undefined;
-  throw thrown;
+  return (await realpath(path).catch(ignoreMissing)) ?? join(await realPathOf(dirname(path)), basename(path));
 }

@@ -1,7 +1,7 @@
 /** Whether a directory of this board may hold a repository. */
 import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { hasErrorCode } from "../../../../lib/errors.ts";
+import { ignoreMissing } from "../../../../lib/errors.ts";
 import { boardMounts } from "../../../../platform/host/volumes/board-mounts.ts";
 import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 
@@ -34,10 +34,5 @@ export async function isOnSystemDisk(path: string, dataDirectory: string): Promi
 }
 
 async function deviceOf(path: string): Promise<number | undefined> {
-  try {
-    return (await stat(path)).dev;
-  } catch (thrown) {
-    if (hasErrorCode(thrown, "ENOENT")) return undefined;
-    throw thrown;
-  }
+  return (await stat(path).catch(ignoreMissing))?.dev;
 }

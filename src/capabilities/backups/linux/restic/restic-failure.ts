@@ -3,7 +3,7 @@
  * and only their wording tells.
  */
 import { z } from "zod";
-import { jsonOf } from "../../../../lib/json-of.ts";
+import { jsonAs, jsonOf } from "../../../../lib/json-of.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
 import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 
@@ -150,12 +150,8 @@ const jsonLineSchema = z.object({
 /** With `--json`, some of the messages are JSON. */
 function textOf(line: string): string[] {
   if (!line.startsWith("{")) return line.trim() === "" ? [] : [line.trim()];
-  try {
-    const { message, item, error } = jsonLineSchema.parse(JSON.parse(line));
-    return (message ?? error?.message ?? item ?? line).split("\n");
-  } catch {
-    return [line];
-  }
+  const { message, item, error } = jsonAs(jsonLineSchema, line) ?? {};
+  return (message ?? error?.message ?? item ?? line).split("\n");
 }
 
 function withoutCredentials(line: string, { credentials }: Repository): string {

@@ -8,7 +8,7 @@ import { mkdir, open, readdir, rename, rm, stat, statfs } from "node:fs/promises
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { hasErrorCode } from "../../../../lib/errors.ts";
+import { hasErrorCode, ignoreCodes } from "../../../../lib/errors.ts";
 import { syncDirectory } from "../../../../platform/host/write-durably.ts";
 
 /** Stays free, because removing old backups has to write, too. */
@@ -95,9 +95,7 @@ async function send(path: string, request: IncomingMessage, response: ServerResp
 /** A file's name is the SHA-256 of its content, so no client can replace one by something else. */
 async function save(path: string, name: string, body: AsyncIterable<Buffer>): Promise<number> {
   // Not recursively: the disk may have been unmounted.
-  await mkdir(dirname(path), 0o700).catch((thrown: unknown) => {
-    if (!hasErrorCode(thrown, "EEXIST")) throw thrown;
-  });
+  await mkdir(dirname(path), 0o700).catch(ignoreCodes("EEXIST"));
   const aside = `${path}-tmp-${randomBytes(4).toString("hex")}`;
   try {
     const hash = createHash("sha256");

@@ -2,7 +2,7 @@
 import { constants } from "node:fs";
 import { mkdir, open, readdir, readFile, rename, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
-import { hasErrorCode } from "../../../../lib/errors.ts";
+import { hasErrorCode, ignoreMissing } from "../../../../lib/errors.ts";
 import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
 import { untilAborted } from "../../../../lib/until-aborted.ts";
 import { blobOf, digestOf, hexOf, newHash } from "../bytes.ts";
@@ -56,7 +56,7 @@ export class BlobStore {
   }
 
   async list(): Promise<readonly HeldBlob[]> {
-    const names = (await unlessMissing(readdir(this.#directory))) ?? [];
+    const names = (await readdir(this.#directory).catch(ignoreMissing)) ?? [];
     const digests = new Set(names.flatMap((name) => /^[0-9a-f]{64}/.exec(name) ?? []));
     return Promise.all(Array.from(digests, (hex) => this.held(`sha256:${hex}`)));
   }
@@ -98,7 +98,7 @@ export class BlobStore {
     const path = this.pathOf(digest);
     const spool = this.#spools.get(digest);
     // It may get its final name at any moment.
-    const file = (spool && (await unlessMissing(open(`${path}.part`, reading)))) ?? (await open(path, reading));
+    const file = (spool && (await open(`${path}.part`, reading).catch(ignoreMissing))) ?? (await open(path, reading));
     try {
       const { size } = await file.stat();
       const buffer = Buffer.allocUnsafeSlow(Math.min(chunkBytes, spool?.blob.size ?? size));
@@ -122,7 +122,7 @@ export class BlobStore {
 
   /** A small blob; undefined if it is missing. One that the disk has damaged is removed. */
   async document(digest: string): Promise<Buffer | undefined> {
-    const bytes = await unlessMissing(readFile(this.pathOf(digest), { flag: reading }));
+    const bytes = await readFile(this.pathOf(digest), { flag: reading }).catch(ignoreMissing);
     if (bytes === undefined || blobOf(bytes).digest === digest) return bytes;
     await this.remove(digest);
     return undefined;
@@ -171,12 +171,5 @@ export class BlobStore {
 }
 
 async function sizeOf(path: string): Promise<number | undefined> {
-  return (await unlessMissing(stat(path)))?.size;
-}
-
-function unlessMissing<T>(work: Promise<T>): Promise<T | undefined> {
-  return work.catch((thrown: unknown) => {
-    if (hasErrorCode(thrown, "ENOENT")) return undefined;
-    throw thrown;
-  });
+  return (await stat(path).catch(ignoreMissing))?.size;
 }

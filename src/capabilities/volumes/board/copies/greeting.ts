@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { type Clock, deadline } from "../../../../lib/clock.ts";
 import { jsonOf } from "../../../../lib/json-of.ts";
+import { jsonLine } from "../../../../protocol/json-lines.ts";
 import type { CopyLink } from "../transfer/ports.ts";
 
 export const offerSchema = z.object({
@@ -24,7 +25,7 @@ const lineBytesMax = 4_096;
 const lineFeed = 10;
 
 export function writeLine(link: CopyLink, message: Offer | z.infer<typeof answerSchema>): Promise<void> {
-  return link.write(Buffer.from(`${JSON.stringify(message)}\n`));
+  return link.write(jsonLine(message));
 }
 
 /** `rest` is the link without that line. Closes the link if none arrives in time. */

@@ -5,6 +5,7 @@ import { Inbox } from "../../../../apiserver/streams/inbox.ts";
 import { BoundedReading } from "../../../../apiserver/streams/websocket/bounded-reading.ts";
 import { messageBytes } from "../../../../apiserver/streams/websocket/message-bytes.ts";
 import type { Clock } from "../../../../lib/clock.ts";
+import { jsonAs } from "../../../../lib/json-of.ts";
 import { type NoteOf, type VolumeNote, volumeNoteSchema } from "../../contract/volume-copy.ts";
 import type { ArchiveSink, ArchiveSource } from "./archive-ends.ts";
 
@@ -23,7 +24,7 @@ export class CopyClient {
     socket.on("message", (data, isBinary) => {
       const bytes = messageBytes(data);
       if (isBinary) return reading.arrived(this.#inbox.put(bytes));
-      const note = noteIn(bytes);
+      const note = jsonAs(volumeNoteSchema, bytes);
       if (note?.type === "whole") this.#whole = note;
       this.#inbox.end();
     });
@@ -61,13 +62,5 @@ export class CopyClient {
         error === undefined || error === null ? resolve() : reject(new LinkClosedError(error.message)),
       );
     });
-  }
-}
-
-function noteIn(bytes: Uint8Array): VolumeNote | undefined {
-  try {
-    return volumeNoteSchema.parse(JSON.parse(new TextDecoder().decode(bytes)));
-  } catch {
-    return undefined;
   }
 }

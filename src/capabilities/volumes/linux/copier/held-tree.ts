@@ -2,7 +2,7 @@
 import { constants } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { pathOnly, placeOf } from "../../../../agent/volumes/held-path.ts";
-import { hasErrorCode } from "../../../../lib/errors.ts";
+import { hasErrorCode, ignoreMissingPath } from "../../../../lib/errors.ts";
 
 export interface Location {
   readonly parent: FileHandle;
@@ -65,11 +65,11 @@ export function locationIn(parent: FileHandle, path: string): Buffer {
 }
 
 export function openEntry(at: Buffer | string): Promise<FileHandle | undefined> {
-  return open(at, pathOnly | constants.O_NOFOLLOW).catch(unlessMissing);
+  return open(at, pathOnly | constants.O_NOFOLLOW).catch(ignoreMissingPath);
 }
 
 export function openDirectory(at: Buffer | string): Promise<FileHandle | undefined> {
-  return open(at, pathOnly | constants.O_NOFOLLOW | constants.O_DIRECTORY).catch(unlessMissing);
+  return open(at, pathOnly | constants.O_NOFOLLOW | constants.O_DIRECTORY).catch(ignoreMissingPath);
 }
 
 /** Reading must not write the time of access to the disk. Only root and a file's owner may ask for that. */
@@ -78,8 +78,4 @@ export function openToRead(path: string): Promise<FileHandle> {
     if (!hasErrorCode(thrown, "EPERM")) throw thrown;
     return open(path, constants.O_RDONLY);
   });
-}
-
-export function unlessMissing(thrown: unknown): undefined {
-  if (!hasErrorCode(thrown, "ENOENT") && !hasErrorCode(thrown, "ENOTDIR")) throw thrown;
 }

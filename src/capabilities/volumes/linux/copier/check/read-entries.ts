@@ -5,14 +5,14 @@ import { type FileHandle, lstat, open, readlink } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { pathOnly, placeOf } from "../../../../../agent/volumes/held-path.ts";
-import { hasErrorCode } from "../../../../../lib/errors.ts";
+import { hasErrorCode, ignoreMissingPath } from "../../../../../lib/errors.ts";
 import { blockBytes } from "../../../board/transfer/block-hashes.ts";
 import type { Entry } from "../../../board/transfer/listing.ts";
 import { markOf, portableSeconds, type Reading, unreadable } from "../../../board/transfer/seal.ts";
 import { isVolumePath, parentOf } from "../../../board/transfer/volume-path.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { readSegments } from "../file-segments.ts";
-import { HeldTree, locationIn, openEntry, openToRead, unlessMissing } from "../held-tree.ts";
+import { HeldTree, locationIn, openEntry, openToRead } from "../held-tree.ts";
 import { entriesAtOnce, Overlap } from "../overlap.ts";
 import { hasStamp } from "../source/open-entry.ts";
 import type { Place } from "../target/place.ts";
@@ -84,7 +84,7 @@ async function readEach<T>(
     } catch (thrown) {
       // A link may be replaced while it is read.
       if (isBadBlock(thrown)) results.set(entry, failed);
-      else if (!hasErrorCode(thrown, "EINVAL")) unlessMissing(thrown);
+      else if (!hasErrorCode(thrown, "EINVAL")) ignoreMissingPath(thrown);
     }
   };
   await using tree = new HeldTree(root);
@@ -156,7 +156,7 @@ function portableAttributes(extended: string): string {
 async function isLinkedRight(place: Place, entry: Entry, stats: BigIntStats): Promise<boolean> {
   if (entry.kind !== "f") return true;
   if (entry.links === 1) return stats.nlink === 1n;
-  return (await lstat(join(place.inodes, entry.inode), { bigint: true }).catch(unlessMissing))?.ino === stats.ino;
+  return (await lstat(join(place.inodes, entry.inode), { bigint: true }).catch(ignoreMissingPath))?.ino === stats.ino;
 }
 
 /** As `walkCopy` prints it. */

@@ -4,11 +4,11 @@
  */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { hasErrorCode } from "../../../../../lib/errors.ts";
+import { hasErrorCode, ignoreMissingPath } from "../../../../../lib/errors.ts";
 import { digestOf, type Entry, entriesOf } from "../../../board/transfer/listing.ts";
 import type { CopyRecord } from "../../../board/transfer/messages.ts";
 import { noSeal, type Seal, sealsOf, sealsText } from "../../../board/transfer/seal.ts";
-import { openToRead, unlessMissing } from "../held-tree.ts";
+import { openToRead } from "../held-tree.ts";
 import { type Place, sealNames } from "../target/place.ts";
 
 export interface SealedEntry {
@@ -63,7 +63,7 @@ export class SealedListing {
       await using file = await openToRead(join(this.place.listing, name));
       return await file.readFile();
     } catch (thrown) {
-      return hasErrorCode(thrown, "EIO") ? undefined : unlessMissing(thrown);
+      return hasErrorCode(thrown, "EIO") ? undefined : ignoreMissingPath(thrown);
     }
   }
 }

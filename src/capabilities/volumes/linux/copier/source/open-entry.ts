@@ -2,12 +2,12 @@
 import type { BigIntStats } from "node:fs";
 import { type FileHandle, readlink } from "node:fs/promises";
 import { placeOf } from "../../../../../agent/volumes/held-path.ts";
-import { hasErrorCode } from "../../../../../lib/errors.ts";
+import { hasErrorCode, ignoreMissingPath } from "../../../../../lib/errors.ts";
 import type { Entry } from "../../../board/transfer/listing.ts";
 import type { Attributes } from "../../../board/transfer/messages.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { readAt, readSegments, type Segment } from "../file-segments.ts";
-import { locationIn, openEntry, openToRead, unlessMissing } from "../held-tree.ts";
+import { locationIn, openEntry, openToRead } from "../held-tree.ts";
 
 const smallBytesMax = 64 * 1024;
 
@@ -72,6 +72,6 @@ function attributesOf({ uid, gid, mode, mtimeNs }: BigIntStats, extended: string
 /** Undefined if the name is no link any more. */
 function readTarget(at: Buffer): Promise<Buffer | undefined> {
   return readlink(at, "buffer").catch((thrown: unknown) =>
-    hasErrorCode(thrown, "EINVAL") ? undefined : unlessMissing(thrown),
+    hasErrorCode(thrown, "EINVAL") ? undefined : ignoreMissingPath(thrown),
   );
 }

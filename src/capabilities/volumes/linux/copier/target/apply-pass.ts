@@ -8,14 +8,14 @@ import { type FileHandle, link, lstat, mkdir, open, rename, unlink } from "node:
 import { join } from "node:path";
 import { pathOnly } from "../../../../../agent/volumes/held-path.ts";
 import { assert } from "../../../../../lib/assert.ts";
-import { hasErrorCode } from "../../../../../lib/errors.ts";
+import { hasErrorCode, ignoreMissingPath } from "../../../../../lib/errors.ts";
 import { CopyError } from "../../../board/transfer/copy-error.ts";
 import { ByteReader, readMessages } from "../../../board/transfer/frames.ts";
 import type { MessageOf, Received } from "../../../board/transfer/messages.ts";
 import { parentOf } from "../../../board/transfer/volume-path.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { writeAt } from "../file-segments.ts";
-import { HeldTree, openDirectory, unlessMissing } from "../held-tree.ts";
+import { HeldTree, openDirectory } from "../held-tree.ts";
 import { Overlap } from "../overlap.ts";
 
 interface Directories {
@@ -88,7 +88,7 @@ class Entries implements AsyncDisposable {
 
   async makeDirectory(path: string): Promise<void> {
     const at = await this.#reach(path);
-    if (!(await lstat(at).catch(unlessMissing))?.isDirectory()) await this.#replaceByDirectory(at);
+    if (!(await lstat(at).catch(ignoreMissingPath))?.isDirectory()) await this.#replaceByDirectory(at);
   }
 
   /** If the staged entry is missing, it was moved before the power cut. */
@@ -97,7 +97,7 @@ class Entries implements AsyncDisposable {
     const at = await this.#reach(path);
     await this.#siblings.start(() =>
       rename(staged, at).catch(async (thrown: unknown) => {
-        if (!hasErrorCode(thrown, "EISDIR")) return unlessMissing(thrown);
+        if (!hasErrorCode(thrown, "EISDIR")) return ignoreMissingPath(thrown);
         await this.#clear(at);
         return rename(staged, at);
       }),
@@ -108,7 +108,7 @@ class Entries implements AsyncDisposable {
   async patch({ path, inode, isWhole }: MessageOf<"file">, changes: Changes): Promise<void> {
     const at = await this.#reach(path);
     const shared = inode === undefined ? undefined : join(this.#place.inodes, inode);
-    const present = await lstat(at, { bigint: true }).catch(unlessMissing);
+    const present = await lstat(at, { bigint: true }).catch(ignoreMissingPath);
     if (shared === undefined && present?.isFile() === false) await this.#clear(at);
     await using file = await open(shared ?? at, constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW, 0o600);
     if (isWhole) await file.truncate(0);
@@ -148,7 +148,7 @@ class Entries implements AsyncDisposable {
     await unlink(at).catch((thrown: unknown) =>
       hasErrorCode(thrown, "EISDIR")
         ? rename(at, join(this.#place.journal, `removed-${randomUUID()}`))
-        : unlessMissing(thrown),
+        : ignoreMissingPath(thrown),
     );
   }
 }

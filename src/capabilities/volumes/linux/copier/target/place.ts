@@ -3,6 +3,7 @@ import { lstat, open, opendir, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
 import { makeDirectories } from "../../../../../agent/volumes/make-path.ts";
+import { ignoreMissingPath } from "../../../../../lib/errors.ts";
 import { runLongCommand } from "../../../../../platform/host/run-command.ts";
 // biome-ignore lint/style/noRestrictedImports: removes only journals, and what is left of a copy that is incomplete or promoted
 import { removeTree } from "../../../../../platform/host/volumes/remove-tree.ts";
@@ -10,7 +11,7 @@ import { syncDirectory, writeDurably } from "../../../../../platform/host/write-
 import { CopyError } from "../../../board/transfer/copy-error.ts";
 import { type CopyRecord, copyRecord } from "../../../board/transfer/messages.ts";
 import type { FileCalls } from "../file-calls.ts";
-import { openToRead, unlessMissing } from "../held-tree.ts";
+import { openToRead } from "../held-tree.ts";
 import { applyPass } from "./apply-pass.ts";
 
 /** `passes` is the number of files in the journal that led to this copy. */
@@ -113,7 +114,7 @@ export class Place {
     await syncDirectory(dirname(directory));
     await this.#clear();
     await removeTree(this.directory);
-    await syncDirectory(dirname(this.directory)).catch(unlessMissing);
+    await syncDirectory(dirname(this.directory)).catch(ignoreMissingPath);
     return record;
   }
 
@@ -134,7 +135,7 @@ export class Place {
   async #removeUnusedPages(): Promise<void> {
     const record = await readRecord(this.#record);
     const used = new Set(record?.pages.flatMap((digest) => [digest, ...Object.values(sealNames(digest, record))]));
-    for await (const { name } of (await opendir(this.listing).catch(unlessMissing)) ?? [])
+    for await (const { name } of (await opendir(this.listing).catch(ignoreMissingPath)) ?? [])
       if (!used.has(name)) await unlink(join(this.listing, name));
   }
 
@@ -150,7 +151,7 @@ export function sealNames(digest: string, { time }: CopyRecord): { readonly last
 }
 
 async function readRecord(path: string): Promise<z.infer<typeof storedRecord> | undefined> {
-  await using file = await openToRead(path).catch(unlessMissing);
+  await using file = await openToRead(path).catch(ignoreMissingPath);
   const text = await file?.readFile("utf8");
   try {
     return text === undefined ? undefined : storedRecord.parse(JSON.parse(text));
@@ -164,10 +165,10 @@ async function readRecord(path: string): Promise<z.infer<typeof storedRecord> | 
 }
 
 async function exists(path: string): Promise<boolean> {
-  return (await lstat(path).catch(unlessMissing)) !== undefined;
+  return (await lstat(path).catch(ignoreMissingPath)) !== undefined;
 }
 
 async function hasEntries(path: string): Promise<boolean> {
-  for await (const _ of (await opendir(path).catch(unlessMissing)) ?? []) return true;
+  for await (const _ of (await opendir(path).catch(ignoreMissingPath)) ?? []) return true;
   return false;
 }

@@ -1,6 +1,7 @@
 /** The target's side of a copy: answers from the last complete copy, and takes changes into a journal. */
 import { join } from "node:path";
 import { placeOf } from "../../../../../agent/volumes/held-path.ts";
+import { ignoreMissingPath } from "../../../../../lib/errors.ts";
 import { hashBlocks } from "../../../board/transfer/block-hashes.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
 import { badPeer } from "../../../board/transfer/copy-error.ts";
@@ -11,7 +12,7 @@ import type { RepairListing } from "../check/repair-listing.ts";
 import type { WrittenEntries } from "../check/seal-copy.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { readSegments } from "../file-segments.ts";
-import { HeldTree, openDirectory, openToRead, unlessMissing } from "../held-tree.ts";
+import { HeldTree, openDirectory, openToRead } from "../held-tree.ts";
 import { changeTypes, Journal } from "./journal.ts";
 import type { Place } from "./place.ts";
 
@@ -87,7 +88,7 @@ function summaryOf({ time, files, bytes, survey, pages }: CopyRecord) {
 
 /** The source notices a missing page as it does a damaged one. */
 async function readPage(place: Place, digest: string): Promise<Buffer | undefined> {
-  await using file = await openToRead(join(place.listing, digest)).catch(unlessMissing);
+  await using file = await openToRead(join(place.listing, digest)).catch(ignoreMissingPath);
   return await file?.readFile();
 }
 
