@@ -1,5 +1,5 @@
 /** Writes and reads streams that carry one JSON value a line. */
-import { concatenate } from "../lib/concatenate.ts";
+import { concatenate } from "../lib/byte-arrays.ts";
 
 export function jsonLine(value: unknown): Uint8Array {
   return new TextEncoder().encode(`${JSON.stringify(value)}\n`);

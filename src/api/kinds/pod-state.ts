@@ -27,6 +27,11 @@ export function isTerminating({ metadata }: Pick<ApiObject, "metadata">): boolea
   return metadata.deletionTimestamp !== undefined;
 }
 
+/** Whether the pod has neither ended nor is being deleted. Only such a pod counts as a replica. */
+export function isPodActive(pod: WithStatus & Pick<ApiObject, "metadata">): boolean {
+  return !isPodFinished(pod) && !isTerminating(pod);
+}
+
 /** All containers: init containers, the pod's own, then those for debugging. */
 export function containersOf({ spec }: WithSpec): readonly Container[] {
   return [...(spec.initContainers ?? []), ...spec.containers, ...(spec.ephemeralContainers ?? [])];

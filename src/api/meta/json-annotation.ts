@@ -1,6 +1,6 @@
 /** Declares an annotation whose value is JSON, such as an order of the leader or a board's report on it. */
 import type { z } from "zod";
-import { jsonOf } from "../../lib/json-of.ts";
+import { jsonAs } from "../../lib/json-of.ts";
 
 export interface AnnotatedObject {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
@@ -29,7 +29,7 @@ export function defineJsonAnnotation<T, Written>(
     read({ metadata }) {
       const text = metadata.annotations?.[key];
       if (text === undefined) return { state: "absent" };
-      const value = parseJson(text, schema);
+      const value = jsonAs(schema, text);
       return value === undefined ? { state: "unreadable" } : { state: "value", value };
     },
     text: (value) => JSON.stringify(value),
@@ -44,10 +44,4 @@ export function defineBoardReport<T, Written>(key: string, schema: z.ZodType<T, 
     ...annotation,
     read: (node) => (node.metadata.annotations?.[key] === "" ? { state: "absent" } : annotation.read(node)),
   };
-}
-
-/** Undefined if the text cannot be read. */
-export function parseJson<T>(text: string, schema: z.ZodType<T>): T | undefined {
-  const value = jsonOf(text);
-  return value === undefined ? undefined : schema.safeParse(value).data;
 }

@@ -1,6 +1,7 @@
 /** Checks a join token: that the fleet issued it, and that it is still valid. */
 import { createHash, timingSafeEqual } from "node:crypto";
 import { ApiError } from "../../api/api-error.ts";
+import { tokenSecretName } from "../../api/board-token.ts";
 import type { Secret } from "../../api/kinds/secret.ts";
 import { parseTime } from "../../api/meta/time.ts";
 import { parseTokenCredential, type TokenCredential } from "../../lib/join-token.ts";
@@ -17,10 +18,6 @@ export function credentialOf(token: string): TokenCredential {
   const credential = parseTokenCredential(token);
   if (credential === undefined) throw refusal();
   return credential;
-}
-
-export function tokenSecretName(id: string): string {
-  return `bootstrap-token-${id}`;
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Takes a board into the fleet: a token in, a certificate and the voters' addresses out. */
 import { ApiError } from "../../api/api-error.ts";
+import { tokenSecretName } from "../../api/board-token.ts";
 import { isSecret } from "../../api/kinds/kind-guards.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { secretResource } from "../../api/kinds/secret.ts";
@@ -21,7 +22,7 @@ import { objectKey } from "../storage/object-key.ts";
 import { createObjectStore, type ObjectStore } from "../storage/object-store.ts";
 import { boardRecordKey, parseBoardRecord, recordOf } from "./board-record.ts";
 import type { CertificateAuthority } from "./certificate-authority.ts";
-import { checkToken, credentialOf, tokenNamespace, tokenSecretName } from "./check-token.ts";
+import { checkToken, credentialOf, tokenNamespace } from "./check-token.ts";
 import { readVoterOnly } from "./read-voter-only.ts";
 
 export interface JoinServiceOptions {

@@ -1,6 +1,6 @@
 /** Combinators that turn a JSON value into a Protocol Buffers field, so that a message is written as a table. */
 
-import { concatenate } from "../../lib/concatenate.ts";
+import { concatenate } from "../../lib/byte-arrays.ts";
 import { boolField, bytesField, doubleField, type Encoded, integerField, stringField } from "./protobuf-writer.ts";
 
 /** Encodes `value` as the field with number `field`. A value of another type than the field's is a bug of the document. */

@@ -1,5 +1,5 @@
 /** The four ways in which Protocol Buffers put a field on the wire, as far as an OpenAPI document needs them. */
-import { concatenate } from "../../lib/concatenate.ts";
+import { concatenate } from "../../lib/byte-arrays.ts";
 
 /** One encoded field or a run of them. */
 export type Encoded = Uint8Array<ArrayBuffer>;

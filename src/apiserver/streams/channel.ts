@@ -1,3 +1,5 @@
+import type { BoardStream } from "../../protocol/board-stream.ts";
+
 /** One of the streams that a client has with us, whatever protocol numbers or names it. */
 export interface Channel {
   /** The client's bytes, until it finishes the channel or is gone. Read it once. */
@@ -10,4 +12,14 @@ export interface Channel {
   ignore(): void;
   /** Aborts when the client has given the channel up, or is gone. */
   readonly gone: AbortSignal;
+}
+
+/** Passes a client's bytes to channel 0 of a board's stream. Never rejects: the end of the stream has the reason. */
+export async function passToBoard(stream: BoardStream, channel: Channel): Promise<void> {
+  try {
+    for await (const bytes of channel.read()) await stream.write(0, bytes);
+    stream.finish(0);
+  } catch {
+    channel.ignore();
+  }
 }

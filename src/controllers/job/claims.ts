@@ -1,17 +1,18 @@
 /** Decides which pods a Job adopts and which it releases. */
 import type { Job } from "../../api/kinds/batch/job.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
+import { isPodActive } from "../../api/kinds/pod-state.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
 import { type Claim, planClaims } from "../claims.ts";
 import { isJobFinished } from "./ending.ts";
-import { isActive, trackingFinalizer } from "./job-pod.ts";
+import { trackingFinalizer } from "./job-pod.ts";
 import { isManagedElsewhere } from "./plan.ts";
 
 /** Pods that have ended keep their owner, because they may have been counted already. */
 export function planJobClaims(job: Job, owned: readonly Pod[], orphans: readonly Pod[]): readonly Claim<Pod>[] {
   if (isJobFinished(job) || isManagedElsewhere(job)) return [];
   const matches = ({ metadata }: Pod) => matchesLabelSelector(job.spec.selector, metadata.labels);
-  return planClaims(job, owned.filter(isActive), orphans.filter(isActive), matches).map((claim) => {
+  return planClaims(job, owned.filter(isPodActive), orphans.filter(isPodActive), matches).map((claim) => {
     const others = (claim.object.metadata.finalizers ?? []).filter((one) => one !== trackingFinalizer);
     const isOurs = claim.ownerReferences.some(({ uid }) => uid === job.metadata.uid);
     return { ...claim, finalizers: isOurs ? [...others, trackingFinalizer] : others };

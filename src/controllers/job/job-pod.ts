@@ -15,10 +15,6 @@ export function isTracked({ metadata }: Pod): boolean {
   return metadata.finalizers?.includes(trackingFinalizer) === true;
 }
 
-export function isActive(pod: Pod): boolean {
-  return !isPodFinished(pod) && !isTerminating(pod);
-}
-
 /**
  * Whether the pod is being deleted and its containers may still run. After its grace period, it only waits for its
  * finalizers.

@@ -1,9 +1,10 @@
 /** Counts a Job's pods: those in its status, and those that the status does not contain yet. */
 import type { Job } from "../../api/kinds/batch/job.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
+import { isPodActive } from "../../api/kinds/pod-state.ts";
 import { judgeFailure } from "./failure-policy.ts";
 import { hasIndex, type IndexSet, indexSetOf, noIndexes, parseIndexSet, sizeOf, union } from "./index-set.ts";
-import { earlierFailures, hasFailed, indexOf, isActive, isEnding, isIndexed, isTracked } from "./job-pod.ts";
+import { earlierFailures, hasFailed, indexOf, isEnding, isIndexed, isTracked } from "./job-pod.ts";
 
 export interface JobSnapshot {
   readonly job: Job;
@@ -50,7 +51,7 @@ export function tallyOf(snapshot: JobSnapshot): Tally {
       : union(parseIndexSet(status.failedIndexes ?? "", end), indexesOf(tracked.filter((pod) => failsIndex(job, pod))));
   return {
     ...snapshot,
-    active: pods.filter(isActive),
+    active: pods.filter(isPodActive),
     ending: pods.filter(isEnding),
     tracked,
     succeeded: isIndexed(job)

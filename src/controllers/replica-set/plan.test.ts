@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Pod } from "../../api/kinds/pod.ts";
+import { isPodActive as isActive } from "../../api/kinds/pod-state.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { makePod, makeReplicaSet, readyConditions } from "../../client/testing/objects.ts";
 import { planReplicas, type ReplicaPlan } from "./plan.ts";
-import { isActive } from "./replicated.ts";
 
 const nowMs = Date.UTC(2026, 0, 2);
 const boards = { away: new Set<string>(), siblings: new Map<string, number>() };

@@ -1,10 +1,11 @@
 /** Decides how many pods a set creates or deletes. Pure: the same snapshot always yields the same plan. */
 
 import type { Pod } from "../../api/kinds/pod.ts";
+import { isPodActive } from "../../api/kinds/pod-state.ts";
 import { parseTime } from "../../api/meta/time.ts";
 import { doublingMs } from "../../lib/backoff.ts";
 import { type BoardFacts, inDeletionOrder } from "./deletion-order.ts";
-import { isActive, type Replicated } from "./replicated.ts";
+import type { Replicated } from "./replicated.ts";
 
 export interface ReplicaSnapshot {
   readonly set: Replicated;
@@ -24,7 +25,7 @@ export type ReplicaPlan =
   | { readonly type: "none" };
 
 export function planReplicas({ set, pods, boards, refusedWaitMs, nowMs }: ReplicaSnapshot): ReplicaPlan {
-  const active = pods.filter(isActive);
+  const active = pods.filter(isPodActive);
   const surplus = active.length - set.spec.replicas;
   // The garbage collector deletes the pods of a set that is being deleted.
   if (surplus === 0 || set.metadata.deletionTimestamp !== undefined) return { type: "none" };

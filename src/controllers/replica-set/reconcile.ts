@@ -5,6 +5,7 @@ import { replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
 import { eventResource } from "../../api/kinds/event.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
+import { isPodActive } from "../../api/kinds/pod-state.ts";
 import { replicationControllerResource } from "../../api/kinds/replication-controller.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
 import type { Resource } from "../../api/resource.ts";
@@ -28,7 +29,7 @@ import { StatusWriter } from "../status-writer.ts";
 import type { BoardFacts } from "./deletion-order.ts";
 import { onBoards } from "./on-boards.ts";
 import { planReplicas, type ReplicaPlan } from "./plan.ts";
-import { isActive, type Replicated, selectorOf } from "./replicated.ts";
+import { type Replicated, selectorOf } from "./replicated.ts";
 import { knownFailure, observeReplicas, type ReplicaFailure } from "./status.ts";
 
 /** Delay after the API has refused a set's pods. */
@@ -68,8 +69,8 @@ function replicaController<T extends Replicated>(
     if (set === undefined) return done;
     const uid = set.metadata.uid ?? "";
     const matches = (pod: Pod) => matchesLabelSelector(selectorOf(set), pod.metadata.labels);
-    const mine = podsByController.get(uid).filter(isActive);
-    const claims = planClaims(set, mine, orphans.get(set.metadata.namespace ?? "").filter(isActive), matches);
+    const mine = podsByController.get(uid).filter(isPodActive);
+    const claims = planClaims(set, mine, orphans.get(set.metadata.namespace ?? "").filter(isPodActive), matches);
     const claimed = { resource: podResource, informer: pods };
     await carryOutClaims(client, { resource, object: set }, claimed, claims, signal);
 
@@ -138,7 +139,7 @@ function replicaController<T extends Replicated>(
     for (const { metadata } of like)
       for (const pod of podsByController.get(metadata.uid ?? "")) {
         const { nodeName } = pod.spec;
-        if (nodeName !== undefined && isActive(pod)) siblings.set(nodeName, (siblings.get(nodeName) ?? 0) + 1);
+        if (nodeName !== undefined && isPodActive(pod)) siblings.set(nodeName, (siblings.get(nodeName) ?? 0) + 1);
       }
     const staged = gates?.stageOf(set)?.nodes;
     const isStaged = (board: string) => matchesLabelSelector(staged, nodes.cache.get(board)?.metadata.labels);

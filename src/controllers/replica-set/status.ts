@@ -1,12 +1,12 @@
 /** Computes the status of a ReplicaSet or ReplicationController. */
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
+import { isPodActive, isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import { findCondition, withCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
 import { availableInMs } from "../pod-availability.ts";
-import { isActive, type Replicated } from "./replicated.ts";
+import type { Replicated } from "./replicated.ts";
 
 /** Why the last attempt to create or delete pods failed. */
 export interface ReplicaFailure {
@@ -37,7 +37,7 @@ export function observeReplicas(
   failure: ReplicaFailure | undefined,
   nowMs: number,
 ): ObservedReplicas {
-  const active = pods.filter(isActive);
+  const active = pods.filter(isPodActive);
   const waits = active.flatMap((pod) => availableInMs(pod, set.spec.minReadySeconds ?? 0, nowMs) ?? []);
   const templateLabels = { matchLabels: set.spec.template?.metadata.labels };
   const proving = waits.filter((waitMs) => waitMs > 0);

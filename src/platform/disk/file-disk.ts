@@ -7,6 +7,7 @@ import { crc32 } from "node:zlib";
 import { makeDirectories } from "../../agent/volumes/make-path.ts";
 import type { Disk, DiskFile } from "../../replication/log/disk.ts";
 import { DiskFullError } from "../../replication/ports.ts";
+import { syncDirectory } from "../host/write-durably.ts";
 import { type AlignedMemory, DirectWriter, memoryForSectors } from "./direct-writer.ts";
 
 const fillBytes = 256 * 1024;
@@ -44,7 +45,7 @@ export class FileDisk implements Disk {
       await rm(this.#path(name), { force: true });
       throw new DiskFullError({ cause: error });
     }
-    await this.#syncDirectory();
+    await syncDirectory(this.#directory);
   }
 
   async #fill(name: string, byteCount: number): Promise<void> {
@@ -77,13 +78,13 @@ export class FileDisk implements Disk {
 
   async rename(from: string, to: string): Promise<void> {
     await rename(this.#path(from), this.#path(to));
-    await this.#syncDirectory();
+    await syncDirectory(this.#directory);
   }
 
   async remove(name: string): Promise<void> {
     await unlink(this.#path(name));
     // Else a power cut could undo an earlier removal but not a later one, which leaves a gap in the chain.
-    await this.#syncDirectory();
+    await syncDirectory(this.#directory);
   }
 
   async freeBytes(): Promise<number> {
@@ -97,15 +98,6 @@ export class FileDisk implements Disk {
 
   #path(name: string): string {
     return join(this.#directory, name);
-  }
-
-  async #syncDirectory(): Promise<void> {
-    const handle = await open(this.#directory, "r");
-    try {
-      await handle.sync();
-    } finally {
-      await handle.close();
-    }
   }
 }
 

@@ -3,6 +3,7 @@
  * big-endian. A gap in the numbers shows a lost message and ends the stream, because nothing is repeated.
  */
 import { z } from "zod";
+import { viewOf } from "../../lib/byte-arrays.ts";
 import { jsonAs } from "../../lib/json-of.ts";
 import {
   type StreamChannel,
@@ -181,8 +182,4 @@ function parseText<Schema extends z.ZodType>(schema: Schema, body: Uint8Array): 
 
 function channelOf(byte: number | undefined): StreamChannel | undefined {
   return byte === 0 || byte === 1 || byte === 2 ? byte : undefined;
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -4,9 +4,9 @@
  */
 
 import { z } from "zod";
+import { jsonAs } from "../../../lib/json-of.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { defineVersion } from "../../define-version.ts";
-import { parseJson } from "../../meta/json-annotation.ts";
 import { labelSelectorSchema } from "../../meta/label-selector.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import { quantitySchema } from "../../meta/quantity.ts";
@@ -164,7 +164,7 @@ function olderMetric({ type, resource, containerResource, pods, object, external
 
 function toStored({ metadata, spec, ...same }: OlderAutoscaler): HorizontalPodAutoscaler {
   const { [annotation]: text, ...annotations } = metadata.annotations ?? {};
-  const carried = text === undefined ? undefined : parseJson(text, z.array(metricSpecSchema));
+  const carried = text === undefined ? undefined : jsonAs(z.array(metricSpecSchema), text);
   return {
     ...same,
     apiVersion: "autoscaling/v2",

@@ -6,7 +6,7 @@ import { messageOf } from "../../../lib/errors.ts";
 import type { BoardStream, StreamRequest } from "../../../protocol/board-stream.ts";
 import { failureOf } from "../board-refusal.ts";
 import { LinkClosedError } from "../byte-link.ts";
-import type { Channel } from "../channel.ts";
+import { type Channel, passToBoard } from "../channel.ts";
 
 export interface ForwardedPod {
   readonly namespace: string;
@@ -53,7 +53,7 @@ async function joinStreams(
   data.gone.addEventListener("abort", abandon, { once: true });
   if (data.gone.aborted) abandon();
   try {
-    void send(stream, data);
+    void passToBoard(stream, data);
     for await (const bytes of stream.read(0)) await data.write(bytes);
     data.finish();
     const failure = await failureOf(stream);
@@ -69,16 +69,6 @@ async function joinStreams(
   } finally {
     data.gone.removeEventListener("abort", abandon);
     stream.close();
-  }
-}
-
-async function send(stream: BoardStream, data: Channel): Promise<void> {
-  try {
-    for await (const bytes of data.read()) await stream.write(0, bytes);
-    stream.finish(0);
-  } catch {
-    // The other direction tells how it ended.
-    data.ignore();
   }
 }
 

@@ -1,4 +1,6 @@
 /** SPDY/3.1 frames from bytes as they arrive. Data is handed on piece by piece, so that no frame is ever held whole. */
+
+import { viewOf } from "../../../lib/byte-arrays.ts";
 import { HeaderUnpacker } from "./header-block.ts";
 import {
   controlType,
@@ -146,8 +148,4 @@ function readSettings(view: DataView, count: number): readonly SpdySetting[] {
     const first = view.getUint32(at);
     return { id: first & lengthMask, flags: first >>> 24, value: view.getUint32(at + wordBytes) };
   });
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

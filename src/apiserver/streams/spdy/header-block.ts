@@ -5,7 +5,7 @@
  * block is packed and unpacked on its own, with those as the dictionary: no state but text, and a bound that zlib keeps.
  */
 import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
-import { concatenate } from "../../../lib/concatenate.ts";
+import { concatenate, viewOf } from "../../../lib/byte-arrays.ts";
 import { spdyDictionary, spdyDictionaryId } from "./spdy-dictionary.ts";
 import { SpdyError, type SpdyHeaders } from "./spdy-frame.ts";
 
@@ -109,8 +109,4 @@ function word(value: number): Uint8Array {
   const bytes = new Uint8Array(wordBytes);
   new DataView(bytes.buffer).setUint32(0, value);
   return bytes;
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -1,12 +1,12 @@
 /** Runs each BackupSchedule when it is due. The code of a run is loaded with the first one. */
 
 import { eventResource } from "../../../api/kinds/event.ts";
-import { type Node, nodeResource } from "../../../api/kinds/node.ts";
+import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
-import { findCondition, isConditionTrue, withCondition } from "../../../api/meta/condition.ts";
+import { findCondition, withCondition } from "../../../api/meta/condition.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { type Controller, done, type Outcome } from "../../../client/controller.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
@@ -132,15 +132,13 @@ export function backupScheduleController(context: ControllerContext, ports: Back
         metadata.namespace === destinationNamespace ? retried(({ spec }) => spec.secretName === metadata.name) : [],
       ),
       watch(nodes, (change) =>
-        change.type === "updated" && !isReady(change.old) && isReady(change.object) ? retried(waitsForBoard) : [],
+        change.type === "updated" && !isNodeReady(change.old) && isNodeReady(change.object)
+          ? retried(waitsForBoard)
+          : [],
       ),
     ],
     reconcile,
   });
-}
-
-function isReady({ status }: Node): boolean {
-  return isConditionTrue(status.conditions, "Ready");
 }
 
 function waitsForBoard({ status }: BackupSchedule): boolean {

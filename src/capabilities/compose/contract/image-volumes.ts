@@ -6,7 +6,8 @@
 import { z } from "zod";
 import type { Container } from "../../../api/kinds/container.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
-import { type AnnotatedObject, defineJsonAnnotation, parseJson } from "../../../api/meta/json-annotation.ts";
+import { type AnnotatedObject, defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { jsonAs } from "../../../lib/json-of.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 
 /**
@@ -79,7 +80,7 @@ export function awaitedVolumes({ spec, status }: Pod): readonly ImageVolume[] {
 }
 
 function pathsIn(message: string): readonly string[] {
-  return parseJson(message.slice(message.indexOf("[")), pathsSchema) ?? [];
+  return jsonAs(pathsSchema, message.slice(message.indexOf("["))) ?? [];
 }
 
 /** The condition of a pod that has written to `unkept` without claims; undefined if there are none. */

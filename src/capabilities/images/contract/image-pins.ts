@@ -2,7 +2,7 @@
 
 import type { Node } from "../../../api/kinds/node.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
+import { isPodActive } from "../../../api/kinds/pod-state.ts";
 import { fullImageName, imageOrigins } from "../../../api/rules/images/image-name.ts";
 import { imagePinName, imageUsesOf, namespacePinName } from "../../../api/rules/images/pod-images.ts";
 import { memoize } from "../../../lib/memoize.ts";
@@ -26,7 +26,7 @@ export function isAhead({ spec }: ImagePin): boolean {
 
 /** One of `pods` that has started with the pin's build. */
 export function startedWith({ metadata }: ImagePin, pods: readonly Pod[]): Pod | undefined {
-  return pods.find((pod) => isStaying(pod) && hasStarted(pod) && pinNamesOf(pod).includes(metadata.name));
+  return pods.find((pod) => isPodActive(pod) && hasStarted(pod) && pinNamesOf(pod).includes(metadata.name));
 }
 
 /** The full names of the images that a board's engine has. */
@@ -41,16 +41,12 @@ export const imagesOfNode = memoize(
  */
 export function pinHolds(pin: ImagePin, pods: readonly Pod[], nodes: Iterable<Node>): boolean {
   const { metadata, spec } = pin;
-  if (pods.filter(isStaying).some((pod) => isAhead(pin) || pod.metadata.uid === spec.podUID || hasStarted(pod)))
+  if (pods.filter(isPodActive).some((pod) => isAhead(pin) || pod.metadata.uid === spec.podUID || hasStarted(pod)))
     return true;
   if (pods.flatMap((pod) => nextPodOf(pod) ?? []).some((next) => pinNamesOf(next).includes(metadata.name))) return true;
   if (metadata.name !== namespacePinName(spec.image)) return false;
   const build = fullImageName(`${spec.image.replace(/@.*/, "")}@${spec.digest}`);
   return Iterator.from(nodes).some((node) => imagesOfNode(node).has(build));
-}
-
-function isStaying(pod: Pod): boolean {
-  return !isTerminating(pod) && !isPodFinished(pod);
 }
 
 function hasStarted({ status: { initContainerStatuses = [], containerStatuses = [] } }: Pod): boolean {

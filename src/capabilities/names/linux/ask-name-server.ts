@@ -1,7 +1,7 @@
 /** One question to a name server over UDP. */
 import { createSocket } from "node:dgram";
-import { type DecodedPacket, decode, encode, RECURSION_DESIRED, type RecordType } from "dns-packet";
-import type { NameServerAddress } from "./zone-primary.ts";
+import { type DecodedPacket, encode, RECURSION_DESIRED, type RecordType } from "dns-packet";
+import { type NameServerAddress, readPacket } from "./zone-primary.ts";
 
 /** Undefined where no answer comes within `timeoutMs`. */
 export function askNameServer(
@@ -19,7 +19,7 @@ export function askNameServer(
     };
     const timer = setTimeout(settle, timeoutMs, undefined);
     socket.once("error", () => settle(undefined));
-    socket.once("message", (bytes) => settle(decoded(bytes)));
+    socket.once("message", (bytes) => settle(readPacket(bytes)));
     // Connected, so that nobody else can answer, and so that a closed port is an error.
     socket.connect(port, address, (error?: Error) => {
       // An address that cannot be reached, such as that of a bridge that is not up yet, is no `error` event.
@@ -27,13 +27,4 @@ export function askNameServer(
       socket.send(encode({ type: "query", id: 1, flags: RECURSION_DESIRED, questions: [{ name, type }] }));
     });
   });
-}
-
-/** A router's answer may be malformed. */
-function decoded(bytes: Buffer): DecodedPacket | undefined {
-  try {
-    return decode(bytes);
-  } catch {
-    return undefined;
-  }
 }

@@ -171,7 +171,7 @@ function reply({ id, questions }: DecodedPacket, { status, records, ttlSeconds }
 }
 
 /** Undefined where the bytes are no DNS message. */
-function readPacket(bytes: Buffer): DecodedPacket | undefined {
+export function readPacket(bytes: Buffer): DecodedPacket | undefined {
   try {
     return decode(bytes);
   } catch {

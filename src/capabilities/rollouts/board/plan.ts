@@ -1,7 +1,7 @@
 /** Decides when a board returns to the last good pod of a DaemonSet by itself, and when that stand-in ends. Pure. */
 import { z } from "zod";
 import type { Pod } from "../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
+import { isPodActive } from "../../../api/kinds/pod-state.ts";
 import type { PodStatus } from "../../../api/kinds/pod-status.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
@@ -92,15 +92,11 @@ export function planStanding(before: Standing, facts: SetFacts): Standing | unde
 
 /** Those that the board is to run, now or after the stand-in. */
 export function livePods(pods: readonly Pod[], { verdict }: Pick<Standing, "verdict">): readonly Pod[] {
-  return pods.filter((pod) => isStaying(pod) && pod.metadata.uid !== verdict?.uid);
+  return pods.filter((pod) => isPodActive(pod) && pod.metadata.uid !== verdict?.uid);
 }
 
 export function isOnTrial(pod: Pod): boolean {
   return trialOf(pod)?.deadlineSeconds !== undefined;
-}
-
-function isStaying(pod: Pod): boolean {
-  return !isTerminating(pod) && !isPodFinished(pod);
 }
 
 function judge(pod: Pod, { link, courseOf }: SetFacts): Verdict | undefined {
@@ -126,7 +122,7 @@ function judge(pod: Pod, { link, courseOf }: SetFacts): Verdict | undefined {
 function planVerdict(verdict: Verdict, { pods, link, backMs }: SetFacts): Verdict | undefined {
   const { uid, cause, reason } = verdict;
   if (reason !== undefined)
-    return !link.isUp || pods.some((pod) => pod.metadata.uid === uid && isStaying(pod)) ? verdict : undefined;
+    return !link.isUp || pods.some((pod) => pod.metadata.uid === uid && isPodActive(pod)) ? verdict : undefined;
   if (link.isUp) return { ...verdict, reason: wentBackReason, cause: `${cause}, and got it back without the pod` };
   if (backMs < linkBackMs) return verdict;
   return { ...verdict, reason: wentBackInVainReason, cause: `${cause}, but did not get it back without the pod` };

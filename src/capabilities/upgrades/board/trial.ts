@@ -1,6 +1,6 @@
 /** Judges a new program or system on its board, by comparing the board with how it was before. Pure. */
 import { z } from "zod";
-import { parseJson } from "../../../api/meta/json-annotation.ts";
+import { jsonAs } from "../../../lib/json-of.ts";
 import type { HealthRow } from "../../../lib/parts/fault.ts";
 import type { UpgradeTarget } from "../contract/orders.ts";
 import type { Installed } from "./ports.ts";
@@ -40,7 +40,7 @@ export function writeNote(round: string, { faults, pods }: BoardCondition): stri
 }
 
 export function readNote(text: string): TrialNote {
-  return parseJson(text, noteSchema) ?? noteSchema.parse({});
+  return jsonAs(noteSchema, text) ?? noteSchema.parse({});
 }
 
 /** Gives up shortly before the slots would, because only this process can name the cause. */

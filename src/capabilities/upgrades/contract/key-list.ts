@@ -1,6 +1,6 @@
 /** The keys whose releases a board installs, as the fleet announces them and as the board keeps them. */
 import { z } from "zod";
-import { parseJson } from "../../../api/meta/json-annotation.ts";
+import { jsonAs } from "../../../lib/json-of.ts";
 
 export const keysMax = 16;
 
@@ -16,7 +16,7 @@ const keyListSchema = z.object({
 export type KeyList = z.infer<typeof keyListSchema>;
 
 export function readKeyList(text: string): KeyList | undefined {
-  return parseJson(text, keyListSchema);
+  return jsonAs(keyListSchema, text);
 }
 
 export function areSameKeys(one: readonly string[], other: readonly string[]): boolean {
