@@ -14,10 +14,6 @@ export const restrictNode: ValidatingStep = (_, request) => {
   const { resource, object } = request;
   if (node === undefined || resource.group !== "") return undefined;
   if (resource.plural === "pods") checkPod(request, node);
-  if (resource.plural === "pods" && request.subresource === "status" && object !== undefined) {
-    const changed = changedLabels(object.metadata.labels ?? {}, request.oldObject?.metadata.labels ?? {});
-    if (changed.length > 0) throw refusal(request, "cannot update labels through pod status", node);
-  }
   if (resource.plural !== "nodes" || object === undefined || !isNode(object)) return undefined;
   const { name } = object.metadata;
   if (name !== node) throw refusal(request, `node "${node}" is not allowed to modify node "${name}"`);

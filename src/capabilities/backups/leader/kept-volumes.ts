@@ -8,9 +8,14 @@ import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { boardsToReclaim } from "../../../api/rules/volumes/reclaiming.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { beginWithAnnotation, boardLabel, copyingAnnotation, createdAnnotation } from "../../../api/volume-names.ts";
+import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
 import { type CopyPlan, copyPlanOf, copyPlanOrder } from "../../volumes/contract/copy-plan.ts";
-import { moveToAnnotation, promoteToAnnotation } from "../../volumes/contract/volume-names.ts";
+import {
+  beginWithAnnotation,
+  createdAnnotation,
+  moveToAnnotation,
+  promoteToAnnotation,
+} from "../../volumes/contract/volume-names.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { restorePathsAnnotation } from "../contract/path-restore.ts";
 import { restoreFailureAnnotation, restoreOrder } from "../contract/restoring.ts";

@@ -5,12 +5,13 @@
 import { dirname, isAbsolute, resolve } from "node:path";
 import { isThere } from "../../../agent/volumes/is-there.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { beginWithAnnotation, boardLabel, createdAnnotation, emptyStartPrefix } from "../../../api/volume-names.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { copyPlanOf } from "../contract/copy-plan.ts";
 import { wasCreated } from "../contract/volume-creation.ts";
+import { beginWithAnnotation, createdAnnotation, emptyStartPrefix } from "../contract/volume-names.ts";
 import type { LooseDirectory, Trashed, VolumeReport } from "../contract/volume-report.ts";
 import { findStrays, type Stray, strayIdOf } from "./find-strays.ts";
 import { ownDirectory } from "./own-directory.ts";

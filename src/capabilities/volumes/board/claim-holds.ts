@@ -11,7 +11,6 @@ import type { Pod } from "../../../api/kinds/pod.ts";
 import { containersOf } from "../../../api/kinds/pod-state.ts";
 import type { Volume } from "../../../api/kinds/volume.ts";
 import { claimOfVolume } from "../../../api/pod-claims.ts";
-import { afterCopyAnnotation, beforeCopyAnnotation } from "../../../api/volume-names.ts";
 import { type Clock, delay } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
@@ -19,6 +18,7 @@ import { Semaphore } from "../../../lib/semaphore.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import { copyHooksOf } from "../contract/copy-hooks.ts";
 import type { HeldData } from "../contract/volume-access.ts";
+import { afterCopyAnnotation, beforeCopyAnnotation } from "../contract/volume-names.ts";
 
 /** A copy is not worth a longer outage. */
 const pauseMsMax = 60_000;

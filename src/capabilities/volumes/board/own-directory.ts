@@ -1,9 +1,10 @@
 /** The directories of this board's own volumes, which outlive pods. */
 import { basename, dirname, join } from "node:path";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { localProvisioner, provisionedByAnnotation } from "../../../api/volume-names.ts";
+import { localProvisioner } from "../../../api/volume-names.ts";
 import { provisionedName } from "../contract/directory-names.ts";
 import type { VolumePlace } from "../contract/volume-access.ts";
+import { provisionedByAnnotation } from "../contract/volume-names.ts";
 
 /** The data directory in the paths of provisioned volumes. Boards may use another one. */
 const provisionedBelow = "/var/lib/bramble/volumes/";

@@ -9,7 +9,6 @@ import type { DiskSpace } from "../../../agent/ports/machine.ts";
 import { isThere, namesIn } from "../../../agent/volumes/is-there.ts";
 import { besides, makeDirectories, makeDirectory } from "../../../agent/volumes/make-path.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { beginWithAnnotation, emptyStartPrefix } from "../../../api/volume-names.ts";
 import { assert } from "../../../lib/assert.ts";
 import { megabytes } from "../../../lib/byte-text.ts";
 import type { Clock } from "../../../lib/clock.ts";
@@ -20,6 +19,7 @@ import { copyPrefix, incomingPrefix, replacedPrefix, trashName } from "../contra
 import { defaultTrashMs, trashMsOf } from "../contract/trash-time.ts";
 import type { DirectoryAccess, VolumePlace } from "../contract/volume-access.ts";
 import { wasCreated } from "../contract/volume-creation.ts";
+import { beginWithAnnotation, emptyStartPrefix } from "../contract/volume-names.ts";
 import { originOf } from "../contract/volume-origin.ts";
 import type { TrashReason } from "../contract/volume-report.ts";
 import type { DiskCalls } from "./disk-calls.ts";

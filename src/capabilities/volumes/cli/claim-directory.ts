@@ -8,14 +8,7 @@ import {
   persistentVolumeClaimResource,
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { affinityTo } from "../../../api/rules/volumes/volume-board.ts";
-import {
-  beginWithAnnotation,
-  boardLabel,
-  createdAnnotation,
-  localProvisioner,
-  localVolumeFinalizer,
-  provisionedByAnnotation,
-} from "../../../api/volume-names.ts";
+import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { annotate, read, requireReady } from "../../../cli/objects/typed-requests.ts";
 import { defaultDataDir } from "../../../cli/shared-options.ts";
@@ -24,6 +17,7 @@ import { collectionPath } from "../../../client/resource-path.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { requireReadablePlan } from "../contract/copy-plan.ts";
 import { isBeforeTrash } from "../contract/trash-time.ts";
+import { beginWithAnnotation, createdAnnotation, provisionedByAnnotation } from "../contract/volume-names.ts";
 import type { VolumeOrigin } from "../contract/volume-origin.ts";
 import { beginWith, untilBegun } from "./begin-volume.ts";
 import { apartWarning } from "./claim-siblings.ts";

@@ -1,10 +1,10 @@
 /** `bramble volume trash empty` and `bramble volume discard`: asks the boards by an annotation of their Nodes, and waits. */
 import { nodeResource } from "../../../api/kinds/node.ts";
-import { discardAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { askEveryMs, insist, patch, read } from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { discardAnnotation } from "../contract/volume-names.ts";
 import { volumeReportOf } from "../contract/volume-report.ts";
 import { findStray, type OnBoard, readStrays, readTrash, trashTable } from "./loose-directories.ts";
 

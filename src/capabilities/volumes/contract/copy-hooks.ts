@@ -1,7 +1,7 @@
 /** Commands that a pod's annotations ask for around each copy or backup of its claims. */
 
-import { afterCopyAnnotation, beforeCopyAnnotation } from "../../../api/volume-names.ts";
 import { durationMsOf } from "../../../lib/duration-text.ts";
+import { afterCopyAnnotation, beforeCopyAnnotation } from "./volume-names.ts";
 
 /** By default the pod's first container. */
 const hookContainerAnnotation = "bramble.io/copy-hook-container";

@@ -8,14 +8,9 @@ import {
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import type { Resource } from "../../../api/resource.ts";
 import { affinityTo } from "../../../api/rules/volumes/volume-board.ts";
-import {
-  boardLabel,
-  localProvisioner,
-  localVolumeFinalizer,
-  provisionedByAnnotation,
-} from "../../../api/volume-names.ts";
+import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../api/volume-names.ts";
 import { asideName, type FormerBoard } from "./copy-plan.ts";
-import { asideOfAnnotation } from "./volume-names.ts";
+import { asideOfAnnotation, provisionedByAnnotation } from "./volume-names.ts";
 
 /** Leaves room for the board's name. */
 const claimNameLengthMax = 160;

@@ -37,3 +37,26 @@ export const copyReportsAnnotation = "bramble.io/volume-copies";
 
 /** On Nodes, by the board: its trash, and its stray and missing directories (`volume-report.ts`). */
 export const volumeReportAnnotation = "bramble.io/volumes";
+
+/** On PersistentVolumes: the provisioner that created them. */
+export const provisionedByAnnotation = "pv.kubernetes.io/provisioned-by";
+
+/** On pods: commands that run before and after each copy or backup of their claims (`copy-hooks.ts`). */
+export const beforeCopyAnnotation = "bramble.io/before-copy";
+export const afterCopyAnnotation = "bramble.io/after-copy";
+
+/** On PersistentVolumes that Bramble created, as `"true"`: the directory has existed, so it never begins empty by itself. */
+export const createdAnnotation = "bramble.io/created";
+
+/**
+ * On PersistentVolumes, by commands: the ID of the directory in the board's trash, or of the stray one, that becomes the volume.
+ * An ID that begins with `emptyStartPrefix` allows one empty start instead.
+ */
+export const beginWithAnnotation = "bramble.io/begin-with";
+export const emptyStartPrefix = "empty-";
+
+/** On Nodes, by commands: IDs with commas between them. Stray directories go to the trash; those in the trash are removed. */
+export const discardAnnotation = "bramble.io/discard";
+
+/** On Nodes, by users: directories of volumes on other disks, with commas between them. A new card does not know them. */
+export const volumeDisksAnnotation = "bramble.io/volume-disks";

@@ -1,11 +1,10 @@
 /** Connects the care of the volumes' directories to this board's slice, Node and events. */
 
-import { discardAnnotation, volumeDisksAnnotation } from "../../../api/volume-names.ts";
 import type { BoardPartContext, RunningPart } from "../../../platform/board/board-part.ts";
 import type { BoardClaims } from "../board/board-claims.ts";
 import { BoardVolumes, type WantedVolumes } from "../board/board-volumes.ts";
 import type { DirectoryChange } from "../board/volume-directories.ts";
-import { volumeReportAnnotation } from "../contract/volume-names.ts";
+import { discardAnnotation, volumeDisksAnnotation, volumeReportAnnotation } from "../contract/volume-names.ts";
 import { directoryTitle, trashReasonText, volumeReportOf, volumeReportText } from "../contract/volume-report.ts";
 
 export function startVolumeWork(context: BoardPartContext<{ readonly claims: BoardClaims }>): RunningPart {

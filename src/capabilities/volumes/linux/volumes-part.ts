@@ -1,11 +1,10 @@
 /** Starts the board's care of its volumes' directories when it has some: a volume in its slice, or their directory. */
 
 import { existsSync } from "node:fs";
-import { volumeDisksAnnotation } from "../../../api/volume-names.ts";
 import { Lazy } from "../../../lib/lazy.ts";
 import { definePart } from "../../../platform/board/board-part.ts";
 import { claimsService } from "../board/board-claims.ts";
-import { volumeReportAnnotation } from "../contract/volume-names.ts";
+import { volumeDisksAnnotation, volumeReportAnnotation } from "../contract/volume-names.ts";
 
 export const volumesPart = definePart({
   name: "volumes",

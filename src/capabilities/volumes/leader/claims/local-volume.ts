@@ -4,14 +4,9 @@ import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.t
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
 import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
-import {
-  boardLabel,
-  localProvisioner,
-  localVolumeFinalizer,
-  provisionedByAnnotation,
-} from "../../../../api/volume-names.ts";
+import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../../api/volume-names.ts";
 import { ownValue } from "../../../../lib/own-value.ts";
-import { copyOfAnnotation } from "../../contract/volume-names.ts";
+import { copyOfAnnotation, provisionedByAnnotation } from "../../contract/volume-names.ts";
 
 /** Of a StorageClass: an existing directory on another disk of the boards, such as `/mnt/ssd/volumes`. */
 const diskParameter = "path";

@@ -6,9 +6,10 @@ import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
 import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
-import { beginWithAnnotation, copyingAnnotation, createdAnnotation } from "../../../../api/volume-names.ts";
+import { copyingAnnotation } from "../../../../api/volume-names.ts";
 import { copyPlanOf } from "../../contract/copy-plan.ts";
 import { trashTimeAnnotation, trashTimeOf } from "../../contract/trash-time.ts";
+import { beginWithAnnotation, createdAnnotation } from "../../contract/volume-names.ts";
 import type { LooseDirectory, VolumeReport } from "../../contract/volume-report.ts";
 
 export interface VolumeFacts {
